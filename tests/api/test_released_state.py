@@ -1,5 +1,6 @@
 """What a released program has stored opens with this one, whole, and its routes answer as they did. See released/README.md."""
 
+import datetime
 import json
 import pathlib
 
@@ -37,6 +38,9 @@ def test_routes_answer_as_released(state, opened):
     for answers in (old, new):
         del answers["/v1/cluster"]["ssh_public_key"], answers["/v1/inventory"]["all"]["vars"]["clusterctl_pki_dir"]
         del answers["/v1/events"]["events"][-1]["time"]  # the start of this daemon
+    for token in old["/v1/join-tokens"]["tokens"]:  # time has passed since the answers were recorded
+        if datetime.datetime.fromisoformat(token["expires"]) < datetime.datetime.now(datetime.timezone.utc):
+            token["state"] = "expired"
     assert missing(old, new) == []
 
 
