@@ -86,7 +86,9 @@ Status check_not_own(std::string_view what, std::string_view name, const Json& v
                 fmt::format("{}: {} is \"{}\", which is no whole path", what, name, shown),
                 "it begins with /, without ~ and $");
   }
-  if (!leads_to(text, places)) return {};
+  // Ansible also looks for a relative path from the playbooks, which may lie beside the state.
+  const bool climbs = !text.starts_with('/') && contains(split(text, '/'), "..");
+  if (!climbs && !leads_to(text, places)) return {};
   return fail(Code::kInvalid, "bad_value",
               fmt::format("{}: {} leads to files of the controller itself: {}", what, name, shown),
               "name another file, for example one of your own in /etc/clusterctl");

@@ -45,6 +45,7 @@ TEST_F(OwnFiles, AreNotReachedByAnyPath) {
       here.substr(1) + "/token",
       "/proc/self/root" + here + "/token",
       "/dev/fd/../cwd/token",
+      "../../../pki/etcd/ca.key",
       "/root/.ssh/id_ed25519",
       "~/token",
       "$HOME/token",
