@@ -7,6 +7,7 @@
 
 #include "base/strings.h"
 #include "cli/command.h"
+#include "cli/command_table.h"
 #include "cli/complete.h"
 #include "cli/machine/membership.h"
 #include "cli/parser.h"
@@ -186,6 +187,10 @@ int run(const std::vector<std::string>& args, const Dependencies& d) {
     const CompleteWith with{tree, everywhere.all(), [&] { return settings_of(d, globals); },
                             d.connect, contexts_path(d.env)};
     return complete({args.begin() + 1, args.end()}, with, d.terminal);
+  }
+  if (!args.empty() && args[0] == kTableCommand) {
+    d.terminal.out(dump_json(command_table(tree, everywhere)) + "\n");
+    return kExitOk;
   }
   const auto parsed = parse(tree, everywhere, args);
   const auto no_color = d.env.find("NO_COLOR");

@@ -79,6 +79,14 @@ struct Noun {
   CommandPtr alone;  // runs when no command follows; may be null
 };
 
+inline constexpr const char* kProgramSummary =
+    "Commissions bare-metal machines with Ansible: nodes, jobs, and what they run.";
+inline constexpr const char* kProgramDetails =
+    "The daemon is started with: clusterctl serve\n"
+    "Exit codes: 0 done, 1 job failed, 2 and 3 only of plan, 64 usage, 65 refused, 69 daemon not "
+    "reached, 70 internal error,\n"
+    "74 the output could not be written, 77 not authorised, 130 detached (the job goes on).";
+
 struct Tree {
   std::vector<Noun> nouns;
   std::vector<CommandPtr> commands;  // that stand alone

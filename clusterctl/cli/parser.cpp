@@ -19,18 +19,11 @@ constexpr int kHelpColumn = 34;
 class Parser {
  public:
   Parser(Tree& tree, const Options& everywhere, const std::vector<std::string>& args)
-      : app_("Commissions bare-metal machines with Ansible: nodes, jobs, and what they run.",
-             "clusterctl"),
-        given_(args.begin(), args.end()) {
+      : app_(kProgramSummary, "clusterctl"), given_(args.begin(), args.end()) {
     app_.require_subcommand(1);
     app_.get_formatter()->column_width(kHelpColumn);
     add_options(app_, everywhere, "Everywhere");
-    app_.footer(
-        "The daemon is started with: clusterctl serve\n"
-        "Exit codes: 0 done, 1 job failed, 2 and 3 only of plan, 64 usage, 65 refused, 69 daemon "
-        "not reached, 70 "
-        "internal error,\n"
-        "74 the output could not be written, 77 not authorised, 130 detached (the job goes on).");
+    app_.footer(kProgramDetails);
     for (Noun& noun : tree.nouns) add_noun(noun);
     for (const CommandPtr& c : tree.commands) add_command(app_, *c);
   }

@@ -1,0 +1,18 @@
+// The table of commands and options as JSON: `clusterctl __commands` prints it, and the manual
+// pages are made from it. One thread.
+#pragma once
+
+#include <string_view>
+
+#include "base/json.h"
+#include "cli/command.h"
+
+namespace clusterctl::cli {
+
+inline constexpr std::string_view kTableCommand = "__commands";
+
+// The program, each noun and each command have the same fields: name, summary, details, aliases,
+// options and commands.
+Json command_table(const Tree& tree, const Options& everywhere);
+
+}  // namespace clusterctl::cli
