@@ -32,6 +32,8 @@ class WaysIn {
   std::vector<Problem> problems() const;
   // Of the authority above the listener's certificate: the operator's, or our own.
   const std::string& fingerprint() const { return fingerprint_; }
+  // Returns the key of the TLS listener as curl pins it, or "" without such a listener. Any thread.
+  std::string key_pin() const { return keeper_ ? keeper_->key_pin() : ""; }
   // Opens the sockets and says on standard output which. Router, controller and meters must outlive
   // stop(); the meters learn of the connections.
   Status open(const api::Router& router, const controller::Controller& controller,

@@ -140,8 +140,8 @@ ServerIdentity Authority::identity(const Certificate& server, std::string key, T
           trouble(now)};
 }
 
-Result<ServerIdentity> Authority::renew(const std::set<std::string>& names, Time now) const {
-  auto key = make_key();
+Result<ServerIdentity> Authority::renew(const std::set<std::string>& names, Time now,
+                                        Result<std::string> key) const {
   if (!key) return fail(key.error());
   const Time from =
       std::clamp<Time>(now, certificate_.not_before + kBackdated, certificate_.not_after);
@@ -161,7 +161,7 @@ Result<ServerIdentity> Authority::server(const std::set<std::string>& given, Tim
   const std::string hint = fmt::format("remove {} to have a new one made", file.string());
   auto pem = read_private_file(file);
   if (!pem) {
-    if (pem.error().code == Code::kNotFound) return renew(names, now);
+    if (pem.error().code == Code::kNotFound) return renew(names, now, make_key());
     return fail(pem.error());
   }
   auto all = read_certificates(*pem);
@@ -176,7 +176,9 @@ Result<ServerIdentity> Authority::server(const std::set<std::string>& given, Tim
   const bool old = now + (server.not_after - server.not_before) / 3 >= server.not_after;
   const bool early = now < server.not_before;  // it was made while the clock was ahead
   const bool longer = server.not_after < certificate_.not_after;
-  if (early || (old && longer) || server.names != names) return renew(names, now);
+  if (early || (old && longer)) return renew(names, now, make_key());
+  // The key stays when only addresses come and go, because lines that install the package pin it.
+  if (server.names != names) return renew(names, now, key_alone(out.key));
   return out;
 }
 

@@ -55,7 +55,8 @@ class Authority {
   Authority(fs::path dir, std::string key, Certificate certificate)
       : dir_(std::move(dir)), key_(std::move(key)), certificate_(std::move(certificate)) {}
   static Status create(const fs::path& dir, Time now);
-  Result<ServerIdentity> renew(const std::set<std::string>& names, Time now) const;
+  Result<ServerIdentity> renew(const std::set<std::string>& names, Time now,
+                               Result<std::string> key) const;
   ServerIdentity identity(const Certificate& server, std::string key, Time now) const;
 
   fs::path dir_;

@@ -5,6 +5,7 @@
 #include <openssl/ec.h>
 #include <openssl/pem.h>
 #include <openssl/rand.h>
+#include <openssl/sha.h>
 #include <time.h>
 
 #include <algorithm>
@@ -12,6 +13,7 @@
 #include <cstring>
 
 #include "access/openssl_objects.h"
+#include "base/base64.h"
 #include "base/digest.h"
 #include "base/strings.h"
 
@@ -56,6 +58,15 @@ std::string text_of(BIO* bio) {
   return std::string(data, static_cast<size_t>(size));
 }
 
+Result<std::string> key_text(const KeyPtr& key) {
+  const BioPtr text(BIO_new(BIO_s_mem()));
+  const bool ok = key && text &&
+                  PEM_write_bio_PKCS8PrivateKey(text.get(), key.get(), nullptr, nullptr, 0, nullptr,
+                                                nullptr) == 1;
+  if (!ok) return failed("a private key cannot be made");
+  return text_of(text.get());
+}
+
 Result<Time> time_of(const ASN1_TIME* time) {
   tm parts{};
   if (ASN1_TIME_to_tm(time, &parts) != 1) {
@@ -90,6 +101,16 @@ std::set<std::string> names_of(const X509* certificate) {
   return out;
 }
 
+std::string key_pin_of(const X509* certificate) {
+  unsigned char* der = nullptr;
+  const int size = i2d_X509_PUBKEY(X509_get_X509_PUBKEY(certificate), &der);
+  if (size <= 0) return "";
+  std::string digest(SHA256_DIGEST_LENGTH, '\0');
+  SHA256(der, static_cast<size_t>(size), reinterpret_cast<unsigned char*>(digest.data()));
+  OPENSSL_free(der);
+  return "sha256//" + base64_encode(digest) + "=";
+}
+
 Result<Certificate> describe(X509* x) {
   Certificate out;
   unsigned char* der = nullptr;
@@ -107,6 +128,7 @@ Result<Certificate> describe(X509* x) {
   out.not_before = *from;
   out.not_after = *to;
   out.names = names_of(x);
+  out.key_pin = key_pin_of(x);
   out.authority = X509_check_ca(x) == 1;
   ERR_clear_error();
   return out;
@@ -225,13 +247,13 @@ Status check_issuer(const Certificate& certificate, const Certificate& issuer) {
 }
 
 Result<std::string> make_key() {
-  const KeyPtr key(EVP_EC_gen("P-256"));
-  const BioPtr text(BIO_new(BIO_s_mem()));
-  const bool ok = key && text &&
-                  PEM_write_bio_PKCS8PrivateKey(text.get(), key.get(), nullptr, nullptr, 0, nullptr,
-                                                nullptr) == 1;
-  if (!ok) return failed("a private key cannot be made");
-  return text_of(text.get());
+  return key_text(KeyPtr(EVP_EC_gen("P-256")));
+}
+
+Result<std::string> key_alone(std::string_view pem) {
+  const auto key = parse_key(pem);
+  if (!key) return fail(key.error());
+  return key_text(*key);
 }
 
 Result<Certificate> make_authority(std::string_view key_pem, Validity validity) {

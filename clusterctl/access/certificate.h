@@ -21,6 +21,7 @@ struct Certificate {
   std::set<std::string>
       names;  // host names and addresses it is for, as canonical_name() spells them
   bool authority = false;
+  std::string key_pin = {};  // its public key as curl's --pinnedpubkey takes it: "sha256//…"
 };
 
 // All certificates of a text, in its order; at least one. Anything unreadable is an Error.
@@ -35,6 +36,8 @@ struct Validity {
 };
 
 Result<std::string> make_key();
+// Returns the private key of a text that holds certificates as well.
+Result<std::string> key_alone(std::string_view pem);
 // A self-signed certificate of an authority that may sign servers' certificates and nothing below.
 Result<Certificate> make_authority(std::string_view key_pem, Validity validity);
 // A server's certificate for these names, signed by the authority.

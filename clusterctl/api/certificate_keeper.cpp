@@ -18,7 +18,7 @@ Result<std::shared_ptr<const TlsServer>> CertificateKeeper::open() {
   if (!tls) return fail(tls.error());
   tls_ = std::move(*tls);
   note(identity->trouble);
-  current_ = std::move(*identity);
+  take(std::move(*identity));
   return std::shared_ptr<const TlsServer>(tls_);
 }
 
@@ -31,7 +31,7 @@ void CertificateKeeper::look() {
     if (auto done = tls_->replace(identity->chain, identity->key)) {
       log::info("new connections get the certificate that is valid until {}",
                 format_time(identity->not_after));
-      current_ = std::move(*identity);
+      take(std::move(*identity));
     } else {
       trouble = done.error();
     }
@@ -39,8 +39,20 @@ void CertificateKeeper::look() {
   note(std::move(trouble));
 }
 
+void CertificateKeeper::take(access::ServerIdentity identity) {
+  const auto chain = access::read_certificates(identity.chain);
+  current_ = std::move(identity);
+  const MutexLock lock(report_mutex_);
+  key_pin_ = chain ? chain->front().key_pin : "";
+}
+
+std::string CertificateKeeper::key_pin() const {
+  const MutexLock lock(report_mutex_);
+  return key_pin_;
+}
+
 void CertificateKeeper::note(std::optional<Error> trouble) {
-  const MutexLock lock(trouble_mutex_);
+  const MutexLock lock(report_mutex_);
   const std::string before = trouble_ ? trouble_->line() : "", now = trouble ? trouble->line() : "";
   if (before != now && trouble) log::warn("the certificate of the API: {}", now);
   if (before != now && !trouble) log::info("the certificate of the API is in order again");
@@ -48,7 +60,7 @@ void CertificateKeeper::note(std::optional<Error> trouble) {
 }
 
 std::optional<Error> CertificateKeeper::trouble() const {
-  const MutexLock lock(trouble_mutex_);
+  const MutexLock lock(report_mutex_);
   return trouble_;
 }
 

@@ -40,17 +40,21 @@ class CertificateKeeper {
   const access::ServerIdentity& current() const { return current_; }
   // Returns the trouble with the present certificate, if there is any. Any thread.
   std::optional<Error> trouble() const;
+  // Returns the key of the present certificate as curl pins it. Any thread.
+  std::string key_pin() const;
 
  private:
   void loop(const std::stop_token& stop);
+  void take(access::ServerIdentity identity);
   void note(std::optional<Error> trouble);
 
   const Source source_;
   const Clock& clock_;
   std::shared_ptr<TlsServer> tls_;
   access::ServerIdentity current_;
-  mutable Mutex trouble_mutex_;
-  std::optional<Error> trouble_ GUARDED_BY(trouble_mutex_);
+  mutable Mutex report_mutex_;
+  std::optional<Error> trouble_ GUARDED_BY(report_mutex_);
+  std::string key_pin_ GUARDED_BY(report_mutex_);
   std::mutex mutex_;  // only to wait with
   std::condition_variable_any changed_;
   std::jthread thread_;
