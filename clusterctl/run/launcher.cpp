@@ -14,6 +14,7 @@
 #include "base/strings.h"
 #include "base/time.h"
 #include "run/follower.h"
+#include "run/playbook_copies.h"
 #include "run/processes.h"
 #include "run/run_dir.h"
 #include "run/runs.h"
@@ -71,7 +72,7 @@ class FileRuns final : public Runs {
   RunDir at(const std::string& id) const {
     return RunDir{settings_.runs_dir / (valid_id(id) ? id : std::string("-"))};
   }
-  RunRecord record_of(const RunSpec& spec, const RunDir& dir) const;
+  Result<RunRecord> record_of(const RunSpec& spec, const RunDir& dir) const;
   Status fill(const RunSpec& spec, const RunDir& dir) const;
   void end_leftovers_of(const RunDir& dir) const;
   tl::unexpected<Error> unknown(const std::string& id) const {
@@ -81,12 +82,19 @@ class FileRuns final : public Runs {
   const Settings settings_;
 };
 
-RunRecord FileRuns::record_of(const RunSpec& spec, const RunDir& dir) const {
+Result<RunRecord> FileRuns::record_of(const RunSpec& spec, const RunDir& dir) const {
+  fs::path playbooks = settings_.playbooks, config = settings_.ansible_config;
+  if (settings_.copies) {
+    const auto copy = settings_.copies->for_job(spec.job, dir.path);
+    if (!copy) return fail(copy.error());
+    playbooks = *copy / playbooks.filename();
+    config = *copy / config.filename();
+  }
   RunRecord out{
       spec.id, spec.job, spec.stage,        spec.playbook,        format_time(SystemClock().now()),
       {},      {},       new_control_dir(), settings_.kill_after, settings_.max_log_bytes};
   out.argv = {settings_.ansible_playbook, "-i", dir.inventory().string()};
-  out.argv.push_back((settings_.playbooks / spec.playbook).string());
+  out.argv.push_back((playbooks / spec.playbook).string());
   out.env = {{"PATH", kPath},
              {"HOME", home()},
              {"LANG", "C.UTF-8"},
@@ -97,7 +105,7 @@ RunRecord FileRuns::record_of(const RunSpec& spec, const RunDir& dir) const {
   out.env["TMPDIR"] = dir.temporary().string();
   out.env["ANSIBLE_LOCAL_TEMP"] = dir.temporary().string();
   out.env["ANSIBLE_SSH_CONTROL_PATH_DIR"] = out.control_dir.string();
-  out.env["ANSIBLE_CONFIG"] = settings_.ansible_config.string();
+  out.env["ANSIBLE_CONFIG"] = config.string();
   out.env["CLUSTERCTL_RUN_DIR"] = dir.child().string();
   out.env["CLUSTERCTL_RUN_ID"] = spec.id;
   return out;
@@ -129,6 +137,8 @@ Status FileRuns::prepare(const RunSpec& spec) {
 }
 
 Status FileRuns::fill(const RunSpec& spec, const RunDir& dir) const {
+  const auto record = record_of(spec, dir);
+  if (!record) return fail(record.error());
   std::error_code error;
   fs::permissions(dir.path, fs::perms::owner_all, error);
   Status ok = create_file(dir.inventory(), spec.files.inventory, 0600);
@@ -138,7 +148,7 @@ Status FileRuns::fill(const RunSpec& spec, const RunDir& dir) const {
   if (ok) ok = create_file(dir.events(), "", 0600);
   if (ok) ok = create_file(dir.output(), "", 0600);
   // Last: without run.json there is no run.
-  if (ok) ok = write_run_record(dir, record_of(spec, dir));
+  if (ok) ok = write_run_record(dir, *record);
   return ok ? sync_dir(dir.path) : ok;
 }
 

@@ -68,6 +68,8 @@ class Runs {
   virtual fs::path dir(const std::string& id) const = 0;
 };
 
+class PlaybookCopies;
+
 struct Settings {
   fs::path runs_dir;        // <state-dir>/runs
   fs::path playbooks;       // absolute folder with site.yml …
@@ -77,6 +79,8 @@ struct Settings {
   std::map<std::string, std::string> extra_env;
   std::chrono::milliseconds kill_after{10000};  // between TERM and KILL
   size_t max_log_bytes = 256 << 20;             // of one run's output.log
+  // With copies, `ansible_config` lies beside `playbooks`. Null: runs read the originals.
+  std::shared_ptr<PlaybookCopies> copies;
 };
 std::unique_ptr<Runs> make_runs(Settings settings);
 
