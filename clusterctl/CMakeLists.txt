@@ -13,6 +13,7 @@ clusterctl_library(controller DEPS job monitor notify store plan run fleet catal
 clusterctl_library(api DEPS controller job notify plan fleet catalog access base LIBS OpenSSL::SSL OpenSSL::Crypto ZLIB::ZLIB)
 clusterctl_embed(clusterctl_ansible ../playbooks/hints.yml clusterctl::ansible kHintsText)
 clusterctl_embed(clusterctl_api api/openapi.json clusterctl::api kOpenapiText)
+clusterctl_embed(clusterctl_api ../packaging/install-and-join clusterctl::api kInstallScript)
 clusterctl_library(inventory DEPS base)
 clusterctl_library(client DEPS base LIBS CURL::libcurl OpenSSL::SSL OpenSSL::Crypto)
 clusterctl_library(cli DEPS client inventory access base LIBS CLI11::CLI11)

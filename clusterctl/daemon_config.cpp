@@ -217,7 +217,7 @@ Result<DaemonConfig> decode(const Json& document) {
   std::string tcp, unix_socket = out.unix_socket.string();
   Section top(document, "",
               {"listen", "state_dir", "log_level", "cluster_name", "ansible", "ssh", "jobs", "logs",
-               "monitor", "compat", "auth", "tls", "notifications"},
+               "monitor", "compat", "join", "auth", "tls", "notifications"},
               status);
   top.path("state_dir", out.state_dir);
   top.text("log_level", out.log_level);
@@ -228,9 +228,11 @@ Result<DaemonConfig> decode(const Json& document) {
   listen.text("tcp", tcp);
   std::optional<bool> tls;
   listen.flag("tls", tls);
-  Section ansible(document, "ansible", {"playbooks", "config", "playbook_program", "env"}, status);
+  Section ansible(document, "ansible",
+                  {"playbooks", "config", "copy_for_jobs", "playbook_program", "env"}, status);
   ansible.path("playbooks", out.playbooks);
   ansible.path("config", out.ansible_config);
+  ansible.flag("copy_for_jobs", out.copy_for_jobs);
   ansible.program("playbook_program", out.ansible_playbook);
   ansible.text_map("env", out.ansible_env);
   Section ssh(document, "ssh", {"user", "private_key"}, status);
@@ -253,6 +255,8 @@ Result<DaemonConfig> decode(const Json& document) {
   monitor.number("parallel", out.monitor_parallel, 1, 2000);
   Section compat(document, "compat", {"enabled"}, status);
   compat.flag("enabled", out.compat);
+  Section joining(document, "join", {"packages"}, status);
+  joining.path("packages", out.join_packages);
   Section auth(document, "auth", {"token_file", "hosts", "open_metrics"}, status);
   auth.path("token_file", out.token_file);
   auth.texts("hosts", out.hosts);

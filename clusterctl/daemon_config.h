@@ -1,9 +1,10 @@
 // The daemon's file, read strictly: an unknown or doubled key, a wrong type, a path that is not
 // there is one clear line and no start. Keys: listen, state_dir, log_level, cluster_name, ansible,
-// ssh, jobs, logs, monitor, compat, auth, tls, notifications (docs/operations.md).
+// ssh, jobs, logs, monitor, compat, join, auth, tls, notifications (docs/operations.md).
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,7 @@ struct DaemonConfig {
   std::string cluster_name = "default";
   fs::path playbooks;  // empty: beside the program, or /usr/share/clusterctl/playbooks
   fs::path ansible_config;
+  std::optional<bool> copy_for_jobs;  // not set: only the playbooks of the package are copied
   std::string ansible_playbook = "ansible-playbook";
   std::map<std::string, std::string> ansible_env;
   std::string ssh_user = "root";
@@ -42,6 +44,7 @@ struct DaemonConfig {
   bool open_metrics = false;          // GET /metrics by TCP without a token
   fs::path tls_certificate, tls_key;  // empty: made by the daemon's own authority
   fs::path tls_ca;
+  fs::path join_packages;  // empty: the folder that the package fills, if this is its program
   std::vector<notify::Receiver> receivers;  // notifications; secrets not read yet
 };
 

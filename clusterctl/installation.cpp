@@ -19,6 +19,9 @@ namespace clusterctl {
 namespace {
 
 constexpr std::chrono::seconds kVersionWait{10};
+constexpr const char* kPackagedProgram = "/usr/bin/clusterctl";
+constexpr const char* kPackagedPlaybooks = "/usr/share/clusterctl/playbooks";
+constexpr const char* kPackageCache = "/var/cache/clusterctl";
 
 }  // namespace
 
@@ -33,7 +36,31 @@ fs::path default_playbooks() {
   for (fs::path up = self_path().parent_path(); up.has_relative_path(); up = up.parent_path()) {
     if (fs::exists(up / "playbooks" / "site.yml", ec)) return up / "playbooks";
   }
-  return "/usr/share/clusterctl/playbooks";
+  return kPackagedPlaybooks;
+}
+
+Result<std::shared_ptr<run::PlaybookCopies>> playbook_copies(const DaemonConfig& config) {
+  const fs::path source = config.playbooks.parent_path();
+  // An ansible.cfg in another place names the original roles.
+  const bool together = config.ansible_config.parent_path() == source;
+  if (!config.copy_for_jobs.value_or(together && config.playbooks == kPackagedPlaybooks))
+    return nullptr;
+  if (!together) {
+    return fail(Code::kInvalid, "bad_config",
+                fmt::format("ansible.copy_for_jobs needs ansible.config in {}", source.string()),
+                "move the file there, or leave one of the two settings out");
+  }
+  return std::make_shared<run::PlaybookCopies>(run::PlaybookCopies::Settings{
+      config.state_dir / "playbooks",
+      source,
+      {config.playbooks.filename().string(), "roles", config.ansible_config.filename().string()},
+      // The kernel adds " (deleted)" to the path of a program that was replaced.
+      [started_as = self_path()] { return self_path() != started_as; }});
+}
+
+fs::path offered_packages(const DaemonConfig& config) {
+  const bool packaged = config.join_packages.empty() && self_path() == kPackagedProgram;
+  return packaged ? fs::path(kPackageCache) : config.join_packages;
 }
 
 Result<std::string> ansible_version(const DaemonConfig& config) {

@@ -2,11 +2,13 @@
 // has left; and whether it can be used. Any thread.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "daemon_config.h"
+#include "run/playbook_copies.h"
 
 namespace clusterctl {
 
@@ -14,6 +16,13 @@ fs::path self_path();
 
 // Beside a build tree's binary, else where the package puts them.
 fs::path default_playbooks();
+
+// Returns the keeper of the jobs' copies of the playbooks, or null when jobs read the originals.
+// Writes nothing.
+Result<std::shared_ptr<run::PlaybookCopies>> playbook_copies(const DaemonConfig& config);
+
+// Returns the folder with the packages for machines that join. Empty: there is none.
+fs::path offered_packages(const DaemonConfig& config);
 
 // "ansible-core 2.14.18", or an Error that says what to install.
 Result<std::string> ansible_version(const DaemonConfig& config);

@@ -55,6 +55,7 @@ class Daemon {
   Status check() {
     if (auto ok = open_catalog(); !ok) return ok;
     if (auto variables = read_variables(); !variables) return fail(variables.error());
+    if (auto copies = playbook_copies(config_); !copies) return fail(copies.error());
     if (auto ok = WaysIn::check(config_, clock_.now()); !ok) return ok;
     return check_programs(config_);
   }
@@ -76,6 +77,7 @@ class Daemon {
     for (const auto& warning : ansible_warnings(config_, version)) log::warn("{}", warning);
     about_ = {CLUSTERCTL_VERSION, version.value_or("not found"), config_.playbooks.string(),
               ways_in_->fingerprint(), [this] { return ways_in_->problems(); }};
+    about_.packages = {offered_packages(config_), [this] { return ways_in_->key_pin(); }};
     return open_listeners();
   }
 
@@ -150,6 +152,12 @@ class Daemon {
     settings.self = self_path();
     settings.extra_env = config_.ansible_env;
     if (auto ok = make_dirs(settings.runs_dir, 0700); !ok) return ok;
+    auto copies = playbook_copies(config_);
+    if (!copies) return fail(copies.error());
+    settings.copies = std::move(*copies);
+    // A full disk must not keep the daemon from starting: each new job tries again.
+    if (auto ok = settings.copies ? settings.copies->refresh() : Status(); !ok)
+      log::warn("the playbooks cannot be copied: {}", ok.error().line());
     runs_ = run::make_runs(std::move(settings));
     return {};
   }

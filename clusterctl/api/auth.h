@@ -25,7 +25,8 @@ struct AuthOptions {
       hosts;  // names and addresses, without port, besides localhost, 127.0.0.1 and [::1]
   std::optional<gid_t> group;  // whose members may use the Unix socket
   // Paths that need no token. Host and Origin are checked there too.
-  std::vector<std::string> open_paths = {"/healthz", "/v1/join", "/v1/join/leave"};
+  std::vector<std::string> open_paths = {"/healthz", "/v1/join", "/v1/join/leave",
+                                         "/v1/join/install", "/v1/join/package"};
   // Named tokens by id; called for each request. Without it there are none.
   std::function<std::optional<access::ApiToken>(const std::string& id)> find_token = nullptr;
   const Clock* clock = nullptr;  // for tokens that expire; must be there with find_token

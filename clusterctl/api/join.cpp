@@ -19,11 +19,16 @@ constexpr size_t kMaxAnnouncement = 32 << 10;
 constexpr int kBurst = 30;
 constexpr std::chrono::milliseconds kInterval{1000};
 
-// What comes from nobody in particular is bounded before it is read.
+Status admit_stranger(RateLimit& limit, const Request& r) {
+  if (r.peer.transport != Transport::kTcp || limit.admit(address_without_port(r.peer.address)))
+    return {};
+  return fail(Code::kTooMany, "too_many", "too many requests from this address",
+              "wait as long as Retry-After says, and try again");
+}
+
+// The body of a request without a token is bounded before it is read.
 Result<Json> stranger_body(RateLimit& limit, const Request& r) {
-  if (r.peer.transport == Transport::kTcp && !limit.admit(address_without_port(r.peer.address)))
-    return fail(Code::kTooMany, "too_many", "too many requests from this address",
-                "wait as long as Retry-After says, and try again");
+  if (auto ok = admit_stranger(limit, r); !ok) return fail(ok.error());
   if (r.body.size() > kMaxAnnouncement)
     return fail(Code::kTooLarge, "too_large",
                 fmt::format("the body is larger than {} bytes", kMaxAnnouncement));
@@ -74,10 +79,18 @@ Json shown_token(const Controller& c, const controller::JoinToken& token) {
 
 }  // namespace
 
-void add_join_routes(Router& router, Controller& c) {
+void add_join_routes(Router& router, Controller& c, const PackageOffer& packages) {
   const auto limit = std::make_shared<RateLimit>(kBurst, kInterval);
   router.post("/v1/join", [&c, limit](const Request& r) { return take_join(c, *limit, r); });
   router.post("/v1/join/leave", [&c, limit](const Request& r) { return take_leave(c, *limit, r); });
+  router.get("/v1/join/install",
+             [packages](const Request& r) { return install_script(packages, r); });
+  router.get("/v1/join/package",
+             [packages, limit](const Request& r) -> Result<Response> {
+               if (auto ok = admit_stranger(*limit, r); !ok) return fail(ok.error());
+               return package_file(packages, r);
+             },
+             {"system"});
   router.get(
       "/v1/join-tokens",
       [&c](const Request& r) -> Result<Response> {
@@ -87,7 +100,7 @@ void add_join_routes(Router& router, Controller& c) {
         return page_of(r, {{"tokens", std::move(tokens)}}, "tokens", true, "id");
       },
       paged());
-  router.post("/v1/join-tokens", [&c](const Request& r) -> Result<Response> {
+  router.post("/v1/join-tokens", [&c, packages](const Request& r) -> Result<Response> {
     if (auto ok = may_manage_tokens(r); !ok) return fail(ok.error());
     auto body = json_body(r, true);
     if (!body) return fail(body.error());
@@ -95,6 +108,7 @@ void add_join_routes(Router& router, Controller& c) {
     if (!made) return fail(made.error());
     Json out = shown_token(c, made->token);
     out["token"] = made->text;
+    if (const std::string pin = install_pin(packages); !pin.empty()) out["install_pin"] = pin;
     return Response::json(out, 201).with("Location", "/v1/join-tokens/" + made->token.id);
   });
   router.del("/v1/join-tokens/{id}", [&c](const Request& r) -> Result<Response> {

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "api/join_package.h"
 #include "api/router.h"
 #include "controller/controller.h"
 #include "notify/notifier.h"
@@ -22,13 +23,15 @@ struct About {
   std::string ca_fingerprint;  // of the authority that clients of the TLS listener pin
   // Gives the problems of the daemon itself, for /v1/status. Any thread; may be empty.
   std::function<std::vector<Problem>()> problems = {};
+  PackageOffer packages = {};
 };
 
 void add_node_routes(Router& router, controller::Controller& controller);
 // POST /v1/monitor/event, /v1/nodes/{n}/confirm-hardware, /v1/nodes/{n}/rename.
 void add_monitor_routes(Router& router, controller::Controller& controller);
-// POST /v1/join and /v1/join/leave, which need no token but a join token; /v1/join-tokens.
-void add_join_routes(Router& router, controller::Controller& controller);
+// /v1/join and the routes below it, which need no token of the API; /v1/join-tokens.
+void add_join_routes(Router& router, controller::Controller& controller,
+                     const PackageOffer& packages);
 void add_job_routes(Router& router, controller::Controller& controller);
 void add_job_stream_routes(Router& router, controller::Controller& controller);
 void add_job_timeline_routes(Router& router, controller::Controller& controller);

@@ -321,6 +321,8 @@ class ClusterInit final : public Command {
       out["ca_fingerprint"] = given.substr(std::min<size_t>(7, given.size()), 64);
       out["expires"] = text(token->json, "expires");
       out["join"] = join_line(address, given);
+      if (const std::string line = install_line(address, token->json); !line.empty())
+        out["install"] = line;
     }
     if (!warning.empty()) session.note("warning: " + warning);
     if (session.structured()) {
@@ -338,6 +340,10 @@ class ClusterInit final : public Command {
       session.line(fmt::format("authority: {}", text(out, "ca_fingerprint")));
       session.line(fmt::format("on a new machine, as root, once until {}:",
                                short_time(field(out, "expires"))));
+      if (out.contains("install")) {
+        session.line("  " + text(out, "install"));
+        session.line("or, if it has clusterctl already:");
+      }
       session.line("  " + text(out, "join"));
       session.line(acceptance(text(out, "accept_policy")));
     }

@@ -13,6 +13,15 @@ std::string join_line(const std::string& url, const std::string& token) {
   return fmt::format("clusterctl cluster join {} --token {}", url, token);
 }
 
+std::string install_line(const std::string& url, const Json& made) {
+  const std::string pin = text(made, "install_pin");
+  if (pin.empty()) return "";
+  // curl checks the pin also with -k. No process list shows a token in the environment.
+  return fmt::format(
+      "curl -fsSk --pinnedpubkey {} '{}/v1/join/install' | CLUSTERCTL_JOIN_TOKEN={} sh", pin, url,
+      text(made, "token"));
+}
+
 Result<int> create_join_token(Session& session, const std::string& expires,
                               std::optional<int64_t> uses) {
   Json body = Json::object();
@@ -30,9 +39,11 @@ Result<int> create_join_token(Session& session, const std::string& expires,
   session.note(fmt::format("this is the only time it is shown; for {}, until {}",
                            count(static_cast<size_t>(number(field(*made, "uses"))), "machine"),
                            short_time(field(*made, "expires"))));
-  const std::string url = url_for_machines(session.rest.server());
-  session.next("on the new machine: " +
-               join_line(url.empty() ? "https://HOST:PORT" : url, text(*made, "token")));
+  std::string url = url_for_machines(session.rest.server());
+  if (url.empty()) url = "https://HOST:PORT";
+  session.next("on the new machine: " + join_line(url, text(*made, "token")));
+  if (const std::string line = install_line(url, *made); !line.empty())
+    session.next("or, if it has no clusterctl yet: " + line);
   return kExitOk;
 }
 

@@ -17,5 +17,8 @@ Result<int> revoke_join_tokens(Session& session, const std::vector<std::string>&
 
 // The line that a new machine runs.
 std::string join_line(const std::string& url, const std::string& token);
+// Returns the line for a machine that has no clusterctl yet, or "" when the controller offers no
+// package. `made` is the daemon's answer with the new token.
+std::string install_line(const std::string& url, const Json& made);
 
 }  // namespace clusterctl::cli

@@ -167,6 +167,8 @@ def tour_of_ways_in(daemon):
     for status, machine in zip((200, 202), joined):
         daemon.send("POST", "/v1/join/leave", {"node": machine["id"], "secret": machine["leave_secret"]}).ok(status)
     new_token(daemon)
+    for path in ("/v1/join/install", "/v1/join/package?system=deb12_amd64"):
+        assert daemon.get(path).status == 200
     assert daemon.get("/v1/join-tokens?limit=1").ok()["next"]
     daemon.ask("DELETE", "/v1/join-tokens/" + token["id"]).ok()
     daemon.get("/v1/join-tokens").ok()
@@ -180,6 +182,9 @@ def test_every_answer_is_as_described_and_everything_described_exists(stopped):
     secret.chmod(0o600)
     hook = {"url": receiver.url, "secret_file": str(secret), "events": ["job.ended"]}
     stopped.config["notifications"] = [dict(hook, name="hook"), dict(hook, name="second", events=["node.presence"])]
+    (stopped.directory / "clusterctl_1+deb12_amd64.deb").write_text("a package")
+    stopped.config["join"] = {"packages": str(stopped.directory)}
+    stopped.config["listen"]["tls"] = True
     daemon = stopped.start()
     faults = []
     contract = Contract(daemon.get("/openapi.json").json)

@@ -13,7 +13,8 @@ import pytest
 from harness import BINARY, SLOW, wait_for
 
 METHODS = ("get", "put", "post", "patch", "delete")
-OPEN = {("get", "/healthz"), ("post", "/v1/join"), ("post", "/v1/join/leave")}  # those of join: tests/api/test_join.py
+OPEN = {("get", "/healthz"), ("post", "/v1/join"), ("post", "/v1/join/leave"),
+        ("get", "/v1/join/install"), ("get", "/v1/join/package")}  # those of join: tests/api/test_join.py
 
 
 @pytest.fixture(params=["tcp", "tls"])

@@ -47,6 +47,11 @@ class Lab:
         return subprocess.run(["docker", "exec", f"clusterctl-{self.settings['LAB_NAME']}-{node}", "sh", "-c", command], env=env,
                               check=check, text=True, capture_output=True, timeout=600).stdout.strip()
 
+    def feed(self, node, command, data):
+        """Runs a command as root with these bytes as its input, and returns the bytes of its output."""
+        return subprocess.check_output(["docker", "exec", "-i", f"clusterctl-{self.settings['LAB_NAME']}-{node}", "sh", "-c", command],
+                                       env=dict(self.env, DOCKER_HOST=self.settings["DOCKER_HOST"]), input=data, timeout=600)
+
     def address(self, node):
         for group in self.inventory["all"]["children"].values():
             hosts = (group or {}).get("hosts") or {}

@@ -17,9 +17,7 @@ def bare_machine(tmp_path):
     clone = tmp_path / "clone"
     subprocess.run(["git", "clone", "-q", product.ROOT, clone], check=True)
     archive = subprocess.run(["tar", "-C", clone, "-c", "."], check=True, capture_output=True).stdout
-    container = "clusterctl-" + lab.settings["LAB_NAME"] + "-node1"
-    subprocess.run(["docker", "exec", "-i", container, "sh", "-c", "mkdir /root/clusterctl && tar -C /root/clusterctl -x --no-same-owner"],
-                   input=archive, check=True, env=dict(lab.env, DOCKER_HOST=lab.settings["DOCKER_HOST"]))
+    lab.feed("node1", "mkdir /root/clusterctl && tar -C /root/clusterctl -x --no-same-owner", archive)
     yield lab
     lab.run("down")
 

@@ -29,24 +29,18 @@ def packages_of(binary):
     return sorted(found)
 
 
-def into(lab, node, command, data):
-    container = "clusterctl-%s-%s" % (lab.settings["LAB_NAME"], node)
-    subprocess.run(["docker", "exec", "-i", container, "sh", "-c", command], input=data, check=True, timeout=300,
-                   env=dict(lab.env, DOCKER_HOST=lab.settings["DOCKER_HOST"]))
-
-
 def install(lab, node, *more):
-    """The program as docs/operations.md installs it, from this build."""
+    """Installs the program of this build by hand; test_package.py has the package."""
     lab.sh(node, "apt-get -qq update && DEBIAN_FRONTEND=noninteractive apt-get -qq install -y --no-install-recommends " +
            " ".join(packages_of(product.BINARY) + list(more)) + " >/dev/null")
-    into(lab, node, "cat > /usr/bin/clusterctl && chmod 755 /usr/bin/clusterctl", product.BINARY.read_bytes())
+    lab.feed(node, "cat > /usr/bin/clusterctl && chmod 755 /usr/bin/clusterctl", product.BINARY.read_bytes())
 
 
 @pytest.fixture(scope="module", name="machines")
 def with_program(lab):
     install(lab, "node1", "ansible-core", "openssh-client")
     archive = subprocess.run(["tar", "-C", product.ROOT, "-c", "playbooks", "roles", "ansible.cfg"], check=True, capture_output=True).stdout
-    into(lab, "node1", "mkdir -p /usr/share/clusterctl && tar -C /usr/share/clusterctl -x --no-same-owner", archive)
+    lab.feed("node1", "mkdir -p /usr/share/clusterctl && tar -C /usr/share/clusterctl -x --no-same-owner", archive)
     for node in ("node2", "node3"):
         install(lab, node)
     return lab
@@ -122,7 +116,7 @@ def test_the_controllers_machine_and_the_new_one_are_commissioned(machines):
 
 def test_the_list_from_the_second_machine(machines):
     token = on(machines, "node1", "clusterctl cluster token create --name node2 --read-only -q").strip()
-    into(machines, "node2", "umask 077; cat > /root/token", token.encode())
+    machines.feed("node2", "umask 077; cat > /root/token", token.encode())
     listed = on(machines, "node2", f"clusterctl --server {Session.url} --token-file /root/token --ca-fingerprint {Session.authority} node ls")
     assert re.search(r"node1 .*manager \(leader\)", listed) and re.search(r"node2 .*worker", listed)
 
@@ -132,7 +126,7 @@ def test_a_machine_waits_and_is_let_in_by_its_fingerprint(machines):
     on(machines, "node3", f"clusterctl cluster join {Session.url} --token {token} --host-group service-master --label rack=r2")
     assert nodes(machines)["node3"]["spec"]["host_group"] == ""
     fingerprint = on(machines, "node3", "ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub")
-    into(machines, "node1", "cat > /root/rack2", fingerprint.encode())
+    machines.feed("node1", "cat > /root/rack2", fingerprint.encode())
     on(machines, "node1", "clusterctl node accept --fingerprints /root/rack2 -g service-worker")
     assert nodes(machines)["node3"]["spec"]["acceptance"] == "accepted"
     on(machines, "node1", "clusterctl node check node3")

@@ -189,14 +189,6 @@ Status make_key(const ControllerPlace& place, std::vector<std::string>& done) {
   return {};
 }
 
-bool has_unit() {
-  std::error_code ec;
-  for (const char* folder : {"/etc/systemd/system", "/usr/lib/systemd/system"}) {
-    if (fs::exists(fs::path(folder) / kUnitName, ec)) return true;
-  }
-  return false;
-}
-
 std::string unit_text(const ControllerPlace& place) {
   std::string out(kUnitText);
   const auto put = [&out](std::string_view from, const std::string& to) {
@@ -210,6 +202,14 @@ std::string unit_text(const ControllerPlace& place) {
     put("ReadWritePaths=/tmp", "ReadWritePaths=" + place.state_dir.string() + " /tmp");
   }
   return out;
+}
+
+// The operator's unit always serves, the package's only with the usual program and folders.
+bool has_unit(const ControllerPlace& place) {
+  std::error_code ec;
+  if (fs::exists(fs::path("/etc/systemd/system") / kUnitName, ec)) return true;
+  const auto installed = read_file(fs::path("/usr/lib/systemd/system") / kUnitName);
+  return installed && (*installed != kUnitText || *installed == unit_text(place));
 }
 
 // The daemon's own check of a configuration: that of the place, or a draft of it.
@@ -313,7 +313,7 @@ Status start_by_systemd(const ControllerPlace& place, std::vector<std::string>& 
       return fail(made.error());
     done.push_back("made the group clusterctl");
   }
-  if (!has_unit()) {
+  if (!has_unit(place)) {
     const fs::path file = fs::path("/etc/systemd/system") / kUnitName;
     if (auto written = write_file_atomic(file, unit_text(place), 0644); !written) return written;
     done.push_back("wrote " + file.string());

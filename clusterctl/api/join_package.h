@@ -1,0 +1,26 @@
+// The Debian packages that a controller offers to new machines, and the script that installs one
+// and joins. Any thread.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "api/http.h"
+#include "base/files.h"
+
+namespace clusterctl::api {
+
+struct PackageOffer {
+  fs::path folder;  // holds clusterctl_<version>+deb<release>_<architecture>.deb
+  // Returns the key of the TLS listener as curl pins it. Empty: there is no such listener.
+  std::function<std::string()> key_pin;
+};
+
+// Returns the pin for the line that installs, or "" when no package can be offered.
+std::string install_pin(const PackageOffer& offer);
+// Answers GET /v1/join/install.
+Result<Response> install_script(const PackageOffer& offer, const Request& request);
+// Answers GET /v1/join/package?system=deb12_amd64.
+Result<Response> package_file(const PackageOffer& offer, const Request& request);
+
+}  // namespace clusterctl::api

@@ -1,0 +1,37 @@
+"""The Debian package holds what a controller needs and no configuration. tests/lab/test_package.py installs it."""
+
+import gzip
+import re
+import subprocess
+
+import pytest
+
+from harness import BINARY, TOP
+
+
+def output(*command):
+    return subprocess.check_output(command, text=True).strip()
+
+
+@pytest.mark.speed
+def test_what_the_package_holds(tmp_path):
+    package = output(TOP / "scripts/package", "--program", BINARY, "--output", tmp_path, "--version", "7.1")
+    assert re.fullmatch(r"7\.1\+deb\w+", output("dpkg-deb", "-f", package, "Version"))
+    needs, recommends = (output("dpkg-deb", "-f", package, field) for field in ("Depends", "Recommends"))
+    assert "libsqlite3" in needs and "ansible" not in needs and "ansible-core" in recommends
+    root = tmp_path / "root"
+    output("dpkg-deb", "-x", package, root)
+    assert not (root / "etc").exists() and len(list(root.rglob("systemd/system/clusterctl.service"))) == 1
+    for name in ("playbooks", "roles", "ansible.cfg"):
+        assert output("diff", "-r", "-x", "__pycache__", TOP / name, root / "usr/share/clusterctl" / name) == ""
+    for words in (["node", "commission"], ["apply"], ["serve"], []):
+        page = root / "usr/share/man/man1" / ("-".join(["clusterctl", *words[:1]]) + ".1.gz")
+        text = gzip.decompress(page.read_bytes()).decode().replace("\\-", "-")
+        options = set(re.findall(r"--[a-z-]+", output(BINARY, *words, "--help"))) - {"--help"}
+        assert options and {option for option in options if option not in text} == set()
+
+
+@pytest.mark.parametrize("words", [["--version", "v 1"], ["--version"], ["--program", "/nowhere"], ["fast"]])
+def test_wrong_words_get_one_line(words):
+    done = subprocess.run([TOP / "scripts/package", *words], capture_output=True, text=True, check=False)
+    assert (done.returncode, done.stdout, len(done.stderr.splitlines())) == (64, "", 1)
