@@ -11,6 +11,7 @@
 
 #include "ansible/private_key.h"
 #include "ansible/version.h"
+#include "backup/places.h"
 #include "base/json.h"
 #include "base/process.h"
 #include "base/strings.h"
@@ -131,6 +132,7 @@ bool ansible_looks_for_python(const DaemonConfig& config) {
 std::vector<fs::path> own_files(const DaemonConfig& config) {
   std::vector<fs::path> out{config.state_dir, config.file, config.token_file, config.tls_key,
                             config.ssh_private_key};
+  out.emplace_back(backup::kGuardedDir);
   for (const notify::Receiver& receiver : config.receivers) out.push_back(receiver.secret_file);
   return out;
 }

@@ -15,6 +15,7 @@
 #include "api/compat/compat.h"
 #include "api/meters.h"
 #include "api/resources.h"
+#include "backup/places.h"
 #include "base/log.h"
 #include "base/service_manager.h"
 #include "base/strings.h"
@@ -64,6 +65,7 @@ class Daemon {
     if (auto ok = make_dirs(config_.state_dir, 0700); !ok) return ok;
     if (auto ok = check_state_dir(config_.state_dir); !ok) return ok;
     if (auto ok = open_store(); !ok) return ok;
+    isolate_trial();
     if (auto ok = open_catalog(); !ok) return ok;
     if (auto ok = check_programs(config_); !ok) return ok;
     ways_in_ = std::make_unique<WaysIn>(config_, clock_);
@@ -76,7 +78,7 @@ class Daemon {
     auto version = ansible_version(config_);
     for (const auto& warning : ansible_warnings(config_, version)) log::warn("{}", warning);
     about_ = {CLUSTERCTL_VERSION, version.value_or("not found"), config_.playbooks.string(),
-              ways_in_->fingerprint(), [this] { return ways_in_->problems(); }};
+              ways_in_->fingerprint(), [this] { return problems(); }};
     about_.packages = {offered_packages(config_), [this] { return ways_in_->key_pin(); }};
     return open_listeners();
   }
@@ -93,6 +95,26 @@ class Daemon {
   }
 
  private:
+  // A trial copy has the configuration of the live controller, and may run beside it.
+  void isolate_trial() {
+    trial_ = ::access(backup::trial_marker(config_.state_dir).c_str(), F_OK) == 0;
+    if (!trial_) return;
+    config_.unix_socket = backup::trial_socket(config_.state_dir);
+    config_.unix_group.clear();
+    config_.tcp_host.clear();
+    config_.monitor_enabled = false;
+    config_.receivers.clear();
+  }
+
+  std::vector<Problem> problems() const {
+    auto out = ways_in_->problems();
+    if (trial_) {
+      out.push_back({"trial", "this is a trial copy: it shows the cluster at the time of a backup",
+                     "ask the live controller for the present state", ""});
+    }
+    return out;
+  }
+
   Status open_store() {
     auto store = store::open_sqlite_store(config_.state_dir / "clusterctl.db");
     if (!store) return fail(store.error());
@@ -165,6 +187,8 @@ class Daemon {
   Result<controller::Settings> controller_settings() const {
     controller::Settings out;
     out.cluster_name = config_.cluster_name;
+    out.trial = trial_;
+    out.restored = ::access(backup::restored_marker(config_.state_dir).c_str(), F_OK) == 0;
     auto policy = first_policy(config_.state_dir);
     if (!policy) return fail(policy.error());
     out.accept_policy = std::move(*policy);
@@ -199,6 +223,8 @@ class Daemon {
     controller_ = std::make_unique<controller::Controller>(controller::Deps{
         *store_, *runs_, *catalog_, clock_, ids_, std::move(*variables), std::move(*settings)});
     if (auto ok = controller_->start(); !ok) return ok;
+    if (trial_) return {};
+    ::unlink(backup::restored_marker(config_.state_dir).c_str());
     ::unlink(new_cluster_file(config_.state_dir).c_str());  // there is a cluster now
     log_keeper_ = std::make_unique<controller::LogKeeper>(
         *controller_,
@@ -260,6 +286,7 @@ class Daemon {
   }
 
   DaemonConfig config_;
+  bool trial_ = false;
   SystemClock clock_;
   RandomIds ids_;
   api::About about_;

@@ -122,6 +122,8 @@ Tree make_tree() {
   tree.nouns.push_back(context_noun());
   tree.commands.push_back(make_status());
   tree.commands.push_back(make_events());
+  tree.commands.push_back(make_backup());
+  tree.commands.push_back(make_restore());
   tree.commands.push_back(make_version());
   tree.commands.push_back(make_completion());
   tree.commands.push_back(make_discover());

@@ -103,6 +103,8 @@ CommandPtr make_apply();
 Noun manager_noun();
 Noun service_noun();
 Noun cluster_noun();
+CommandPtr make_backup();
+CommandPtr make_restore();
 CommandPtr make_status();
 CommandPtr make_version();
 CommandPtr make_events();

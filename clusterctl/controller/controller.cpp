@@ -57,6 +57,11 @@ Controller::~Controller() {
 }
 
 Status Controller::commit(Change change) {
+  if (deps_.settings.trial) {
+    return fail(Code::kForbidden, "trial",
+                "this daemon shows a trial copy of a backup and changes nothing",
+                "ask the live controller, or restore the backup without --trial");
+  }
   const auto managers = derive(change);
   change.history = history_of(*state(), change);
   const auto ended = Tallies::of(*state(), change);

@@ -47,6 +47,10 @@ struct Settings {
   // digits (empty: it has none).
   std::string ssh_public_key, ca_fingerprint;
   std::chrono::milliseconds store_retry{1000};  // after the store refused a step
+  // This is the first start after a restore, which pauses all unfinished jobs.
+  bool restored = false;
+  // The state is a trial copy of a backup: no job runs and every change is refused.
+  bool trial = false;
 };
 
 struct Deps {

@@ -17,11 +17,27 @@
 #include "plan/kinds.h"
 
 namespace clusterctl::controller {
+namespace {
+
+// The old controller may have finished these jobs after the backup was made. A reboot or a removal
+// must not be repeated unless the operator asks for it.
+void pause_restored_jobs(const State& restored, Change& change) {
+  for (const auto& [id, stored] : restored.jobs) {
+    if (job::is_final(stored->state) || stored->cancel_requested) continue;
+    job::Job& job = change.jobs[id] = *stored;
+    job.pause.requested = true;
+    ++job.resource_version;
+    change.events.push_back({0, {}, "job.paused", "", id, "pause requested by a restore"});
+  }
+}
+
+}  // namespace
 
 Status Controller::start() {
   {
     MutexLock lock(mutex_);
     if (auto done = writer_.load(); !done) return done;
+    if (deps_.settings.trial) return {};
     if (auto done = first_start(); !done) return done;
     const auto now = state();
     for (const auto& [id, job] : now->jobs) {
@@ -51,6 +67,7 @@ Status Controller::first_start() {
        "",
        "",
        fmt::format("{} nodes, {} jobs", state()->fleet->nodes.size(), state()->jobs.size())});
+  if (deps_.settings.restored) pause_restored_jobs(*state(), change);
   return commit(std::move(change));
 }
 

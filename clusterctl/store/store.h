@@ -58,4 +58,10 @@ std::unique_ptr<Store> make_memory_store();
 // damaged file ("damaged"). An older schema is copied beside and migrated.
 Result<std::unique_ptr<Store>> open_sqlite_store(const fs::path& file);
 
+// Writes a checked copy, as one new file, with every commit that returned before the call. Another
+// process may have the store open. This process must not: it would lose its locks on the file.
+Status copy_sqlite_store(const fs::path& file, const fs::path& copy);
+// Checks and migrates a copy as open_sqlite_store does, and merges its write-ahead log into it.
+Status check_sqlite_copy(const fs::path& copy);
+
 }  // namespace clusterctl::store

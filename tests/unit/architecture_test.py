@@ -10,9 +10,10 @@ import pytest
 TOP = pathlib.Path(__file__).resolve().parents[2] / "clusterctl"
 
 # Dependencies point to a lower number, or to a room of the same number without a cycle. The command line is a client: it shares
-# nothing with the daemon but `base`.
-LAYERS = {"base": 0, "access": 1, "fleet": 1, "catalog": 1, "ansible": 1, "plan": 2, "run": 2, "store": 3, "job": 3, "monitor": 3, "notify": 3, "controller": 4, "api": 5}
-CLIENT_LAYERS = {"base": 0, "access": 1, "client": 1, "inventory": 1, "cli": 2}
+# nothing with the daemon but `base`, and reaches copies of the store only through `backup`.
+LAYERS = {"base": 0, "access": 1, "fleet": 1, "catalog": 1, "ansible": 1, "plan": 2, "run": 2, "store": 3, "job": 3, "monitor": 3, "notify": 3,
+          "backup": 3, "controller": 4, "api": 5}
+CLIENT_LAYERS = {"base": 0, "access": 1, "client": 1, "inventory": 1, "backup": 1, "cli": 2}
 
 # Where the headers of a library may be included. A new library starts with a line here and one in docs/dependencies.md.
 THIRD_PARTY = {

@@ -240,6 +240,17 @@ version:
   json: ["version"]
   refuse: ["version x"]
   complete: ["ver"]
+backup:
+  show: ["backup {dir}/b.tar --config {dir}/clusterctl.yml --state-dir {dir}/state"]
+  refuse: ["backup", "backup {dir}/b.tar --config {dir}/clusterctl.yml --state-dir {dir}/state",
+           "backup {dir}/c.tar --config {dir}/clusterctl.yml --state-dir {dir}/none", "backup {dir}/c.tar --server unix:{dir}/c.sock"]
+  complete: ["backup ", "backup --no"]
+restore:
+  show: ["restore {dir}/b.tar --trial {dir}/trial"]
+  refuse: ["restore", "restore {dir}/b.tar --trial {dir}/trial", "restore {dir}/b.tar --trial {dir}/t --state-dir {dir}/s",
+           "restore {dir}/none.tar --trial {dir}/t", "restore {dir}/clusterctl.yml --trial {dir}/t",
+           "restore {dir}/b.tar --config {dir}/clusterctl.yml --state-dir {dir}/state"]
+  complete: ["restore ", "restore --tr"]
 completion:
   show: ["completion bash", "completion zsh", "completion fish"]
   refuse: ["completion", "completion tcsh"]

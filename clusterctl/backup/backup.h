@@ -1,0 +1,47 @@
+// Backup and restore of the controller's state, keys and configuration (docs/backup.md). Both work
+// on local files with the caller's rights and never talk to a daemon. One thread.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "base/clock.h"
+#include "base/files.h"
+#include "base/json.h"
+
+namespace clusterctl::backup {
+
+// All paths of a request are absolute and normal, without a slash at the end.
+struct SaveRequest {
+  fs::path archive;
+  fs::path config;     // empty: the daemon runs without a configuration
+  fs::path state_dir;  // empty: the one that the configuration names, or the default
+  bool logs = true;
+  std::string version;
+  Time now;
+};
+
+struct Saved {
+  fs::path state_dir;
+  bool has_ssh_key = false;
+};
+
+// Writes a new archive with mode 0600. It appears whole or not at all.
+Result<Saved> save(const SaveRequest& request);
+
+struct RestoreRequest {
+  fs::path archive, config, state_dir;
+  bool trial = false;
+  std::function<std::string(const Json&)> to_yaml;  // for a configuration whose paths change
+};
+
+struct Restored {
+  std::string created;  // the time of the backup, RFC 3339
+  bool paths_changed = false;
+};
+
+// Writes only into the state directory and beside the configuration, and replaces no file. After an
+// Error, everything that it created is removed.
+Result<Restored> restore(const RestoreRequest& request);
+
+}  // namespace clusterctl::backup

@@ -1,0 +1,33 @@
+// The files and folders that one command has created. They are removed at its end unless it calls
+// keep(), so a command that fails leaves nothing behind. One thread.
+#pragma once
+
+#include <string_view>
+#include <vector>
+
+#include "base/files.h"
+
+namespace clusterctl::backup {
+
+class NewPaths {
+ public:
+  NewPaths() = default;
+  ~NewPaths();
+  NewPaths(const NewPaths&) = delete;
+  NewPaths& operator=(const NewPaths&) = delete;
+
+  // Creates the folder and its parents, as far as they are missing.
+  Status folder(const fs::path& path, mode_t mode);
+  // Creates a private folder in `parent`. It is removed at the end even after keep().
+  Result<fs::path> scratch(const fs::path& parent);
+  Status file(const fs::path& path, std::string_view content, mode_t mode);
+  Status move(const fs::path& from, const fs::path& to);
+  void keep();
+
+ private:
+  fs::path scratch_;
+  std::vector<fs::path> trees_;    // are removed with their content
+  std::vector<fs::path> folders_;  // are removed only if empty: others may have used them
+};
+
+}  // namespace clusterctl::backup

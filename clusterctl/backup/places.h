@@ -1,0 +1,26 @@
+// The paths on which backup, restore and the daemon agree. Any thread.
+#pragma once
+
+#include "base/files.h"
+
+namespace clusterctl::backup {
+
+inline constexpr const char* kDefaultStateDir = "/var/lib/clusterctl";
+// The daemon refuses variables that would copy a file from this folder to a node.
+inline constexpr const char* kGuardedDir = "/var/backups/clusterctl";
+
+// The daemon that finds this file pauses all unfinished jobs and then removes it.
+inline fs::path restored_marker(const fs::path& state_dir) {
+  return state_dir / "restored";
+}
+
+// The daemon that finds this file only shows the state, on trial_socket().
+inline fs::path trial_marker(const fs::path& state_dir) {
+  return state_dir / "trial";
+}
+
+inline fs::path trial_socket(const fs::path& state_dir) {
+  return state_dir / "trial.sock";
+}
+
+}  // namespace clusterctl::backup

@@ -1,0 +1,226 @@
+// Restores a backup. It is unpacked and checked in a scratch folder before anything is moved to its
+// place. The scratch folder lies inside the state directory, which may be a mount point.
+#include <fmt/format.h>
+#include <sys/stat.h>
+
+#include <cerrno>
+#include <set>
+
+#include "backup/archive.h"
+#include "backup/backup.h"
+#include "backup/contents.h"
+#include "backup/new_paths.h"
+#include "backup/places.h"
+#include "base/strings.h"
+#include "store/store.h"
+
+namespace clusterctl::backup {
+namespace {
+
+// The manifest tells when the backup was made and where its files were.
+struct Manifest {
+  std::string created;
+  fs::path config, state_dir;
+};
+
+fs::path daemon_lock(const fs::path& state_dir) {
+  return state_dir / (std::string(kStoreFile) + ".lock");
+}
+
+tl::unexpected<Error> too_new(const fs::path& archive) {
+  return fail(Code::kRefused, "newer_format",
+              fmt::format("the backup {} was written by a newer clusterctl", archive.string()),
+              fmt::format("install the version that this shows: tar -xOf {} {}", archive.string(),
+                          kManifest));
+}
+
+Result<Manifest> read_manifest(ArchiveReader& in, const fs::path& archive) {
+  const auto first = in.next();
+  if (!first || !*first || (*first)->name != kManifest) {
+    return fail(Code::kRefused, "foreign_file",
+                fmt::format("{} is not a backup of clusterctl", archive.string()),
+                "name a file that clusterctl backup wrote; decompress or decrypt it first");
+  }
+  const auto json = parse_json_object((*first)->content, kManifest);
+  const int64_t format = json ? get_int(*json, "format").value_or(0) : 0;
+  if (format < 1) return damaged_archive(archive, "its manifest cannot be read");
+  if (format > kFormat) return too_new(archive);
+  const auto text = [&](std::string_view key) { return get_string(*json, key).value_or(""); };
+  return Manifest{text("created"), text("config"), text("state_dir")};
+}
+
+Status check_no_daemon(const fs::path& state_dir) {
+  if (!FileLock::held(daemon_lock(state_dir))) return {};
+  return fail(Code::kConflict, "second_daemon",
+              fmt::format("a daemon is running on {}", state_dir.string()),
+              "stop it first, or look at the backup beside it: --trial with a new folder");
+}
+
+Status check_empty(const fs::path& state_dir) {
+  std::error_code ec;
+  for (fs::directory_iterator it(state_dir, ec), end; !ec && it != end; it.increment(ec)) {
+    if (it->path().filename() == "lost+found") continue;
+    return fail(Code::kConflict, "exists",
+                fmt::format("the state directory {} is not empty", state_dir.string()),
+                "move it away first: a restore replaces nothing");
+  }
+  errno = ec.value();
+  return ec && errno != ENOENT ? fail(errno_error("list", state_dir)) : Status();
+}
+
+bool has_content(const fs::path& file, const std::string& content) {
+  std::error_code ec;
+  if (!fs::is_regular_file(file, ec)) return false;
+  const auto there = read_file(file);
+  return there && *there == content;
+}
+
+class Restorer {
+ public:
+  Restorer(const RestoreRequest& request, Manifest from) : to_(request), from_(std::move(from)) {}
+
+  Result<Restored> run(ArchiveReader& in) {
+    Status done = created_.folder(to_.state_dir, 0700);
+    // The lock keeps a daemon and a second restore out until all is in place.
+    if (done) done = created_.file(daemon_lock(to_.state_dir), "", 0600);
+    if (!done) return fail(done.error());
+    const auto lock = FileLock::acquire(daemon_lock(to_.state_dir));
+    if (!lock) return fail(lock.error());
+    const auto scratch = created_.scratch(to_.state_dir);
+    if (!scratch) return fail(scratch.error());
+    scratch_ = *scratch;
+    done = unpack(in);
+    if (done) done = check_store();
+    if (done) done = place_state();
+    // The configuration comes last, because the service cannot start without it.
+    if (done) done = place_config();
+    if (!done) return fail(done.error());
+    if (::chmod(to_.state_dir.c_str(), 0700) != 0)
+      return fail(errno_error("protect", to_.state_dir));
+    created_.keep();
+    return Restored{from_.created, paths_changed_};
+  }
+
+ private:
+  Status unpack(ArchiveReader& in) const {
+    std::set<fs::path> folders;
+    for (;;) {
+      const auto member = in.next();
+      if (!member) return fail(member.error());
+      if (!*member) break;
+      const auto& [name, content] = **member;
+      std::error_code ec;
+      if (!is_member_name(name) || fs::exists(scratch_ / name, ec))
+        return damaged_archive(to_.archive, fmt::format("\"{}\" does not belong in it", name));
+      fs::path folder = scratch_;
+      for (const fs::path& part : fs::path(name).parent_path()) {
+        folders.insert(folder /= part);
+        if (auto ok = make_dirs(folder, 0700); !ok) return ok;
+      }
+      if (auto ok = create_file(scratch_ / name, content, 0600); !ok) return ok;
+    }
+    for (const fs::path& folder : folders) {
+      if (auto ok = sync_dir(folder); !ok) return ok;
+    }
+    return {};
+  }
+
+  Status check_store() const {
+    const fs::path file = scratch_ / "state" / kStoreFile;
+    std::error_code ec;
+    if (fs::is_empty(file, ec) || ec) return damaged_archive(to_.archive, "it has no store");
+    Status ok = store::check_sqlite_copy(file);
+    const std::string reason = ok ? "" : ok.error().reason;
+    if (reason == "newer_schema") return too_new(to_.archive);
+    if (reason == "damaged" || reason == "foreign_file")
+      return damaged_archive(to_.archive, "its store fails the check");
+    return ok;
+  }
+
+  // The store comes last, so that a killed restore never leaves it without its marker and keys.
+  Status place_state() {
+    const auto marker = to_.trial ? trial_marker(to_.state_dir) : restored_marker(to_.state_dir);
+    if (auto ok = created_.file(marker, "", 0600); !ok) return ok;
+    std::vector<const char*> entries(kStateEntries.begin(), kStateEntries.end());
+    entries.push_back("runs");
+    entries.push_back(kStoreFile);
+    for (const char* entry : entries) {
+      std::error_code ec;
+      if (!fs::exists(scratch_ / "state" / entry, ec)) continue;
+      if (auto ok = created_.move(scratch_ / "state" / entry, to_.state_dir / entry); !ok)
+        return ok;
+    }
+    return {};
+  }
+
+  Status place_config() {
+    const auto text = read_file(scratch_ / kConfigMember);
+    const auto saved = text ? parse_config(*text, kConfigMember) : fail(text.error());
+    if (!saved) return damaged_archive(to_.archive, "its configuration cannot be read");
+    if (auto ok = created_.folder(to_.config.parent_path(), 0755); !ok) return ok;
+    Json config = *saved;
+    if (get_string(config, "state_dir", kDefaultStateDir).value_or("") != to_.state_dir.string())
+      config["state_dir"] = to_.state_dir.string();
+    for (const NamedFile& file : named_files(*saved)) {
+      const auto path = place_key(file);
+      if (!path) return fail(path.error());
+      config[file.pointer] = path->string();
+    }
+    paths_changed_ = config != *saved;
+    return place_file(to_.config, paths_changed_ ? to_.to_yaml(config) : *text, 0640);
+  }
+
+  // Returns where the file is now. The archive does not get to choose a folder to write in.
+  Result<fs::path> place_key(const NamedFile& file) {
+    const std::string member = (scratch_ / "keys" / file.setting).string();
+    const auto content = read_file(member);
+    const fs::path in_state = path_below(from_.state_dir, file.path);
+    if (!in_state.empty() && (!content || has_content(to_.state_dir / in_state, *content)))
+      return to_.state_dir / in_state;
+    const fs::path name = path_below(from_.config.parent_path(), file.path);
+    const bool same_place = to_.config == from_.config && !to_.trial;
+    if (same_place && content && has_content(file.path, *content)) return file.path;
+    const bool beside = !name.empty() && !name.has_parent_path();
+    fs::path path = to_.config.parent_path() / (beside ? name : fs::path(file.setting));
+    Status done = content ? place_file(path, *content, 0600) : Status();
+    for (const char* suffix : kKeySuffixes) {
+      const auto more = read_file(member + suffix);
+      if (done && more) done = place_file(path.string() + suffix, *more, 0644);
+    }
+    if (!done) return fail(done.error());
+    return path;
+  }
+
+  // A machine that has lost only its state still has these files.
+  Status place_file(const fs::path& file, const std::string& content, mode_t mode) {
+    if (has_content(file, content)) return {};
+    Status ok = created_.file(file, content, mode);
+    if (ok || ok.error().reason != "exists") return ok;
+    return fail(Code::kConflict, "exists",
+                fmt::format("{} exists and differs from the backup", one_line(file.string())),
+                "move it away first: a restore replaces nothing");
+  }
+
+  const RestoreRequest& to_;
+  const Manifest from_;
+  NewPaths created_;
+  fs::path scratch_;
+  bool paths_changed_ = false;
+};
+
+}  // namespace
+
+Result<Restored> restore(const RestoreRequest& request) {
+  auto in = ArchiveReader::open(request.archive);
+  if (!in) return fail(in.error());
+  auto manifest = read_manifest(*in, request.archive);
+  if (!manifest) return fail(manifest.error());
+  Status free = check_no_daemon(request.state_dir);
+  // The original must not work on the same nodes. Only one on this machine can be noticed.
+  if (free && !request.trial) free = check_no_daemon(manifest->state_dir);
+  if (free) free = check_empty(request.state_dir);
+  if (!free) return fail(free.error());
+  return Restorer(request, std::move(*manifest)).run(*in);
+}
+
+}  // namespace clusterctl::backup

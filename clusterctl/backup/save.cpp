@@ -1,0 +1,172 @@
+// Writes a backup. The store is copied first: keys and logs exist before a record relies on them,
+// so the files that are read afterwards hold all that the copy needs.
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <optional>
+
+#include "backup/archive.h"
+#include "backup/backup.h"
+#include "backup/contents.h"
+#include "backup/new_paths.h"
+#include "backup/places.h"
+#include "base/strings.h"
+#include "base/time.h"
+#include "store/store.h"
+
+namespace clusterctl::backup {
+namespace {
+
+constexpr int kLockTries = 60;  // each waits for a second
+
+// Lists a folder without the locks and temporary files of the daemon and of Ansible.
+Result<std::vector<std::string>> lasting_entries(const fs::path& folder) {
+  std::vector<std::string> out;
+  std::error_code ec;
+  for (fs::directory_iterator it(folder, ec), end; !ec && it != end; it.increment(ec)) {
+    const std::string name = it->path().filename().string();
+    if (!name.starts_with('.') && !name.ends_with(".ansible_lockfile")) out.push_back(name);
+  }
+  errno = ec.value();
+  if (ec && errno != ENOENT) return fail(errno_error("list", folder));
+  std::sort(out.begin(), out.end());
+  return out;
+}
+
+// Playbooks change the files of a certificate authority under this lock (clusterctl_ca.py).
+Result<std::optional<FileLock>> lock_authority(const fs::path& folder) {
+  std::error_code ec;
+  if (!fs::exists(folder / ".lock", ec)) return std::optional<FileLock>();
+  for (int i = 1;; ++i) {
+    auto lock = FileLock::acquire(folder / ".lock");
+    if (lock) return std::optional<FileLock>(std::move(*lock));
+    if (lock.error().reason != "locked" || i == kLockTries) return fail(lock.error());
+  }
+}
+
+// A file that is missing is left out: the daemon removes old logs at any time.
+Status add_if_there(ArchiveWriter& out, const std::string& name, const fs::path& file) {
+  std::error_code ec;
+  const auto status = fs::status(file, ec);
+  if (status.type() == fs::file_type::not_found) return {};
+  if (fs::is_other(status) || !is_member_name(name)) {
+    return fail(Code::kRefused, "not_a_file",
+                fmt::format("{} is not a regular file with a plain name", one_line(file.string())),
+                "move it away");
+  }
+  const auto content = read_file(file, kMaxMemberBytes);
+  if (content) return out.add(name, *content);
+  return content.error().code == Code::kNotFound ? Status() : fail(content.error());
+}
+
+Status add_tree(ArchiveWriter& out, const fs::path& name, const fs::path& path) {
+  std::error_code ec;
+  if (!fs::is_directory(path, ec)) return add_if_there(out, name, path);
+  const auto lock = lock_authority(path);
+  if (!lock) return fail(lock.error());
+  const auto entries = lasting_entries(path);
+  if (!entries) return fail(entries.error());
+  for (const std::string& entry : *entries) {
+    if (auto ok = add_tree(out, name / entry, path / entry); !ok) return ok;
+  }
+  return {};
+}
+
+Status add_logs(ArchiveWriter& out, const fs::path& state_dir) {
+  const auto runs = lasting_entries(state_dir / "runs");
+  if (!runs) return fail(runs.error());
+  for (const std::string& run : *runs) {
+    for (const char* file : kRunFiles) {
+      const fs::path log = fs::path("runs") / run / file;
+      if (auto ok = add_if_there(out, "state" / log, state_dir / log); !ok) return ok;
+    }
+  }
+  return {};
+}
+
+Status add_state(ArchiveWriter& out, const fs::path& state_dir, const fs::path& scratch) {
+  const fs::path top = "state", file = state_dir / kStoreFile, copy = scratch / kStoreFile;
+  if (auto ok = store::copy_sqlite_store(file, copy); !ok) {
+    Error error = ok.error();
+    // A fault that was found in the copy is one of the original.
+    if (error.message.starts_with(copy.string()))
+      error.message.replace(0, copy.string().size(), file.string());
+    return fail(std::move(error));
+  }
+  if (auto ok = add_if_there(out, top / kStoreFile, copy); !ok) return ok;
+  for (const char* entry : kStateEntries) {
+    if (auto ok = add_tree(out, top / entry, state_dir / entry); !ok) return ok;
+  }
+  return {};
+}
+
+Status add_keys(ArchiveWriter& out, const Json& config) {
+  for (const NamedFile& file : named_files(config)) {
+    // The daemon makes its token only when it listens on TCP.
+    if (file.setting != "auth.token_file" && ::access(file.path.c_str(), R_OK) != 0) {
+      Error error = errno_error("read", file.path);
+      error.hint = fmt::format("put the file back, or correct {}", file.setting);
+      return fail(std::move(error));
+    }
+    const std::string name = "keys/" + file.setting;
+    if (auto ok = add_if_there(out, name, file.path); !ok) return ok;
+    for (const char* suffix : kKeySuffixes) {
+      if (auto ok = add_if_there(out, name + suffix, file.path.string() + suffix); !ok) return ok;
+    }
+  }
+  return {};
+}
+
+Status check_save(const fs::path& archive, const fs::path& state_dir) {
+  std::error_code ec;
+  if (!fs::exists(state_dir / kStoreFile, ec) && !ec) {
+    return fail(Code::kNotFound, "no_state",
+                fmt::format("{} holds no state of a controller", state_dir.string()),
+                "run this on the controller, with the --config and --state-dir of its daemon");
+  }
+  if (fs::exists(fs::symlink_status(archive, ec))) {
+    return fail(Code::kConflict, "exists", fmt::format("{} exists already", archive.string()),
+                "name a new file");
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<Saved> save(const SaveRequest& request) {
+  const auto text = request.config.empty() ? Result<std::string>("") : read_file(request.config);
+  if (!text) return fail(text.error());
+  const auto config = parse_config(*text, request.config);
+  if (!config) return fail(config.error());
+  const auto configured = get_string(*config, "state_dir", kDefaultStateDir);
+  if (!configured) return fail(configured.error());
+  const fs::path state_dir = request.state_dir.empty() ? fs::path(*configured) : request.state_dir;
+  if (auto ok = check_save(request.archive, state_dir); !ok) return fail(ok.error());
+
+  NewPaths created;
+  if (auto ok = created.folder(request.archive.parent_path(), 0700); !ok) return fail(ok.error());
+  const auto scratch = created.scratch(request.archive.parent_path());
+  if (!scratch) return fail(scratch.error());
+  const fs::path partial = *scratch / "backup.tar";
+  auto out = ArchiveWriter::create(partial, request.now);
+  if (!out) return fail(out.error());
+  const Json manifest{{"format", kFormat},
+                      {"version", request.version},
+                      {"created", format_time(request.now)},
+                      {"config", request.config.string()},
+                      {"state_dir", state_dir.string()}};
+  Status done = out->add(kManifest, dump_json(manifest, 2) + "\n");
+  if (done) done = out->add(kConfigMember, *text);
+  if (done) done = add_state(*out, state_dir, *scratch);
+  if (done) done = add_keys(*out, *config);
+  if (done && request.logs) done = add_logs(*out, state_dir);
+  if (done) done = out->finish();
+  if (done) done = created.move(partial, request.archive);
+  if (!done) return fail(done.error());
+  created.keep();
+  return Saved{state_dir, config->contains(Json::json_pointer("/ssh/private_key"))};
+}
+
+}  // namespace clusterctl::backup

@@ -1,0 +1,187 @@
+// The commands `backup` and `restore`. They work on the files of this machine and ask no daemon.
+#include "backup/backup.h"
+
+#include <fmt/format.h>
+
+#include "backup/contents.h"
+#include "backup/places.h"
+#include "cli/command.h"
+#include "cli/machine/controller_files.h"
+#include "cli/session.h"
+#include "cli/text.h"
+#include "inventory/inventory.h"
+
+namespace clusterctl::cli {
+namespace {
+
+// Returns the absolute, normal path without a slash at its end. An empty path stays empty.
+fs::path normal_path(const std::string& given) {
+  std::error_code ec;
+  const fs::path path = fs::absolute(given, ec).lexically_normal();
+  return path.has_filename() ? path : path.parent_path();
+}
+
+Status check_local_archive(const Session& session, const std::string& file) {
+  if (!session.given.servers.empty()) {
+    return fail(Code::kInvalid, "usage", "this command works on the files of this machine",
+                "run it on the controller, without --server");
+  }
+  if (file == "-" || file.ends_with('/'))
+    return fail(Code::kInvalid, "usage", "a backup is a regular file", "give its name");
+  return {};
+}
+
+// Errors of the file system come without advice, and may name a temporary file.
+tl::unexpected<Error> with_file_advice(Error error, const std::string& target) {
+  if (error.reason == "no_space") {
+    error.message = fmt::format("cannot write {}: the disk is full", target);
+    error.hint = "free some space, or choose another disk; nothing was changed";
+  } else if (error.code == Code::kForbidden) {
+    error.hint = "run it as root or as the daemon's user, on a disk that can be written";
+  } else if (error.hint.empty()) {
+    error.hint = "check that path and try again; nothing was changed";
+  }
+  return fail(std::move(error));
+}
+
+void warn_if_unguarded(Session& session, const fs::path& path) {
+  if (!backup::path_below(backup::kGuardedDir, path).empty()) return;
+  session.note(fmt::format(
+      "warning: {} holds all keys; on a controller keep it in {}, where users of the API cannot "
+      "have it copied to a node",
+      path.string(), backup::kGuardedDir));
+}
+
+class BackupCommand final : public Command {
+ public:
+  BackupCommand() : Command("backup", "Save this controller's state, keys and configuration") {
+    needs_server = false;
+    details = fmt::format(
+        "Run it as root on the controller. The daemon may be running or stopped, and jobs go on.\n"
+        "FILE is a tar archive with mode 0600. It is not encrypted and gives root on every node.\n"
+        "Example: clusterctl backup {}/$(date +%F).tar",
+        backup::kGuardedDir);
+  }
+
+  void options(Options& o) override {
+    o.argument("FILE", file_, "the archive to write; it must not exist");
+    o.value("--config", "FILE", config_,
+            fmt::format("the daemon's configuration; default {}", kDefaultConfig));
+    o.value("--state-dir", "DIR", state_dir_,
+            "the daemon's state directory; default: the one in the configuration");
+    o.flag("--no-logs", no_logs_, "leave out the logs of jobs");
+  }
+
+  Result<int> run(Session& session) override {
+    if (auto ok = check_local_archive(session, file_); !ok) return fail(ok.error());
+    std::error_code ec;
+    if (config_.empty() && (fs::exists(kDefaultConfig, ec) || ec)) config_ = kDefaultConfig;
+    const std::string file = normal_path(file_).string();
+    const auto saved = backup::save({file, normal_path(config_), normal_path(state_dir_), !no_logs_,
+                                     session.version, session.today()});
+    if (!saved) return with_file_advice(saved.error(), file);
+    if (!saved->has_ssh_key)
+      session.note("warning: the backup has no SSH key, because ssh.private_key is not set");
+    warn_if_unguarded(session, file);
+    if (session.structured()) {
+      session.data({{"file", file}, {"state_dir", saved->state_dir.string()}});
+    } else if (session.names_only()) {
+      session.line(file);
+    } else {
+      session.line(fmt::format("saved {} with its keys and configuration to {}",
+                               saved->state_dir.string(), file));
+    }
+    return kExitOk;
+  }
+
+ private:
+  std::string file_, config_, state_dir_;
+  bool no_logs_ = false;
+};
+
+class RestoreCommand final : public Command {
+ public:
+  RestoreCommand() : Command("restore", "Make this machine the controller that a backup holds") {
+    needs_server = false;
+    details = fmt::format(
+        "Run it as root, after the old controller has stopped. It replaces no file and starts no "
+        "daemon.\n"
+        "Jobs that were running a playbook end as interrupted, and other unfinished jobs are "
+        "paused.\n"
+        "A --trial copy is safe beside the live controller: its daemon only shows what the backup "
+        "holds.\n"
+        "Example: clusterctl restore {0}/monday.tar --trial {0}/trial",
+        backup::kGuardedDir);
+  }
+
+  void options(Options& o) override {
+    o.argument("FILE", file_, "an archive that clusterctl backup wrote");
+    o.value("--config", "FILE", config_,
+            fmt::format("where the configuration goes, with the keys beside it; default {}",
+                        kDefaultConfig));
+    o.value("--state-dir", "DIR", state_dir_,
+            fmt::format("where the state goes; it must be empty or missing; default {}",
+                        backup::kDefaultStateDir));
+    o.value("--trial", "DIR", trial_, "restore a read-only copy into this folder instead");
+  }
+
+  Result<int> run(Session& session) override {
+    if (auto ok = check_local_archive(session, file_); !ok) return fail(ok.error());
+    const bool trial = !trial_.empty();
+    if (trial && (!config_.empty() || !state_dir_.empty())) {
+      return fail(Code::kInvalid, "usage", "--trial puts everything into its own folder",
+                  "leave out --config and --state-dir");
+    }
+    if (config_.empty()) config_ = trial ? trial_ + "/clusterctl.yml" : kDefaultConfig;
+    if (state_dir_.empty()) state_dir_ = trial ? trial_ + "/state" : backup::kDefaultStateDir;
+    config_ = normal_path(config_).string();
+    state_dir_ = normal_path(state_dir_).string();
+    const auto restored =
+        backup::restore({normal_path(file_), config_, state_dir_, trial, inventory::to_yaml});
+    if (!restored) return with_file_advice(restored.error(), state_dir_ + " and " + config_);
+    if (trial) warn_if_unguarded(session, normal_path(trial_));
+    show(session, *restored);
+    return kExitOk;
+  }
+
+ private:
+  void show(Session& session, const backup::Restored& restored) const {
+    const bool by_unit =
+        config_ == kDefaultConfig && state_dir_ == backup::kDefaultStateDir && has_systemd();
+    const std::string next =
+        by_unit ? "systemctl enable --now clusterctl" : "clusterctl serve --config " + config_;
+    if (session.structured()) {
+      return session.data({{"created", restored.created},
+                           {"config", config_},
+                           {"state_dir", state_dir_},
+                           {"trial", !trial_.empty()},
+                           {"next", next}});
+    }
+    if (session.names_only()) return session.line(config_);
+    session.line(
+        fmt::format("restored the backup of {} to {}", short_time(restored.created), state_dir_));
+    session.line(fmt::format("the configuration is {}{}", config_,
+                             restored.paths_changed ? ", with the new paths" : ""));
+    if (trial_.empty()) {
+      session.line("the old controller must stay off; clusterctl job ls will show unfinished jobs");
+    } else {
+      session.line(fmt::format("its daemon will answer: clusterctl --server unix:{} status",
+                               backup::trial_socket(state_dir_).string()));
+    }
+    session.next(next);
+  }
+
+  std::string file_, config_, state_dir_, trial_;
+};
+
+}  // namespace
+
+CommandPtr make_backup() {
+  return std::make_unique<BackupCommand>();
+}
+
+CommandPtr make_restore() {
+  return std::make_unique<RestoreCommand>();
+}
+
+}  // namespace clusterctl::cli
