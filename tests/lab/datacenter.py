@@ -20,7 +20,8 @@ DOCUMENTED = product.ROOT / "examples" / "datacenter"
 CONTROLLERS, CARRIERS, WORKER = ["node1", "node2", "node3"], ["node4", "node5", "node6"], "node7"
 EVERYBODY = CONTROLLERS + CARRIERS + [WORKER]
 REGISTRY = "registry.example.com"
-PASSWORD, LICENCE = "correct horse battery", "licence-of-the-test"
+# No other test has these secrets: the process list is that of the whole machine, and tests beside this one put theirs on command lines.
+PASSWORD, LICENCE = "password of the datacenter", "licence-of-the-datacenter"
 IMAGES = ("mirantis/ucp 3.2.8", "mirantis/ucp 3.3.4", "mirantis/dtr 2.7.8", "mirantis/dtr 2.8.2")
 PLACES = "/run /tmp /root /home /etc /var/log /var/tmp /var/lib/clusterctl-node"
 
