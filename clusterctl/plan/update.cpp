@@ -10,9 +10,11 @@
 #include <iterator>
 
 #include "base/strings.h"
+#include "base/versions.h"
 #include "fleet/conditions.h"
 #include "fleet/lifecycle.h"
 #include "fleet/recognize.h"
+#include "fleet/vars.h"
 #include "fleet/words.h"
 #include "plan/candidates.h"
 #include "plan/context.h"
@@ -65,6 +67,7 @@ class Update {
   bool is_for_tool(const Node& node) const;
   void fill();
   void check_members(const Node& node);
+  void check_versions(const Node& node);
 
   const Context& context_;
   const Request& request_;
@@ -144,6 +147,7 @@ void Update::check_targets() {
       problems_.add(Code::kConflict, does_not_answer(*node));
     } else {
       check_members(*node);
+      if (request_.version.empty()) check_versions(*node);
       if (!request_.services.empty()) check_narrowed(*node);
     }
   }
@@ -163,6 +167,28 @@ void Update::check_members(const Node& node) {
                             node.name, name),
                 fmt::format("set them back, or `clusterctl node decommission {}`", node.name),
                 node.name});
+  }
+}
+
+// A service that its own tool upgrades keeps its version in an update. The node would be drained,
+// and then fail its verify.
+void Update::check_versions(const Node& node) {
+  for (const auto& [name, seen] : node.status.services) {
+    const catalog::Service* service = catalog_.service(name);
+    if (!service || service->upgrade == "node" || !services_.is_meant(name)) continue;
+    const std::string wanted = fleet::var_text(services_.vars(node), service->version_variable);
+    const bool newer = is_older(seen.version, wanted);
+    if (!newer && !is_older(wanted, seen.version)) continue;
+    if (!contains(services_.after(node), name)) continue;
+    problems_.add(
+        Code::kConflict,
+        Problem{
+            "version_differs",
+            fmt::format("{} on {} is {}, and an update cannot make it {}", name, node.name,
+                        seen.version, wanted),
+            newer ? fmt::format("`clusterctl service upgrade {} --version {}` first", name, wanted)
+                  : fmt::format("set {} to {}", service->version_variable, seen.version),
+            node.name});
   }
 }
 

@@ -102,6 +102,16 @@ def test_each_refusal_comes_before_anything_runs(site):
         assert state() == before, code
 
 
+def test_only_an_upgrade_changes_the_version_of_ucp(site):
+    newer = {"kind": "update", "nodes": ["node7"], "vars": {"ucp_version": "3.3.4"}}
+    assert "service upgrade ucp --version 3.3.4" in site.send("POST", "/v1/jobs", newer).problem(409, "version_differs")["hint"]
+    site.double.orders(upgrade="everywhere")
+    assert site.cli(*as_words(upgrade("ucp", "3.3.4")), timeout=120).returncode == 0
+    forgotten = site.cli("plan", "-f", str(FOLDER))
+    assert forgotten.returncode == 3 and "set ucp_version to 3.3.4" in forgotten.stderr, forgotten
+    site.wait(site.submit("update", nodes=["node7"])["id"], "succeeded")
+
+
 def test_a_replica_on_another_port_is_taken(site):
     planned = site.send("POST", "/v1/jobs", dict(commission("dtr-replica", dtr_http_port=8080), dry_run=True)).ok()
     assert json.dumps(planned).count("node8")
