@@ -134,7 +134,7 @@ Result<inventory::Inventory> through_ansible(const fs::path& path,
   auto listed = ask_ansible(source, folder.path(), false);
   if (!listed) return fail(listed.error());
   auto read = inventory::inventory_of_ansible(*exported, *listed, one_line(path.string()), groups);
-  if (read) read->left_out = inventory::empty_files(path);
+  if (read) read->left_out = inventory::files_nobody_reads(path);
   return read;
 }
 

@@ -45,8 +45,8 @@ Result<Inventory> inventory_of_ansible(const std::string& exported, const std::s
                                        const std::string& shown,
                                        const std::vector<std::string>& host_groups);
 
-// Files of an inventory folder that hold nothing but comments. Ansible passes over them as well.
-std::vector<LeftOut> empty_files(const fs::path& path);
+// Returns the files of an inventory folder that are left out here and by Ansible as well.
+std::vector<LeftOut> files_nobody_reads(const fs::path& path);
 
 // True for this program's own inventory script (inventory/clusterctl of the repository): it lists
 // what is, so it is no source for what shall be.

@@ -32,6 +32,13 @@ bool is_beside_inventory(const fs::path& file) {
   return names.contains(file.filename().string()) || endings.contains(file.extension().string());
 }
 
+// Ansible passes over these files too, but people do call a list of machines hosts.txt.
+bool may_list_hosts(const fs::path& file) {
+  static const std::set<std::string> others{"ansible.cfg", "readme.txt", "requirements.txt"};
+  return (file.extension() == ".txt" || file.extension() == ".cfg") &&
+         !others.contains(lower(file.filename().string()));
+}
+
 // Nothing but comments and empty lines, in YAML and INI files alike. A script does say something.
 bool says_nothing(const fs::path& file) {
   std::error_code ec;
@@ -95,6 +102,8 @@ class Reader {
 
   void folder(const fs::path& path) {
     for (const fs::path& file : entries(path)) {
+      if (may_list_hosts(file))
+        leave_out(file, "Ansible takes no inventory with this ending", false);
       if (is_beside_inventory(file) || lists_what_is(file)) continue;
       if (is_yaml(file)) {
         inventory_file(file);

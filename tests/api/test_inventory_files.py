@@ -58,6 +58,12 @@ def test_nothing_is_pruned_while_a_file_was_not_read(daemon, name, text, reader)
     assert names(daemon) == ["m1", "w1"]
 
 
+@pytest.mark.parametrize("name", ["workers.txt", "workers.cfg"])
+def test_a_list_with_an_ending_that_ansible_passes_over_stops_pruning(daemon, name):
+    refused = daemon.cli("apply", "-f", folder_with(daemon, name, WORKER), "--prune", "--yes")
+    assert refused.returncode == 65 and name + " was not read" in refused.stderr, refused.stderr
+
+
 def test_an_import_reads_what_a_plan_reads(daemon):
     done = daemon.cli("inventory", "import", folder_with(daemon, "workers", WORKER))
     assert done.returncode == 0, done.stderr

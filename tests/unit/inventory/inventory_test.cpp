@@ -122,7 +122,7 @@ TEST_F(InventoryTest, AFolderSaysWhatWasNotRead) {
   for (const LeftOut& f : got->left_out)
     left_out.push_back((f.for_ansible ? "ask: " : "") + fs::path(f.file).filename().string());
   EXPECT_THAT(left_out, ElementsAre("emptied.ini", "emptied.yml", "ask: more", "ask: workers.ini"));
-  EXPECT_EQ(empty_files(dir / "inv").size(), 2u);
+  EXPECT_EQ(files_nobody_reads(dir / "inv").size(), 2u);
 }
 
 TEST_F(InventoryTest, TheScriptThatListsWhatIsIsNoSource) {
