@@ -163,6 +163,7 @@ class RestoreCommand final : public Command {
     session.line(fmt::format("the configuration is {}{}", config_,
                              restored.paths_changed ? ", with the new paths" : ""));
     if (trial_.empty()) {
+      if (const std::string missing = missing_ansible(); !missing.empty()) session.note(missing);
       session.line("the old controller must stay off; clusterctl job ls will show unfinished jobs");
     } else {
       session.line(fmt::format("its daemon will answer: clusterctl --server unix:{} status",

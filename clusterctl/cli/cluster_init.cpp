@@ -324,6 +324,7 @@ class ClusterInit final : public Command {
       if (const std::string line = install_line(address, token->json); !line.empty())
         out["install"] = line;
     }
+    if (const std::string missing = missing_ansible(); !missing.empty()) session.note(missing);
     if (!warning.empty()) session.note("warning: " + warning);
     if (session.structured()) {
       session.data(out);

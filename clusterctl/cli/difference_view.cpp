@@ -73,7 +73,7 @@ std::string difference_text(const Json& plan, size_t max_nodes) {
     out += "each step begins when the one before it has succeeded; after a failed one none does\n";
   for (const Json& w : field(plan, "warnings")) {
     const std::string node = text(w, "node"), hint = text(w, "hint");
-    out += fmt::format("note: {}{}{}\n", node.empty() ? "" : node + ": ", text(w, "message"),
+    out += fmt::format("warning: {}{}{}\n", node.empty() ? "" : node + ": ", text(w, "message"),
                        hint.empty() ? "" : " (" + hint + ")");
   }
   return out;

@@ -90,7 +90,8 @@ std::string unreachable_hint(const Endpoint& endpoint) {
   return endpoint.socket.empty()
              ? "look whether the address is right and the daemon runs there: systemctl status "
                "clusterctl"
-             : "start it (systemctl start clusterctl), or name another with --server or "
+             : "start it (systemctl start clusterctl; the first time: clusterctl cluster init), or "
+               "name another with --server or "
                "CLUSTERCTL_SERVER";
 }
 

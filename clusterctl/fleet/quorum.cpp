@@ -71,7 +71,7 @@ std::optional<Problem> check_remove(const StepCase& c) {
     return problem(
         c,
         fmt::format("{} is the last member of {} and other nodes still need it", c.node, c.service),
-        "name all commissioned nodes in one request, or commission another manager first");
+        "name all commissioned nodes in one request, or commission another member first");
   }
   if (auto p = lost_already(c, "removed")) return p;
   if (reachable - 1 >= majority(total - 1)) return std::nullopt;

@@ -187,7 +187,8 @@ std::vector<Problem> check_last_members(const Context& context, const NodeList& 
         {"last_member",
          fmt::format("{} {} the last of {}: what it keeps would be lost", some_names(leaving),
                      leaving.size() == 1 ? "is" : "are", view.service),
-         fmt::format("commission another one first, or when that is meant: --force --var {}=true",
+         fmt::format("commission another one first, or when that is meant: `clusterctl node "
+                     "decommission` with --force --var {}=true",
                      service->keeps_last),
          ""});
   }

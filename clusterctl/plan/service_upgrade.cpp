@@ -96,13 +96,13 @@ void ServiceUpgrade::check_steps() {
                   fmt::format("give {} or a newer version", now), node->name});
     } else if (const std::string minor = left_out(now, wanted);
                service_->steps == "minor" && !minor.empty()) {
-      problems_.add(
-          Code::kConflict,
-          Problem{"minor_left_out",
-                  fmt::format("{} on {} is {}, and {} leaves out {}", name_, node->name, now,
-                              wanted, minor),
-                  fmt::format("`clusterctl service upgrade {} --version {}` first", name_, minor),
-                  node->name});
+      problems_.add(Code::kConflict,
+                    Problem{"minor_left_out",
+                            fmt::format("{} on {} is {}, and {} leaves out {}", name_, node->name,
+                                        now, wanted, minor),
+                            fmt::format("`clusterctl service upgrade {} --version {}.PATCH` first",
+                                        name_, minor),
+                            node->name});
     }
   }
 }

@@ -297,6 +297,11 @@ bool has_state(const ControllerPlace& place) {
   return fs::exists(place.state_dir / "clusterctl.db", ec);
 }
 
+std::string missing_ansible() {
+  if (has_program("ansible-playbook")) return "";
+  return "warning: jobs need ansible-playbook, which is missing: apt-get install ansible-core";
+}
+
 bool has_systemd() {
   std::error_code ec;
   return fs::is_directory("/run/systemd/system", ec);

@@ -45,6 +45,9 @@ bool has_state(const ControllerPlace& place);
 // Only this machine reaches the listener.
 bool is_loopback_listen(const std::string& listen);
 
+// Returns a warning when Ansible, which the package only recommends, is not installed; else "".
+std::string missing_ansible();
+
 // systemd runs this machine.
 bool has_systemd();
 // Unit and group, unless they are there; then enables and starts it.

@@ -133,10 +133,10 @@ TEST_F(ServiceUpgradeTest, AMinorVersionIsLeftOutOnlyWhereThatIsAllowed) {
   EXPECT_EQ(refused(upgrade("etcd", "3.9")), Codes{});
   EXPECT_EQ(refused(upgrade("panel", "3.3")), Codes(5, "minor_left_out"));
   EXPECT_EQ(hint(upgrade("panel", "3.3")),
-            "`clusterctl service upgrade panel --version 3.2` first");
+            "`clusterctl service upgrade panel --version 3.2.PATCH` first");
   EXPECT_EQ(refused(upgrade("panel", "4.0")), Codes{}) << "the service's own check knows its last";
   EXPECT_EQ(hint(upgrade("panel", "4.1")),
-            "`clusterctl service upgrade panel --version 4.0` first");
+            "`clusterctl service upgrade panel --version 4.0.PATCH` first");
   EXPECT_EQ(refused(upgrade("panel", "5.0")), Codes(5, "minor_left_out"));
 }
 
