@@ -163,6 +163,7 @@ def test_the_first_release_installed_by_hand_is_taken_over(m):
     m.lab.run("unpause", "node3")
     m.on("node1", f"diff -r -x __pycache__ old/roles /usr/share/clusterctl/roles; clusterctl job wait {job} || true")
     assert "/var/backups/clusterctl-by-hand" in m.on("node1", "apt-get install -y ./second.deb")
-    assert m.on("node1", "systemctl is-enabled clusterctl; systemctl show -P FragmentPath clusterctl; readlink /proc/$(systemctl show -P MainPID clusterctl)/exe"
-                ).split() == ["enabled", "/lib/systemd/system/clusterctl.service", "/usr/bin/clusterctl"]
+    assert m.on("node1", "systemctl is-enabled clusterctl") == "enabled"
+    assert m.on("node1", "systemctl show -P FragmentPath clusterctl") == "/lib/systemd/system/clusterctl.service"
+    assert m.on("node1", "readlink /proc/$(systemctl show -P MainPID clusterctl)/exe") == "/usr/bin/clusterctl", "the new program runs"
     assert list(m.lifecycles("node1")) == ["node1", "silent"] and job in m.on("node1", "clusterctl job ls -q")
