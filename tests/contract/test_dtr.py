@@ -248,13 +248,17 @@ def test_the_field_check_finds_all_as_expected(cluster, tmp_path):
 
 
 def test_the_field_check_tells_differences_and_no_names(cluster, tmp_path):
+    # The engine refuses to rename this container while it runs.
+    cluster.sh("node3", f"docker stop dtr-api-{SECOND} && docker rename dtr-api-{SECOND} elsewhere")
     cluster.order("node1", "ucp-unhealthy")
     cluster.order("node2", "dtr-unhealthy")
-    cluster.sh("node3", f"docker rename dtr-api-{SECOND} elsewhere")
-    lines = field_check(cluster, tmp_path, 1)
-    cluster.sh("node3", f"docker rename elsewhere dtr-api-{SECOND}")
-    cluster.mend("node1")
-    cluster.mend("node2")
+    try:
+        lines = field_check(cluster, tmp_path, 1)
+    finally:
+        cluster.mend("node1")
+        cluster.mend("node2")
+        cluster.sh("node3", f"docker rename elsewhere dtr-api-{SECOND} && docker start dtr-api-{SECOND}")
+    until(lambda: health(cluster, "node3")[0] == 200 and not cluster.ucp.not_ready())
     different = [line.partition("  ")[2].split()[0] for line in lines if line.startswith("DIFFERENT")]
     assert different == ["every", "/nodes", "each", "DTR"]
     assert "    NODE3: missing: dtr-api" in lines and any("status 500" in line for line in lines)
