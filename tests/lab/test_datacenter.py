@@ -72,6 +72,17 @@ def test_a_second_converge_changes_nothing(site):
     assert site.converge() == {}
 
 
+def test_the_address_leaves_a_controller_whose_ucp_is_ill(site, c):
+    def holders():
+        return [node for node in CONTROLLERS if site.lab.vip in site.lab.sh(node, "ip -4 -o addr")]
+
+    ill, = holders()
+    site.order(ill, "ucp-unhealthy")
+    c.until(lambda: holders() not in ([], [ill]) and Load("UCP", [site.lab.vip]).ask() == "", 90, "a healthy UCP at the address")
+    site.mend(ill)
+    c.until(lambda: "demoted" not in site.lab.sh(ill, "ls /run/clusterctl-ucarp"), 90, "the controller to take part again")
+
+
 # ---- upgrades, and nodes that come and go -------------------------------------------------------
 
 def newest(c, kind):

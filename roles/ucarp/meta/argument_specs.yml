@@ -50,7 +50,7 @@ argument_specs:
         type: list
         elements: str
         default: []
-        description: Program and arguments that end with 0 while this node may hold the address. Empty asks the services of this node among docker, swarm and etcd.
+        description: Program and arguments that end with 0 while this node may hold the address. Empty asks the services of this node among docker, swarm, etcd and ucp.
       ucarp_check_interval:
         type: int
         default: 3

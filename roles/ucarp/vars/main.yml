@@ -18,7 +18,9 @@ ucarp_config:
   skew_demoted: 240
   interval: "{{ ucarp_interval | int }}"
   check_command: "{{ ucarp_check_command }}"
-  checks: "{{ ['docker', 'swarm', 'etcd'] | select('in', clusterctl_services | default([])) | list }}"
+  checks: >-
+    {{ ['docker', 'swarm', 'etcd', 'ucp'] | select('in', clusterctl_services | default([]))
+    | map('replace', 'ucp', 'ucp:' ~ ucp_controller_port | default(443)) | list }}
   check_interval: "{{ ucarp_check_interval | int }}"
   check_timeout: "{{ ucarp_check_timeout | int }}"
   check_failures: "{{ ucarp_check_failures | int }}"
