@@ -79,9 +79,14 @@ class Cluster:
     def __init__(self, folder):
         self.path = os.path.join(folder, "cluster.json")
         self.lock = open(os.path.join(folder, ".cluster.lock"), "w")
+        self.changing = False
         self.change(lambda nodes: None)
 
     def change(self, function):
+        """Reads the file, calls the function and writes the file. Changes inside a change share its reading and writing."""
+        if self.changing:
+            return function(self.state["nodes"])
+        self.changing = True
         fcntl.flock(self.lock, fcntl.LOCK_EX)
         try:
             state = {"joins": 0, "nodes": {}}
@@ -90,9 +95,10 @@ class Cluster:
                     state = json.load(handle)
             self.state = state
             out = function(state["nodes"])
-            write_whole(self.path, json.dumps(state, indent=1))
+            write_whole(self.path, json.dumps(state))
             return out
         finally:
+            self.changing = False
             fcntl.flock(self.lock, fcntl.LOCK_UN)
 
     def set_availability(self, name, wanted):
@@ -172,7 +178,10 @@ class Cluster:
         return {n: node for n, node in sorted(self.state["nodes"].items()) if service in node["services"]}
 
     def managers(self, service):
-        return [n for n, node in self.having(service).items() if service == "etcd" or node["role"] == "manager"]
+        return sorted(self.each_manager(service))
+
+    def each_manager(self, service):
+        return (n for n, node in self.state["nodes"].items() if service in node["services"] and (service == "etcd" or node["role"] == "manager"))
 
     def fact(self, host, service, down, unhealthy, availability="active", role=""):
         here = self.state["nodes"].get(host, {"services": {}})
@@ -180,7 +189,8 @@ class Cluster:
         out = {"v": 1, "version": version, "healthy": True, "message": ""}
         if service not in here["services"]:
             return dict(out, version="", healthy=False, message="%s is not installed" % service)
-        up = [n for n in self.managers(service) if n not in down]
+        knows_managers = here["role"] == "manager" or service in ("etcd", "ucarp")
+        up = [n for n in self.managers(service) if n not in down] if knows_managers else []
         if service in QUORUM_SERVICES:
             out["member_id"] = here["services"][service]
             leader = up[0] if up else ""

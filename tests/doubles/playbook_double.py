@@ -59,19 +59,25 @@ class Playbook:
             return
         self.events.task("%s %s" % (door, service), service=service, door=door)
         self.wait(service)
-        for host in hosts:
-            told = self.orders.about("fail-host").get((host, service))
+
+        def attempt(host):
+            """Returns whether something changed, or the text of a failure."""
+            try:
+                return self.orders.about("fail-host").get((host, service)) or bool(act(host))
+            except ValueError as error:
+                return str(error)
+
+        # Several hosts share one change of the file: one for each of thousands would take hours.
+        outcomes = self.cluster.change(lambda nodes: list(map(attempt, hosts))) if len(hosts) > 1 else [attempt(hosts[0])]
+        for host, outcome in zip(hosts, outcomes):
             if (host, service) in self.orders.about("ignored-failure"):
                 self.events.result(host, "failed", ignored=True, msg="this one does not matter", rc=1)
-            try:
-                if told:
-                    raise ValueError(told)
-                changed = bool(act(host))
-                self.ledger(host, service, door)
-                self.events.result(host, changed=changed)
-            except ValueError as error:
-                self.events.result(host, "failed", msg=str(error), rc=1, stderr="the double's standard error")
+            if isinstance(outcome, str):
+                self.events.result(host, "failed", msg=outcome, rc=1, stderr="the double's standard error")
                 self.failed.add(host)
+            else:
+                self.ledger(host, service, door)
+                self.events.result(host, changed=outcome)
 
     def ledger(self, host, service, door):
         """What was really done, told by nobody but the one who did it: one line, appended whole."""
@@ -154,7 +160,7 @@ class Playbook:
 
     def converge(self, host, service):
         role = self.var(host, "clusterctl_role", "worker")
-        if service in QUORUM_SERVICES and not self.cluster.managers(service):
+        if service in QUORUM_SERVICES and not any(self.cluster.each_manager(service)):
             if role != "manager" or self.given.vars.get("clusterctl_initiator") != host:
                 raise ValueError("there is no member of %s to join through" % service)
         before = self.cluster.state["nodes"].get(host, {}).get("role")
