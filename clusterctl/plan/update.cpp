@@ -170,8 +170,8 @@ void Update::check_members(const Node& node) {
   }
 }
 
-// A service that its own tool upgrades keeps its version in an update. The node would be drained,
-// and then fail its verify.
+// An update goes node by node, so it cannot change the version of a service whose own tool upgrades
+// many nodes at once.
 void Update::check_versions(const Node& node) {
   for (const auto& [name, seen] : node.status.services) {
     const catalog::Service* service = catalog_.service(name);

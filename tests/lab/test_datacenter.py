@@ -14,7 +14,8 @@ from datacenter import CARRIERS, CONTROLLERS, EVERYBODY, WORKER
 from onlookers import Load, ProcessList
 
 pytestmark = pytest.mark.full
-OWN = {"ucp": ("/ucp-", "/k8s_"), "dtr": ("/dtr-",)}  # names of the containers that a product consists of
+# An upgrade may start the containers of its product. ucarp hands the virtual address over by a restart while a controller is down.
+OWN = {"ucp": ("/ucp-", "/k8s_", "clusterctl-ucarp.service"), "dtr": ("/dtr-",)}
 MEMBERS = {"swarm": EVERYBODY, "ucp": EVERYBODY, "etcd": CONTROLLERS, "volplugin": CONTROLLERS, "dtr": CARRIERS}
 
 
