@@ -157,7 +157,7 @@ def test_the_first_release_installed_by_hand_is_taken_over(m):
                   "install -m 755 build/bin/clusterctl /usr/bin/; mkdir /usr/share/clusterctl; cp -r playbooks roles ansible.cfg /usr/share/clusterctl/")
     m.on("node1", "clusterctl cluster init --node node1 --host-group service-master")
     m.lab.run("pause", "node3")
-    m.on("node1", f"clusterctl node add silent --addr {m.lab.address('node3')} --host-group service-worker")
+    m.on("node1", f"clusterctl node add silent --addr {m.lab.address('node3')} --host-group service-worker; clusterctl node accept silent")
     job = m.begin_job("node1", "check silent", "check")
     assert "install again when" in m.on("node1", "dpkg -i second.deb", code=1)
     m.lab.run("unpause", "node3")
