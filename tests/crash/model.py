@@ -136,7 +136,8 @@ class Model:
             if request["kind"] == "commission":
                 self.inside.add(name)
             elif request["kind"] == "decommission":
-                self.inside.discard(name)  # what is wanted of its availability stays, should it come back
+                self.inside.discard(name)
+                self.drained.discard(name)  # a removal ends the drain
                 self.was[name] = "Decommissioned"
             elif request["kind"] == "drain":
                 self.drained.add(name)
