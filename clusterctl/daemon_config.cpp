@@ -15,7 +15,7 @@
 #include "base/strings.h"
 #include "base/yaml.h"
 #include "controller/capacity.h"
-#include "fleet/patterns.h"
+#include "fleet/input_checks.h"
 
 namespace clusterctl {
 namespace {

@@ -22,20 +22,20 @@
 #include "base/this_host.h"
 #include "controller/controller.h"
 #include "controller/log_keeper.h"
-#include "controller/notices.h"
+#include "controller/notifications.h"
 #include "controller/own_files.h"
 #include "controller/watch.h"
 #include "daemon_config.h"
-#include "fleet/patterns.h"
+#include "fleet/input_checks.h"
 #include "fleet/placement.h"
 #include "installation.h"
+#include "listeners.h"
 #include "monitor/prober_thread.h"
 #include "notify/notify_thread.h"
 #include "run/runs.h"
 #include "serve_arguments.h"
 #include "store/store.h"
 #include "store/timed_store.h"
-#include "ways_in.h"
 
 namespace clusterctl {
 namespace {
@@ -57,7 +57,7 @@ class Daemon {
     if (auto ok = open_catalog(); !ok) return ok;
     if (auto variables = read_variables(); !variables) return fail(variables.error());
     if (auto copies = playbook_copies(config_); !copies) return fail(copies.error());
-    if (auto ok = WaysIn::check(config_, clock_.now()); !ok) return ok;
+    if (auto ok = Listeners::check(config_, clock_.now()); !ok) return ok;
     return check_programs(config_);
   }
 
@@ -68,8 +68,8 @@ class Daemon {
     isolate_trial();
     if (auto ok = open_catalog(); !ok) return ok;
     if (auto ok = check_programs(config_); !ok) return ok;
-    ways_in_ = std::make_unique<WaysIn>(config_, clock_);
-    if (auto ok = ways_in_->prepare(); !ok) return ok;
+    listeners_ = std::make_unique<Listeners>(config_, clock_);
+    if (auto ok = listeners_->prepare(); !ok) return ok;
     if (auto ok = notify::read_secrets(config_.receivers); !ok) return ok;
     if (auto ok = start_controller(); !ok) return ok;
     if (auto ok = start_notifier(); !ok) return ok;
@@ -78,13 +78,13 @@ class Daemon {
     auto version = ansible_version(config_);
     for (const auto& warning : ansible_warnings(config_, version)) log::warn("{}", warning);
     about_ = {CLUSTERCTL_VERSION, version.value_or("not found"), config_.playbooks.string(),
-              ways_in_->fingerprint(), [this] { return problems(); }};
-    about_.packages = {offered_packages(config_), [this] { return ways_in_->key_pin(); }};
+              listeners_->fingerprint(), [this] { return problems(); }};
+    about_.packages = {offered_packages(config_), [this] { return listeners_->key_pin(); }};
     return open_listeners();
   }
 
   void stop() {
-    if (ways_in_) ways_in_->stop();
+    if (listeners_) listeners_->stop();
     prober_thread_.reset();
     if (log_keeper_) log_keeper_->stop();
     if (controller_) controller_->stop();
@@ -107,7 +107,7 @@ class Daemon {
   }
 
   std::vector<Problem> problems() const {
-    auto out = ways_in_->problems();
+    auto out = listeners_->problems();
     if (trial_) {
       out.push_back({"trial", "this is a trial copy: it shows the cluster at the time of a backup",
                      "ask the live controller for the present state", ""});
@@ -197,7 +197,7 @@ class Daemon {
     out.own_host.machine_id = this_machine_id();
     for (const std::string& name : this_host_names())
       out.own_host.addresses.insert(canonical_addr(name));
-    out.ca_fingerprint = ways_in_->fingerprint();
+    out.ca_fingerprint = listeners_->fingerprint();
     if (!config_.ssh_private_key.empty()) {
       if (auto key = ansible::public_key_of(config_.ssh_private_key)) {
         out.ssh_public_key = std::move(*key);
@@ -257,11 +257,11 @@ class Daemon {
     options.chance = make_chance();
     notify::TransportOptions transport;
     transport.user_agent = std::string("clusterctl/") + CLUSTERCTL_VERSION;
-    notices_ = std::make_unique<controller::Notices>(*controller_);
+    notifications_ = std::make_unique<controller::Notifications>(*controller_);
     transport_ = notify::make_curl_transport(std::move(transport));
     ledger_ = std::make_unique<notify::FileLedger>(config_.state_dir / "notifications.json");
     notifier_ = std::make_unique<notify::Notifier>(std::move(options), std::move(config_.receivers),
-                                                   *notices_, *transport_, *ledger_, clock_);
+                                                   *notifications_, *transport_, *ledger_, clock_);
     if (auto ok = notifier_->start(); !ok) return ok;
     notify_thread_ = std::make_unique<notify::NotifyThread>(*notifier_, *transport_);
     notify_events_ = controller_->events().subscribe([this] { notify_thread_->wake(); });
@@ -282,7 +282,7 @@ class Daemon {
     api::add_routes(router_, *controller_, about_, notifier_.get(), &meters_);
     if (config_.compat) add_compat_routes();
     if (auto ok = router_.mistakes(); !ok) return ok;
-    return ways_in_->open(router_, *controller_, meters_);
+    return listeners_->open(router_, *controller_, meters_);
   }
 
   DaemonConfig config_;
@@ -300,14 +300,14 @@ class Daemon {
   std::unique_ptr<controller::Watch> watch_;
   std::unique_ptr<monitor::Prober> prober_;
   std::unique_ptr<monitor::ProberThread> prober_thread_;
-  std::unique_ptr<controller::Notices> notices_;
+  std::unique_ptr<controller::Notifications> notifications_;
   std::unique_ptr<notify::Transport> transport_;
   std::unique_ptr<notify::Ledger> ledger_;
   std::unique_ptr<notify::Notifier> notifier_;
   std::unique_ptr<notify::NotifyThread> notify_thread_;
   uint64_t notify_events_ = 0;  // the notifier's place among the followers of events
   api::Router router_;
-  std::unique_ptr<WaysIn> ways_in_;
+  std::unique_ptr<Listeners> listeners_;
 };
 
 int complain(const Error& error) {

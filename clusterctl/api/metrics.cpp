@@ -136,7 +136,7 @@ void open_job_numbers(Exposition& out, const Controller& c, const State& now) {
 }
 
 void ended_job_numbers(Exposition& out, const Controller& c) {
-  auto numbers = c.tallies().numbers();
+  auto numbers = c.counters().numbers();
   for (const std::string& kind : plan::kind_names()) {
     for (const char* state : kFinalStates) numbers.ended_jobs.try_emplace({kind, state}, 0);
     numbers.job_time.try_emplace(kind);

@@ -122,10 +122,10 @@ void add_node_routes(Router& router, Controller& c) {
     if (!body) return fail(body.error());
     const auto key = idempotency_key(r);
     if (!key) return fail(key.error());
-    controller::Once once{key->value_or("")};
-    auto node = c.add_node(*body, {r.identity.name}, &once);
+    controller::Idempotency idempotency{key->value_or("")};
+    auto node = c.add_node(*body, {r.identity.name}, &idempotency);
     if (!node) return fail(node.error());
-    return replayed(once.repeated,
+    return replayed(idempotency.repeated,
                     changed_answer(*node, c, *body, 201).with("Location", "/v1/nodes/" + node->id));
   });
   router.get("/v1/nodes/{n}", [&c](const Request& r) -> Result<Response> {

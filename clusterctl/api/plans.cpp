@@ -28,11 +28,11 @@ Result<Response> create_plan(Controller& c, const Request& request) {
   if (!body) return fail(body.error());
   const auto key = idempotency_key(request);
   if (!key) return fail(key.error());
-  controller::Once once{key->value_or("")};
-  auto plan = c.create_plan(*body, request.identity.name, &once);
+  controller::Idempotency idempotency{key->value_or("")};
+  auto plan = c.create_plan(*body, request.identity.name, &idempotency);
   if (!plan) return fail(plan.error());
   if (!plan->contains("id")) return Response::json(*plan);
-  return replayed(once.repeated,
+  return replayed(idempotency.repeated,
                   Response::json(*plan, 201)
                       .with("Location", "/v1/plans/" + plan->at("id").get<std::string>()));
 }

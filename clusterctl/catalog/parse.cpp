@@ -9,7 +9,7 @@
 #include "base/yaml.h"
 #include "catalog/catalog.h"
 #include "catalog/read_service.h"
-#include "fleet/patterns.h"
+#include "fleet/input_checks.h"
 
 namespace clusterctl::catalog {
 namespace {

@@ -6,7 +6,7 @@
 #include <charconv>
 
 #include "base/strings.h"
-#include "fleet/patterns.h"
+#include "fleet/input_checks.h"
 #include "fleet/words.h"
 
 namespace clusterctl::catalog {

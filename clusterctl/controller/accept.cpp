@@ -9,10 +9,10 @@
 #include "ansible/render.h"
 #include "base/strings.h"
 #include "base/time.h"
+#include "controller/busy_hint.h"
 #include "controller/controller.h"
-#include "controller/in_the_way.h"
+#include "controller/spec_overrides.h"
 #include "controller/unknown_words.h"
-#include "controller/wishes.h"
 #include "fleet/name_index.h"
 #include "fleet/operation.h"
 #include "plan/kinds.h"
@@ -194,13 +194,13 @@ Result<job::Job> Controller::draft(const plan::Request& request, const plan::Pla
     const auto wanted = plan.changes.find(id);
     if (wanted == plan.changes.end() || !plan::changes_spec(plan::kind_of(plan.kind)))
       continue;  // looking changes nothing
-    job.undo[id] = plan::wish_of(before);
+    job.undo[id] = plan::spec_values_of(before);
     if (wanted->second.labels) job.undo[id].labels = before.spec.labels;
     if (wanted->second.vars) job.undo[id].vars = before.spec.vars;
     if (wanted->second.versions) job.undo[id].versions = before.spec.versions;
     fleet::Node after = before;
     fleet::NodeSpec spec = before.spec;
-    set_wish(spec, wanted->second);
+    set_spec_override(spec, wanted->second);
     if (fleet::set_spec(after, std::move(spec))) change.nodes[id] = std::move(after);
   }
   if (origin.continues) take_over(job, origin, change);
@@ -228,7 +228,7 @@ void Controller::end_unstarted(job::Job& job, job::State final_state, Change& ch
   for (job::NodeOutcome& n : job.nodes) n.state = job::OutcomeState::kUntouched;
   for (job::StageStatus& s : job.stages) s.state = job::StageState::kSkipped;
   const auto now = state();
-  for (const auto& [id, undo] : job.undo) take_back_wish(*now, job, id, change);
+  for (const auto& [id, undo] : job.undo) undo_spec_override(*now, job, id, change);
   change.events.push_back({0, {}, "job.ended", "", job.id, job.error});
 }
 

@@ -94,13 +94,15 @@ void Controller::pin(StoredPlan& stored, const plan::Difference& d, const State&
   stored.new_ids = std::move(ids);
 }
 
-Result<Json> Controller::create_plan(const Json& body, const std::string& initiator, Once* once) {
+Result<Json> Controller::create_plan(const Json& body, const std::string& initiator,
+                                     Idempotency* idempotency) {
   auto request = read_plan_request(body);
   if (!request) return fail(request.error());
   const std::string digest = request_digest("POST /v1/plans", body);
-  if (once && !once->key.empty()) {  // before it is planned: what was applied is not to do again
+  if (idempotency &&
+      !idempotency->key.empty()) {  // before it is planned: what was applied is not to do again
     MutexLock lock(mutex_);
-    if (auto known = plan_of_key(once->key, digest); !known) return fail(known.error());
+    if (auto known = plan_of_key(idempotency->key, digest); !known) return fail(known.error());
   }
   const auto now = state();
   StoredPlan stored;
@@ -134,7 +136,7 @@ Result<Json> Controller::create_plan(const Json& body, const std::string& initia
   stored.globals = globals_digest(*now->fleet);
   shown["title"] = stored.title;
   if (request->dry_run) return shown;
-  return store_plan(std::move(stored), values, std::move(shown), digest, once);
+  return store_plan(std::move(stored), values, std::move(shown), digest, idempotency);
 }
 
 Result<std::shared_ptr<const StoredPlan>> Controller::plan_of_key(const std::string& key,
@@ -156,7 +158,8 @@ Result<std::shared_ptr<const StoredPlan>> Controller::plan_of_key(const std::str
 }
 
 Result<Json> Controller::store_plan(StoredPlan stored, const std::map<std::string, Json>& values,
-                                    Json shown, const std::string& digest, Once* once) {
+                                    Json shown, const std::string& digest,
+                                    Idempotency* idempotency) {
   const auto show = [&shown](const StoredPlan& plan) {
     shown["id"] = plan.id;
     shown["title"] = plan.title;
@@ -164,12 +167,12 @@ Result<Json> Controller::store_plan(StoredPlan stored, const std::map<std::strin
     shown["expires"] = format_time(plan.created + kPlanKept);
     return std::move(shown);
   };
-  const std::string key = once ? once->key : "";
+  const std::string key = idempotency ? idempotency->key : "";
   MutexLock lock(mutex_);
   const auto known = plan_of_key(key, digest);
   if (!known) return fail(known.error());
   if (*known) {
-    once->repeated = true;
+    idempotency->repeated = true;
     return show(**known);
   }
   stored.id = deps_.ids.ulid();

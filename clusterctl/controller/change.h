@@ -1,6 +1,6 @@
 // One change of the fleet as the writer commits it: everything in it becomes durable and visible
 // together, or nothing does.
-#pragma once
+#pragma idempotency
 
 #include <map>
 #include <memory>
@@ -10,11 +10,11 @@
 #include <vector>
 
 #include "access/api_token.h"
-#include "controller/departed.h"
 #include "controller/event_log.h"
 #include "controller/history.h"
+#include "controller/idempotency.h"
 #include "controller/join_token.h"
-#include "controller/once.h"
+#include "controller/removed_machines.h"
 #include "controller/revision.h"
 #include "controller/stored_plan.h"
 #include "fleet/snapshot.h"
@@ -34,7 +34,7 @@ struct Change {
   std::map<std::string, std::optional<StoredPlan>> plans;              // nullopt: remove
   std::map<std::string, std::optional<access::ApiToken>> tokens = {};  // by id; nullopt: remove
   std::map<std::string, std::optional<JoinToken>> join_tokens = {};    // by id; nullopt: remove
-  DepartedChanges departed = {};                                       // by id of the removed node
+  RemovedMachineChanges departed = {};                                 // by id of the removed node
   KeyChanges keys = {};                                                // Idempotency-Keys
   std::vector<Event> events;                                           // numbered by the writer
   std::optional<std::optional<Time>> isolated_since;  // since when most nodes are out of sight
@@ -57,7 +57,7 @@ struct State {
   std::map<std::string, std::shared_ptr<const StoredPlan>> plans;  // by id: oldest first
   std::map<uint64_t, std::shared_ptr<const Revision>> revisions;   // of what is wanted
   std::map<std::string, JoinToken> join_tokens;                    // by id
-  DepartedMachines departed;                                       // by id of the removed node
+  RemovedMachines departed;                                        // by id of the removed node
 };
 
 // The number of the revision that a change of what is wanted makes; none is given twice.

@@ -5,7 +5,7 @@
 
 #include "base/strings.h"
 #include "controller/controller.h"
-#include "fleet/patterns.h"
+#include "fleet/input_checks.h"
 #include "fleet/problems.h"
 #include "fleet/words.h"
 #include "plan/plan.h"

@@ -114,17 +114,17 @@ Json managers_view(const State& state, const catalog::Catalog& catalog) {
 }
 
 Json services_view(const State& state, const catalog::Catalog& catalog) {
-  std::map<std::string, Tally> tallies;
+  std::map<std::string, Tally> counters;
   for (const fleet::Node* node : state.fleet->sorted()) {
     if (!node->status.applied || !fleet::is_commissioned(*node)) continue;
     for (const std::string& service : node->status.applied->services)
-      count(tallies[service], *node, service);
+      count(counters[service], *node, service);
   }
   const auto views = plan::observe_members(*state.fleet, catalog);
   Json services = Json::array();
   for (const catalog::Service& service : catalog.services()) {
-    const auto it = tallies.find(service.name);
-    if (it == tallies.end()) continue;
+    const auto it = counters.find(service.name);
+    if (it == counters.end()) continue;
     Tally& t = it->second;
     Json row{{"name", service.name},     {"nodes", t.nodes},
              {"healthy", t.healthy},     {"versions", t.versions},

@@ -7,12 +7,12 @@
 #include "ansible/render.h"
 #include "base/log.h"
 #include "base/strings.h"
-#include "controller/in_the_way.h"
+#include "controller/busy_hint.h"
 #include "controller/node_change.h"
 #include "controller/unknown_words.h"
+#include "fleet/input_checks.h"
 #include "fleet/node_json.h"
 #include "fleet/operation.h"
-#include "fleet/patterns.h"
 #include "fleet/placement_vip.h"
 #include "fleet/recognize.h"
 #include "fleet/tombstone.h"
@@ -64,10 +64,10 @@ Status Controller::commit(Change change) {
   }
   const auto managers = derive(change);
   change.history = history_of(*state(), change);
-  const auto ended = Tallies::of(*state(), change);
+  const auto ended = Counters::of(*state(), change);
   auto done = writer_.commit(std::move(change));
   if (done) {
-    tallies_.add(ended);
+    counters_.add(ended);
     derive_all_ = false;
     if (managers) managers_seen_ = *managers;
     dirty_ = true;
@@ -136,7 +136,7 @@ void Controller::add_events(Change& change, const fleet::Node& before, const fle
     add(node_event("node.updated", after, "spec changed: " + changed_fields(before, after)));
 }
 
-Result<fleet::Node> Controller::add_node(const Json& body, const By& by, Once* once) {
+Result<fleet::Node> Controller::add_node(const Json& body, const By& by, Idempotency* idempotency) {
   auto request = fleet::parse_new_node(body);
   if (!request) return fail(request.error());
   if (auto ok = ansible::check_var_names(request->spec.vars, "spec.vars"); !ok)
@@ -155,14 +155,15 @@ Result<fleet::Node> Controller::add_node(const Json& body, const By& by, Once* o
                 fmt::format("\"{}\" is the name of a host group", request->name),
                 "choose another name");
   }
-  const std::string key = once ? once->key : "", digest = request_digest("POST /v1/nodes", body);
+  const std::string key = idempotency ? idempotency->key : "",
+                    digest = request_digest("POST /v1/nodes", body);
   MutexLock lock(mutex_);
   const auto made = made_by(key, digest);
   if (!made) return fail(made.error());
   if (*made) {
     const auto known = fleet()->nodes.find(**made);
     if (known == fleet()->nodes.end()) return made_is_gone("node " + **made);
-    once->repeated = true;
+    idempotency->repeated = true;
     return known->second;
   }
   Change change;

@@ -1,7 +1,7 @@
 // The controller: keeps the fleet, accepts work, runs jobs. The only writer: every change of any
 // record goes through here, is committed durably and then published as an immutable State. All
 // functions may be called from any thread; readers never wait for writers.
-#pragma once
+#pragma idempotency
 
 #include <map>
 #include <memory>
@@ -17,17 +17,17 @@
 #include "base/ids.h"
 #include "catalog/catalog.h"
 #include "controller/change.h"
-#include "controller/damper.h"
+#include "controller/counters.h"
 #include "controller/event_log.h"
+#include "controller/flap_limit.h"
 #include "controller/join_token.h"
 #include "controller/reports.h"
 #include "controller/secrets.h"
-#include "controller/tallies.h"
 #include "controller/writer.h"
 #include "fleet/join.h"
 #include "job/continue.h"
-#include "job/host.h"
 #include "job/locks.h"
+#include "job/surroundings.h"
 #include "monitor/prober.h"
 #include "run/runs.h"
 #include "store/store.h"
@@ -105,7 +105,7 @@ struct By {
   std::string reason = "";
 };
 
-class Controller final : public job::Host {
+class Controller final : public job::Surroundings {
  public:
   explicit Controller(Deps deps);
   ~Controller() override;
@@ -120,15 +120,16 @@ class Controller final : public job::Host {
   std::optional<Error> store_trouble() const { return writer_.trouble(); }
   EventLog& events() { return events_; }
   const EventLog& events() const { return events_; }
-  const Tallies& tallies() const { return tallies_; }
+  const Counters& counters() const { return counters_; }
   const catalog::Catalog& catalog() const { return deps_.catalog; }
   const Settings& settings() const { return deps_.settings; }
   const Clock& clock() const { return deps_.clock; }
   fs::path run_dir(const std::string& run_id) const { return deps_.runs.dir(run_id); }
 
-  // What makes something takes an Idempotency-Key (once.h): sent again it is answered with what was
-  // made the first time, as that is now.
-  Result<fleet::Node> add_node(const Json& body, const By& by = {}, Once* once = nullptr);
+  // What makes something takes an Idempotency-Key (idempotency.h): sent again it is answered with
+  // what was made the first time, as that is now.
+  Result<fleet::Node> add_node(const Json& body, const By& by = {},
+                               Idempotency* idempotency = nullptr);
   Result<fleet::Node> patch_node(std::string_view ref, const Json& patch, const IfMatch& if_match,
                                  const By& by = {});
   Status remove_node(std::string_view ref, const IfMatch& if_match, const By& by = {});
@@ -196,7 +197,8 @@ class Controller final : public job::Host {
   // the request says so or there is nothing to do: then it has no "id".
   // Sent again with its key it is planned anew, on what is true now, and is kConflict
   // "plan_applied" or kStale "plan_stale" when it fits no more.
-  Result<Json> create_plan(const Json& body, const std::string& initiator, Once* once = nullptr);
+  Result<Json> create_plan(const Json& body, const std::string& initiator,
+                           Idempotency* idempotency = nullptr);
   // Everything in one commit, or nothing. Again: the jobs of the first time.
   Result<AppliedPlan> apply_plan(std::string_view ref, const std::string& initiator,
                                  const std::string& key = "");
@@ -207,7 +209,7 @@ class Controller final : public job::Host {
   // What the jobs that wait, wait for, by job id.
   std::map<std::string, job::Conflict> waiting(const State& state) const;
 
-  // job::Host, for steppers.
+  // job::Surroundings, for steppers.
   std::set<std::string> waiting_drains() const override;
   std::shared_ptr<const fleet::Snapshot> fleet() const override { return state()->fleet; }
   Status propose(const job::Proposal& proposal) override;
@@ -269,7 +271,7 @@ class Controller final : public job::Host {
 
   void pin(StoredPlan& stored, const plan::Difference& d, const State& now) const;
   Result<Json> store_plan(StoredPlan stored, const std::map<std::string, Json>& values, Json shown,
-                          const std::string& digest, Once* once);
+                          const std::string& digest, Idempotency* idempotency);
   Status plan_job(const State& now, const Json& body, StoredPlan& stored,
                   std::map<std::string, Json>& values, Json& shown) const;
   Status check_pins(const StoredPlan& stored, const State& now) const;
@@ -313,11 +315,11 @@ class Controller final : public job::Host {
   Deps deps_;
   SecretNames secret_names_;
   EventLog events_;
-  Tallies tallies_;
+  Counters counters_;
   Mutex mutex_;
   Writer writer_;  // commits under mutex_
   Reports reports_;
-  Damper damper_ GUARDED_BY(mutex_);
+  FlapLimit flap_limit_ GUARDED_BY(mutex_);
   CondVar changed_;
   bool dirty_ GUARDED_BY(mutex_) = false;         // something happened that may let a job start
   bool start_failed_ GUARDED_BY(mutex_) = false;  // the store refused the start of a job

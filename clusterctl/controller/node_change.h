@@ -1,6 +1,6 @@
 // Applies what a job proposes to a node record, by the pure operations of the fleet room. Any
 // thread.
-#pragma once
+#pragma idempotency
 
 #include <optional>
 #include <vector>
@@ -8,7 +8,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "fleet/node.h"
-#include "job/host.h"
+#include "job/surroundings.h"
 
 namespace clusterctl::controller {
 

@@ -51,12 +51,12 @@ bool Controller::admit(const std::string& id, fleet::Snapshot& fleet, const Chan
   const fleet::Node* old = before(change, id);
   if (!old || !only_presence(*old, node)) return true;
   // Also a report of what is stored counts when another state is held back.
-  if (old->status.presence == node.status.presence && !damper_.flaps(id)) {
+  if (old->status.presence == node.status.presence && !flap_limit_.flaps(id)) {
     changed.erase(id);  // nothing but the time
     node = *old;
     return true;
   }
-  if (damper_.admit(id, node.status.presence, deps_.clock.now())) return true;
+  if (flap_limit_.admit(id, node.status.presence, deps_.clock.now())) return true;
   node = *old;
   changed.erase(id);
   return false;
@@ -99,7 +99,7 @@ Status Controller::record_presence(const std::vector<monitor::Finding>& found) {
 }
 
 void Controller::settle_flapping() {
-  const auto due = damper_.due(deps_.clock.now());
+  const auto due = flap_limit_.due(deps_.clock.now());
   if (due.empty()) return;
   Change change;
   fleet::Snapshot fleet = *state()->fleet;

@@ -7,7 +7,7 @@
 #include "base/strings.h"
 #include "controller/controller.h"
 #include "fleet/evidence.h"
-#include "fleet/patterns.h"
+#include "fleet/input_checks.h"
 #include "fleet/problems.h"
 #include "fleet/shared_evidence.h"
 

@@ -9,7 +9,7 @@
 #include "controller/controller.h"
 #include "controller/node_change.h"
 #include "controller/service_version.h"
-#include "controller/wishes.h"
+#include "controller/spec_overrides.h"
 #include "fleet/operation.h"
 #include "fleet/tombstone.h"
 #include "job/rolling.h"
@@ -279,7 +279,7 @@ Status Controller::propose(const job::Proposal& proposal) {
       change.what = job.title;
     }
     change.nodes[c.id] = std::move(node);
-    if (c.wish_back) take_back_wish(*now, job, c.id, change);
+    if (c.undo_spec) undo_spec_override(*now, job, c.id, change);
   }
   forget_votes(*now, proposal, change);
   recognize(*now, proposal, change);

@@ -1,6 +1,6 @@
 // Keeps secret values out of everything that is stored, shown or logged: they are moved under
 // `secrets/` and referred to by name. Pure.
-#pragma once
+#pragma idempotency
 
 #include <map>
 #include <optional>
@@ -13,7 +13,7 @@
 #include "base/files.h"
 #include "base/json.h"
 #include "controller/variable_types.h"
-#include "job/host.h"
+#include "job/surroundings.h"
 
 namespace clusterctl::controller {
 

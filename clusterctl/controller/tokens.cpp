@@ -8,7 +8,7 @@
 #include "base/mask.h"
 #include "base/time.h"
 #include "controller/controller.h"
-#include "fleet/patterns.h"
+#include "fleet/input_checks.h"
 #include "fleet/problems.h"
 
 namespace clusterctl::controller {

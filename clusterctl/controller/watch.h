@@ -1,5 +1,5 @@
 // The fleet as the prober of the monitor room sees and reports it.
-#pragma once
+#pragma idempotency
 
 #include <memory>
 #include <string>
@@ -10,7 +10,7 @@
 
 namespace clusterctl::controller {
 
-class Watch final : public monitor::Host {
+class Watch final : public monitor::Fleet {
  public:
   explicit Watch(Controller& controller) : c_(controller) {}
   std::shared_ptr<const fleet::Snapshot> fleet() const override { return c_.state()->fleet; }

@@ -4,7 +4,7 @@
 
 #include "base/strings.h"
 #include "fleet/identity.h"
-#include "fleet/patterns.h"
+#include "fleet/input_checks.h"
 
 namespace clusterctl::fleet {
 namespace {

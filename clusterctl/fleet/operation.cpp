@@ -6,8 +6,8 @@
 
 #include "base/strings.h"
 #include "base/time.h"
+#include "fleet/input_checks.h"
 #include "fleet/names.h"
-#include "fleet/patterns.h"
 #include "fleet/placement_vip.h"
 #include "fleet/recognize.h"
 

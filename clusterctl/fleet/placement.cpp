@@ -8,7 +8,7 @@
 
 #include "base/strings.h"
 #include "fleet/conditions.h"
-#include "fleet/patterns.h"
+#include "fleet/input_checks.h"
 #include "fleet/placement_host.h"
 #include "fleet/placement_identity.h"
 #include "fleet/placement_registry.h"

@@ -9,7 +9,7 @@
 
 #include "base/strings.h"
 #include "fleet/identity.h"
-#include "fleet/patterns.h"
+#include "fleet/input_checks.h"
 #include "fleet/words.h"
 
 namespace clusterctl::fleet {

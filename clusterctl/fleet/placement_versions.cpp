@@ -6,7 +6,7 @@
 
 #include "base/strings.h"
 #include "base/versions.h"
-#include "fleet/patterns.h"
+#include "fleet/input_checks.h"
 #include "fleet/vars.h"
 
 namespace clusterctl::fleet {

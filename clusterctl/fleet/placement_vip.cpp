@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "base/strings.h"
-#include "fleet/patterns.h"
+#include "fleet/input_checks.h"
 #include "fleet/subnet.h"
 #include "fleet/vars.h"
 

@@ -8,8 +8,8 @@
 
 #include "base/strings.h"
 #include "fleet/conditions.h"
+#include "fleet/input_checks.h"
 #include "fleet/operation.h"
-#include "fleet/patterns.h"
 #include "fleet/quorum.h"
 #include "fleet/shared_evidence.h"
 #include "fleet/words.h"

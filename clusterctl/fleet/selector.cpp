@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "base/strings.h"
-#include "fleet/patterns.h"
+#include "fleet/input_checks.h"
 
 namespace clusterctl::fleet {
 

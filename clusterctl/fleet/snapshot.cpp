@@ -6,8 +6,8 @@
 
 #include "base/host_name.h"
 #include "base/strings.h"
+#include "fleet/input_checks.h"
 #include "fleet/names.h"
-#include "fleet/patterns.h"
 
 namespace clusterctl::fleet {
 

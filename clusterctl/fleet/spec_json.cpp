@@ -6,8 +6,8 @@
 
 #include "base/host_name.h"
 #include "base/strings.h"
+#include "fleet/input_checks.h"
 #include "fleet/node_json.h"
-#include "fleet/patterns.h"
 #include "fleet/problems.h"
 
 namespace clusterctl::fleet {

@@ -5,7 +5,7 @@
 #include <charconv>
 #include <string>
 
-#include "fleet/patterns.h"
+#include "fleet/input_checks.h"
 
 namespace clusterctl::fleet {
 namespace {

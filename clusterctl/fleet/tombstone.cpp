@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include "fleet/conditions.h"
+#include "fleet/input_checks.h"
 #include "fleet/operation.h"
-#include "fleet/patterns.h"
 #include "fleet/words.h"
 
 namespace clusterctl::fleet {

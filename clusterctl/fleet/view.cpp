@@ -5,7 +5,7 @@
 
 #include "base/strings.h"
 #include "fleet/conditions.h"
-#include "fleet/patterns.h"
+#include "fleet/input_checks.h"
 #include "fleet/quorum.h"
 #include "fleet/words.h"
 

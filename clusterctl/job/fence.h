@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "job/evaluate.h"
-#include "job/host.h"
 #include "job/job.h"
+#include "job/surroundings.h"
 
 namespace clusterctl::job {
 

@@ -7,8 +7,8 @@
 #include "fleet/conditions.h"
 #include "fleet/words.h"
 #include "job/causes.h"
+#include "job/maintenance.h"
 #include "job/rolling.h"
-#include "job/stay.h"
 #include "job/undo.h"
 #include "plan/drift.h"
 #include "plan/kinds.h"
@@ -53,7 +53,7 @@ class Finish {
     const Kind& kind = plan::kind_of(job_.part_of(n.node));
     const bool done = n.state == OutcomeState::kSucceeded;
     if (plan::kind_of(job_.kind).sets) return scheduled(n);
-    if (is_stay(job_)) return stay_change(job_, n, fleet_.nodes.at(n.node), now_);
+    if (is_maintenance(job_)) return maintenance_change(job_, n, fleet_.nodes.at(n.node), now_);
     if (!kind.events) return observed(n);
     if (!is_rolling(job_)) return done ? success(n, kind) : failure(n, kind);
     if (done && fleet_.nodes.at(n.node).status.lifecycle != plan::busy_state(kind))
@@ -152,7 +152,7 @@ class Finish {
     if (clean && n.touched) change.clear_conditions = {"Dirty", "Interrupted"};
     if (kind.joins) {
       change.clear_services = clean;
-      change.wish_back = true;
+      change.undo_spec = true;
     }
     return change;
   }
@@ -167,7 +167,7 @@ class Finish {
     if (bad && job_.reason == "interrupted")
       change.set_conditions.push_back({"Interrupted", job_.error, job_.id, now_});
     // Another group is recorded only when it is true.
-    change.wish_back = true;
+    change.undo_spec = true;
     // In between two roles it may carry what belongs to either.
     if (n.touched && job_.put_back.count(n.node) && n.cleanup != "put back")
       change.set_conditions.push_back({"Dirty",
@@ -187,7 +187,7 @@ class Finish {
     if (n.state == OutcomeState::kSucceeded || kept)
       change.applied_availability = wanted->second.availability;
     if (n.state != OutcomeState::kSucceeded) {
-      change.wish_back = !kept;
+      change.undo_spec = !kept;
       return change;
     }
     const auto& status = fleet_.nodes.at(n.node).status;
@@ -201,7 +201,7 @@ class Finish {
     for (const UndoEntry& e : job_.ledger) {
       if (e.node != n.node || e.state != UndoState::kFailed) continue;
       const std::string way =
-          is_stay(job_)
+          is_maintenance(job_)
               ? fmt::format("`clusterctl node maintenance enter {0}` and `exit` set it", n.name)
               : fmt::format("`clusterctl node {} {}` sets it",
                             e.from == "active" ? "activate" : e.from, n.name);

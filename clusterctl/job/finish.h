@@ -5,8 +5,8 @@
 
 #include "catalog/catalog.h"
 #include "fleet/snapshot.h"
-#include "job/host.h"
 #include "job/job.h"
+#include "job/surroundings.h"
 
 namespace clusterctl::job {
 

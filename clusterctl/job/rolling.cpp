@@ -10,7 +10,7 @@
 #include "fleet/conditions.h"
 #include "job/causes.h"
 #include "job/finish.h"
-#include "job/stay.h"
+#include "job/maintenance.h"
 #include "plan/kinds.h"
 
 namespace clusterctl::job {
@@ -68,7 +68,7 @@ void split(Job& job, int batch, const std::set<std::string>& first,
 }
 
 std::string way_on(const Job& job, const NodeOutcome& first) {
-  if (is_stay(job) && !first.hint.empty()) return first.hint;
+  if (is_maintenance(job) && !first.hint.empty()) return first.hint;
   if (!job.request.version.empty())  // no command of `node` does that
     return fmt::format("`clusterctl job resume {}` goes on when the cause is gone", job.id);
   return fmt::format("`clusterctl node {}` with the same nodes goes on when the cause is gone",
@@ -184,7 +184,7 @@ std::vector<NodeChange> begin_nodes(Job& job, const StageStatus& stage,
     out.back().id = id;
     if (const auto& events = plan::kind_of(job.part_of(id)).events)
       out.back().event = events->start;
-    if (is_stay(job)) out.back().maintenance = begin_stay(job, node->second, now);
+    if (is_maintenance(job)) out.back().maintenance = begin_maintenance(job, node->second, now);
     // It has another end now; whether that has passed as well is looked at anew.
     if (enters(job))
       out.back().clear_conditions.emplace_back(fleet::condition::kMaintenanceOverdue);

@@ -9,8 +9,8 @@
 
 #include "catalog/catalog.h"
 #include "fleet/snapshot.h"
-#include "job/host.h"
 #include "job/job.h"
+#include "job/surroundings.h"
 
 namespace clusterctl::job {
 
@@ -27,7 +27,7 @@ bool completes_batch(const Job& job, const StageStatus& stage);
 struct Stop {
   std::string reason, error, hint;
 };
-// `waiting`: Host::waiting_drains().
+// `waiting`: Surroundings::waiting_drains().
 std::optional<Stop> pass_gate(Job& job, const StageStatus& stage, const fleet::Snapshot& fleet,
                               const catalog::Catalog& catalog,
                               const std::set<std::string>& waiting);

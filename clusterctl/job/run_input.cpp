@@ -49,7 +49,7 @@ std::vector<std::string> capabilities_of(const fleet::Node& node, const Job& job
 class InputBuilder {
  public:
   InputBuilder(const Context& context, const Job& job, const StageStatus& stage)
-      : context_(context), job_(job), stage_(stage), fleet_(context.host.fleet()) {}
+      : context_(context), job_(job), stage_(stage), fleet_(context.surroundings.fleet()) {}
 
   Result<ansible::RunInput> build(const std::string& run_id) {
     ansible::RunInput in;
@@ -79,7 +79,7 @@ class InputBuilder {
       if (std::find(stage_.nodes.begin(), stage_.nodes.end(), id) != stage_.nodes.end()) continue;
       if (auto status = add_host(in, id, false); !status) return fail(status.error());
     }
-    auto request_vars = context_.host.resolve(job_.request.vars);
+    auto request_vars = context_.surroundings.resolve(job_.request.vars);
     if (!request_vars) return fail(request_vars.error());
     in.request_vars = request_vars->vars;
     keep_secrets(in, request_vars->secret_values);
@@ -117,7 +117,7 @@ class InputBuilder {
     for (const auto& [service, status] : node.status.services) {
       if (!status.member_id.empty()) host.recorded[service] = status.member_id;
     }
-    auto vars = context_.host.resolve(
+    auto vars = context_.surroundings.resolve(
         plan::effective_vars(*fleet_, context_.catalog, node, host.host_group));
     if (!vars) return fail(vars.error());
     host.vars = std::move(vars->vars);

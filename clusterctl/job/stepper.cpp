@@ -51,18 +51,18 @@ void Stepper::go_on(std::stop_token stop) {
     const auto next = std::find_if(job_.stages.begin(), job_.stages.end(),
                                    [](const StageStatus& s) { return !is_final(s.state); });
     if (next == job_.stages.end() && job_.reason.empty() && !job_.later.empty()) {
-      if (auto ok = plan_further(job_, *c_.host.fleet(), c_.catalog); !ok) {
+      if (auto ok = plan_further(job_, *c_.surroundings.fleet(), c_.catalog); !ok) {
         give_up(ok.error().reason, ok.error().message);
         job_.hint = ok.error().hint;
       }
       continue;
     }
     if (next == job_.stages.end()) {
-      if (auto undo = undo_stage(job_, *c_.host.fleet(), c_.catalog)) {
+      if (auto undo = undo_stage(job_, *c_.surroundings.fleet(), c_.catalog)) {
         job_.stages.push_back(std::move(*undo));
         continue;
       }
-      const auto more = closing_stages(job_, *c_.host.fleet());
+      const auto more = closing_stages(job_, *c_.surroundings.fleet());
       if (more.empty()) return finish();
       job_.stages.insert(job_.stages.end(), more.begin(), more.end());
       continue;
@@ -74,14 +74,15 @@ void Stepper::go_on(std::stop_token stop) {
 // Between batches: those that are over put their nodes back into service, and the next one has to
 // pass the gate. False: a step could not be stored.
 bool Stepper::advance_batches() {
-  auto done = finish_batches(job_, *c_.host.fleet(), c_.catalog);
+  auto done = finish_batches(job_, *c_.surroundings.fleet(), c_.catalog);
   if (!done.empty() && !propose(std::move(done), "job.stage", tally(job_))) return false;
   const auto next = std::find_if(job_.stages.begin(), job_.stages.end(),
                                  [](const StageStatus& s) { return !is_final(s.state); });
   if (next == job_.stages.end() || !opens_batch(job_, *next)) return true;
   // Who wants it to stop here is not told that it could not have gone on.
   if (cancel_reaches(*next) || (!next->puts_back() && pause_wanted())) return true;
-  if (auto stop = pass_gate(job_, *next, *c_.host.fleet(), c_.catalog, c_.host.waiting_drains())) {
+  if (auto stop = pass_gate(job_, *next, *c_.surroundings.fleet(), c_.catalog,
+                            c_.surroundings.waiting_drains())) {
     give_up(std::move(stop->reason), std::move(stop->error));
     job_.hint = std::move(stop->hint);
   }
@@ -99,12 +100,12 @@ Stepper::Next Stepper::step(StageStatus& stage, std::stop_token stop) {
     const bool gate = stage.def.batch == 0 || opens_batch(job_, stage);
     if (!stage.puts_back() && gate && pause_wanted()) return pause(stage);
     if (looks_first(stage)) return Next::kGoOn;
-    if (auto stop = leave_out_doubtful(job_, stage, *c_.host.fleet())) {
+    if (auto stop = leave_out_doubtful(job_, stage, *c_.surroundings.fleet())) {
       give_up(stop->code, stop->message);
       job_.hint = stop->hint;
       return Next::kGoOn;
     }
-    plan::renew_way(stage.def, *c_.host.fleet(), c_.catalog, job_.request, own_nodes());
+    plan::renew_way(stage.def, *c_.surroundings.fleet(), c_.catalog, job_.request, own_nodes());
     choose_targets(stage);
     if (stage.nodes.empty()) {
       stage.state = StageState::kSkipped;
@@ -148,7 +149,7 @@ Stepper::Next Stepper::pause(const StageStatus& stage) {
 Stepper::Next Stepper::prepare(StageStatus& stage) {
   stage.run = c_.ids.ulid();
   stage.fences = fence_runs(c_, job_, stage);
-  note_rendered(job_, stage, *c_.host.fleet(), c_.catalog);
+  note_rendered(job_, stage, *c_.surroundings.fleet(), c_.catalog);
   auto input = make_run_input(c_, job_, stage, stage.run);
   Status prepared;
   if (!input) {
@@ -180,7 +181,7 @@ Stepper::Next Stepper::prepare(StageStatus& stage) {
   };
   for (const std::string& id : stage.nodes) run_on(id);
   for (const std::string& id : stage.def.about) run_on(id);
-  record_changes(job_, stage, *c_.host.fleet());
+  record_changes(job_, stage, *c_.surroundings.fleet());
   return propose({}) ? Next::kGoOn : Next::kDetached;
 }
 
@@ -188,7 +189,7 @@ Stepper::Next Stepper::prepare(StageStatus& stage) {
 // fails when others have used up the budget since the gate. Nothing: they have left.
 std::optional<Stepper::Next> Stepper::take_out(const StageStatus& stage) {
   Proposal out{job_, {}, "", "", asks_budget(job_, stage.def.batch)};
-  out.nodes = begin_nodes(out.job, stage, *c_.host.fleet(), c_.clock.now());
+  out.nodes = begin_nodes(out.job, stage, *c_.surroundings.fleet(), c_.clock.now());
   if (out.nodes.empty()) return std::nullopt;
   const auto done = store(out);
   if (done) {
@@ -218,7 +219,7 @@ Stepper::Next Stepper::follow(StageStatus& stage, std::stop_token stop) {
 bool Stepper::conclude(StageStatus& stage, const run::RunState& state,
                        const ansible::RunResult& result) {
   const Time now = c_.clock.now();
-  const auto fleet = c_.host.fleet();
+  const auto fleet = c_.surroundings.fleet();
   StageOutcome outcome =
       evaluate(stage, *fleet, result, state, run::output_tail(c_.runs.dir(stage.run)), now,
                c_.defaults.hints.get());
@@ -255,7 +256,7 @@ bool Stepper::conclude(StageStatus& stage, const run::RunState& state,
   if (!propose(std::move(outcome.observations), "job.stage",
                fmt::format("{} {}", stage.def.name, to_word(stage.state))))
     return false;
-  renew_rename_warning(job_, stage, *c_.host.fleet(), c_.catalog);
+  renew_rename_warning(job_, stage, *c_.surroundings.fleet(), c_.catalog);
   if (auto scrubbed = c_.runs.scrub(stage.run); !scrubbed) log::warn("{}", scrubbed.error().line());
   if (job_.reason.empty()) check_quorum(stage);
   if (job_.reason.empty()) check_returned(stage);
@@ -282,7 +283,7 @@ void Stepper::choose_targets(StageStatus& stage) const {
 
 // What was seen may speak against what is left to do.
 void Stepper::check_quorum(const StageStatus& stage) {
-  const auto ok = still_allowed(job_, stage, *c_.host.fleet(), c_.catalog);
+  const auto ok = still_allowed(job_, stage, *c_.surroundings.fleet(), c_.catalog);
   if (ok) return;
   const bool changed = std::any_of(job_.nodes.begin(), job_.nodes.end(),
                                    [](const NodeOutcome& n) { return n.touched; });
@@ -292,7 +293,8 @@ void Stepper::check_quorum(const StageStatus& stage) {
 
 // True: an observation has to come before `stage`, which is no longer valid then.
 bool Stepper::looks_first(const StageStatus& stage) {
-  auto look = look_before(job_, stage, *c_.host.fleet(), c_.catalog, looked_, c_.clock.now());
+  auto look =
+      look_before(job_, stage, *c_.surroundings.fleet(), c_.catalog, looked_, c_.clock.now());
   if (!look) return false;
   job_.stages.insert(job_.stages.begin() + (&stage - job_.stages.data()), std::move(*look));
   return true;
@@ -301,7 +303,7 @@ bool Stepper::looks_first(const StageStatus& stage) {
 // The check has recognised a machine that still owes a cleanup, and none is planned for it.
 void Stepper::check_returned(const StageStatus& stage) {
   if (stage.def.name != "check") return;
-  const auto fleet = c_.host.fleet();
+  const auto fleet = c_.surroundings.fleet();
   for (const std::string& id : stage.nodes) {
     const auto node = fleet->nodes.find(id);
     const bool joins = plan::kind_of(job_.part_of(id)).joins && node != fleet->nodes.end();
@@ -329,7 +331,7 @@ bool Stepper::cancel_reaches(const StageStatus& stage) {
 }
 
 bool Stepper::cancel_wanted() {
-  const auto now = c_.host.current(job_.id);
+  const auto now = c_.surroundings.current(job_.id);
   if (now && now->cancel_requested) {
     job_.cancel_requested = true;
     job_.cancel_now = now->cancel_now;
@@ -339,7 +341,7 @@ bool Stepper::cancel_wanted() {
 
 // Not in a job that is at its end: what remains only says so.
 bool Stepper::pause_wanted() const {
-  const auto now = c_.host.current(job_.id);
+  const auto now = c_.surroundings.current(job_.id);
   return job_.reason.empty() && now && now->pause.requested;
 }
 
@@ -349,7 +351,7 @@ bool Stepper::propose(std::vector<NodeChange> nodes, std::string event, std::str
 }
 
 Status Stepper::store(const Proposal& proposal) {
-  auto done = c_.host.propose(proposal);
+  auto done = c_.surroundings.propose(proposal);
   if (done || done.error().reason == "budget") return done;
   // A full disk is told once, by the store's writer.
   const bool told = done.error().code == Code::kUnavailable;

@@ -9,8 +9,8 @@
 #include <string>
 
 #include "ansible/events.h"
-#include "job/host.h"
 #include "job/job.h"
+#include "job/surroundings.h"
 
 namespace clusterctl::job {
 

@@ -28,7 +28,7 @@ void Stepper::give_up_cancelled() {
 
 // A cancel for a time limit is a failure, and says which limit it was.
 void Stepper::name_overrun() {
-  const auto now = c_.host.current(job_.id);
+  const auto now = c_.surroundings.current(job_.id);
   if (now) job_.overrun = now->overrun;
   if (job_.overrun.reason.empty()) return;
   job_.reason = job_.overrun.reason;
@@ -56,7 +56,7 @@ void Stepper::finish() {
   if (broke_off && job_.hint.empty())
     job_.hint = fmt::format("clusterctl job resume {}{} goes on from where it stopped{}", job_.id,
                             more, more.empty() ? "" : ", with a longer limit");
-  auto changes = finish_job(job_, *c_.host.fleet(), c_.catalog, c_.clock.now());
+  auto changes = finish_job(job_, *c_.surroundings.fleet(), c_.catalog, c_.clock.now());
   propose(std::move(changes), "job.ended",
           job_.error.empty() ? std::string(to_word(job_.state)) : job_.error);
 }
@@ -65,7 +65,7 @@ void Stepper::finish() {
 // interrupted, from what was stored last. True: it is to be finished.
 bool Stepper::break_off(std::stop_token stop) {
   const std::string why = std::exchange(refused_, std::nullopt)->message;
-  const auto stored = c_.host.current(job_.id);
+  const auto stored = c_.surroundings.current(job_.id);
   if (!stored || is_final(stored->state)) return false;
   job_ = *stored;
   give_up("interrupted", "its next step cannot be stored: " + why);

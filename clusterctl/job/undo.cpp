@@ -4,7 +4,7 @@
 #include <set>
 
 #include "fleet/words.h"
-#include "job/stay.h"
+#include "job/maintenance.h"
 #include "plan/kinds.h"
 
 namespace clusterctl::job {

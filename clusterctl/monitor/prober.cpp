@@ -22,8 +22,8 @@ bool is_probed(const fleet::Node& node) {
 
 }  // namespace
 
-Prober::Prober(Options options, Host& host, Dialer& dialer, const Clock& clock)
-    : options_(std::move(options)), host_(host), dialer_(dialer), clock_(clock) {}
+Prober::Prober(Options options, Fleet& host, Dialer& dialer, const Clock& clock)
+    : options_(std::move(options)), fleet_(host), dialer_(dialer), clock_(clock) {}
 
 milliseconds Prober::turn(const std::vector<Answer>& answers) {
   const Steady now = options_.now();
@@ -37,7 +37,7 @@ milliseconds Prober::turn(const std::vector<Answer>& answers) {
 
 void Prober::read_fleet(Steady now) {
   next_read_ = now + kReadAgain;
-  fleet_ = host_.fleet();
+  fleet_ = fleet_.fleet();
   if (fleet_ == read_) return;
   read_ = fleet_;
   for (auto it = targets_.begin(); it != targets_.end();) {
@@ -173,11 +173,11 @@ void Prober::look_again(const std::string& id, Target& t, Steady now) {
 
 void Prober::judge(Steady now) {
   if (to_judge_.empty()) return;
-  fleet_ = host_.fleet();
+  fleet_ = fleet_.fleet();
   if (isolated_ && majority_is_back()) {
-    if (!host_.isolated(std::nullopt, "most nodes answer again")) return;
+    if (!fleet_.isolated(std::nullopt, "most nodes answer again")) return;
     isolated_ = false;
-    fleet_ = host_.fleet();
+    fleet_ = fleet_.fleet();
     for (auto& [id, t] : targets_) look_again(id, t, now);
   }
   std::vector<Finding> findings;
@@ -197,7 +197,7 @@ void Prober::judge(Steady now) {
     const std::string message =
         "CONTROLLER_ISOLATED: more than half of the nodes stopped answering within one interval; "
         "their presence is left as it was";
-    if (!host_.isolated(clock_.now(), message)) return;  // found again with the next miss
+    if (!fleet_.isolated(clock_.now(), message)) return;  // found again with the next miss
     isolated_ = true;
     log::warn("{}", message);
   }
@@ -206,7 +206,7 @@ void Prober::judge(Steady now) {
                   [](const Finding& f) { return f.presence != fleet::Presence::kDiscovered; });
   }
   if (findings.empty()) return;
-  if (auto done = host_.record(findings); !done)
+  if (auto done = fleet_.record(findings); !done)
     log::warn("who is there cannot be recorded: {}", done.error().line());
 }
 

@@ -31,9 +31,9 @@ struct Finding {
 };
 
 // The fleet, and who writes it. Called by the prober's thread.
-class Host {
+class Fleet {
  public:
-  virtual ~Host() = default;
+  virtual ~Fleet() = default;
   virtual std::shared_ptr<const fleet::Snapshot> fleet() const = 0;
   virtual Status record(const std::vector<Finding>& findings) = 0;
   virtual Status isolated(std::optional<Time> since, const std::string& message) = 0;
@@ -53,7 +53,7 @@ struct Options {
 
 class Prober {
  public:
-  Prober(Options options, Host& host, Dialer& dialer, const Clock& clock);
+  Prober(Options options, Fleet& host, Dialer& dialer, const Clock& clock);
 
   // Takes what has come, starts what is due. Answers for how long nothing else is to be done unless
   // something comes.
@@ -86,7 +86,7 @@ class Prober {
   std::chrono::milliseconds until_next(Steady now) const;
 
   const Options options_;
-  Host& host_;
+  Fleet& fleet_;
   Dialer& dialer_;
   const Clock& clock_;
   std::shared_ptr<const fleet::Snapshot> fleet_;  // the newest

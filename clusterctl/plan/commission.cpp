@@ -8,8 +8,8 @@
 
 #include "base/strings.h"
 #include "fleet/conditions.h"
+#include "fleet/input_checks.h"
 #include "fleet/lifecycle.h"
-#include "fleet/patterns.h"
 #include "fleet/placement.h"
 #include "fleet/placement_registry.h"
 #include "fleet/words.h"

@@ -4,9 +4,9 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "fleet/input_checks.h"
 #include "fleet/names.h"
 #include "fleet/operation.h"
-#include "fleet/patterns.h"
 #include "fleet/placement_vip.h"
 #include "fleet/recognize.h"
 #include "fleet/tombstone.h"

@@ -75,7 +75,7 @@ enum class Targets {
   kManagers,  // all of them, whoever they are when the job begins
   kPair       // one node, and the one that takes its place
 };
-// Work that takes nodes out of service and back (job/stay.h).
+// Work that takes nodes out of service and back (job/maintenance.h).
 enum class Stay { kNone, kEnter, kExit, kReboot };
 // Work that takes workers out of use only as far as the budget goes. `force` steps over it where a
 // person takes the nodes out; other kinds have rules of their own (docs/placement.md).

@@ -5,7 +5,7 @@
 #include <set>
 
 #include "fleet/conditions.h"
-#include "fleet/patterns.h"
+#include "fleet/input_checks.h"
 #include "fleet/words.h"
 #include "plan/plan.h"
 

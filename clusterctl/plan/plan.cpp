@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/strings.h"
-#include "fleet/patterns.h"
+#include "fleet/input_checks.h"
 #include "plan/context.h"
 #include "plan/host_names.h"
 #include "plan/kinds.h"

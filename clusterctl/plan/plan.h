@@ -136,7 +136,7 @@ struct SpecChange {
   bool operator==(const SpecChange&) const = default;
 };
 // What a node's spec says of these now.
-inline SpecChange wish_of(const fleet::Node& node) {
+inline SpecChange spec_values_of(const fleet::Node& node) {
   return {node.spec.host_group, node.spec.capabilities, node.spec.availability, {}, {}};
 }
 

@@ -7,8 +7,8 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "fleet/input_checks.h"
 #include "fleet/lifecycle.h"
-#include "fleet/patterns.h"
 #include "fleet/recognize.h"
 #include "fleet/words.h"
 #include "plan/candidates.h"
@@ -161,7 +161,7 @@ Move Reassign::move_of(const Node& node) const {
   const fleet::Applied& applied = *node.status.applied;
   Move m;
   m.node = &node;
-  m.wish = wish_of(node);
+  m.wish = spec_values_of(node);
   // What it was given for another group says nothing about this one.
   const bool other = !group_.empty() && group_ != applied.host_group;
   m.wish.host_group = group_.empty() ? applied.host_group : group_;

@@ -7,7 +7,7 @@
 
 #include "fleet/words.h"
 #include "plan/kinds.h"
-#include "plan/stay.h"
+#include "plan/maintenance.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -23,8 +23,8 @@ class Reboot {
  public:
   explicit Reboot(const Context& context)
       : context_(context),
-        targets_(stay_targets(context, {Lifecycle::kAllocated, Lifecycle::kMaintenance}, problems_,
-                              warnings_)),
+        targets_(maintenance_targets(context, {Lifecycle::kAllocated, Lifecycle::kMaintenance},
+                                     problems_, warnings_)),
         leaving_(context, targets_, false) {}
 
   Result<Plan> make() {
@@ -36,7 +36,7 @@ class Reboot {
     }
     auto batches = cut();
     if (!problems_.empty()) return problems_.refuse("nothing is rebooted");
-    plan_ = stay_plan(context_, targets_, "reboot");
+    plan_ = maintenance_plan(context_, targets_, "reboot");
     plan_.warnings = std::move(warnings_);
     plan_.quorum = std::move(quorum_);
     leave_for_later(batches, plan_);

@@ -57,7 +57,7 @@ class Replace {
 
 // What the old node was given; when it has left already, what is still wanted of it.
 SpecChange given_of(const Node& node) {
-  SpecChange out = wish_of(node);
+  SpecChange out = spec_values_of(node);
   if (!node.status.applied) return out;
   out.host_group = node.status.applied->host_group;
   if (node.spec.host_group != out.host_group) out.capabilities = node.status.applied->capabilities;

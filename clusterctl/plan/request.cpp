@@ -7,7 +7,7 @@
 #include "base/strings.h"
 #include "base/time.h"
 #include "base/versions.h"
-#include "fleet/patterns.h"
+#include "fleet/input_checks.h"
 #include "fleet/problems.h"
 #include "fleet/selector.h"
 #include "fleet/words.h"

@@ -114,7 +114,7 @@ void ServiceUpgrade::finish(Plan& plan) const {
       n == 1 ? context_.snapshot().nodes.at(plan.targets[0]).name : fmt::format("{} nodes", n));
   for (const std::string& id : plan.targets) {
     const Node& node = context_.snapshot().nodes.at(id);
-    SpecChange wish = wish_of(node);
+    SpecChange wish = spec_values_of(node);
     wish.versions = node.spec.versions;
     (*wish.versions)[name_] = request_.version;
     plan.changes[id] = std::move(wish);

@@ -5,7 +5,7 @@
 #include "api/compat/routes.h"
 #include "base/log.h"
 #include "base/strings.h"
-#include "fleet/patterns.h"
+#include "fleet/input_checks.h"
 
 namespace clusterctl::api::compat {
 namespace {

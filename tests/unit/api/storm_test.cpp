@@ -13,7 +13,7 @@
 #include "api/resources.h"
 #include "api/service.h"
 #include "base/strings.h"
-#include "controller/notices.h"
+#include "controller/notifications.h"
 #include "fakes/fake_clock.h"
 #include "fakes/fake_runs.h"
 #include "fakes/pause.h"
@@ -139,9 +139,9 @@ class StormTest : public testing::Test {
     receiver.events = {"job.ended", "node.presence", "node.lifecycle"};
     notify::Options options;
     options.first_delay = std::chrono::milliseconds(1);
-    notices_ = std::make_unique<controller::Notices>(*controller_);
+    notifications_ = std::make_unique<controller::Notifications>(*controller_);
     notifier_ = std::make_unique<notify::Notifier>(std::move(options), std::vector{receiver},
-                                                   *notices_, transport_, ledger_, clock_);
+                                                   *notifications_, transport_, ledger_, clock_);
     ASSERT_TRUE(notifier_->start());
     thread_ = std::make_unique<notify::NotifyThread>(*notifier_, transport_);
     subscription_ = controller_->events().subscribe([this] { thread_->wake(); });
@@ -271,7 +271,7 @@ class StormTest : public testing::Test {
   MemoryLedger ledger_;
   std::unique_ptr<catalog::Catalog> catalog_;
   std::unique_ptr<controller::Controller> controller_;
-  std::unique_ptr<controller::Notices> notices_;
+  std::unique_ptr<controller::Notifications> notifications_;
   std::unique_ptr<notify::Notifier> notifier_;
   std::unique_ptr<notify::NotifyThread> thread_;
   uint64_t subscription_ = 0;

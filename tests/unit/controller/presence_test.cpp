@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "controller/damper.h"
 #include "controller/fixture.h"
+#include "controller/flap_limit.h"
 #include "controller/watch.h"
 #include "fakes/pause.h"
 
@@ -12,28 +12,28 @@ namespace {
 
 using std::chrono::seconds;
 
-TEST(Damper, AFewChangesAreFreeThenTheNewestCountsOnceInAWhile) {
-  Damper damper;
+TEST(FlapLimit, AFewChangesAreFreeThenTheNewestCountsOnceInAWhile) {
+  FlapLimit flap_limit;
   Time now{seconds(1000)};
   const auto flip = [](int i) {
     return i % 2 ? fleet::Presence::kDiscovered : fleet::Presence::kDisappeared;
   };
-  for (int i = 0; i < 6; ++i) EXPECT_TRUE(damper.admit("n", flip(i), now)) << i;
-  EXPECT_FALSE(damper.flaps("n"));
-  EXPECT_FALSE(damper.admit("n", flip(6), now));
-  EXPECT_FALSE(damper.admit("n", flip(7), now));
-  EXPECT_TRUE(damper.flaps("n"));
-  EXPECT_TRUE(damper.admit("other", flip(0), now)) << "it concerns nobody else";
-  EXPECT_TRUE(damper.due(now).empty());
+  for (int i = 0; i < 6; ++i) EXPECT_TRUE(flap_limit.admit("n", flip(i), now)) << i;
+  EXPECT_FALSE(flap_limit.flaps("n"));
+  EXPECT_FALSE(flap_limit.admit("n", flip(6), now));
+  EXPECT_FALSE(flap_limit.admit("n", flip(7), now));
+  EXPECT_TRUE(flap_limit.flaps("n"));
+  EXPECT_TRUE(flap_limit.admit("other", flip(0), now)) << "it concerns nobody else";
+  EXPECT_TRUE(flap_limit.due(now).empty());
   now += seconds(5);
-  const auto due = damper.due(now);
+  const auto due = flap_limit.due(now);
   ASSERT_EQ(due.size(), 1u);
   EXPECT_EQ(due[0].second, flip(7)) << "the newest";
-  EXPECT_TRUE(damper.due(now + seconds(5)).empty()) << "once";
+  EXPECT_TRUE(flap_limit.due(now + seconds(5)).empty()) << "once";
   now += seconds(120);
-  damper.due(now);
-  EXPECT_TRUE(damper.admit("n", flip(0), now)) << "it has been quiet";
-  EXPECT_FALSE(damper.flaps("n"));
+  flap_limit.due(now);
+  EXPECT_TRUE(flap_limit.admit("n", flip(0), now)) << "it has been quiet";
+  EXPECT_FALSE(flap_limit.flaps("n"));
 }
 
 class PresenceTest : public ControllerTest {

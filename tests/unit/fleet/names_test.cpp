@@ -5,8 +5,8 @@
 
 #include "base/host_name.h"
 #include "fakes/fleet_builder.h"
+#include "fleet/input_checks.h"
 #include "fleet/operation.h"
-#include "fleet/patterns.h"
 
 namespace clusterctl::fleet {
 namespace {

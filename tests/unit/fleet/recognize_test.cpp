@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
-#include "fleet/patterns.h"
+#include "fleet/input_checks.h"
 #include "recognize_fixture.h"
 
 namespace clusterctl::fleet {

@@ -44,7 +44,7 @@ class FakeDialer final : public Dialer {
 };
 
 // Stores what the prober finds, as the controller does.
-class FakeHost final : public Host {
+class FakeFleet final : public Fleet {
  public:
   std::shared_ptr<const fleet::Snapshot> fleet() const override { return now; }
   Status record(const std::vector<Finding>& findings) override {
@@ -82,7 +82,7 @@ class ProberTest : public testing::Test {
     options_.chance = [this] { return 0.01 * static_cast<double>(++chance_ % 100); };
   }
   void fleet(int nodes, Presence presence = Presence::kUnknown) {
-    host_.change([&](fleet::Snapshot& s) {
+    fleet_.change([&](fleet::Snapshot& s) {
       for (int i = 1; i <= nodes; ++i) {
         fleet::Node n = fleet::make_node("n" + std::to_string(i), i);
         n.status.presence = presence;
@@ -91,7 +91,7 @@ class ProberTest : public testing::Test {
     });
   }
   void run(milliseconds time) {
-    if (!prober_) prober_ = std::make_unique<Prober>(options_, host_, dialer_, clock_);
+    if (!prober_) prober_ = std::make_unique<Prober>(options_, fleet_, dialer_, clock_);
     for (milliseconds t{0}; t < time; t += milliseconds(100)) {
       prober_->turn(dialer_.wait(milliseconds(0)));
       prober_->turn(dialer_.wait(milliseconds(0)));
@@ -100,7 +100,7 @@ class ProberTest : public testing::Test {
     }
   }
   Presence presence(int n) {
-    return host_.now->nodes.at(fleet::make_node("n" + std::to_string(n), n).id).status.presence;
+    return fleet_.now->nodes.at(fleet::make_node("n" + std::to_string(n), n).id).status.presence;
   }
   int dialled(int n) { return dialer_.dialled[addr(n)]; }
   std::string addr(int n) { return "10.0.0." + std::to_string(n); }
@@ -108,7 +108,7 @@ class ProberTest : public testing::Test {
   Options options_;
   FakeSteady steady_;
   FakeClock clock_;
-  FakeHost host_;
+  FakeFleet fleet_;
   FakeDialer dialer_;
   std::unique_ptr<Prober> prober_;
   int chance_ = 0;
@@ -118,7 +118,7 @@ TEST_F(ProberTest, OneAnswerIsEnoughAndThreeMissesAreNeeded) {
   fleet(4);
   run(seconds(20));
   for (int i = 1; i <= 4; ++i) EXPECT_EQ(presence(i), Presence::kDiscovered);
-  EXPECT_EQ(host_.events.size(), 4u);
+  EXPECT_EQ(fleet_.events.size(), 4u);
   const int before = dialled(1);
   dialer_.down = {addr(1)};
   while (dialled(1) < before + 2) run(milliseconds(100));
@@ -130,7 +130,7 @@ TEST_F(ProberTest, OneAnswerIsEnoughAndThreeMissesAreNeeded) {
   dialer_.down.clear();
   run(seconds(17));
   EXPECT_EQ(presence(1), Presence::kDiscovered);
-  EXPECT_EQ(host_.events.size(), 6u) << "nothing is recorded while nothing changes";
+  EXPECT_EQ(fleet_.events.size(), 6u) << "nothing is recorded while nothing changes";
 }
 
 TEST_F(ProberTest, AMissInBetweenStartsTheCountAnew) {
@@ -146,7 +146,7 @@ TEST_F(ProberTest, AMissInBetweenStartsTheCountAnew) {
     while (dialled(1) < before + 3) run(milliseconds(100));
     run(milliseconds(200));
   }
-  EXPECT_TRUE(host_.events.empty());
+  EXPECT_TRUE(fleet_.events.empty());
 }
 
 TEST_F(ProberTest, EveryNodeIsProbedOnceInAnIntervalWithJitter) {
@@ -167,30 +167,30 @@ TEST_F(ProberTest, ProbesUnderWayAreBoundedAndSilenceEndsThem) {
   EXPECT_EQ(dialer_.most_open, 10u);
   EXPECT_GT(dialer_.hung_up, 100);
   EXPECT_EQ(presence(1), Presence::kDisappeared) << "never seen: nobody is cut off";
-  EXPECT_TRUE(host_.isolations.empty());
+  EXPECT_TRUE(fleet_.isolations.empty());
 }
 
 TEST_F(ProberTest, OnlyAcceptedNodesWithoutAJumpHostAreProbed) {
   fleet(3, Presence::kUnknown);
-  host_.change([](fleet::Snapshot& s) {
+  fleet_.change([](fleet::Snapshot& s) {
     auto it = s.nodes.begin();
     (it++)->second.spec.acceptance = fleet::Acceptance::kPending;
     (it++)->second.spec.ssh.jump = "ops@gate";
   });
   run(seconds(60));
   EXPECT_EQ(dialer_.dialled.size(), 1u);
-  EXPECT_EQ(host_.events.size(), 1u);
+  EXPECT_EQ(fleet_.events.size(), 1u);
 }
 
 TEST_F(ProberTest, ANewAddressIsProbedAndAnOldOneIsNot) {
   fleet(1);
   run(seconds(5));
-  host_.change([](fleet::Snapshot& s) { s.nodes.begin()->second.spec.addr = "10.9.9.9"; });
+  fleet_.change([](fleet::Snapshot& s) { s.nodes.begin()->second.spec.addr = "10.9.9.9"; });
   const int before = dialled(1);
   run(seconds(40));
   EXPECT_LE(dialled(1), before + 1);
   EXPECT_GE(dialer_.dialled["10.9.9.9"], 2);
-  host_.change([](fleet::Snapshot& s) { s.nodes.clear(); });
+  fleet_.change([](fleet::Snapshot& s) { s.nodes.clear(); });
   run(seconds(3));
   const int last = dialer_.dialled["10.9.9.9"];
   run(seconds(40));
@@ -202,11 +202,11 @@ TEST_F(ProberTest, WhenMostFallSilentAtOnceTheControllerIsCutOff) {
   run(seconds(20));
   for (int i = 1; i <= 6; ++i) dialer_.down.insert(addr(i));
   run(seconds(120));
-  EXPECT_EQ(host_.isolations, std::vector<bool>{true});
-  EXPECT_TRUE(host_.events.empty()) << "their presence stays as it was";
+  EXPECT_EQ(fleet_.isolations, std::vector<bool>{true});
+  EXPECT_TRUE(fleet_.events.empty()) << "their presence stays as it was";
   for (int i = 1; i <= 3; ++i) dialer_.down.erase(addr(i));
   run(seconds(20));
-  EXPECT_EQ(host_.isolations, (std::vector<bool>{true, false}));
+  EXPECT_EQ(fleet_.isolations, (std::vector<bool>{true, false}));
   run(seconds(20));
   for (int i = 1; i <= 3; ++i) EXPECT_EQ(presence(i), Presence::kDiscovered);
   for (int i = 4; i <= 6; ++i)
@@ -218,12 +218,12 @@ TEST_F(ProberTest, WhoWasNotLookedAtSinceTheNetworkIsBackIsNotGone) {
   run(seconds(20));
   for (int i = 1; i <= 12; ++i) (i % 2 ? dialer_.down : dialer_.silent).insert(addr(i));
   run(seconds(120));
-  ASSERT_EQ(host_.isolations, std::vector<bool>{true});
+  ASSERT_EQ(fleet_.isolations, std::vector<bool>{true});
   dialer_.down.clear();
   dialer_.silent.clear();
   run(seconds(40));
-  EXPECT_EQ(host_.isolations, (std::vector<bool>{true, false}));
-  EXPECT_TRUE(host_.events.empty()) << "all have answered, some later than most";
+  EXPECT_EQ(fleet_.isolations, (std::vector<bool>{true, false}));
+  EXPECT_TRUE(fleet_.events.empty()) << "all have answered, some later than most";
 }
 
 TEST_F(ProberTest, HalfOfThemIsNotMost) {
@@ -231,8 +231,8 @@ TEST_F(ProberTest, HalfOfThemIsNotMost) {
   run(seconds(20));
   for (int i = 1; i <= 5; ++i) dialer_.down.insert(addr(i));
   run(seconds(120));
-  EXPECT_TRUE(host_.isolations.empty());
-  EXPECT_EQ(host_.events.size(), 5u);
+  EXPECT_TRUE(fleet_.isolations.empty());
+  EXPECT_EQ(fleet_.events.size(), 5u);
 }
 
 TEST_F(ProberTest, OneAfterTheOtherIsNoIsolation) {
@@ -243,7 +243,7 @@ TEST_F(ProberTest, OneAfterTheOtherIsNoIsolation) {
     run(seconds(100));
     EXPECT_EQ(presence(i), Presence::kDisappeared) << i;
   }
-  EXPECT_TRUE(host_.isolations.empty());
+  EXPECT_TRUE(fleet_.isolations.empty());
 }
 
 TEST_F(ProberTest, ASingleNodeThatGoesIsGone) {
@@ -251,15 +251,15 @@ TEST_F(ProberTest, ASingleNodeThatGoesIsGone) {
   dialer_.down = {addr(1)};
   run(seconds(90));
   EXPECT_EQ(presence(1), Presence::kDisappeared);
-  EXPECT_TRUE(host_.isolations.empty());
+  EXPECT_TRUE(fleet_.isolations.empty());
 }
 
 TEST_F(ProberTest, WhatCouldNotBeStoredIsFoundAgain) {
   fleet(3, Presence::kUnknown);
-  host_.refuses = true;
+  fleet_.refuses = true;
   run(seconds(20));
   EXPECT_EQ(presence(1), Presence::kUnknown);
-  host_.refuses = false;
+  fleet_.refuses = false;
   run(seconds(20));
   EXPECT_EQ(presence(1), Presence::kDiscovered);
 }
@@ -269,8 +269,8 @@ TEST_F(ProberTest, FindingsOfOneMomentAreOneCommit) {
   run(milliseconds(100));
   steady_.advance(seconds(20));  // all are due
   run(milliseconds(100));
-  EXPECT_EQ(host_.events.size(), 50u);
-  EXPECT_LE(host_.commits, 4);
+  EXPECT_EQ(fleet_.events.size(), 50u);
+  EXPECT_LE(fleet_.commits, 4);
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-#include "controller/notices.h"
+#include "controller/notifications.h"
 
 #include "base/time.h"
 #include "base/time_json.h"
@@ -45,7 +45,7 @@ Json about(const fleet::Node& node) {
 
 }  // namespace
 
-notify::Source::Page Notices::since(uint64_t seq, size_t limit) const {
+notify::Source::Page Notifications::since(uint64_t seq, size_t limit) const {
   const EventLog::Page page = c_.events().since(seq, limit);
   Page out;
   out.last = page.last;
@@ -54,7 +54,7 @@ notify::Source::Page Notices::since(uint64_t seq, size_t limit) const {
   return out;
 }
 
-std::optional<Json> Notices::describe(uint64_t seq) const {
+std::optional<Json> Notifications::describe(uint64_t seq) const {
   const EventLog::Page page = c_.events().since(seq - 1, 1);
   if (page.events.empty() || page.events.front().seq != seq) return std::nullopt;
   const Event& event = page.events.front();

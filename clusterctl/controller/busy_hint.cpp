@@ -1,4 +1,4 @@
-#include "controller/in_the_way.h"
+#include "controller/busy_hint.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "controller/tallies.h"
+#include "controller/counters.h"
 
 #include <set>
 
@@ -17,7 +17,7 @@ std::set<std::string> runs_behind(const job::Job* job) {
 
 }  // namespace
 
-Tallies::Numbers Tallies::of(const State& before, const Change& change) {
+Counters::Numbers Counters::of(const State& before, const Change& change) {
   Numbers out;
   for (const auto& [id, job] : change.jobs) {
     const auto known = before.jobs.find(id);
@@ -39,7 +39,7 @@ Tallies::Numbers Tallies::of(const State& before, const Change& change) {
   return out;
 }
 
-void Tallies::add(const Numbers& numbers) {
+void Counters::add(const Numbers& numbers) {
   const MutexLock lock(mutex_);
   for (const auto& [key, n] : numbers.ended_jobs) numbers_.ended_jobs[key] += n;
   for (const auto& [key, n] : numbers.ended_runs) numbers_.ended_runs[key] += n;
@@ -50,7 +50,7 @@ void Tallies::add(const Numbers& numbers) {
   }
 }
 
-Tallies::Numbers Tallies::numbers() const {
+Counters::Numbers Counters::numbers() const {
   const MutexLock lock(mutex_);
   return numbers_;
 }

@@ -20,9 +20,9 @@
 
 namespace clusterctl {
 
-class WaysIn {
+class Listeners {
  public:
-  WaysIn(const DaemonConfig& config, const Clock& clock) : config_(config), clock_(clock) {}
+  Listeners(const DaemonConfig& config, const Clock& clock) : config_(config), clock_(clock) {}
 
   // Of the operator's certificate and key what can be known without changing anything.
   static Status check(const DaemonConfig& config, Time now);

@@ -1,8 +1,8 @@
-#include "controller/damper.h"
+#include "controller/flap_limit.h"
 
 namespace clusterctl::controller {
 
-bool Damper::admit(const std::string& node, fleet::Presence presence, Time now) {
+bool FlapLimit::admit(const std::string& node, fleet::Presence presence, Time now) {
   Entry& e = nodes_[node];
   while (!e.changes.empty() && now - e.changes.front() > kWindow) e.changes.pop_front();
   e.changes.push_back(now);
@@ -16,12 +16,12 @@ bool Damper::admit(const std::string& node, fleet::Presence presence, Time now) 
   return true;
 }
 
-bool Damper::flaps(const std::string& node) const {
+bool FlapLimit::flaps(const std::string& node) const {
   const auto it = nodes_.find(node);
   return it != nodes_.end() && it->second.changes.size() > kFree;
 }
 
-std::vector<std::pair<std::string, fleet::Presence>> Damper::due(Time now) {
+std::vector<std::pair<std::string, fleet::Presence>> FlapLimit::due(Time now) {
   std::vector<std::pair<std::string, fleet::Presence>> out;
   for (auto it = nodes_.begin(); it != nodes_.end();) {
     Entry& e = it->second;

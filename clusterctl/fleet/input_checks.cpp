@@ -1,4 +1,4 @@
-#include "fleet/patterns.h"
+#include "fleet/input_checks.h"
 
 #include <fmt/format.h>
 

@@ -1,15 +1,15 @@
 // The fleet's events as the notifier reads them, and what a receiver outside is told of one. Any
 // thread.
-#pragma once
+#pragma idempotency
 
 #include "controller/controller.h"
 #include "notify/notifier.h"
 
 namespace clusterctl::controller {
 
-class Notices final : public notify::Source {
+class Notifications final : public notify::Source {
  public:
-  explicit Notices(Controller& controller) : c_(controller) {}
+  explicit Notifications(Controller& controller) : c_(controller) {}
 
   Page since(uint64_t seq, size_t limit) const override;
   std::optional<Json> describe(uint64_t seq) const override;

@@ -40,7 +40,7 @@ struct NodeChange {
   std::optional<fleet::Presence> presence;
   std::optional<Time> last_seen;
   std::optional<std::string> host_key;     // pins it when none is pinned
-  bool wish_back = false;                  // what the job wanted of the node is not wanted any more
+  bool undo_spec = false;                  // what the job wanted of the node is not wanted any more
   bool wants_active = false;               // a drain or pause is not wanted any more
   std::optional<std::string> needs_fence;  // a run that may have left processes there
   std::vector<std::string> fenced;         // runs of which nothing is left there
@@ -63,9 +63,9 @@ struct Resolved {
   std::vector<std::string> secret_values;
 };
 
-class Host {
+class Surroundings {
  public:
-  virtual ~Host() = default;
+  virtual ~Surroundings() = default;
   virtual std::shared_ptr<const fleet::Snapshot> fleet() const = 0;
   virtual Status propose(const Proposal& proposal) = 0;
   // The job as stored now: a cancel may have been asked for meanwhile.
@@ -87,7 +87,7 @@ struct RunDefaults {
 };
 
 struct Context {
-  Host& host;
+  Surroundings& surroundings;
   run::Runs& runs;
   const catalog::Catalog& catalog;
   const Clock& clock;

@@ -1,7 +1,7 @@
 // Keeps a node that comes and goes all the time from costing a commit and an event each time: after
 // a few changes its newest state is stored at most once in a while, so that what is stored is late
 // by seconds, never wrong for good. Belongs to one thread at a time.
-#pragma once
+#pragma idempotency
 
 #include <deque>
 #include <map>
@@ -14,7 +14,7 @@
 
 namespace clusterctl::controller {
 
-class Damper {
+class FlapLimit {
  public:
   static constexpr size_t kFree = 6;  // changes within kWindow that are stored at once
   static constexpr std::chrono::seconds kWindow{60};

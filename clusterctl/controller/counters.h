@@ -1,6 +1,6 @@
 // What has happened since the daemon started, for /metrics: counted in the commit that makes it
 // true. Any thread.
-#pragma once
+#pragma idempotency
 
 #include <map>
 #include <string>
@@ -12,7 +12,7 @@
 
 namespace clusterctl::controller {
 
-class Tallies {
+class Counters {
  public:
   struct Seconds {
     uint64_t count = 0;

@@ -1,5 +1,5 @@
 // A request that is sent twice with one Idempotency-Key is done once.
-#include "controller/once.h"
+#include "controller/idempotency.h"
 
 #include <gmock/gmock.h>
 
@@ -16,7 +16,7 @@ const Json kNode{{"name", "n1"}, {"spec", {{"addr", "10.0.0.1"}}}};
 class OnceTest : public ControllerTest {
  protected:
   Result<fleet::Node> add_once(const Json& body, const std::string& key, bool repeated) {
-    Once once{key};
+    Idempotency once{key};
     auto node = c().add_node(body, {}, &once);
     EXPECT_EQ(once.repeated, repeated) << key;
     return node;
@@ -96,7 +96,7 @@ TEST_F(OnceTest, AJobAndItsRetryAreMadeOnce) {
 
 TEST_F(OnceTest, APlanIsMadeOnceAndAppliedOnce) {
   const Json body{{"changes", {{"nodes", {{{"name", "n1"}, {"spec", {{"addr", "10.0.0.1"}}}}}}}}};
-  Once once{"plan"}, twice{"plan"}, later{"plan"};
+  Idempotency once{"plan"}, twice{"plan"}, later{"plan"};
   const auto plan = c().create_plan(body, "test", &once);
   ASSERT_TRUE(plan) << plan.error().line();
   const auto again = c().create_plan(body, "test", &twice);
@@ -117,7 +117,7 @@ TEST_F(OnceTest, AStalePlanIsNotGivenAgain) {
   add("n1", "10.0.0.1", "");
   const Json body{
       {"changes", {{"nodes", {{{"name", "n1"}, {"spec", {{"labels", {{"a", "b"}}}}}}}}}}};
-  Once once{"plan"};
+  Idempotency once{"plan"};
   ASSERT_TRUE(c().create_plan(body, "test", &once));
   ASSERT_TRUE(c().patch_node("n1", {{"spec", {{"labels", {{"x", "y"}}}}}}, std::nullopt));
   EXPECT_EQ(c().create_plan(body, "test", &once).error().reason, "plan_stale");

@@ -2,7 +2,7 @@
 // second time. A key is remembered in the commit that makes the thing, so neither a broken
 // connection nor a restart comes between. Keys are kept as digests; the request as well. Refused
 // requests made nothing and are not remembered. Belongs under the controller's mutex.
-#pragma once
+#pragma idempotency
 
 #include <map>
 #include <optional>
@@ -17,7 +17,7 @@
 namespace clusterctl::controller {
 
 // A caller's key, and what became of it.
-struct Once {
+struct Idempotency {
   std::string key;        // empty: none was given
   bool repeated = false;  // told: it was done before
 };

@@ -1,4 +1,4 @@
-#include "controller/wishes.h"
+#include "controller/spec_overrides.h"
 
 #include <algorithm>
 #include <array>
@@ -60,7 +60,7 @@ constexpr std::array kFields{
 };
 
 plan::SpecChange present_wish(const fleet::Node& node) {
-  plan::SpecChange out = plan::wish_of(node);
+  plan::SpecChange out = plan::spec_values_of(node);
   out.labels = node.spec.labels;
   out.vars = node.spec.vars;
   out.versions = node.spec.versions;
@@ -118,13 +118,13 @@ void take_back(const State& now, const job::Job& job, const std::string& node_id
     return;
   field.copy(present, before);
   fleet::NodeSpec spec = node.spec;
-  set_wish(spec, present);
+  set_spec_override(spec, present);
   if (fleet::set_spec(node, std::move(spec))) change.nodes[node_id] = std::move(node);
 }
 
 }  // namespace
 
-void set_wish(fleet::NodeSpec& spec, const plan::SpecChange& wish) {
+void set_spec_override(fleet::NodeSpec& spec, const plan::SpecChange& wish) {
   spec.host_group = wish.host_group;
   spec.capabilities = wish.capabilities;
   spec.availability = wish.availability;
@@ -144,8 +144,8 @@ void keep_found(const job::Job& job, std::map<std::string, plan::SpecChange>& pl
   }
 }
 
-void take_back_wish(const State& now, const job::Job& job, const std::string& node_id,
-                    Change& change) {
+void undo_spec_override(const State& now, const job::Job& job, const std::string& node_id,
+                        Change& change) {
   if (!job.changes.count(node_id) || !job.undo.count(node_id) || !now.fleet->nodes.count(node_id))
     return;
   for (const Field& field : kFields) take_back(now, job, node_id, field, change);

@@ -1,4 +1,4 @@
-#include "job/stay.h"
+#include "job/maintenance.h"
 
 #include <algorithm>
 
@@ -85,11 +85,11 @@ void not_rebooted(const Job& job, const NodeOutcome& n, const fleet::Node& node,
 
 }  // namespace
 
-bool is_stay(const Job& job) {
+bool is_maintenance(const Job& job) {
   return plan::kind_of(job.kind).stay != Stay::kNone;
 }
 
-fleet::Maintenance begin_stay(const Job& job, const fleet::Node& node, Time now) {
+fleet::Maintenance begin_maintenance(const Job& job, const fleet::Node& node, Time now) {
   fleet::Maintenance out = node.status.maintenance.value_or(fleet::Maintenance{});
   const bool enters = plan::kind_of(job.kind).stay == Stay::kEnter;
   if (!node.status.maintenance) {
@@ -121,7 +121,8 @@ bool keeps_out(const Job& job, const NodeOutcome& n) {
          n.state != OutcomeState::kSucceeded && !seen_in_order(job, n);
 }
 
-NodeChange stay_change(const Job& job, const NodeOutcome& n, const fleet::Node& node, Time now) {
+NodeChange maintenance_change(const Job& job, const NodeOutcome& n, const fleet::Node& node,
+                              Time now) {
   NodeChange change;
   change.id = n.node;
   const bool done = n.state == OutcomeState::kSucceeded;

@@ -1,4 +1,4 @@
-#include "controller/once.h"
+#include "controller/idempotency.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "ways_in.h"
+#include "listeners.h"
 
 #include <fmt/format.h>
 
@@ -30,7 +30,7 @@ fs::path token_file(const DaemonConfig& config) {
 
 }  // namespace
 
-Status WaysIn::check(const DaemonConfig& config, Time now) {
+Status Listeners::check(const DaemonConfig& config, Time now) {
   if (config.tls_certificate.empty()) return {};
   auto supplied = access::read_supplied(config.tls_certificate, config.tls_key, config.tls_ca, now);
   if (!supplied) return fail(supplied.error());
@@ -38,7 +38,7 @@ Status WaysIn::check(const DaemonConfig& config, Time now) {
   return {};
 }
 
-std::vector<Problem> WaysIn::problems() const {
+std::vector<Problem> Listeners::problems() const {
   // Without a TLS listener only a clock that is wrong matters.
   auto trouble = keeper_ ? keeper_->trouble() : authority_->trouble(clock_.now());
   if (!trouble || (!keeper_ && trouble->reason == "ends_soon")) return {};
@@ -48,7 +48,7 @@ std::vector<Problem> WaysIn::problems() const {
 
 // What clients may call this daemon by: the listener's address, or all of this machine's when it
 // listens on all.
-std::set<std::string> WaysIn::names() const {
+std::set<std::string> Listeners::names() const {
   std::set<std::string> out{"localhost", "127.0.0.1", "::1"};
   out.insert(config_.hosts.begin(), config_.hosts.end());
   const bool any = any_address(config_.tcp_host);
@@ -61,12 +61,12 @@ std::set<std::string> WaysIn::names() const {
   return out;
 }
 
-Result<access::ServerIdentity> WaysIn::certificate(Time now) const {
+Result<access::ServerIdentity> Listeners::certificate(Time now) const {
   if (config_.tls_certificate.empty()) return authority_->server(names(), now);
   return access::read_supplied(config_.tls_certificate, config_.tls_key, config_.tls_ca, now);
 }
 
-Status WaysIn::prepare() {
+Status Listeners::prepare() {
   const Time now = clock_.now();
   auto authority = access::Authority::open(config_.state_dir / "api-pki", now);
   if (!authority) return fail(authority.error());
@@ -91,7 +91,7 @@ Status WaysIn::prepare() {
   return {};
 }
 
-api::AuthOptions WaysIn::auth_options(const controller::Controller& controller) const {
+api::AuthOptions Listeners::auth_options(const controller::Controller& controller) const {
   api::AuthOptions out;
   out.token = token_;
   out.hosts = config_.hosts;
@@ -110,7 +110,7 @@ api::AuthOptions WaysIn::auth_options(const controller::Controller& controller) 
   return out;
 }
 
-Status WaysIn::listen_tcp() {
+Status Listeners::listen_tcp() {
   if (config_.tcp_host.empty()) return {};
   auto port = engine_->listen_tcp(config_.tcp_host, config_.tcp_port, tls_);
   if (!port) return fail(port.error());
@@ -122,8 +122,8 @@ Status WaysIn::listen_tcp() {
   return {};
 }
 
-Status WaysIn::open(const api::Router& router, const controller::Controller& controller,
-                    api::Meters& meters) {
+Status Listeners::open(const api::Router& router, const controller::Controller& controller,
+                       api::Meters& meters) {
   unix_group_ = config_.unix_group;
   if (unix_group_.empty() && api::find_group("clusterctl")) unix_group_ = "clusterctl";
   auth_ = std::make_unique<api::Auth>(auth_options(controller));
@@ -152,12 +152,12 @@ Status WaysIn::open(const api::Router& router, const controller::Controller& con
   return {};
 }
 
-api::Response WaysIn::handle(api::Request& request) const {
+api::Response Listeners::handle(api::Request& request) const {
   const auto next = [this](api::Request& r) { return service_->handle(r); };
   return config_.compat ? api::compat::through(request, next) : next(request);
 }
 
-void WaysIn::stop() {
+void Listeners::stop() {
   if (keeper_) keeper_->stop();
   if (engine_) engine_->stop();
 }

@@ -13,8 +13,8 @@ namespace clusterctl::plan {
 
 // Nodes of the request: those named, else those of its selector or host group in state `in`; in the
 // order of work: managers first, then by name or as named.
-NodeList stay_targets(const Context& context, const std::set<fleet::Lifecycle>& in,
-                      fleet::Problems& problems, std::vector<Problem>& warnings);
+NodeList maintenance_targets(const Context& context, const std::set<fleet::Lifecycle>& in,
+                             fleet::Problems& problems, std::vector<Problem>& warnings);
 
 // A way to the scheduler: a manager that answers, or the node itself when it is the only one.
 void check_way(const Context& context, const NodeList& targets, fleet::Problems& problems);
@@ -69,6 +69,6 @@ class Leaving {
 };
 
 // A plan of this kind for these targets, without stages yet. `doing`: "reboot".
-Plan stay_plan(const Context& context, const NodeList& targets, const std::string& doing);
+Plan maintenance_plan(const Context& context, const NodeList& targets, const std::string& doing);
 
 }  // namespace clusterctl::plan
