@@ -22,8 +22,8 @@ bool is_probed(const fleet::Node& node) {
 
 }  // namespace
 
-Prober::Prober(Options options, Fleet& host, Dialer& dialer, const Clock& clock)
-    : options_(std::move(options)), fleet_(host), dialer_(dialer), clock_(clock) {}
+Prober::Prober(Options options, Fleet& watched, Dialer& dialer, const Clock& clock)
+    : options_(std::move(options)), fleet_(watched), dialer_(dialer), clock_(clock) {}
 
 milliseconds Prober::turn(const std::vector<Answer>& answers) {
   const Steady now = options_.now();
@@ -37,19 +37,19 @@ milliseconds Prober::turn(const std::vector<Answer>& answers) {
 
 void Prober::read_fleet(Steady now) {
   next_read_ = now + kReadAgain;
-  fleet_ = fleet_.fleet();
-  if (fleet_ == read_) return;
-  read_ = fleet_;
+  snapshot_ = fleet_.fleet();
+  if (snapshot_ == read_) return;
+  read_ = snapshot_;
   for (auto it = targets_.begin(); it != targets_.end();) {
-    const auto node = fleet_->nodes.find(it->first);
-    const bool stays = node != fleet_->nodes.end() && is_probed(node->second) &&
+    const auto node = snapshot_->nodes.find(it->first);
+    const bool stays = node != snapshot_->nodes.end() && is_probed(node->second) &&
                        node->second.spec.addr == it->second.addr &&
                        node->second.spec.ssh.port == it->second.port;
     const auto here = it++;
     if (!stays) forget(here);
   }
   std::vector<const fleet::Node*> added;
-  for (const auto& [id, node] : fleet_->nodes) {
+  for (const auto& [id, node] : snapshot_->nodes) {
     if (is_probed(node) && !targets_.count(id)) added.push_back(&node);
   }
   // A few at once, a whole fleet over one interval.
@@ -124,8 +124,8 @@ void Prober::start_due(Steady now) {
 }
 
 bool Prober::present(const std::string& id) const {
-  const auto it = fleet_->nodes.find(id);
-  return it != fleet_->nodes.end() && it->second.status.presence == fleet::Presence::kDiscovered;
+  const auto it = snapshot_->nodes.find(id);
+  return it != snapshot_->nodes.end() && it->second.status.presence == fleet::Presence::kDiscovered;
 }
 
 // Those that were there and have missed since about the same time, against all that were there.
@@ -173,18 +173,18 @@ void Prober::look_again(const std::string& id, Target& t, Steady now) {
 
 void Prober::judge(Steady now) {
   if (to_judge_.empty()) return;
-  fleet_ = fleet_.fleet();
+  snapshot_ = fleet_.fleet();
   if (isolated_ && majority_is_back()) {
     if (!fleet_.isolated(std::nullopt, "most nodes answer again")) return;
     isolated_ = false;
-    fleet_ = fleet_.fleet();
+    snapshot_ = fleet_.fleet();
     for (auto& [id, t] : targets_) look_again(id, t, now);
   }
   std::vector<Finding> findings;
   std::vector<std::string> gone;
   for (const std::string& id : to_judge_) {
-    const auto node = fleet_->nodes.find(id);
-    if (node == fleet_->nodes.end()) continue;
+    const auto node = snapshot_->nodes.find(id);
+    if (node == snapshot_->nodes.end()) continue;
     const Target& t = targets_.at(id);
     const bool there = t.misses == 0;
     const auto wanted = there ? fleet::Presence::kDiscovered : fleet::Presence::kDisappeared;

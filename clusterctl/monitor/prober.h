@@ -53,7 +53,7 @@ struct Options {
 
 class Prober {
  public:
-  Prober(Options options, Fleet& host, Dialer& dialer, const Clock& clock);
+  Prober(Options options, Fleet& watched, Dialer& dialer, const Clock& clock);
 
   // Takes what has come, starts what is due. Answers for how long nothing else is to be done unless
   // something comes.
@@ -89,8 +89,8 @@ class Prober {
   Fleet& fleet_;
   Dialer& dialer_;
   const Clock& clock_;
-  std::shared_ptr<const fleet::Snapshot> fleet_;  // the newest
-  std::shared_ptr<const fleet::Snapshot> read_;   // of which targets_ was made
+  std::shared_ptr<const fleet::Snapshot> snapshot_;  // the newest
+  std::shared_ptr<const fleet::Snapshot> read_;      // of which targets_ was made
   Steady next_read_{};
   Targets targets_;                               // by node id
   std::set<std::pair<Steady, std::string>> due_;  // targets without a probe under way
