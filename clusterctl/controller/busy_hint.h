@@ -1,6 +1,6 @@
 // Refusals that are a job's doing, told as that: which job, and what to do about it. Pure; any
 // thread.
-#pragma idempotency
+#pragma once
 
 #include <string>
 

@@ -1,5 +1,5 @@
 // References to jobs and plans by the beginning of their id. Pure; any thread.
-#pragma idempotency
+#pragma once
 
 #include <fmt/format.h>
 

@@ -1,5 +1,5 @@
 // How many playbook runs a machine bears side by side. Pure; any thread.
-#pragma idempotency
+#pragma once
 
 #include <cstdint>
 #include <optional>

@@ -1,6 +1,6 @@
 // One change of the fleet as the writer commits it: everything in it becomes durable and visible
 // together, or nothing does.
-#pragma idempotency
+#pragma once
 
 #include <map>
 #include <memory>

@@ -1,5 +1,5 @@
 // Managers and services as the last observation saw them. Pure; any thread.
-#pragma idempotency
+#pragma once
 
 #include "catalog/catalog.h"
 #include "controller/change.h"

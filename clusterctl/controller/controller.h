@@ -1,7 +1,7 @@
 // The controller: keeps the fleet, accepts work, runs jobs. The only writer: every change of any
 // record goes through here, is committed durably and then published as an immutable State. All
 // functions may be called from any thread; readers never wait for writers.
-#pragma idempotency
+#pragma once
 
 #include <map>
 #include <memory>

@@ -1,6 +1,6 @@
 // What has happened since the daemon started, for /metrics: counted in the commit that makes it
 // true. Any thread.
-#pragma idempotency
+#pragma once
 
 #include <map>
 #include <string>

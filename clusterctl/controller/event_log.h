@@ -1,6 +1,6 @@
 // Fleet events: numbered in the commit that causes them, kept for a while, followed by any number
 // of readers. Safe from any thread.
-#pragma idempotency
+#pragma once
 
 #include <cstdint>
 #include <deque>

@@ -1,7 +1,7 @@
 // Keeps a node that comes and goes all the time from costing a commit and an event each time: after
 // a few changes its newest state is stored at most once in a while, so that what is stored is late
 // by seconds, never wrong for good. Belongs to one thread at a time.
-#pragma idempotency
+#pragma once
 
 #include <deque>
 #include <map>

@@ -1,7 +1,7 @@
 // What happened to each node: transitions, conditions, changes of its spec, the ends of its jobs,
 // with who and why. Derived from each Change and written in the commit that causes it; a bounded
 // number is kept for each node, and it goes with the node. Pure; any thread.
-#pragma idempotency
+#pragma once
 
 #include <cstdint>
 #include <map>

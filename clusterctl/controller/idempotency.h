@@ -2,7 +2,7 @@
 // second time. A key is remembered in the commit that makes the thing, so neither a broken
 // connection nor a restart comes between. Keys are kept as digests; the request as well. Refused
 // requests made nothing and are not remembered. Belongs under the controller's mutex.
-#pragma idempotency
+#pragma once
 
 #include <map>
 #include <optional>

@@ -1,6 +1,6 @@
 // A join token as the controller keeps it: never its text, only the digest of its secret. Ended
 // ones are kept for a while, so that a replay is told why. Plain values; any thread.
-#pragma idempotency
+#pragma once
 
 #include <cstdint>
 #include <optional>

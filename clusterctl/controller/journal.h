@@ -4,7 +4,7 @@
 // A change beyond the limits of one batch is written as chunks below `commit/` first; a last record
 // makes it valid (the commit point). Then it is rolled forward chunk by chunk; a daemon that dies
 // in between rolls it forward at its next start.
-#pragma idempotency
+#pragma once
 
 #include <map>
 #include <optional>

@@ -4,7 +4,7 @@
 // The content decides where a text is cut, and a part is named by its digest. So a text that was
 // changed in one place shares all other parts with the text before, and a step of a large job
 // writes only what is new in it. Pure; any thread.
-#pragma idempotency
+#pragma once
 
 #include <map>
 #include <string>

@@ -2,7 +2,7 @@
 // the run directories go, never the record of a job, and never anything of a job that runs. What it
 // keeps can be told from the files alone, so a restart changes nothing. While the store has no
 // space, one log after another makes room for it.
-#pragma idempotency
+#pragma once
 
 #include <chrono>
 #include <condition_variable>

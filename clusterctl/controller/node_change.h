@@ -1,6 +1,6 @@
 // Applies what a job proposes to a node record, by the pure operations of the fleet room. Any
 // thread.
-#pragma idempotency
+#pragma once
 
 #include <optional>
 #include <vector>

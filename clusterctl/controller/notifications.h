@@ -1,6 +1,6 @@
 // The fleet's events as the notifier reads them, and what a receiver outside is told of one. Any
 // thread.
-#pragma idempotency
+#pragma once
 
 #include "controller/controller.h"
 #include "notify/notifier.h"

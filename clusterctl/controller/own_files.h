@@ -1,7 +1,7 @@
 // Files that belong to the controller alone: its state, its tokens and its keys. Roles bring files
 // of the control host to nodes. A variable that names one of these would show it there to whoever
 // has set the variable. Follows links in the file system; any thread.
-#pragma idempotency
+#pragma once
 
 #include <string>
 #include <string_view>

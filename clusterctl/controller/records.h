@@ -1,6 +1,6 @@
 // The records of the store: how they are read when the daemon starts, and what a change puts there.
 // Pure; any thread.
-#pragma idempotency
+#pragma once
 
 #include <vector>
 

@@ -1,6 +1,6 @@
 // Machines that had joined and whose record is gone: what is left to know them by when they ask to
 // leave, so that this can be told to nobody else. Belongs under the controller's mutex.
-#pragma idempotency
+#pragma once
 
 #include <map>
 #include <optional>

@@ -1,6 +1,6 @@
 // What monitors tell, waiting to be worked off: whoever gets the controller's mutex first works off
 // what all others have brought, in one commit. Any thread.
-#pragma idempotency
+#pragma once
 
 #include <string>
 #include <vector>

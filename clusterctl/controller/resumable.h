@@ -1,6 +1,6 @@
 // Whether jobs that ended badly can still be gone on with: one look at all jobs answers for each of
 // them. Pure; one thread.
-#pragma idempotency
+#pragma once
 
 #include <optional>
 #include <string_view>

@@ -1,6 +1,6 @@
 // Revisions: every change of what is wanted (specs of nodes, globals) has a number, and is kept
 // with what stood there before, so that an earlier state can be wanted again. Pure; any thread.
-#pragma idempotency
+#pragma once
 
 #include <cstdint>
 #include <map>

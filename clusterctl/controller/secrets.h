@@ -1,6 +1,6 @@
 // Keeps secret values out of everything that is stored, shown or logged: they are moved under
 // `secrets/` and referred to by name. Pure.
-#pragma idempotency
+#pragma once
 
 #include <map>
 #include <optional>

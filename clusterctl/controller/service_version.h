@@ -1,6 +1,6 @@
 // The version of a service after all of its nodes were upgraded. Belongs under the controller's
 // mutex.
-#pragma idempotency
+#pragma once
 
 #include "catalog/catalog.h"
 #include "controller/change.h"

@@ -2,7 +2,7 @@
 // and remembers what stood there before: a pile. A job that ends without its aim takes its wish
 // back; when a later one lies above, only what that one remembers changes. Belongs under the
 // controller's mutex.
-#pragma idempotency
+#pragma once
 
 #include <map>
 #include <string>

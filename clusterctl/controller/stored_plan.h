@@ -1,6 +1,6 @@
 // A plan that was shown and may be applied: what is wanted, and what it was planned on. It holds
 // only the nodes that it concerns. Plain values; any thread.
-#pragma idempotency
+#pragma once
 
 #include <map>
 #include <optional>

@@ -1,7 +1,7 @@
 // Words in a wish that nobody knows and that are probably mistyped: one rule for each way in.
 // Capabilities that nearly are known ones are refused; other words are the operator's own.
 // Variables that no role knows are warnings. Pure; any thread.
-#pragma idempotency
+#pragma once
 
 #include <set>
 #include <string>

@@ -1,6 +1,6 @@
 // Types of the roles' variables, from their argument_specs: a value that a role would refuse in the
 // middle of a run is refused when it is set. Any thread.
-#pragma idempotency
+#pragma once
 
 #include <map>
 #include <string>

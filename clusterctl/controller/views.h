@@ -1,6 +1,6 @@
 // What is derived from the state for readers: the overview of `status`, and the inventory for plain
 // Ansible. Pure; any thread.
-#pragma idempotency
+#pragma once
 
 #include "base/json.h"
 #include "catalog/catalog.h"

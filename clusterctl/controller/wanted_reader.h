@@ -1,6 +1,6 @@
 // The body of POST /v1/plans: its form, and a document of it with secret values put aside. Internal
 // to this room; one call each, one thread.
-#pragma idempotency
+#pragma once
 
 #include <map>
 #include <optional>

@@ -1,5 +1,5 @@
 // The fleet as the prober of the monitor room sees and reports it.
-#pragma idempotency
+#pragma once
 
 #include <memory>
 #include <string>

@@ -1,6 +1,6 @@
 // Names that the roles give to their own intermediate results: a variable of a job with such a name
 // would take the result's place. Reads the roles' files; any thread.
-#pragma idempotency
+#pragma once
 
 #include "ansible/render.h"
 #include "base/files.h"

@@ -1,7 +1,7 @@
 // The only writer of the store. Turns a Change into a batch, commits it, then publishes the new
 // State and its events. Belongs under the controller's mutex; state() and trouble() may be called
 // from any thread.
-#pragma idempotency
+#pragma once
 
 #include <memory>
 #include <optional>
