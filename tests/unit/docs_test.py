@@ -9,7 +9,7 @@ TOP = pathlib.Path(__file__).resolve().parents[2]
 
 def test_requirements_name_existing_tests():
     missing = []
-    for room, path, name in re.findall(r"`([\w-]+)/([\w/]+\.\w+)::(\w+)`", (TOP / "docs/requirements.md").read_text()):
+    for room, path, name in re.findall(r"`([\w-]+)/([\w/]+\.\w+)::(\w+)`", (TOP / "tests/requirements.md").read_text()):
         file = TOP / "tests" / room / path
         if not file.exists() or not re.search(r"\b%s\b" % name, file.read_text()):
             missing.append("%s/%s::%s" % (room, path, name))
@@ -17,7 +17,7 @@ def test_requirements_name_existing_tests():
 
 
 def test_requirements_have_ids_of_their_own_and_an_answer():
-    rows = re.findall(r"^\| (R-\d{3}) \| (.*) \| (.*) \|$", (TOP / "docs/requirements.md").read_text(), re.M)
+    rows = re.findall(r"^\| (R-\d{3}) \| (.*) \| (.*) \|$", (TOP / "tests/requirements.md").read_text(), re.M)
     ids = [row[0] for row in rows]
     assert len(ids) > 30 and len(set(ids)) == len(ids)
     for name, _, shown in rows:
@@ -93,7 +93,7 @@ def test_every_reference_of_the_interface_description_leads_somewhere():
 
 def test_documents_name_files_that_exist():
     missing = []
-    files = [TOP / "README.md", TOP / "CONTRIBUTING.md", *sorted((TOP / "docs").rglob("*.md"))]
+    files = [TOP / "README.md", TOP / "CONTRIBUTING.md", TOP / "tests/requirements.md", *sorted((TOP / "docs").rglob("*.md"))]
     for file in files:
         text = re.sub(r"`[\w-]+/[\w/]+\.\w+::\w+`", "", file.read_text())  # names of tests: see above
         for path in re.findall(r"\]\(([^)#:]+)\)", text):
