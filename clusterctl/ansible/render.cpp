@@ -8,24 +8,13 @@
 #include "base/names.h"
 #include "base/ssh_key.h"
 #include "base/strings.h"
+#include "fleet/words.h"
 
 namespace clusterctl::ansible {
 namespace {
 
 Json unsafe_text(std::string_view text) {
   return Json{{"__ansible_unsafe", text}};
-}
-
-std::string_view availability_word(fleet::Availability availability) {
-  switch (availability) {
-    case fleet::Availability::kPause:
-      return "pause";
-    case fleet::Availability::kDrain:
-      return "drain";
-    case fleet::Availability::kActive:
-      break;
-  }
-  return "active";
 }
 
 Status check_name(std::string_view what, std::string_view name) {
@@ -71,12 +60,12 @@ Status check(const RunInput& input) {
     if (!names.insert(host.name).second)
       return fail(Code::kInternal, "twice", fmt::format("{} stands twice in one run", host.name));
   }
-  for (const auto* list : {&input.managers, &input.leaving}) {
+  for (const auto* list : {&input.vars.managers, &input.vars.leaving}) {
     for (const std::string& name : *list) {
       if (auto ok = check_name("the node name", name); !ok) return ok;
     }
   }
-  for (const std::string* name : {&input.initiator, &input.peer}) {
+  for (const std::string* name : {&input.vars.initiator, &input.vars.peer}) {
     if (name->empty()) continue;
     // delegate_to an unknown name would be an implicit host with inherited settings, and no error.
     if (!names.count(*name))
@@ -87,14 +76,14 @@ Status check(const RunInput& input) {
            {"run id", {input.run_id}},
            {"order", input.order.empty() ? std::vector<std::string>{}
                                          : std::vector<std::string>{input.order}},
-           {"service", input.only_services},
+           {"service", input.vars.only_services},
            {"run id of a fence", input.fence_runs},
-           {"cleanup level", {input.cleanup_level}}}) {
+           {"cleanup level", {input.vars.cleanup_level}}}) {
     if (auto ok = check_words(what, words); !ok) return ok;
   }
-  if (!input.endpoint.empty() && !is_addr(input.endpoint)) {
+  if (!input.vars.endpoint.empty() && !is_addr(input.vars.endpoint)) {
     return fail(Code::kInvalid, "bad_address",
-                fmt::format("the cluster's address \"{}\" is none", one_line(input.endpoint)));
+                fmt::format("the cluster's address \"{}\" is none", one_line(input.vars.endpoint)));
   }
   return check_var_names(input.request_vars, "the request");
 }
@@ -133,7 +122,7 @@ Json host_vars(const Host& host, const RunInput& input) {
   out["clusterctl_capabilities"] = unsafe_value(Json(host.capabilities));
   out["clusterctl_services"] = host.services;
   out["clusterctl_recorded"] = unsafe_value(Json(host.recorded));
-  out["clusterctl_availability"] = availability_word(host.availability);
+  out["clusterctl_availability"] = fleet::word(host.availability);
   if (host.in_service) out["clusterctl_in_service"] = *host.in_service;
   return out;
 }
@@ -141,20 +130,20 @@ Json host_vars(const Host& host, const RunInput& input) {
 Json all_vars(const RunInput& input) {
   Json out = {{"clusterctl_run_id", input.run_id},
               {"clusterctl_cluster_name", unsafe_text(input.cluster_name)},
-              {"clusterctl_managers", input.managers},
-              {"clusterctl_leaving", input.leaving},
+              {"clusterctl_managers", input.vars.managers},
+              {"clusterctl_leaving", input.vars.leaving},
               {"clusterctl_fence_runs", input.fence_runs},
-              {"clusterctl_cleanup_level", input.cleanup_level},
+              {"clusterctl_cleanup_level", input.vars.cleanup_level},
               {"clusterctl_pki_dir", unsafe_text(input.pki_dir)}};
-  if (!input.initiator.empty()) out["clusterctl_initiator"] = input.initiator;
-  if (!input.peer.empty()) out["clusterctl_peer"] = input.peer;
-  if (!input.endpoint.empty()) out["clusterctl_endpoint"] = unsafe_text(input.endpoint);
-  if (!input.only_services.empty()) out["clusterctl_only_services"] = input.only_services;
+  if (!input.vars.initiator.empty()) out["clusterctl_initiator"] = input.vars.initiator;
+  if (!input.vars.peer.empty()) out["clusterctl_peer"] = input.vars.peer;
+  if (!input.vars.endpoint.empty()) out["clusterctl_endpoint"] = unsafe_text(input.vars.endpoint);
+  if (!input.vars.only_services.empty()) out["clusterctl_only_services"] = input.vars.only_services;
   if (!input.order.empty()) out["clusterctl_order"] = input.order;
   if (!input.members.empty()) out["clusterctl_members"] = unsafe_text(input.members);
-  if (input.drain_deadline) out["clusterctl_drain_deadline"] = *input.drain_deadline;
+  if (input.vars.drain_deadline) out["clusterctl_drain_deadline"] = *input.vars.drain_deadline;
   Json lost = Json::array();
-  for (const LostMember& member : input.lost) {
+  for (const fleet::LostMember& member : input.vars.lost) {
     lost.push_back(
         unsafe_value({{"name", member.name}, {"addr", member.addr}, {"ids", member.ids}}));
   }

@@ -10,6 +10,7 @@
 
 #include "base/json.h"
 #include "fleet/node.h"
+#include "fleet/run_vars.h"
 
 namespace clusterctl::ansible {
 
@@ -28,22 +29,14 @@ struct Host {
   Json vars = Json::object();  // merged operator variables, secrets resolved
 };
 
-struct LostMember {
-  std::string name, addr;
-  std::map<std::string, std::string> ids;
-};
-
 struct RunInput {
   std::string run_id;
   std::string cluster_name;
   std::vector<Host> hosts;  // targets in the order of work, then peers
-  std::string initiator, peer, endpoint;
-  std::vector<std::string> managers, leaving, only_services, fence_runs;
-  std::vector<LostMember> lost;
+  fleet::RunVars vars;
+  std::vector<std::string> fence_runs;
   std::string members;  // member_lines() of the fleet
-  std::string cleanup_level = "state";
-  std::optional<int> drain_deadline;  // seconds; nullopt: the role's default
-  std::string order;                  // the same for a job and those that go on from it
+  std::string order;    // the same for a job and those that go on from it
   std::string pki_dir;
   // Variables of the job. They stand at each host and win over the host's own; never with `-e`,
   // which would also reach what a playbook does on the control host.

@@ -41,7 +41,7 @@ void node_numbers(Exposition& out, const fleet::Snapshot& fleet) {
   count_words<fleet::Acceptance>(out, "acceptance", fleet,
                                  [](const fleet::Node& n) { return n.spec.acceptance; });
   std::map<std::string_view, size_t> conditions;
-  for (const std::string_view type : fleet::condition_types()) conditions[type] = 0;
+  for (const fleet::ConditionType& type : fleet::condition_types()) conditions[type.word] = 0;
   for (const auto& [id, node] : fleet.nodes) {
     for (const fleet::Condition& c : node.status.conditions) ++conditions[c.type];
   }

@@ -20,12 +20,6 @@
 namespace clusterctl::controller {
 namespace {
 
-job::StageStatus pending(const plan::Stage& def) {
-  job::StageStatus stage;
-  stage.def = def;
-  return stage;
-}
-
 // A request may say which version of its one node it was made for.
 Status check_named_version(const fleet::Snapshot& fleet, const plan::Request& request,
                            const IfMatch& if_match) {
@@ -164,19 +158,12 @@ Result<job::Job> Controller::draft(const plan::Request& request, const plan::Pla
   };
   job::Job job;
   job.id = deps_.ids.ulid();
-  job.kind = plan.kind;
   job.title = plan.title;
   job.initiator = origin.initiator;
   job.request = request;
   job.created = deps_.clock.now();
-  job.roles = plan.roles;
-  job.changes = plan.changes;
-  job.cleanup = plan.cleanup;
-  job.put_back = plan.put_back;
-  job.parts = plan.parts;
-  job.later = plan.later;
+  job.take_plan(plan);
   job.warnings = plan.warnings;
-  for (const plan::Stage& stage : plan.stages) job.stages.push_back(pending(stage));
 
   if (!origin.continues) {
     const size_t secrets = change.secrets.size();
@@ -191,13 +178,13 @@ Result<job::Job> Controller::draft(const plan::Request& request, const plan::Pla
     outcome.node = id;
     outcome.name = before.name;
     job.nodes.push_back(std::move(outcome));
-    const auto wanted = plan.changes.find(id);
-    if (wanted == plan.changes.end() || !plan::changes_spec(plan::kind_of(plan.kind)))
+    const auto wanted = plan.work.changes.find(id);
+    if (wanted == plan.work.changes.end() || !plan::changes_spec(plan::kind_of(plan.kind)))
       continue;  // looking changes nothing
-    job.undo[id] = plan::spec_values_of(before);
-    if (wanted->second.labels) job.undo[id].labels = before.spec.labels;
-    if (wanted->second.vars) job.undo[id].vars = before.spec.vars;
-    if (wanted->second.versions) job.undo[id].versions = before.spec.versions;
+    job.undo_specs[id] = plan::spec_values_of(before);
+    if (wanted->second.labels) job.undo_specs[id].labels = before.spec.labels;
+    if (wanted->second.vars) job.undo_specs[id].vars = before.spec.vars;
+    if (wanted->second.versions) job.undo_specs[id].versions = before.spec.versions;
     fleet::Node after = before;
     fleet::NodeSpec spec = before.spec;
     set_spec_override(spec, wanted->second);
@@ -228,7 +215,7 @@ void Controller::end_unstarted(job::Job& job, job::State final_state, Change& ch
   for (job::NodeOutcome& n : job.nodes) n.state = job::OutcomeState::kUntouched;
   for (job::StageStatus& s : job.stages) s.state = job::StageState::kSkipped;
   const auto now = state();
-  for (const auto& [id, undo] : job.undo) undo_spec_override(*now, job, id, change);
+  for (const auto& [id, undo] : job.undo_specs) undo_spec_override(*now, job, id, change);
   change.events.push_back({0, {}, "job.ended", "", job.id, job.error});
 }
 

@@ -133,14 +133,12 @@ Result<Accepted> Controller::continue_job(std::string_view ref, const job::Selec
 Accepted Controller::preview(plan::Plan plan, const Origin& origin) const {
   const auto snapshot = fleet();
   job::Job draft;
-  draft.kind = plan.kind;
-  draft.roles = plan.roles;
+  draft.take_plan(plan);
   for (const std::string& id : plan.targets) {
     job::NodeOutcome& outcome = draft.nodes.emplace_back();
     outcome.node = id;
     outcome.name = snapshot->nodes.at(id).name;
   }
-  for (const plan::Stage& stage : plan.stages) draft.stages.emplace_back().def = stage;
   Change unused;
   take_over(draft, origin, unused);
   job::leave_out_passed(draft);

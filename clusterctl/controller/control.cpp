@@ -18,9 +18,9 @@ tl::unexpected<Error> ended(const job::Job& job) {
 
 // A gate is the moment before a planned stage; in rolling work, before a batch.
 bool has_gate(const job::Job& job) {
-  return !job.later.empty() ||
+  return !job.work.later.empty() ||
          std::any_of(job.stages.begin(), job.stages.end(), [&](const job::StageStatus& s) {
-           return s.run.empty() && !s.puts_back() && !is_final(s.state) &&
+           return s.run.empty() && !s.undoes() && !is_final(s.state) &&
                   (s.def.batch == 0 || job::opens_batch(job, s));
          });
 }
@@ -38,7 +38,7 @@ void close_pause(job::Job& job, Time now) {
 Status Controller::ask_to_end(const job::Job& job, bool also_what_puts_back) {
   for (const job::StageStatus& stage : job.stages) {
     if (stage.run.empty() || is_final(stage.state)) continue;
-    const bool spared = stage.puts_back() || (!job.cancel_now && job::completes_batch(job, stage));
+    const bool spared = stage.undoes() || (!job.cancel_now && job::completes_batch(job, stage));
     if (spared && !also_what_puts_back) continue;
     const auto asked = deps_.runs.cancel(stage.run, job.cancel_now);
     // A run whose folder is gone has nothing that could be ended.
@@ -165,7 +165,7 @@ std::optional<job::Overrun> Controller::limit_passed(const job::Job& job) const 
   if (!gone && !job.request.timeout && !job.request.silence_timeout) return std::nullopt;
   const auto last = stage ? deps_.runs.last_output(stage->run) : std::nullopt;
   // What puts nodes in order is never ended for a limit, but there is nobody left to put in order.
-  if (gone && stage->puts_back() && now - last.value_or(now) >= job::kGoneWait)
+  if (gone && stage->undoes() && now - last.value_or(now) >= job::kGoneWait)
     (void)deps_.runs.cancel(stage->run, true);
   if (job.overrun.at) return std::nullopt;
   auto passed = job::overrun(job, now, last);

@@ -15,6 +15,7 @@
 #include "fleet/operation.h"
 #include "fleet/placement_vip.h"
 #include "fleet/recognize.h"
+#include "fleet/spec_fields.h"
 #include "fleet/tombstone.h"
 
 namespace clusterctl::controller {
@@ -219,12 +220,7 @@ Result<fleet::Node> Controller::patch_node(std::string_view ref, const Json& pat
                 fmt::format("there is no host group \"{}\"", node.spec.host_group),
                 "known: " + join(deps_.catalog.host_group_names(), ", "));
   }
-  const fleet::NodeSpec& before = (*found)->spec;
-  const bool elsewhere = node.spec.addr != before.addr || !(node.spec.ssh == before.ssh);
-  const bool other_work = node.spec.host_group != before.host_group ||
-                          node.spec.capabilities != before.capabilities ||
-                          node.spec.versions != before.versions;
-  if (elsewhere || other_work) {  // the next stage of a job must go where the last one went
+  if (fleet::disturbs_job((*found)->spec, node.spec)) {
     if (auto ok = check_not_worked_on(node, false); !ok) return fail(ok.error());
   }
   if (!*changed) return node;

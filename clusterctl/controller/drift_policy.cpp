@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "controller/controller.h"
 #include "fleet/conditions.h"
+#include "plan/kinds.h"
 #include "plan/plan.h"
 
 namespace clusterctl::controller {
@@ -17,14 +18,8 @@ constexpr std::string_view kInitiator = "drift-policy";
 
 // Somebody has to look at such a node first.
 bool needs_people(const fleet::Node& node) {
-  constexpr std::array kMarks{fleet::condition::kFailed,
-                              fleet::condition::kInterrupted,
-                              fleet::condition::kDirty,
-                              fleet::condition::kNotCleaned,
-                              fleet::condition::kIdentityConflict,
-                              fleet::condition::kHardwareReplaced};
-  return std::any_of(kMarks.begin(), kMarks.end(), [&](std::string_view mark) {
-    return fleet::has_condition(node.status, mark);
+  return std::ranges::any_of(node.status.conditions, [](const fleet::Condition& condition) {
+    return fleet::condition_type(condition.type).severity == fleet::Severity::kNeedsOperator;
   });
 }
 
@@ -68,7 +63,8 @@ void Controller::follow_drift_policy() {
       somebody_paused(*now))
     return;
   const std::array<std::pair<std::string, std::string_view>, 2> kWork{
-      {{"update", fleet::condition::kDrifted}, {"verify", fleet::condition::kNeedsVerification}}};
+      {{plan::kind_name::kUpdate, fleet::condition::kDrifted},
+       {plan::kind_name::kVerify, fleet::condition::kNeedsVerification}}};
   std::string refused;
   for (const auto& [kind, condition] : kWork) {
     plan::Request request;

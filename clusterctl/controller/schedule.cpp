@@ -158,18 +158,8 @@ bool Controller::begin(const job::Job& queued) {
   if (!plan) {
     started = fail(plan.error());
   } else {
-    job.stages.clear();
-    for (const plan::Stage& stage : plan->stages) {
-      job.stages.emplace_back();
-      job.stages.back().def = stage;
-    }
-    job.roles = plan->roles;
-    keep_found(job, plan->changes);
-    job.changes = plan->changes;
-    job.cleanup = plan->cleanup;
-    job.put_back = plan->put_back;
-    job.parts = plan->parts;
-    job.later = plan->later;
+    keep_found(job, plan->work.changes);
+    job.take_plan(*plan);
     job::leave_out_passed(job);
     job.state = job::State::kRunning;
     job.started = deps_.clock.now();
@@ -178,7 +168,8 @@ bool Controller::begin(const job::Job& queued) {
         fleet::Node node = snapshot->nodes.at(n.node);
         started = fleet::apply_event(node, events->start);
         if (!started) break;
-        fleet::clear_condition(node, fleet::condition::kFailed);
+        for (const auto type : fleet::conditions_cleared_by(fleet::Milestone::kWorkStarted))
+          fleet::clear_condition(node, type);
         add_events(change, snapshot->nodes.at(n.node), node, job.id);
         change.nodes[n.node] = std::move(node);
       }

@@ -71,17 +71,17 @@ plan::SpecChange present_wish(const fleet::Node& node) {
 // wants something of its own, which stays.
 bool tell_later_jobs(const State& now, const job::Job& job, const std::string& node_id,
                      const Field& field, Change& change) {
-  const plan::SpecChange& wish = job.changes.at(node_id);
+  const plan::SpecChange& wish = job.work.changes.at(node_id);
   for (auto it = now.jobs.upper_bound(job.id); it != now.jobs.end(); ++it) {
     const job::Job& later = newest(*it->second, change);
-    const auto found = later.undo.find(node_id);
-    if (job::is_final(later.state) || found == later.undo.end() || !later.changes.count(node_id) ||
-        !field.same(found->second, wish))
+    const auto found = later.undo_specs.find(node_id);
+    if (job::is_final(later.state) || found == later.undo_specs.end() ||
+        !later.work.changes.count(node_id) || !field.same(found->second, wish))
       continue;
     job::Job told = later;
-    const bool carries = field.same(told.changes[node_id], told.undo[node_id]);
-    field.copy(told.undo[node_id], job.undo.at(node_id));
-    if (carries) field.copy(told.changes[node_id], job.undo.at(node_id));
+    const bool carries = field.same(told.work.changes[node_id], told.undo_specs[node_id]);
+    field.copy(told.undo_specs[node_id], job.undo_specs.at(node_id));
+    if (carries) field.copy(told.work.changes[node_id], job.undo_specs.at(node_id));
     ++told.resource_version;
     change.jobs[told.id] = std::move(told);
     if (!carries) return true;
@@ -92,22 +92,22 @@ bool tell_later_jobs(const State& now, const job::Job& job, const std::string& n
 // A job below this one in the pile is still to make true what was there before.
 bool earlier_job_wants(const State& now, const job::Job& job, const std::string& node_id,
                        const Field& field, const Change& change) {
-  const plan::SpecChange& before = job.undo.at(node_id);
+  const plan::SpecChange& before = job.undo_specs.at(node_id);
   const auto end = now.jobs.lower_bound(job.id);
   return std::any_of(now.jobs.begin(), end, [&](const auto& entry) {
     const job::Job& earlier = newest(*entry.second, change);
-    const auto wish = earlier.changes.find(node_id);
-    const auto found = earlier.undo.find(node_id);
-    return !job::is_final(earlier.state) && wish != earlier.changes.end() &&
-           found != earlier.undo.end() && field.same(wish->second, before) &&
+    const auto wish = earlier.work.changes.find(node_id);
+    const auto found = earlier.undo_specs.find(node_id);
+    return !job::is_final(earlier.state) && wish != earlier.work.changes.end() &&
+           found != earlier.undo_specs.end() && field.same(wish->second, before) &&
            !field.same(wish->second, found->second);
   });
 }
 
 void take_back(const State& now, const job::Job& job, const std::string& node_id,
                const Field& field, Change& change) {
-  const plan::SpecChange& wish = job.changes.at(node_id);
-  const plan::SpecChange& before = job.undo.at(node_id);
+  const plan::SpecChange& wish = job.work.changes.at(node_id);
+  const plan::SpecChange& before = job.undo_specs.at(node_id);
   if (field.same(wish, before) || tell_later_jobs(now, job, node_id, field, change)) return;
   fleet::Node node = node_now(now, node_id, change);
   plan::SpecChange present = present_wish(node);
@@ -135,9 +135,9 @@ void set_spec_override(fleet::NodeSpec& spec, const plan::SpecChange& wish) {
 
 void keep_found(const job::Job& job, std::map<std::string, plan::SpecChange>& planned) {
   for (auto& [id, wish] : planned) {
-    const auto asked = job.changes.find(id);
-    const auto found = job.undo.find(id);
-    if (asked == job.changes.end() || found == job.undo.end()) continue;
+    const auto asked = job.work.changes.find(id);
+    const auto found = job.undo_specs.find(id);
+    if (asked == job.work.changes.end() || found == job.undo_specs.end()) continue;
     for (const Field& field : kFields) {
       if (field.same(asked->second, found->second)) field.copy(wish, found->second);
     }
@@ -146,7 +146,8 @@ void keep_found(const job::Job& job, std::map<std::string, plan::SpecChange>& pl
 
 void undo_spec_override(const State& now, const job::Job& job, const std::string& node_id,
                         Change& change) {
-  if (!job.changes.count(node_id) || !job.undo.count(node_id) || !now.fleet->nodes.count(node_id))
+  if (!job.work.changes.count(node_id) || !job.undo_specs.count(node_id) ||
+      !now.fleet->nodes.count(node_id))
     return;
   for (const Field& field : kFields) take_back(now, job, node_id, field, change);
 }

@@ -14,6 +14,7 @@
 #include "fleet/words.h"
 #include "job/job_json.h"
 #include "plan/context.h"
+#include "plan/kinds.h"
 #include "plan/plan.h"
 
 namespace clusterctl::controller {
@@ -100,13 +101,9 @@ std::string certificate_trouble(const fleet::ServiceStatus& status, Time now) {
 }
 
 std::string hint_for(std::string_view code, const std::string& node) {
-  if (code == fleet::condition::kDrifted || code == kCertificateEnds)
-    return fmt::format("clusterctl node update {}", node);
-  if (code == fleet::condition::kNeedsVerification)
-    return fmt::format("clusterctl node verify {}", node);
-  if (code == fleet::condition::kMaintenanceOverdue)
-    return fmt::format("clusterctl node maintenance exit {}", node);
-  return fmt::format("clusterctl node inspect {}", node);
+  const std::string_view verb =
+      code == kCertificateEnds ? plan::kind_name::kUpdate : fleet::condition_type(code).hint;
+  return fmt::format("clusterctl node {} {}", verb, node);
 }
 
 plan::NodeList waiting_for_acceptance(const fleet::Snapshot& fleet) {
@@ -155,10 +152,9 @@ Json problems(const fleet::Snapshot& fleet, Time now) {
                return other.type != c.type && other.job == c.job;
              });
     };
-    // Pending is no fault, nor is that another node has its place; Drifted is one where somebody is
-    // to be asked.
+    // The drift policy `never` says that drift is no problem.
     const auto quiet = [&fleet](const fleet::Condition& c) {
-      return c.type == fleet::condition::kPending || c.type == fleet::condition::kReplaced ||
+      return fleet::condition_type(c.type).severity == fleet::Severity::kNote ||
              (c.type == fleet::condition::kDrifted && fleet.cluster.drift_policy == "never");
     };
     for (const fleet::Condition& c : all) {

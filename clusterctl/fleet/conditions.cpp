@@ -6,20 +6,71 @@
 
 namespace clusterctl::fleet {
 
-const std::vector<std::string_view>& condition_types() {
-  static const std::vector<std::string_view> kTypes{condition::kDirty,
-                                                    condition::kDrifted,
-                                                    condition::kFailed,
-                                                    condition::kHardwareReplaced,
-                                                    condition::kIdentityConflict,
-                                                    condition::kInterrupted,
-                                                    condition::kLeaveRequested,
-                                                    condition::kMaintenanceOverdue,
-                                                    condition::kNeedsVerification,
-                                                    condition::kNotCleaned,
-                                                    condition::kPending,
-                                                    condition::kReplaced};
+std::span<const ConditionType> condition_types() {
+  using enum Milestone;
+  static const std::vector<ConditionType> kTypes{
+      {.word = condition::kDirty,
+       .meaning = "A cleanup failed, so parts of the cluster may be left on the machine.",
+       .severity = Severity::kNeedsOperator,
+       .cleared_by = {kWorkSucceeded, kApplied, kCleanedUp}},
+      {.word = condition::kDrifted,
+       .meaning = "The applied configuration differs from the desired one.",
+       .hint = "update",
+       .cleared_by = {kApplied}},
+      {.word = condition::kFailed,
+       .meaning = "The last job failed on the node.",
+       .severity = Severity::kNeedsOperator,
+       .cleared_by = {kWorkStarted, kWorkSucceeded, kApplied, kProvenInService,
+                      kMaintenanceEntered}},
+      {.word = condition::kHardwareReplaced,
+       .meaning = "The node runs on other hardware, which an operator has to confirm.",
+       .severity = Severity::kNeedsOperator},
+      {.word = condition::kIdentityConflict,
+       .meaning = "Another node answers with the same identity.",
+       .severity = Severity::kNeedsOperator},
+      {.word = condition::kInterrupted,
+       .meaning = "A job was interrupted while it worked on the node.",
+       .severity = Severity::kNeedsOperator,
+       .cleared_by = {kWorkSucceeded, kApplied, kCleanedUp, kProvenInService, kMaintenanceEntered}},
+      {.word = condition::kLeaveRequested,
+       .meaning = "The machine has asked to leave the cluster."},
+      {.word = condition::kMaintenanceOverdue,
+       .meaning = "The node's maintenance should have ended by now.",
+       .hint = "maintenance exit",
+       .cleared_by = {kMaintenanceEnded}},
+      {.word = condition::kNeedsVerification,
+       .meaning = "The node may have changed since it was last verified.",
+       .hint = "verify",
+       .cleared_by = {kWorkSucceeded, kApplied, kVerified, kProvenInService}},
+      {.word = condition::kNotCleaned,
+       .meaning = "The node left the cluster without a cleanup.",
+       .severity = Severity::kNeedsOperator,
+       .cleared_by = {kWorkSucceeded, kApplied}},
+      {.word = condition::kPending,
+       .meaning = "The node should be in service but cannot be commissioned yet.",
+       .severity = Severity::kNote,
+       .cleared_by = {kWorkSucceeded}},
+      {.word = condition::kReplaced,
+       .meaning = "Another node has taken this node's place.",
+       .severity = Severity::kNote,
+       .cleared_by = {kApplied}},
+  };
   return kTypes;
+}
+
+const ConditionType& condition_type(std::string_view word) {
+  static const ConditionType kUnknown{};
+  const auto types = condition_types();
+  const auto found = std::ranges::find(types, word, &ConditionType::word);
+  return found == types.end() ? kUnknown : *found;
+}
+
+std::vector<std::string_view> conditions_cleared_by(Milestone milestone) {
+  std::vector<std::string_view> words;
+  for (const ConditionType& type : condition_types()) {
+    if (std::ranges::count(type.cleared_by, milestone) > 0) words.push_back(type.word);
+  }
+  return words;
 }
 
 const Condition* find_condition(const NodeStatus& status, std::string_view type) {

@@ -1,6 +1,8 @@
-// Conditions of a node: at most one of each type, sorted by type. Pure, any thread.
+// The conditions that a node can have, as one table (conditions.cpp).
+// A node has at most one condition of each type, sorted by type. Pure; any thread.
 #pragma once
 
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -9,25 +11,52 @@
 namespace clusterctl::fleet {
 
 namespace condition {
-inline constexpr std::string_view kDirty = "Dirty";    // a cleanup failed: something may be left
-inline constexpr std::string_view kFailed = "Failed";  // the last job failed on it
-inline constexpr std::string_view kNeedsVerification = "NeedsVerification";
-inline constexpr std::string_view kIdentityConflict =
-    "IdentityConflict";  // another node answers with its identity
+inline constexpr std::string_view kDirty = "Dirty";
+inline constexpr std::string_view kDrifted = "Drifted";
+inline constexpr std::string_view kFailed = "Failed";
 inline constexpr std::string_view kHardwareReplaced = "HardwareReplaced";
-inline constexpr std::string_view kDrifted = "Drifted";  // what was applied is not what is wanted
-inline constexpr std::string_view kInterrupted = "Interrupted";  // a job on it broke off
-inline constexpr std::string_view kNotCleaned =
-    "NotCleaned";  // left the cluster without cleanup: a tombstone
-inline constexpr std::string_view kMaintenanceOverdue =
-    "MaintenanceOverdue";                                  // its maintenance should be over
-inline constexpr std::string_view kPending = "Pending";    // wanted in service, cannot be yet
-inline constexpr std::string_view kReplaced = "Replaced";  // another node has taken its place
-inline constexpr std::string_view kLeaveRequested =
-    "LeaveRequested";  // the machine itself asks to be taken out
+inline constexpr std::string_view kIdentityConflict = "IdentityConflict";
+inline constexpr std::string_view kInterrupted = "Interrupted";
+inline constexpr std::string_view kLeaveRequested = "LeaveRequested";
+inline constexpr std::string_view kMaintenanceOverdue = "MaintenanceOverdue";
+inline constexpr std::string_view kNeedsVerification = "NeedsVerification";
+inline constexpr std::string_view kNotCleaned = "NotCleaned";
+inline constexpr std::string_view kPending = "Pending";
+inline constexpr std::string_view kReplaced = "Replaced";
 }  // namespace condition
 
-const std::vector<std::string_view>& condition_types();
+enum class Severity {
+  kNote,          // `clusterctl status` does not list it as a problem.
+  kProblem,       // `clusterctl status` lists it.
+  kNeedsOperator  // In addition, the drift policy starts no work on the node.
+};
+
+// A point that a node reaches in a job, and that may clear conditions.
+enum class Milestone {
+  kWorkStarted,         // A job that changes all of its nodes at once has started.
+  kWorkSucceeded,       // The node was commissioned, updated or decommissioned.
+  kApplied,             // The node was converged and verified, and `applied` records it.
+  kCleanedUp,           // The node failed, and the cleanup after that succeeded.
+  kVerified,            // All of its services are healthy.
+  kProvenInService,     // The node was verified and does not stay in Maintenance.
+  kMaintenanceEntered,  // The node was in service and is now in maintenance.
+  kMaintenanceEnded
+};
+
+struct ConditionType {
+  std::string_view word;
+  std::string_view meaning;
+  Severity severity = Severity::kProblem;
+  std::string_view hint = "inspect";  // the verb in `clusterctl node VERB NAME`
+  // The code that sets a condition may also clear it when its cause is gone.
+  std::vector<Milestone> cleared_by = {};
+};
+
+std::span<const ConditionType> condition_types();
+// Returns the row of `word`. An unknown word, as a newer version may have stored, gets the
+// defaults.
+const ConditionType& condition_type(std::string_view word);
+std::vector<std::string_view> conditions_cleared_by(Milestone milestone);
 
 const Condition* find_condition(const NodeStatus& status, std::string_view type);
 inline bool has_condition(const NodeStatus& status, std::string_view type) {

@@ -117,7 +117,7 @@ Result<Lifecycle> next(const Node& node, Event event) {
     if (!t.to_previous) return t.to;
     // An earlier attempt may have taken half of the node away: then it is not what it was before.
     for (const Condition& c : status.conditions) {
-      if (c.type == "NotCleaned") return t.to;
+      if (c.type == condition::kNotCleaned) return t.to;
     }
     return status.previous.value_or(t.to);
   }

@@ -5,6 +5,7 @@
 #include "base/time.h"
 #include "base/time_json.h"
 #include "fleet/problems.h"
+#include "fleet/spec_fields.h"
 
 namespace clusterctl::fleet {
 namespace {
@@ -71,23 +72,48 @@ class Reader {
   Problems& problems_;
 };
 
+Ssh stored_ssh(Reader& r, const Json& o) {
+  return {r.text(o, "user"), static_cast<int>(r.number(o, "port")), r.text(o, "host_key"),
+          r.text(o, "jump"), r.texts(o, "extra_args")};
+}
+
+template <typename T>
+void load_field(Reader& r, const Json& o, std::string_view key, T& out) {
+  if constexpr (std::is_enum_v<T>)
+    out = r.word_of(o, key, out);
+  else if constexpr (std::is_same_v<T, Ssh>)
+    out = stored_ssh(r, r.object(o, key));
+  else if constexpr (std::is_same_v<T, Json>)
+    out = r.object(o, key);
+  else if constexpr (std::is_same_v<T, std::string>)
+    out = r.text(o, key);
+  else if constexpr (std::is_same_v<T, std::vector<std::string>>)
+    out = r.texts(o, key);
+  else
+    out = r.text_map(o, key);
+}
+
+template <typename T>
+Json field_json(const T& value) {
+  if constexpr (std::is_enum_v<T>)
+    return word(value);
+  else
+    return value;
+}
+
+Json field_json(const Ssh& ssh) {
+  return {{"user", ssh.user},
+          {"port", ssh.port},
+          {"host_key", ssh.host_key},
+          {"jump", ssh.jump},
+          {"extra_args", ssh.extra_args}};
+}
+
 NodeSpec read_spec(Reader& r, const Json& o) {
   NodeSpec s;
-  s.addr = r.text(o, "addr");
-  const Json ssh = r.object(o, "ssh");
-  s.ssh.user = r.text(ssh, "user");
-  s.ssh.port = static_cast<int>(r.number(ssh, "port"));
-  s.ssh.host_key = r.text(ssh, "host_key");
-  s.ssh.jump = r.text(ssh, "jump");
-  s.ssh.extra_args = r.texts(ssh, "extra_args");
-  s.acceptance = r.word_of(o, "acceptance", s.acceptance);
-  s.allocation = r.word_of(o, "allocation", s.allocation);
-  s.host_group = r.text(o, "host_group");
-  s.capabilities = r.texts(o, "capabilities");
-  s.availability = r.word_of(o, "availability", s.availability);
-  s.labels = r.text_map(o, "labels");
-  s.vars = r.object(o, "vars");
-  s.versions = r.text_map(o, "versions");
+  for (const SpecField& field : spec_fields()) {
+    std::visit([&](auto member) { load_field(r, o, field.name, s.*member); }, field.member);
+  }
   return s;
 }
 
@@ -281,21 +307,11 @@ Json to_json(const Condition& c) {
 }
 
 Json to_json(const NodeSpec& s) {
-  Json ssh{{"user", s.ssh.user},
-           {"port", s.ssh.port},
-           {"host_key", s.ssh.host_key},
-           {"jump", s.ssh.jump},
-           {"extra_args", s.ssh.extra_args}};
-  return {{"addr", s.addr},
-          {"ssh", std::move(ssh)},
-          {"acceptance", word(s.acceptance)},
-          {"allocation", word(s.allocation)},
-          {"host_group", s.host_group},
-          {"capabilities", s.capabilities},
-          {"availability", word(s.availability)},
-          {"labels", s.labels},
-          {"vars", s.vars},
-          {"versions", s.versions}};
+  Json out = Json::object();
+  for (const SpecField& field : spec_fields()) {
+    out[field.name] = std::visit([&](auto member) { return field_json(s.*member); }, field.member);
+  }
+  return out;
 }
 
 Json to_json(const NodeStatus& s) {

@@ -125,9 +125,7 @@ bool set_applied(Node& node, Applied applied) {
                return std::find(services.begin(), services.end(), entry.first) == services.end();
              }) > 0;
   node.status.applied = std::move(applied);
-  for (std::string_view type : {condition::kDrifted, condition::kFailed, condition::kInterrupted,
-                                condition::kNeedsVerification, condition::kDirty,
-                                condition::kNotCleaned, condition::kReplaced}) {
+  for (std::string_view type : conditions_cleared_by(Milestone::kApplied)) {
     changed |= clear_condition(node.status, type);
   }
   node.status.successor.clear();

@@ -293,16 +293,13 @@ Problem no_manager_to_ask(const std::vector<const Node*>& managers, std::string 
           ""};
 }
 
-std::optional<Problem> identity_block(const Node& node, std::string_view kind, bool powered_off) {
-  constexpr std::array<std::string_view, 3> kLooking{"check", "verify", "observe"};
-  if (powered_off || std::find(kLooking.begin(), kLooking.end(), kind) != kLooking.end())
-    return std::nullopt;
+std::optional<Problem> identity_block(const Node& node, bool leaves) {
   if (const Condition* c = find_condition(node.status, condition::kIdentityConflict)) {
     return Problem{"identity_conflict", fmt::format("{}: {}", node.name, c->reason),
                    conflict_hint(node), node.name};
   }
   const Condition* c = find_condition(node.status, condition::kHardwareReplaced);
-  if (!c || kind == "decommission") return std::nullopt;
+  if (!c || leaves) return std::nullopt;
   return Problem{"hardware_replaced", fmt::format("{}: {}", node.name, c->reason),
                  fmt::format("`clusterctl node confirm-hardware {}`, then `clusterctl node verify "
                              "{}`",

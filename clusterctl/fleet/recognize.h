@@ -80,8 +80,8 @@ std::string conflict_hint(const Node& node);
 // None of `managers` can be worked through: they do not answer (`silent` says what for), or they
 // are in conflict.
 Problem no_manager_to_ask(const std::vector<const Node*>& managers, std::string silent);
-// Why work of this kind must not touch the node, as a problem with a way out; nullopt: it may.
-// Looking (check, verify, observe) is how such a state ends; `powered_off` work goes to survivors.
-std::optional<Problem> identity_block(const Node& node, std::string_view kind, bool powered_off);
+// Returns the doubt about the identity of this node that forbids changing it, if there is one.
+// A node that `leaves` the cluster need not have its new hardware confirmed.
+std::optional<Problem> identity_block(const Node& node, bool leaves);
 
 }  // namespace clusterctl::fleet

@@ -2,136 +2,21 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <set>
 
 #include "base/host_name.h"
 #include "base/strings.h"
 #include "fleet/input_checks.h"
 #include "fleet/node_json.h"
 #include "fleet/problems.h"
+#include "fleet/spec_fields.h"
 
 namespace clusterctl::fleet {
 namespace {
 
-const std::vector<std::string> kSpecKeys{"addr",       "ssh",          "acceptance",   "allocation",
-                                         "host_group", "capabilities", "availability", "labels",
-                                         "vars",       "versions"};
-const std::vector<std::string> kSshKeys{"user", "port", "host_key", "jump", "extra_args"};
-
-// Every unknown key is a problem of its own.
-void known_keys(Problems& problems, const Json& object, const std::vector<std::string>& known,
-                std::string_view what) {
-  for (const auto& [key, value] : object.items()) {
-    problems.take(check_keys(Json{{key, value}}, known, what));
-  }
-}
-
-template <typename E>
-void read_word(Problems& problems, const Json& object, std::string_view key, E& out) {
-  const auto text = get_string(object, key);
-  if (!text) return problems.add(text.error());
-  if (text->empty() && (!object.contains(key) || object[std::string(key)].is_null())) return;
-  if (const auto e = from_word<E>(*text)) {
-    out = *e;
-    return;
-  }
-  problems.add(Code::kInvalid,
-               Problem{"unknown_word", fmt::format("{} is not a value of {}", shown(*text), key),
-                       "one of: " + join(all_words<E>(), ", "), ""});
-}
-
-void read_ssh(Problems& problems, const Json& spec, Ssh& ssh) {
-  const Json o = problems.take(get_object(spec, "ssh"));
-  if (!o.is_object()) return;
-  known_keys(problems, o, kSshKeys, "ssh");
-  ssh.user = problems.take(get_string(o, "user"));
-  problems.take(check_ssh_user(ssh.user));
-  const auto port = get_int(o, "port", 22);
-  if (!port)
-    problems.add(port.error());
-  else if (auto fine = check_ssh_port(*port); !fine)
-    problems.add(fine.error());
-  else
-    ssh.port = static_cast<int>(*port);
-  ssh.host_key = problems.take(check_host_key(problems.take(get_string(o, "host_key"))));
-  ssh.jump = problems.take(get_string(o, "jump"));
-  problems.take(check_ssh_jump(ssh.jump));
-  ssh.extra_args = problems.take(get_strings(o, "extra_args"));
-  problems.take(check_ssh_extra_args(ssh.extra_args));
-}
-
-void read_labels(Problems& problems, const Json& spec, NodeSpec& out) {
-  const Json labels = problems.take(get_object(spec, "labels"));
-  if (!labels.is_object()) return;
-  for (const auto& [key, value] : labels.items()) {
-    if (!value.is_string()) {
-      problems.add(Code::kInvalid, Problem{"wrong_type",
-                                           fmt::format("label {} must be a string, not {}",
-                                                       shown(key), value.type_name()),
-                                           "quote it", ""});
-    } else if (auto fine = check_label(key, value.get_ref<const std::string&>()); !fine) {
-      problems.add(fine.error());
-    } else {
-      out.labels[key] = value.get<std::string>();
-    }
-  }
-  if (labels.size() > kMaxListItems) {
-    problems.add(Code::kInvalid, Problem{"too_many_labels", "too many labels",
-                                         fmt::format("at most {}", kMaxListItems), ""});
-  }
-}
-
-void read_versions(Problems& problems, const Json& spec, NodeSpec& out) {
-  const Json versions = problems.take(get_object(spec, "versions"));
-  if (!versions.is_object()) return;
-  if (versions.size() > kMaxListItems) {
-    problems.add(Code::kInvalid, Problem{"too_many_versions", "too many versions",
-                                         fmt::format("at most {}", kMaxListItems), ""});
-    return;
-  }
-  for (const auto& [service, value] : versions.items()) {
-    if (auto fine = check_version(service, value); !fine)
-      problems.add(fine.error());
-    else
-      out.versions[service] = value.get<std::string>();
-  }
-}
-
-void read_capabilities(Problems& problems, const Json& spec, NodeSpec& out) {
-  out.capabilities = problems.take(get_strings(spec, "capabilities"));
-  for (const std::string& c : out.capabilities) problems.take(check_word(c, "capability"));
-  if (out.capabilities.size() > kMaxListItems) {
-    problems.add(Code::kInvalid, Problem{"too_many_capabilities", "too many capabilities",
-                                         fmt::format("at most {}", kMaxListItems), ""});
-  }
-  std::sort(out.capabilities.begin(), out.capabilities.end());
-  out.capabilities.erase(std::unique(out.capabilities.begin(), out.capabilities.end()),
-                         out.capabilities.end());
-}
-
 NodeSpec read_spec(Problems& problems, const Json& spec) {
   NodeSpec out;
-  known_keys(problems, spec, kSpecKeys, "spec");
-  out.addr = problems.take(get_string(spec, "addr"));
-  if (spec.value("addr", Json()).is_string() || !spec.contains("addr") || spec["addr"].is_null()) {
-    problems.take(check_addr(out.addr));
-  }
-  read_ssh(problems, spec, out.ssh);
-  read_word(problems, spec, "acceptance", out.acceptance);
-  read_word(problems, spec, "allocation", out.allocation);
-  read_word(problems, spec, "availability", out.availability);
-  out.host_group = problems.take(get_string(spec, "host_group"));
-  if (!out.host_group.empty()) problems.take(check_word(out.host_group, "host group"));
-  read_capabilities(problems, spec, out);
-  read_labels(problems, spec, out);
-  read_versions(problems, spec, out);
-  const auto vars = get_object(spec, "vars");
-  if (!vars)
-    problems.add(vars.error());
-  else if (auto fine = check_vars(*vars, "vars", kMaxNodeVarsBytes); !fine)
-    problems.add(fine.error());
-  else
-    out.vars = *vars;
+  check_each_key(problems, spec, spec_field_names(), "spec");
+  for (const SpecField& field : spec_fields()) field.read(problems, spec, out);
   return out;
 }
 
@@ -139,10 +24,6 @@ bool is_secret_reference(const Json& value) {
   return value.is_object() && value.size() == 1 && value.contains("secret") &&
          value["secret"].is_string();
 }
-
-// A change of these means work on the node itself.
-const std::set<std::string> kNeedsJob{"host_group", "capabilities", "availability",
-                                      "versions",   "acceptance",   "allocation"};
 
 }  // namespace
 
@@ -161,7 +42,7 @@ Result<NewNode> parse_new_node(const Json& body) {
   if (!body.is_object())
     return fail(Code::kInvalid, "not_an_object", "a node must be a JSON object");
   Problems problems;
-  known_keys(problems, body, {"name", "spec"}, "a node");
+  check_each_key(problems, body, {"name", "spec"}, "a node");
   NewNode out;
   const auto name = get_string(body, "name");
   if (!name)
@@ -187,10 +68,9 @@ Result<SpecPatch> apply_spec_patch(const Node& node, const Json& body) {
   if (!patch) return fail(patch.error());
   Problems problems;
   // Before merging: a null of an unknown name would vanish unnoticed.
-  known_keys(problems, *patch, kSpecKeys, "spec");
+  check_each_key(problems, *patch, spec_field_names(), "spec");
   if (!problems.empty()) return problems.refuse("the node cannot be changed");
-  const Json before = to_json(node.spec);
-  Json merged = before;
+  Json merged = to_json(node.spec);
   merged.merge_patch(*patch);
   if (patch->contains("vars") && (*patch)["vars"].is_object()) {
     for (const auto& [name, value] : (*patch)["vars"].items()) {
@@ -200,12 +80,14 @@ Result<SpecPatch> apply_spec_patch(const Node& node, const Json& body) {
   auto spec = parse_spec(merged);
   if (!spec) return fail(spec.error());
   SpecPatch out{std::move(*spec), {}, {}};
-  const Json after = to_json(out.spec);
-  for (const std::string& key : kSpecKeys) {
-    if (before[key] == after[key]) continue;
-    out.changed.push_back(key);
-    const bool kept = key == "allocation" && out.spec.allocation == Allocation::kInService;
-    if (is_commissioned(node) && kNeedsJob.count(key) && !kept) out.needs_job.push_back(key);
+  for (const SpecField& field : spec_fields()) {
+    if (!field.differs(node.spec, out.spec)) continue;
+    out.changed.push_back(field.name);
+    const bool stays_in_service =
+        field.name == "allocation" && out.spec.allocation == Allocation::kInService;
+    if (is_commissioned(node) && field.while_commissioned != WhileCommissioned::kFree &&
+        !stays_in_service)
+      out.needs_job.push_back(field.name);
   }
   std::sort(out.changed.begin(), out.changed.end());
   std::sort(out.needs_job.begin(), out.needs_job.end());

@@ -25,8 +25,8 @@ bool has_passed(const StageStatus& stage, const NodeOutcome& node) {
 
 // A manager that has the stage behind it is a member by now: the others join through it.
 void go_along(const Job& job, plan::Stage& stage, const std::string& node) {
-  const auto role = job.roles.find(node);
-  if (role == job.roles.end() || role->second != fleet::Role::kManager) return;
+  const auto role = job.work.roles.find(node);
+  if (role == job.work.roles.end() || role->second != fleet::Role::kManager) return;
   stage.peers.push_back(node);
   const NodeOutcome* outcome = job.outcome(node);
   if (stage.vars.peer.empty() && outcome) stage.vars.peer = outcome->name;
@@ -97,10 +97,11 @@ std::set<std::string> passed_stages(const Job& job, const NodeOutcome& node) {
   }
   bool owed = false;
   for (const StageStatus& stage : job.stages) {
-    if (stage.closing) continue;
+    if (stage.added_to_undo) continue;
     if (has_passed(stage, node)) {
       out.insert(stage.def.name);
-    } else if (stage.def.name == "cleanup" && contains(stage.def.nodes, node.node)) {
+    } else if (stage.def.name == plan::stage_name::kCleanup &&
+               contains(stage.def.nodes, node.node)) {
       owed = true;
     }
   }
@@ -112,7 +113,7 @@ std::set<std::string> passed_stages(const Job& job, const NodeOutcome& node) {
 
 void leave_out_passed(Job& job) {
   for (StageStatus& stage : job.stages) {
-    if (stage.def.name == "observe") continue;
+    if (stage.def.name == plan::stage_name::kObserve) continue;
     std::vector<std::string> left;
     for (const std::string& node : stage.def.nodes) {
       const auto passed = job.continuation.passed.find(node);

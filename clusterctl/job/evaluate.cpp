@@ -40,7 +40,8 @@ class Evaluation {
     if (out_.state == StageState::kSucceeded && !out_.failures.empty())
       out_.state = StageState::kFailed;
     if (out_.state == StageState::kSucceeded && run.exit &&
-        (run.exit->code != 0 || run.exit->signal != 0) && stage_.def.name != "observe") {
+        (run.exit->code != 0 || run.exit->signal != 0) &&
+        stage_.def.name != plan::stage_name::kObserve) {
       out_.state = StageState::kFailed;
       broke_off(run, output, "ansible-playbook ended {} although no target failed");
     }
@@ -97,7 +98,7 @@ class Evaluation {
     const std::string name = name_of(id);
     NodeChange change = observe(id, name);
     const auto cause = result_.cause(name);
-    if (stage_.def.name == "check" && has_findings(name)) {
+    if (stage_.def.name == plan::stage_name::kCheck && has_findings(name)) {
       require_no_problems(id, name);  // the task that fails for them says less
     } else if (cause) {
       out_.failures.push_back(failure(id, *cause));
@@ -107,9 +108,9 @@ class Evaluation {
       out_.failures.push_back({id, "", "", "the run has no result for this node"});
     } else if (!stage_.def.availability.empty()) {
       require_availability(id, name);
-    } else if (stage_.def.name == "verify") {
+    } else if (stage_.def.name == plan::stage_name::kVerify) {
       require_health(id, name, change);
-    } else if (stage_.def.name == "check") {
+    } else if (stage_.def.name == plan::stage_name::kCheck) {
       require_no_problems(id, name);
     }
     out_.observations.push_back(std::move(change));

@@ -24,7 +24,7 @@ constexpr std::string_view kUnsureAvailability = "its availability may be ";
 // Nodes begin and end with their batch; those of a replacement each by its own half.
 bool is_rolling(const Job& job) {
   const auto& events = plan::kind_of(job.kind).events;
-  return !job.parts.empty() || (events && events->by_batch);
+  return !job.work.parts.empty() || (events && events->by_batch);
 }
 
 class Finish {
@@ -36,7 +36,7 @@ class Finish {
     std::vector<NodeChange> changes;
     int bad = 0;
     for (NodeOutcome& n : job_.nodes) settle(n);
-    const std::vector<UndoEntry> before = job_.ledger;
+    const std::vector<UndoEntry> before = job_.undo_steps;
     close_ledger(job_);
     for (const NodeOutcome& n : job_.nodes) {
       bad += n.state != OutcomeState::kSucceeded;
@@ -86,7 +86,7 @@ class Finish {
   }
 
   bool holds_change(const std::string& node) const {
-    return std::any_of(job_.ledger.begin(), job_.ledger.end(),
+    return std::any_of(job_.undo_steps.begin(), job_.undo_steps.end(),
                        [&](const UndoEntry& e) { return e.node == node && is_open(e.state); });
   }
 
@@ -95,8 +95,7 @@ class Finish {
     // What somebody has taken into maintenance stays there, also when it was updated meanwhile.
     const bool stays = kind.events->by_batch && fleet_.nodes.at(n.node).status.maintenance;
     if (!stays) change.event = kind.events->success;
-    change.clear_conditions = {"Dirty",      "Failed", "Interrupted", "NeedsVerification",
-                               "NotCleaned", "Pending"};
+    change.reach(fleet::Milestone::kWorkSucceeded);
     if (!kind.leaves) {
       change.applied = plan::applied_after(fleet_, catalog_, plan_, fleet_.nodes.at(n.node));
       forget_if_changed(n.node, **change.applied);
@@ -106,12 +105,12 @@ class Finish {
       // A drain was about what it has carried: commissioned again, it shall get work.
       change.wants_active = true;
       change.maintenance = std::optional<fleet::Maintenance>();
-      change.clear_conditions.emplace_back(fleet::condition::kMaintenanceOverdue);
+      change.reach(fleet::Milestone::kMaintenanceEnded);
       // Removed through a survivor, never seen again: it must not be trusted when it comes back.
       if (job_.request.force && !cleaned_itself(n.node)) {
-        std::erase(change.clear_conditions, "NotCleaned");
-        change.set_conditions.push_back(
-            {"NotCleaned", "removed by --force without reaching it", job_.id, now_});
+        std::erase(change.clear_conditions, fleet::condition::kNotCleaned);
+        change.set_condition(fleet::condition::kNotCleaned,
+                             "removed by --force without reaching it", job_.id, now_);
       }
     }
     return change;
@@ -131,7 +130,7 @@ class Finish {
 
   bool cleaned_itself(const std::string& id) const {
     return std::any_of(job_.stages.begin(), job_.stages.end(), [&](const StageStatus& s) {
-      return s.def.name == "cleanup" && s.state == StageState::kSucceeded &&
+      return s.def.name == plan::stage_name::kCleanup && s.state == StageState::kSucceeded &&
              std::find(s.nodes.begin(), s.nodes.end(), id) != s.nodes.end();
     });
   }
@@ -143,13 +142,11 @@ class Finish {
     const bool clean = !n.touched || n.cleanup == "cleaned";
     // Who was not reached, or was put in order after a cancel, has not failed.
     if (n.state == OutcomeState::kFailed || !clean)
-      change.set_conditions.push_back({"Failed", n.message, job_.id, now_});
-    if (!clean)
-      change.set_conditions.push_back(
-          {std::string(kind.events->mark), mark_reason(n), job_.id, now_});
+      change.set_condition(fleet::condition::kFailed, n.message, job_.id, now_);
+    if (!clean) change.set_condition(kind.events->mark, mark_reason(n), job_.id, now_);
     if (job_.reason == "interrupted" && (!is_rolling(job_) || n.begun))
-      change.set_conditions.push_back({"Interrupted", job_.error, job_.id, now_});
-    if (clean && n.touched) change.clear_conditions = {"Dirty", "Interrupted"};
+      change.set_condition(fleet::condition::kInterrupted, job_.error, job_.id, now_);
+    if (clean && n.touched) change.reach(fleet::Milestone::kCleanedUp);
     if (kind.joins) {
       change.clear_services = clean;
       change.undo_spec = true;
@@ -163,26 +160,26 @@ class Finish {
     if (n.begun)
       change.event = n.touched || n.was_out ? kind.events->failure : kind.events->untouched;
     const bool bad = n.state == OutcomeState::kFailed || n.touched;  // else it was not reached
-    if (bad) change.set_conditions.push_back({"Failed", n.message, job_.id, now_});
+    if (bad) change.set_condition(fleet::condition::kFailed, n.message, job_.id, now_);
     if (bad && job_.reason == "interrupted")
-      change.set_conditions.push_back({"Interrupted", job_.error, job_.id, now_});
+      change.set_condition(fleet::condition::kInterrupted, job_.error, job_.id, now_);
     // Another group is recorded only when it is true.
     change.undo_spec = true;
     // In between two roles it may carry what belongs to either.
-    if (n.touched && job_.put_back.count(n.node) && n.cleanup != "put back")
-      change.set_conditions.push_back({"Dirty",
-                                       n.cleanup.rfind("failed: ", 0) == 0
-                                           ? "could not be put back: " + n.cleanup.substr(8)
-                                           : "left between what it was and what was wanted",
-                                       job_.id, now_});
+    if (n.touched && job_.work.undo_stages.count(n.node) && n.cleanup != "put back")
+      change.set_condition(fleet::condition::kDirty,
+                           n.cleanup.rfind("failed: ", 0) == 0
+                               ? "could not be put back: " + n.cleanup.substr(8)
+                               : "left between what it was and what was wanted",
+                           job_.id, now_);
     return change;
   }
 
   // drain, pause, activate: what is wanted and what was applied follow what was really done.
   NodeChange scheduled(const NodeOutcome& n) const {
     NodeChange change = unchanged(n);
-    const auto wanted = job_.changes.find(n.node);
-    if (wanted == job_.changes.end()) return change;
+    const auto wanted = job_.work.changes.find(n.node);
+    if (wanted == job_.work.changes.end()) return change;
     const bool kept = n.cleanup == "kept";  // its scheduler has it, and it is wanted still
     if (n.state == OutcomeState::kSucceeded || kept)
       change.applied_availability = wanted->second.availability;
@@ -198,20 +195,20 @@ class Finish {
   }
 
   void add_ledger_marks(const NodeOutcome& n, NodeChange& change) const {
-    for (const UndoEntry& e : job_.ledger) {
+    for (const UndoEntry& e : job_.undo_steps) {
       if (e.node != n.node || e.state != UndoState::kFailed) continue;
       const std::string way =
           is_maintenance(job_)
               ? fmt::format("`clusterctl node maintenance enter {0}` and `exit` set it", n.name)
               : fmt::format("`clusterctl node {} {}` sets it",
                             e.from == "active" ? "activate" : e.from, n.name);
-      change.set_conditions.push_back(
-          {"NeedsVerification",
-           fmt::format("{}{} still and could not be put back to {}: {}",
-                       e.what == "availability" ? std::string(kUnsureAvailability)
-                                                : fmt::format("its {} may be ", e.what),
-                       e.to, e.from, way),
-           job_.id, now_});
+      change.set_condition(
+          fleet::condition::kNeedsVerification,
+          fmt::format("{}{} still and could not be put back to {}: {}",
+                      e.what == "availability" ? std::string(kUnsureAvailability)
+                                               : fmt::format("its {} may be ", e.what),
+                      e.to, e.from, way),
+          job_.id, now_);
     }
   }
 
@@ -220,7 +217,7 @@ class Finish {
                         NodeChange& change) const {
     for (size_t i = 0; i < before.size(); ++i) {
       if (before[i].node != n.node || before[i].state != UndoState::kDone ||
-          job_.ledger[i].state != UndoState::kFailed)
+          job_.undo_steps[i].state != UndoState::kFailed)
         continue;
       if (const auto to = fleet::from_word<fleet::Availability>(before[i].to))
         change.applied_availability = to;
@@ -237,13 +234,13 @@ class Finish {
     const bool commissioned = fleet_.nodes.at(n.node).status.applied.has_value();
     if (!plan::kind_of(job_.kind).judges || !commissioned) return change;
     if (n.state == OutcomeState::kSucceeded) {
-      change.clear_conditions = {"NeedsVerification"};
+      change.reach(fleet::Milestone::kVerified);
       // One that failed in an update stays out of service until an update has ended well.
       if (fleet_.nodes.at(n.node).status.lifecycle != fleet::Lifecycle::kMaintenance) {
-        change.clear_conditions.insert(change.clear_conditions.end(), {"Failed", "Interrupted"});
+        change.reach(fleet::Milestone::kProvenInService);
       }
     } else {
-      change.set_conditions.push_back({"NeedsVerification", n.message, job_.id, now_});
+      change.set_condition(fleet::condition::kNeedsVerification, n.message, job_.id, now_);
     }
     return change;
   }
@@ -269,7 +266,7 @@ class Finish {
     const auto groups = group_causes(job_, &fleet_);
     if (job_.error.empty()) job_.error = cause_summary(groups);
     if (job_.hint.empty() && !groups.empty()) job_.hint = groups[0].hint;
-    if (job_.hint.empty() && !job_.put_back.empty())
+    if (job_.hint.empty() && !job_.work.undo_stages.empty())
       job_.hint = fmt::format("clusterctl job resume {} tries it again", job_.id);
   }
 
@@ -306,8 +303,7 @@ void note_replaced(const Job& job, const fleet::Snapshot& fleet, std::vector<Nod
     change = changes.end() - 1;
   }
   change->successor = heir.id;
-  change->set_conditions.push_back(
-      {std::string(fleet::condition::kReplaced), heir.name + " has its place", job.id, Time{}});
+  change->set_condition(fleet::condition::kReplaced, heir.name + " has its place", job.id, Time{});
 }
 
 std::vector<NodeChange> finish_job(Job& job, const fleet::Snapshot& fleet,

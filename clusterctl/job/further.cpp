@@ -12,7 +12,8 @@ namespace {
 size_t nodes_of_a_piece(const Job& job) {
   size_t largest = 1;
   for (const StageStatus& s : job.stages) {
-    if (s.def.batch > 0 && s.def.name != "observe") largest = std::max(largest, s.def.nodes.size());
+    if (s.def.batch > 0 && s.def.name != plan::stage_name::kObserve)
+      largest = std::max(largest, s.def.nodes.size());
   }
   return largest * plan::kBatchesAtOnce;
 }
@@ -20,7 +21,8 @@ size_t nodes_of_a_piece(const Job& job) {
 // Drops the managers with which a stage was planned. After its end nobody asks for them, and
 // thousands of such stages are stored with the job.
 void forget_surroundings(plan::Stage& def) {
-  if (def.name == "observe") return;  // the next observation is made like the last one
+  if (def.name == plan::stage_name::kObserve)
+    return;  // the next observation is made like the last one
   for (const std::string& peer : def.peers) def.services.erase(peer);
   def.peers.clear();
   def.vars.managers.clear();
@@ -57,13 +59,13 @@ Result<plan::Plan> plan_possible(Job& job, const fleet::Snapshot& fleet,
 }  // namespace
 
 Status plan_further(Job& job, const fleet::Snapshot& fleet, const catalog::Catalog& catalog) {
-  const size_t taken = std::min(job.later.size(), nodes_of_a_piece(job));
+  const size_t taken = std::min(job.work.later.size(), nodes_of_a_piece(job));
   std::vector<std::string> names;
   for (size_t i = 0; i < taken; ++i) {
-    const auto node = fleet.nodes.find(job.later[i]);
+    const auto node = fleet.nodes.find(job.work.later[i]);
     if (node != fleet.nodes.end()) {
       names.push_back(node->second.name);
-    } else if (const NodeOutcome* n = job.outcome(job.later[i])) {
+    } else if (const NodeOutcome* n = job.outcome(job.work.later[i])) {
       fail_node(job, n->name, {"no_such_node", "it was removed meanwhile", "", n->name});
     }
   }
@@ -75,7 +77,8 @@ Status plan_further(Job& job, const fleet::Snapshot& fleet, const catalog::Catal
     if (s.def.batch > 0 && is_final(s.state)) forget_surroundings(s.def);
   }
   for (plan::Stage& def : plan->stages) {
-    if (def.name == "check") continue;  // all of them were checked at the beginning
+    if (def.name == plan::stage_name::kCheck)
+      continue;  // all of them were checked at the beginning
     def.batch = last + std::max(1, def.batch);
     job.stages.emplace_back().def = std::move(def);
   }
@@ -83,10 +86,10 @@ Status plan_further(Job& job, const fleet::Snapshot& fleet, const catalog::Catal
     if (std::find(job.warnings.begin(), job.warnings.end(), w) == job.warnings.end())
       job.warnings.push_back(std::move(w));
   }
-  std::vector<std::string> later = std::move(plan->later);
-  later.insert(later.end(), job.later.begin() + static_cast<std::ptrdiff_t>(taken),
-               job.later.end());
-  job.later = std::move(later);
+  std::vector<std::string> later = std::move(plan->work.later);
+  later.insert(later.end(), job.work.later.begin() + static_cast<std::ptrdiff_t>(taken),
+               job.work.later.end());
+  job.work.later = std::move(later);
   return {};
 }
 

@@ -9,7 +9,7 @@
 
 namespace clusterctl::job {
 
-// Moves nodes from `job.later` into new batches. A node that cannot be worked on any more has
+// Moves nodes from `job.work.later` into new batches. A node that cannot be worked on any more has
 // failed, and the others go on; an Error says why nothing can.
 Status plan_further(Job& job, const fleet::Snapshot& fleet, const catalog::Catalog& catalog);
 

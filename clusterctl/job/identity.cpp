@@ -9,14 +9,15 @@ namespace clusterctl::job {
 
 std::optional<Problem> leave_out_doubtful(Job& job, const StageStatus& stage,
                                           const fleet::Snapshot& fleet) {
-  if (only_looks(stage.def) || stage.puts_back()) return std::nullopt;
+  const plan::Kind& kind = plan::kind_of(job.kind);
+  if (kind.looks || urgent(job) || only_looks(stage.def) || stage.undoes()) return std::nullopt;
   std::optional<Problem> stop;
   for (const std::string& id : stage.def.nodes) {
     NodeOutcome* n = job.outcome(id);
     const auto node = fleet.nodes.find(id);
     if (!n || node == fleet.nodes.end()) continue;
     if (n->state != OutcomeState::kPending && n->state != OutcomeState::kRunning) continue;
-    const auto block = fleet::identity_block(node->second, job.kind, urgent(job));
+    const auto block = fleet::identity_block(node->second, kind.leaves);
     if (!block) continue;
     n->state = OutcomeState::kFailed;
     n->stage = stage.def.name;
@@ -24,9 +25,9 @@ std::optional<Problem> leave_out_doubtful(Job& job, const StageStatus& stage,
     n->message = block->message;
     n->hint = block->hint;
     n->code = block->code;
-    const auto role = job.roles.find(id);
-    if (plan::kind_of(job.kind).joins && role != job.roles.end() &&
-        role->second == fleet::Role::kManager && !stop) {
+    const auto role = job.work.roles.find(id);
+    if (kind.joins && role != job.work.roles.end() && role->second == fleet::Role::kManager &&
+        !stop) {
       stop = block;
     }
   }

@@ -46,13 +46,13 @@ struct StageStatus {
   std::string run;                 // run id; empty: not prepared yet
   std::vector<std::string> nodes;  // ids of the targets the run was really given
   StageState state = StageState::kPending;
-  bool closing =
+  bool added_to_undo =
       false;  // added after the planned ones: puts failed nodes in order, cannot be cancelled
   std::vector<std::string> fences;  // broken runs whose processes this run ends first
   std::optional<Time> started, ended;
 
   // It puts things in order: neither a cancel, a pause nor a time limit stops it.
-  bool puts_back() const { return closing || def.restores; }
+  bool undoes() const { return added_to_undo || def.restores; }
 };
 
 enum class OutcomeState { kPending, kRunning, kSucceeded, kFailed, kCancelled, kUntouched };
@@ -152,20 +152,15 @@ struct Job {
   std::string hint;
   plan::Request request;  // as accepted; secrets as references
   std::vector<StageStatus> stages;
-  std::vector<std::string> later;  // ids of nodes whose batches are still to be planned (further.h)
   std::vector<NodeOutcome> nodes;
-  std::map<std::string, fleet::Role> roles;         // of the targets, by node id
-  std::map<std::string, plan::SpecChange> changes;  // what the accepting commit set, by node id
-  std::map<std::string, plan::SpecChange> undo;     // what stood there before
-  std::vector<UndoEntry> ledger;                    // undo ledger, oldest first: see undo.h
+  plan::NodeWork work;
+  // The spec values that work.changes replaced, by node id.
+  std::map<std::string, plan::SpecChange> undo_specs;
+  std::vector<UndoEntry> undo_steps;  // oldest first (undo.h)
   // Fingerprint of what each node was converged with (plan/drift.h), by node id: the variables may
   // be changed while the job runs.
   std::map<std::string, std::string> rendered;
-  std::optional<plan::Stage> cleanup;  // template for nodes that fail
-  std::map<std::string, std::vector<plan::Stage>>
-      put_back;  // for a node that fails: what gives it back what it was
-  std::map<std::string, std::string> parts;  // node id -> kind of work it goes through, if another
-  std::vector<Problem> problems;             // findings of the check stage, per node
+  std::vector<Problem> problems;  // findings of the check stage, per node
   std::vector<Problem> warnings;
   Time created{};
   std::optional<Time> started, ended;
@@ -175,7 +170,9 @@ struct Job {
   const NodeOutcome* outcome(std::string_view node_id) const;
   // The kind of work that this node goes through.
   const std::string& part_of(const std::string& node_id) const;
-  // What the planner's functions need of it.
+  // Replaces the job's stages and work by those of the plan. All stages are then pending.
+  void take_plan(const plan::Plan& plan);
+  // Returns the job in the form that the planner's functions take.
   plan::Plan as_plan() const;
 };
 

@@ -79,7 +79,7 @@ Json to_json(const Job& job, const fleet::Snapshot& fleet, const std::optional<C
   out["stages"] = Json::array();
   for (const StageStatus& stage : job.stages)
     out["stages"].push_back(stage_view(stage, job, fleet));
-  if (!job.later.empty()) out["later"] = job.later.size();
+  if (!job.work.later.empty()) out["later"] = job.work.later.size();
   out["nodes"] = Json::array();
   for (const NodeOutcome& n : job.nodes) {
     out["nodes"].push_back({{"node", n.node},
@@ -95,7 +95,7 @@ Json to_json(const Job& job, const fleet::Snapshot& fleet, const std::optional<C
   }
   out["causes"] = causes_json(job, fleet);
   out["undo"] = Json::array();
-  for (const UndoEntry& e : job.ledger) {
+  for (const UndoEntry& e : job.undo_steps) {
     out["undo"].push_back({{"node", name_of(e.node, job, fleet)},
                            {"what", e.what},
                            {"from", e.from},

@@ -3,6 +3,7 @@
 #include <array>
 
 #include "base/time.h"
+#include "fleet/words.h"
 #include "job/job_json.h"
 
 namespace clusterctl::job {
@@ -16,12 +17,8 @@ Enum from_word(const std::string& word, Enum last) {
   throw std::invalid_argument("unknown word " + word);
 }
 
-constexpr std::array<std::string_view, 3> kAvailabilityWords{"active", "pause", "drain"};
-
 fleet::Availability availability_from(const std::string& word) {
-  for (size_t i = 0; i < kAvailabilityWords.size(); ++i) {
-    if (kAvailabilityWords[i] == word) return static_cast<fleet::Availability>(i);
-  }
+  if (const auto availability = fleet::from_word<fleet::Availability>(word)) return *availability;
   throw std::invalid_argument("unknown availability " + word);
 }
 
@@ -48,8 +45,7 @@ std::vector<Problem> problems_from(const Json& j) {
 Json changes_json(const std::map<std::string, plan::SpecChange>& changes) {
   Json out = Json::object();
   for (const auto& [id, c] : changes) {
-    out[id] = {c.host_group, c.capabilities,
-               kAvailabilityWords[static_cast<size_t>(c.availability)]};
+    out[id] = {c.host_group, c.capabilities, fleet::word(c.availability)};
     if (!c.labels && !c.vars && !c.versions) continue;
     out[id].push_back(c.labels ? Json(*c.labels) : Json());
     out[id].push_back(c.vars ? *c.vars : Json());
@@ -85,7 +81,7 @@ Json services_json(const std::map<std::string, std::vector<std::string>>& servic
 
 Json vars_json(const plan::RunVars& v) {
   Json lost = Json::array();
-  for (const plan::Lost& l : v.lost)
+  for (const fleet::LostMember& l : v.lost)
     lost.push_back({{"name", l.name}, {"addr", l.addr}, {"ids", l.ids}});
   return {{"initiator", v.initiator},
           {"peer", v.peer},
@@ -115,7 +111,7 @@ plan::RunVars vars_from(const Json& j) {
 
 Json availability_json(const std::map<std::string, fleet::Availability>& wanted) {
   Json out = Json::object();
-  for (const auto& [id, a] : wanted) out[id] = kAvailabilityWords[static_cast<size_t>(a)];
+  for (const auto& [id, a] : wanted) out[id] = fleet::word(a);
   return out;
 }
 
@@ -160,10 +156,14 @@ plan::Stage def_from(const Json& j) {
 }
 
 Json stage_json(const StageStatus& s) {
-  return {
-      {"def", def_json(s.def)},        {"run", s.run},         {"nodes", s.nodes},
-      {"state", to_word(s.state)},     {"closing", s.closing}, {"started", time_number(s.started)},
-      {"ended", time_number(s.ended)}, {"fences", s.fences}};
+  return {{"def", def_json(s.def)},
+          {"run", s.run},
+          {"nodes", s.nodes},
+          {"state", to_word(s.state)},
+          {"closing", s.added_to_undo},
+          {"started", time_number(s.started)},
+          {"ended", time_number(s.ended)},
+          {"fences", s.fences}};
 }
 
 StageStatus stage_from(const Json& j) {
@@ -172,7 +172,7 @@ StageStatus stage_from(const Json& j) {
   s.run = j.at("run");
   s.nodes = j.at("nodes").get<std::vector<std::string>>();
   s.state = from_word(j.at("state"), StageState::kSkipped);
-  s.closing = j.at("closing");
+  s.added_to_undo = j.at("closing");
   s.started = time_from(j.at("started"));
   s.ended = time_from(j.at("ended"));
   s.fences = j.value("fences", std::vector<std::string>());
@@ -280,19 +280,19 @@ Job decode(const Json& j) {
   if (auto request = plan::parse_request(j.at("request"))) job.request = *request;
   for (const Json& s : j.at("stages")) job.stages.push_back(stage_from(s));
   for (const Json& n : j.at("nodes")) job.nodes.push_back(outcome_from(n));
-  for (const std::string id : j.at("managers")) job.roles[id] = fleet::Role::kManager;
-  for (const NodeOutcome& n : job.nodes) job.roles.emplace(n.node, fleet::Role::kWorker);
-  job.changes = changes_from(j.at("changes"));
-  job.undo = changes_from(j.at("undo"));
-  job.ledger = ledger_from(j.value("ledger", Json::array()));
+  for (const std::string id : j.at("managers")) job.work.roles[id] = fleet::Role::kManager;
+  for (const NodeOutcome& n : job.nodes) job.work.roles.emplace(n.node, fleet::Role::kWorker);
+  job.work.changes = changes_from(j.at("changes"));
+  job.undo_specs = changes_from(j.at("undo"));
+  job.undo_steps = ledger_from(j.value("ledger", Json::array()));
   job.rendered = j.value("rendered", std::map<std::string, std::string>());
-  if (!j.at("cleanup").is_null()) job.cleanup = def_from(j.at("cleanup"));
+  if (!j.at("cleanup").is_null()) job.work.undo_cleanup = def_from(j.at("cleanup"));
   const Json put_back = j.value("put_back", Json::object());
   for (const auto& [id, stages] : put_back.items()) {
-    for (const Json& s : stages) job.put_back[id].push_back(def_from(s));
+    for (const Json& s : stages) job.work.undo_stages[id].push_back(def_from(s));
   }
-  job.parts = j.value("parts", std::map<std::string, std::string>());
-  job.later = j.value("later", std::vector<std::string>());
+  job.work.parts = j.value("parts", std::map<std::string, std::string>());
+  job.work.later = j.value("later", std::vector<std::string>());
   job.problems = problems_from(j.at("problems"));
   job.warnings = problems_from(j.at("warnings"));
   job.created = time_from(j.at("created")).value_or(Time{});
@@ -318,11 +318,11 @@ Json to_record(const Job& job) {
          {"error", job.error},
          {"hint", job.hint},
          {"request", plan::to_json(job.request)},
-         {"changes", changes_json(job.changes)},
-         {"undo", changes_json(job.undo)},
-         {"ledger", ledger_json(job.ledger)},
+         {"changes", changes_json(job.work.changes)},
+         {"undo", changes_json(job.undo_specs)},
+         {"ledger", ledger_json(job.undo_steps)},
          {"rendered", job.rendered},
-         {"cleanup", job.cleanup ? def_json(*job.cleanup) : Json()},
+         {"cleanup", job.work.undo_cleanup ? def_json(*job.work.undo_cleanup) : Json()},
          {"problems", problem_rows(job.problems)},
          {"warnings", problem_rows(job.warnings)},
          {"created", time_number(job.created)},
@@ -332,15 +332,15 @@ Json to_record(const Job& job) {
   if (!job.chain.plan.empty())
     j["chain"] = {
         {"plan", job.chain.plan}, {"after", job.chain.after}, {"removes", job.chain.removes}};
-  if (!job.parts.empty()) j["parts"] = job.parts;
-  if (!job.later.empty()) j["later"] = job.later;
-  for (const auto& [id, stages] : job.put_back) {
+  if (!job.work.parts.empty()) j["parts"] = job.work.parts;
+  if (!job.work.later.empty()) j["later"] = job.work.later;
+  for (const auto& [id, stages] : job.work.undo_stages) {
     for (const plan::Stage& s : stages) j["put_back"][id].push_back(def_json(s));
   }
   j["stages"] = j["nodes"] = j["managers"] = Json::array();
   for (const StageStatus& s : job.stages) j["stages"].push_back(stage_json(s));
   for (const NodeOutcome& n : job.nodes) j["nodes"].push_back(outcome_json(n));
-  for (const auto& [id, role] : job.roles) {
+  for (const auto& [id, role] : job.work.roles) {
     if (role == fleet::Role::kManager) j["managers"].push_back(id);
   }
   return j;

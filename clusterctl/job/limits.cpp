@@ -13,7 +13,8 @@ namespace {
 // The nodes without which the run of a stage can do nothing: its targets, or the manager through
 // which it works.
 std::vector<const fleet::Node*> partners(const StageStatus& stage, const fleet::Snapshot& fleet) {
-  const bool through_manager = !stage.def.availability.empty() || stage.def.name == "forget";
+  const bool through_manager =
+      !stage.def.availability.empty() || stage.def.name == plan::stage_name::kForget;
   if (through_manager && !stage.def.vars.peer.empty()) {
     const fleet::Node* peer = fleet.by_name(stage.def.vars.peer);
     return peer ? std::vector{peer} : std::vector<const fleet::Node*>();
@@ -47,7 +48,7 @@ bool is_deserted(const StageStatus& stage, const fleet::Snapshot& fleet, Time no
 std::optional<Overrun> deserted(const Job& job, const fleet::Snapshot& fleet, Time now,
                                 std::optional<Time> last_output) {
   const StageStatus* stage = running_stage(job);
-  if (!stage || stage->puts_back() || job.overrun.at || !is_deserted(*stage, fleet, now))
+  if (!stage || stage->undoes() || job.overrun.at || !is_deserted(*stage, fleet, now))
     return std::nullopt;
   const Time since = std::max(stage->started.value_or(now), last_output.value_or(Time{}));
   if (now - since < kGoneWait) return std::nullopt;
@@ -62,16 +63,16 @@ std::optional<Overrun> deserted(const Job& job, const fleet::Snapshot& fleet, Ti
 
 const StageStatus* limited_stage(const Job& job) {
   const auto it = std::find_if(job.stages.begin(), job.stages.end(), [](const StageStatus& s) {
-    return !s.run.empty() && !s.puts_back() && !is_final(s.state);
+    return !s.run.empty() && !s.undoes() && !is_final(s.state);
   });
   return it == job.stages.end() ? nullptr : &*it;
 }
 
 std::optional<Overrun> overrun(const Job& job, Time now, std::optional<Time> last_output) {
   if (job.state != State::kRunning || job.overrun.at || !job.started) return std::nullopt;
-  const bool closing = std::any_of(job.stages.begin(), job.stages.end(),
-                                   [](const StageStatus& s) { return s.closing; });
-  if (closing) return std::nullopt;
+  const bool undoing = std::any_of(job.stages.begin(), job.stages.end(),
+                                   [](const StageStatus& s) { return s.added_to_undo; });
+  if (undoing) return std::nullopt;
   // Who has asked for the end gets it, with the same patience.
   const auto word = [&](std::string reason) { return job.cancel_requested ? "" : reason; };
   const StageStatus* stage = limited_stage(job);

@@ -86,7 +86,7 @@ bool read_only(const Job& job) {
 
 bool disrupts_managers(const Job& job) {
   if (use_of_target(job) != kChanges) return false;
-  return std::any_of(job.roles.begin(), job.roles.end(),
+  return std::any_of(job.work.roles.begin(), job.work.roles.end(),
                      [](const auto& entry) { return entry.second == fleet::Role::kManager; });
 }
 

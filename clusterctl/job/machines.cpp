@@ -10,13 +10,13 @@ namespace clusterctl::job {
 
 void refuse_machines(const Job& job, const StageStatus& stage, const fleet::Snapshot& fleet,
                      const catalog::Catalog& catalog, StageOutcome& outcome) {
-  if (stage.def.name != "check") return;
+  if (stage.def.name != plan::stage_name::kCheck) return;
   std::map<std::string, plan::SpecChange> places;
   fleet::Snapshot seen = fleet;
   for (const NodeOutcome& n : job.nodes) {
     const plan::Kind& part = plan::kind_of(job.part_of(n.node));
-    const auto place = job.changes.find(n.node);
-    if (part.joins && place != job.changes.end()) places.insert(*place);
+    const auto place = job.work.changes.find(n.node);
+    if (part.joins && place != job.work.changes.end()) places.insert(*place);
     if (part.leaves && job.request.powered_off) seen.nodes.erase(n.node);  // before others come
   }
   if (places.empty()) return;

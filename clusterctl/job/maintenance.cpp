@@ -11,9 +11,6 @@ namespace {
 using fleet::Event;
 using plan::Stay;
 
-const std::vector<std::string> kBackInService{"Failed", "Interrupted", "NeedsVerification",
-                                              "MaintenanceOverdue"};
-
 bool began_it(const Job& job, const fleet::Node& node) {
   return node.status.maintenance && node.status.maintenance->job == job.id;
 }
@@ -22,22 +19,22 @@ bool began_it(const Job& job, const fleet::Node& node) {
 bool seen_in_order(const Job& job, const NodeOutcome& n) {
   return std::any_of(job.stages.begin(), job.stages.end(), [&](const StageStatus& s) {
     const bool ran = s.state == StageState::kSucceeded || s.state == StageState::kFailed;
-    return s.def.name == "verify" && ran && n.stage != "verify" &&
+    return s.def.name == plan::stage_name::kVerify && ran && n.stage != plan::stage_name::kVerify &&
            std::find(s.nodes.begin(), s.nodes.end(), n.node) != s.nodes.end();
   });
 }
 
 void over(NodeChange& change) {
   change.maintenance = std::optional<fleet::Maintenance>();
-  change.clear_conditions.emplace_back("MaintenanceOverdue");
+  change.reach(fleet::Milestone::kMaintenanceEnded);
 }
 
 void add_marks(const Job& job, const NodeOutcome& n, NodeChange& change, Time now) {
   // Who was not reached, or was put back after a cancel, has not failed.
   if (n.state != OutcomeState::kFailed && !n.touched) return;
-  change.set_conditions.push_back({"Failed", n.message, job.id, now});
+  change.set_condition(fleet::condition::kFailed, n.message, job.id, now);
   if (job.reason == "interrupted")
-    change.set_conditions.push_back({"Interrupted", job.error, job.id, now});
+    change.set_condition(fleet::condition::kInterrupted, job.error, job.id, now);
 }
 
 // It never left, or was put back: as it was before the job.
@@ -50,20 +47,20 @@ void back_to_before(const Job& job, const NodeOutcome& n, const fleet::Node& nod
 
 void entered(const NodeOutcome& n, NodeChange& change) {
   change.applied_availability = fleet::Availability::kDrain;
-  if (!n.was_out) change.clear_conditions = {"Failed", "Interrupted"};
+  if (!n.was_out) change.reach(fleet::Milestone::kMaintenanceEntered);
 }
 
 void returned(const fleet::Node& node, NodeChange& change) {
   change.event = Event::kMaintained;
   change.applied_availability = plan::availability_before(node);
-  change.maintenance = std::optional<fleet::Maintenance>();
-  change.clear_conditions = kBackInService;
+  change.reach(fleet::Milestone::kProvenInService);
+  over(change);
 }
 
 void rebooted(const Job& job, const NodeOutcome& n, const fleet::Node& node, NodeChange& change) {
   const auto& stay = node.status.maintenance;
   if (stay && !plan::is_for_reboot(*stay)) {  // somebody works there: it stays
-    change.clear_conditions = {"NeedsVerification"};
+    change.reach(fleet::Milestone::kVerified);
     return;
   }
   if (!stay && node.status.lifecycle != fleet::Lifecycle::kMaintenance) return;  // said before

@@ -9,7 +9,8 @@ namespace {
 
 // What the rules for majorities are asked about: work on the nodes, and nodes that leave service.
 bool is_a_change(const Job& job, const plan::Stage& stage) {
-  const bool leaves = plan::kind_of(job.kind).stay == plan::Stay::kEnter && stage.name != "observe";
+  const bool leaves = plan::kind_of(job.kind).stay == plan::Stay::kEnter &&
+                      stage.name != plan::stage_name::kObserve;
   return leaves || !leaves_nodes_alone(stage);
 }
 
@@ -18,8 +19,8 @@ bool concerns_members(const Job& job, const plan::Stage& stage, const fleet::Sna
                       const catalog::Catalog& catalog) {
   const auto views = plan::observe_members(fleet, catalog);
   const auto votes = [&](const std::string& id) {
-    const auto role = job.roles.find(id);
-    if (role != job.roles.end() && role->second == fleet::Role::kManager) return true;
+    const auto role = job.work.roles.find(id);
+    if (role != job.work.roles.end() && role->second == fleet::Role::kManager) return true;
     return std::any_of(views.begin(), views.end(),
                        [&](const fleet::View& v) { return v.of(id) != nullptr; });
   };
@@ -30,8 +31,8 @@ bool concerns_members(const Job& job, const plan::Stage& stage, const fleet::Sna
 }  // namespace
 
 bool only_looks(const plan::Stage& stage) {
-  return stage.name == "check" || stage.name == "observe" || stage.name == "verify" ||
-         stage.name == "show";
+  return stage.name == plan::stage_name::kCheck || stage.name == plan::stage_name::kObserve ||
+         stage.name == plan::stage_name::kVerify || stage.name == plan::stage_name::kShow;
 }
 
 bool leaves_nodes_alone(const plan::Stage& stage) {
@@ -42,11 +43,11 @@ std::optional<StageStatus> look_before(const Job& job, const StageStatus& stage,
                                        const fleet::Snapshot& fleet,
                                        const catalog::Catalog& catalog, std::optional<Time> looked,
                                        Time now) {
-  if (stage.puts_back() || only_looks(stage.def)) return std::nullopt;
+  if (stage.undoes() || only_looks(stage.def)) return std::nullopt;
   const StageStatus* last = nullptr;
   for (const StageStatus& s : job.stages) {
     if (&s == &stage) break;
-    if (s.def.name == "observe") last = &s;
+    if (s.def.name == plan::stage_name::kObserve) last = &s;
   }
   if (!last || last->state == StageState::kSkipped) return std::nullopt;  // nobody can be asked
   const bool just_now = last + 1 == &stage || (looked && now - *looked <= kObservationHolds);
@@ -60,7 +61,7 @@ std::optional<StageStatus> look_before(const Job& job, const StageStatus& stage,
 
 Status still_allowed(const Job& job, const StageStatus& seen, const fleet::Snapshot& fleet,
                      const catalog::Catalog& catalog) {
-  if (seen.def.name != "observe" || seen.closing) return {};
+  if (seen.def.name != plan::stage_name::kObserve || seen.added_to_undo) return {};
   const bool changes_follow = std::any_of(
       job.stages.begin(), job.stages.end(),
       [&](const StageStatus& s) { return !is_final(s.state) && is_a_change(job, s.def); });

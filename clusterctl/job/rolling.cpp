@@ -21,7 +21,7 @@ namespace {
 std::vector<std::string> nodes_of(const Job& job, int batch) {
   std::set<std::string> named;
   for (const StageStatus& s : job.stages) {
-    if (s.def.batch == batch && s.def.name != "observe")
+    if (s.def.batch == batch && s.def.name != plan::stage_name::kObserve)
       named.insert(s.def.nodes.begin(), s.def.nodes.end());
   }
   std::vector<std::string> out;
@@ -81,9 +81,9 @@ std::optional<Stop> too_many_failures(const Job& job) {
   const auto first = std::find_if(job.nodes.begin(), job.nodes.end(), has_failed);
   const bool changed = std::any_of(job.nodes.begin(), job.nodes.end(),
                                    [](const NodeOutcome& n) { return n.touched; });
-  return Stop{changed                   ? "node_failed"
-              : first->stage == "check" ? "check_failed"
-                                        : "node_failed",
+  return Stop{changed                                    ? "node_failed"
+              : first->stage == plan::stage_name::kCheck ? "check_failed"
+                                                         : "node_failed",
               cause_line(*first) + (changed ? "" : "; nothing was changed"),
               changed ? way_on(job, *first) : ""};
 }
@@ -112,7 +112,7 @@ bool opens_batch(const Job& job, const StageStatus& stage) {
 }
 
 bool completes_batch(const Job& job, const StageStatus& stage) {
-  if (stage.def.batch == 0 || stage.def.name != "verify") return false;
+  if (stage.def.batch == 0 || stage.def.name != plan::stage_name::kVerify) return false;
   return std::all_of(job.stages.begin(), job.stages.end(), [&](const StageStatus& s) {
     return s.def.batch != stage.def.batch || &s >= &stage || s.state == StageState::kSucceeded ||
            s.state == StageState::kFailed;
@@ -170,7 +170,7 @@ std::vector<std::string> worked_on(const StageStatus& stage) {
 std::vector<NodeChange> begin_nodes(Job& job, const StageStatus& stage,
                                     const fleet::Snapshot& fleet, Time now) {
   std::vector<NodeChange> out;
-  if (stage.def.batch == 0 || stage.def.name == "observe") return out;
+  if (stage.def.batch == 0 || stage.def.name == plan::stage_name::kObserve) return out;
   // What fits into the budget now is taken now, not piece by piece.
   const auto nodes =
       asks_budget(job, stage.def.batch) ? nodes_of(job, stage.def.batch) : worked_on(stage);
@@ -186,8 +186,7 @@ std::vector<NodeChange> begin_nodes(Job& job, const StageStatus& stage,
       out.back().event = events->start;
     if (is_maintenance(job)) out.back().maintenance = begin_maintenance(job, node->second, now);
     // It has another end now; whether that has passed as well is looked at anew.
-    if (enters(job))
-      out.back().clear_conditions.emplace_back(fleet::condition::kMaintenanceOverdue);
+    if (enters(job)) out.back().reach(fleet::Milestone::kMaintenanceEnded);
   }
   return out;
 }
@@ -207,8 +206,8 @@ namespace {
 
 // The last thing that is done with a node that another one replaces.
 bool is_removal(const Job& job, const StageStatus& s) {
-  if (s.def.name == "forget") return true;
-  return s.def.name == "cleanup" && !s.nodes.empty() &&
+  if (s.def.name == plan::stage_name::kForget) return true;
+  return s.def.name == plan::stage_name::kCleanup && !s.nodes.empty() &&
          plan::kind_of(job.part_of(s.nodes[0])).leaves;
 }
 
@@ -218,7 +217,7 @@ std::vector<NodeChange> finish_batches(Job& job, const fleet::Snapshot& fleet,
                                        const catalog::Catalog& catalog) {
   std::vector<const NodeOutcome*> succeeded;
   if (!job.reason.empty()) return {};
-  const std::string_view aim = enters(job) ? "drain" : "verify";
+  const std::string_view aim = enters(job) ? plan::stage_name::kDrain : plan::stage_name::kVerify;
   std::set<int> open;
   for (const StageStatus& s : job.stages) {
     if (!is_final(s.state)) open.insert(s.def.batch);

@@ -15,8 +15,8 @@ namespace {
 // The host group a node has for this run: wanted for targets of work that changes it, applied
 // otherwise.
 std::string group_of(const fleet::Node& node, const Job& job, bool wanted) {
-  const auto change = job.changes.find(node.id);
-  if (wanted && change != job.changes.end()) return change->second.host_group;
+  const auto change = job.work.changes.find(node.id);
+  if (wanted && change != job.work.changes.end()) return change->second.host_group;
   if (node.status.applied) return node.status.applied->host_group;
   return node.spec.host_group;
 }
@@ -24,22 +24,22 @@ std::string group_of(const fleet::Node& node, const Job& job, bool wanted) {
 // The same for the role. What was wanted of a node at the start tells it; else what the plan said.
 fleet::Role role_for(const fleet::Node& node, const Job& job, const catalog::Catalog& catalog,
                      bool wanted) {
-  const auto change = job.changes.find(node.id);
-  if (wanted && change != job.changes.end() && !change->second.host_group.empty()) {
+  const auto change = job.work.changes.find(node.id);
+  if (wanted && change != job.work.changes.end() && !change->second.host_group.empty()) {
     const auto& [group, capabilities] =
         std::tie(change->second.host_group, change->second.capabilities);
     return catalog.role(group, catalog.capabilities_for(group, capabilities));
   }
-  const auto role = job.roles.find(node.id);
-  if (wanted && role != job.roles.end()) return role->second;
+  const auto role = job.work.roles.find(node.id);
+  if (wanted && role != job.work.roles.end()) return role->second;
   return plan::role_of(catalog, node).value_or(fleet::Role::kWorker);
 }
 
 // The capabilities that belong to that group.
 std::vector<std::string> capabilities_of(const fleet::Node& node, const Job& job,
                                          const catalog::Catalog& catalog, bool wanted) {
-  const auto change = job.changes.find(node.id);
-  const std::vector<std::string>& given = wanted && change != job.changes.end()
+  const auto change = job.work.changes.find(node.id);
+  const std::vector<std::string>& given = wanted && change != job.work.changes.end()
                                               ? change->second.capabilities
                                           : node.status.applied ? node.status.applied->capabilities
                                                                 : node.spec.capabilities;
@@ -53,20 +53,11 @@ class InputBuilder {
 
   Result<ansible::RunInput> build(const std::string& run_id) {
     ansible::RunInput in;
-    const plan::RunVars& vars = stage_.def.vars;
+    in.vars = stage_.def.vars;
     in.run_id = run_id;
     in.cluster_name = fleet_->cluster.name;
-    in.initiator = vars.initiator;
-    in.peer = vars.peer;
-    in.endpoint = vars.endpoint;
-    in.managers = vars.managers;
-    in.leaving = vars.leaving;
-    in.only_services = vars.only_services;
-    in.cleanup_level = vars.cleanup_level;
-    in.drain_deadline = vars.drain_deadline;
     in.order = job_.continuation.order.empty() ? job_.id : job_.continuation.order;
     in.fence_runs = stage_.fences;
-    for (const plan::Lost& lost : vars.lost) in.lost.push_back({lost.name, lost.addr, lost.ids});
     in.members = ansible::member_lines(fleet_->nodes);
     in.pki_dir = context_.defaults.pki_dir;
     in.default_user = context_.defaults.user;

@@ -50,7 +50,7 @@ void Stepper::go_on(std::stop_token stop) {
     if (!advance_batches()) return;
     const auto next = std::find_if(job_.stages.begin(), job_.stages.end(),
                                    [](const StageStatus& s) { return !is_final(s.state); });
-    if (next == job_.stages.end() && job_.reason.empty() && !job_.later.empty()) {
+    if (next == job_.stages.end() && job_.reason.empty() && !job_.work.later.empty()) {
       if (auto ok = plan_further(job_, *c_.surroundings.fleet(), c_.catalog); !ok) {
         give_up(ok.error().reason, ok.error().message);
         job_.hint = ok.error().hint;
@@ -80,7 +80,7 @@ bool Stepper::advance_batches() {
                                  [](const StageStatus& s) { return !is_final(s.state); });
   if (next == job_.stages.end() || !opens_batch(job_, *next)) return true;
   // Who wants it to stop here is not told that it could not have gone on.
-  if (cancel_reaches(*next) || (!next->puts_back() && pause_wanted())) return true;
+  if (cancel_reaches(*next) || (!next->undoes() && pause_wanted())) return true;
   if (auto stop = pass_gate(job_, *next, *c_.surroundings.fleet(), c_.catalog,
                             c_.surroundings.waiting_drains())) {
     give_up(std::move(stop->reason), std::move(stop->error));
@@ -98,7 +98,7 @@ Stepper::Next Stepper::step(StageStatus& stage, std::stop_token stop) {
     }
     // Rolling work is paused between batches: no node is left as it is in the middle of one.
     const bool gate = stage.def.batch == 0 || opens_batch(job_, stage);
-    if (!stage.puts_back() && gate && pause_wanted()) return pause(stage);
+    if (!stage.undoes() && gate && pause_wanted()) return pause(stage);
     if (looks_first(stage)) return Next::kGoOn;
     if (auto stop = leave_out_doubtful(job_, stage, *c_.surroundings.fleet())) {
       give_up(stop->code, stop->message);
@@ -120,7 +120,7 @@ Stepper::Next Stepper::step(StageStatus& stage, std::stop_token stop) {
   // restored). It is not begun again, and `follow` tells that it was interrupted.
   if (stage.state != StageState::kRunning && state.phase == run::Phase::kPrepared) {
     if (looks_first(stage)) return Next::kGoOn;  // prepared by an earlier daemon
-    if (stage.def.name == "observe") looked_ = c_.clock.now();
+    if (stage.def.name == plan::stage_name::kObserve) looked_ = c_.clock.now();
     if (auto started = c_.runs.start(stage.run); !started) {
       stage.state = StageState::kFailed;
       give_up("run_failed", started.error().line());
@@ -210,7 +210,7 @@ Stepper::Next Stepper::follow(StageStatus& stage, std::stop_token stop) {
   if (state.phase != run::Phase::kFinished && state.phase != run::Phase::kInterrupted)
     return Next::kDetached;
   if (!conclude(stage, state, result)) return Next::kDetached;
-  if (!job_.reason.empty() && !stage.closing) skip_planned();
+  if (!job_.reason.empty() && !stage.added_to_undo) skip_planned();
   return Next::kGoOn;
 }
 
@@ -272,12 +272,13 @@ std::set<std::string> Stepper::own_nodes() const {
 // Failed nodes take no further part, except in the stages that clean them up or only look. A
 // vendor's command that failed may have changed any node of its batch, the one that ran it as well.
 void Stepper::choose_targets(StageStatus& stage) const {
-  const bool all = stage.def.name == "verify" && ordered_by_tool(job_, stage.def.batch);
+  const bool all =
+      stage.def.name == plan::stage_name::kVerify && ordered_by_tool(job_, stage.def.batch);
   stage.nodes.clear();
   for (const std::string& id : stage.def.nodes) {
     const NodeOutcome* n = job_.outcome(id);
-    const bool out = n && has_failed(*n) && !(all && n->stage == "upgrade");
-    if (!out || stage.closing) stage.nodes.push_back(id);
+    const bool out = n && has_failed(*n) && !(all && n->stage == plan::stage_name::kUpgrade);
+    if (!out || stage.added_to_undo) stage.nodes.push_back(id);
   }
 }
 
@@ -302,7 +303,7 @@ bool Stepper::looks_first(const StageStatus& stage) {
 
 // The check has recognised a machine that still owes a cleanup, and none is planned for it.
 void Stepper::check_returned(const StageStatus& stage) {
-  if (stage.def.name != "check") return;
+  if (stage.def.name != plan::stage_name::kCheck) return;
   const auto fleet = c_.surroundings.fleet();
   for (const std::string& id : stage.nodes) {
     const auto node = fleet->nodes.find(id);
@@ -311,7 +312,7 @@ void Stepper::check_returned(const StageStatus& stage) {
         joins ? fleet::find_condition(node->second.status, fleet::condition::kNotCleaned) : nullptr;
     const bool cleaned =
         std::any_of(job_.stages.begin(), job_.stages.end(), [&](const StageStatus& s) {
-          return s.def.name == "cleanup" && !s.closing &&
+          return s.def.name == plan::stage_name::kCleanup && !s.added_to_undo &&
                  std::find(s.def.nodes.begin(), s.def.nodes.end(), id) != s.def.nodes.end();
         });
     const auto passed = job_.continuation.passed.find(id);
@@ -326,7 +327,7 @@ void Stepper::check_returned(const StageStatus& stage) {
 // What puts nodes in order is not reached by it, nor is what completes a batch, unless it shall be
 // at once.
 bool Stepper::cancel_reaches(const StageStatus& stage) {
-  if (stage.puts_back() || !cancel_wanted()) return false;
+  if (stage.undoes() || !cancel_wanted()) return false;
   return job_.cancel_now || !completes_batch(job_, stage);
 }
 

@@ -9,7 +9,7 @@
 namespace clusterctl::job {
 
 void Stepper::skip_planned() {
-  job_.later.clear();
+  job_.work.later.clear();
   for (StageStatus& s : job_.stages) {
     if (is_final(s.state)) continue;
     // What an earlier daemon has prepared and not begun is given up like what was only planned.

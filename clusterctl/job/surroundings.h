@@ -16,6 +16,7 @@
 #include "base/error.h"
 #include "base/ids.h"
 #include "catalog/catalog.h"
+#include "fleet/conditions.h"
 #include "fleet/lifecycle.h"
 #include "fleet/snapshot.h"
 #include "job/job.h"
@@ -44,6 +45,15 @@ struct NodeChange {
   bool wants_active = false;               // a drain or pause is not wanted any more
   std::optional<std::string> needs_fence;  // a run that may have left processes there
   std::vector<std::string> fenced;         // runs of which nothing is left there
+
+  void set_condition(std::string_view type, std::string reason, std::string job, Time now) {
+    set_conditions.push_back({std::string(type), std::move(reason), std::move(job), now});
+  }
+  // Clears the conditions that this milestone ends.
+  void reach(fleet::Milestone milestone) {
+    for (const auto type : fleet::conditions_cleared_by(milestone))
+      clear_conditions.emplace_back(type);
+  }
 };
 
 // A job's next durable step: its record and what it does to nodes, committed together or not at

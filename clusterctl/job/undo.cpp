@@ -15,7 +15,7 @@ constexpr std::string_view kHandover = "handover";
 constexpr int kMaxTries = 5;
 
 UndoEntry* open_entry(Job& job, const std::string& node, std::string_view what) {
-  for (UndoEntry& e : job.ledger) {
+  for (UndoEntry& e : job.undo_steps) {
     if (e.node == node && e.what == what && is_open(e.state)) return &e;
   }
   return nullptr;
@@ -65,7 +65,7 @@ struct Tries {
 Tries tries(const Job& job, const fleet::Snapshot& fleet, bool handover) {
   Tries out;
   for (const StageStatus& s : job.stages) {
-    if (!s.closing || !s.def.restores || s.def.in_service.has_value() != handover) continue;
+    if (!s.added_to_undo || !s.def.restores || s.def.in_service.has_value() != handover) continue;
     out.hung = out.hung || s.state == StageState::kCancelled;
     ++out.count;
     out.last = &s;
@@ -78,7 +78,7 @@ Tries tries(const Job& job, const fleet::Snapshot& fleet, bool handover) {
 std::optional<StageStatus> handover_back(const Job& job, const fleet::Snapshot& fleet,
                                          const catalog::Catalog& catalog) {
   std::map<bool, std::set<std::string>> back;
-  for (const UndoEntry& e : job.ledger) {
+  for (const UndoEntry& e : job.undo_steps) {
     if (e.what == kHandover && is_open(e.state) && missed_its_aim(job, e.node))
       back[e.from == side(true)].insert(e.node);
   }
@@ -87,7 +87,7 @@ std::optional<StageStatus> handover_back(const Job& job, const fleet::Snapshot& 
   const bool refused = before.last && before.last->state == StageState::kFailed;
   if (back.empty() || refused || before.hung || before.count >= kMaxTries) return std::nullopt;
   StageStatus out;
-  out.closing = true;
+  out.added_to_undo = true;
   out.def = plan::handover_stage(fleet, catalog, "undo", back.begin()->second, back.begin()->first);
   out.def.restores = true;
   if (out.def.nodes.empty()) return std::nullopt;
@@ -107,7 +107,7 @@ void record_changes(Job& job, const StageStatus& stage, const fleet::Snapshot& f
       e->to = made->to;  // a further step of the same way: it is the beginning that counts
       e->state = UndoState::kRecorded;
     } else if (made->from != made->to) {
-      job.ledger.push_back(
+      job.undo_steps.push_back(
           {id, std::string(made->what), made->from, made->to, UndoState::kRecorded});
     }
   }
@@ -129,7 +129,7 @@ std::optional<StageStatus> undo_stage(const Job& job, const fleet::Snapshot& fle
   if (job.request.keep_on_failure) return std::nullopt;
   if (auto handover = handover_back(job, fleet, catalog)) return handover;
   std::map<std::string, fleet::Availability> back;
-  for (const UndoEntry& e : job.ledger) {
+  for (const UndoEntry& e : job.undo_steps) {
     const auto from = fleet::from_word<fleet::Availability>(e.from);
     if (e.what == kAvailability && is_open(e.state) && from && missed_its_aim(job, e.node))
       back[e.node] = *from;
@@ -137,7 +137,7 @@ std::optional<StageStatus> undo_stage(const Job& job, const fleet::Snapshot& fle
   const Tries before = tries(job, fleet, false);
   if (back.empty() || before.hung || before.count >= kMaxTries) return std::nullopt;
   StageStatus out;
-  out.closing = true;
+  out.added_to_undo = true;
   out.def = plan::availability_stage(fleet, catalog, "undo", back, before.refused);
   out.def.restores = true;
   out.def.vars.drain_deadline = 0;  // a drain that is put back had been waited for once
@@ -148,7 +148,7 @@ std::optional<StageStatus> undo_stage(const Job& job, const fleet::Snapshot& fle
 }
 
 void close_ledger(Job& job) {
-  for (UndoEntry& e : job.ledger) {
+  for (UndoEntry& e : job.undo_steps) {
     if (!is_open(e.state)) continue;
     if (!missed_its_aim(job, e.node)) {
       e.state = is_aim(job, e.node) ? UndoState::kKept : UndoState::kFailed;
@@ -162,14 +162,14 @@ fleet::Availability availability_during(const Job& job, const StageStatus& stage
                                         const fleet::Node& node) {
   if (const auto set = stage.def.availability.find(node.id); set != stage.def.availability.end())
     return set->second;
-  for (const UndoEntry& e : job.ledger) {
+  for (const UndoEntry& e : job.undo_steps) {
     const auto to = fleet::from_word<fleet::Availability>(e.to);
     if (e.node == node.id && e.what == kAvailability && is_open(e.state) && to) return *to;
   }
   // What is wanted may be the aim of a job that waits behind this one.
   if (!plan::kind_of(job.part_of(node.id)).joins) return plan::last_availability(node);
-  const auto change = job.changes.find(node.id);
-  return change == job.changes.end() ? node.spec.availability : change->second.availability;
+  const auto change = job.work.changes.find(node.id);
+  return change == job.work.changes.end() ? node.spec.availability : change->second.availability;
 }
 
 }  // namespace clusterctl::job

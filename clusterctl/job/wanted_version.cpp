@@ -11,7 +11,7 @@ namespace clusterctl::job {
 
 void refuse_other_version(const Job& job, const StageStatus& stage, StageOutcome& outcome) {
   const std::string& wanted = job.request.version;
-  if (wanted.empty() || stage.def.name != "verify") return;
+  if (wanted.empty() || stage.def.name != plan::stage_name::kVerify) return;
   const std::string& service = job.request.services[0];
   for (const NodeChange& seen : outcome.observations) {
     const auto it = seen.services.find(service);

@@ -51,20 +51,22 @@ const NodeOutcome* Job::outcome(std::string_view node_id) const {
 }
 
 const std::string& Job::part_of(const std::string& node_id) const {
-  const auto part = parts.find(node_id);
-  return part == parts.end() ? kind : part->second;
+  const auto part = work.parts.find(node_id);
+  return part == work.parts.end() ? kind : part->second;
+}
+
+void Job::take_plan(const plan::Plan& plan) {
+  kind = plan.kind;
+  work = plan.work;
+  stages.clear();
+  for (const plan::Stage& stage : plan.stages) stages.emplace_back().def = stage;
 }
 
 plan::Plan Job::as_plan() const {
   plan::Plan plan;
   plan.kind = kind;
   plan.title = title;
-  plan.changes = changes;
-  plan.roles = roles;
-  plan.cleanup = cleanup;
-  plan.put_back = put_back;
-  plan.parts = parts;
-  plan.later = later;
+  plan.work = work;
   for (const NodeOutcome& n : nodes) plan.targets.push_back(n.node);
   for (const StageStatus& s : stages) plan.stages.push_back(s.def);
   return plan;

@@ -64,14 +64,14 @@ fleet::Applied applied_after(const fleet::Snapshot& snapshot, const catalog::Cat
   out.host_group = node.spec.host_group;
   out.capabilities = node.spec.capabilities;
   // A change that waits behind this work is already wanted, and not yet made.
-  const auto part = plan.parts.find(node.id);
-  const bool joins = kind_of(part == plan.parts.end() ? plan.kind : part->second).joins;
+  const auto part = plan.work.parts.find(node.id);
+  const bool joins = kind_of(part == plan.work.parts.end() ? plan.kind : part->second).joins;
   out.availability = joins ? node.spec.availability : last_availability(node);
   if (!joins && node.status.applied) {
     out.host_group = node.status.applied->host_group;
     out.capabilities = node.status.applied->capabilities;
   }
-  if (const auto change = plan.changes.find(node.id); change != plan.changes.end()) {
+  if (const auto change = plan.work.changes.find(node.id); change != plan.work.changes.end()) {
     out.host_group = change->second.host_group;
     out.capabilities = change->second.capabilities;
     if (joins) out.availability = change->second.availability;
@@ -80,7 +80,7 @@ fleet::Applied applied_after(const fleet::Snapshot& snapshot, const catalog::Cat
   out.versions = node.spec.versions;
   for (const Stage& stage : plan.stages) {
     // A later batch names this node once more, as a peer, with what it carried before.
-    if (stage.name != "verify" || !contains(stage.nodes, node.id)) continue;
+    if (stage.name != stage_name::kVerify || !contains(stage.nodes, node.id)) continue;
     if (const auto it = stage.services.find(node.id); it != stage.services.end())
       out.services = it->second;
   }

@@ -111,8 +111,9 @@ class SetAvailability {
     std::map<std::string, Availability> availability;
     for (const Node* node : targets_) {
       plan_.targets.push_back(node->id);
-      plan_.roles[node->id] = role_of(context_.catalog(), *node).value_or(fleet::Role::kWorker);
-      plan_.changes[node->id] = {node->spec.host_group, node->spec.capabilities, to_, {}, {}};
+      plan_.work.roles[node->id] =
+          role_of(context_.catalog(), *node).value_or(fleet::Role::kWorker);
+      plan_.work.changes[node->id] = {node->spec.host_group, node->spec.capabilities, to_, {}, {}};
       availability[node->id] = to_;
     }
     Stage stage = availability_stage(context_.snapshot(), context_.catalog(), kind_, availability);

@@ -2,14 +2,10 @@
 
 #include <algorithm>
 
-#include "base/strings.h"
 #include "fleet/node_json.h"
 
 namespace clusterctl::plan {
 namespace {
-
-// Maps of which each member is a field of its own.
-const std::vector<std::string> kMaps{"labels", "ssh", "vars", "versions"};
 
 void compare_maps(const Json& from, const Json& to, const std::string& prefix,
                   std::vector<FieldChange>& out) {
@@ -38,7 +34,7 @@ std::vector<FieldChange> changed_fields(const fleet::NodeSpec& from, const fleet
   if (from == to) return out;
   const Json a = fleet::to_json(from), b = fleet::to_json(to);
   for (const auto& [key, value] : a.items()) {
-    if (contains(kMaps, key)) {
+    if (value.is_object()) {
       compare_maps(value, b.at(key), key + ".", out);
     } else if (value != b.at(key)) {
       out.push_back({key, value, b.at(key)});

@@ -6,6 +6,7 @@
 #include "base/strings.h"
 #include "fleet/words.h"
 #include "plan/context.h"
+#include "plan/kinds.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -45,7 +46,7 @@ void fill(const Context& context, const NodeList& targets, Plan& plan) {
                                    : fmt::format("{} {} nodes", plan.kind, targets.size());
   for (const Node* node : targets) {
     plan.targets.push_back(node->id);
-    plan.roles[node->id] = role_of(context.catalog(), *node).value_or(fleet::Role::kWorker);
+    plan.work.roles[node->id] = role_of(context.catalog(), *node).value_or(fleet::Role::kWorker);
   }
   const NodeList managers = context.managers();
   const Json vars =
@@ -57,7 +58,7 @@ void fill(const Context& context, const NodeList& targets, Plan& plan) {
       plan.kind, targets, context.run_vars(managers, context.peer(ids_of(targets)), vars)));
   for (const fleet::View& view : context.views()) {
     const fleet::Count c = view.count();
-    if (c.total > 0 && plan.kind != "check")
+    if (c.total > 0 && kind_of(plan.kind).judges)
       plan.quorum[view.service] = {c.total, c.reachable, c.total, c.tolerates()};
   }
 }
@@ -91,9 +92,9 @@ void check_as_wanted(const Context& context, fleet::Problems& problems, const No
     const auto& given = r.capabilities.empty() ? node->spec.capabilities : r.capabilities;
     const auto capabilities = context.catalog().capabilities_for(group, given);
     const Json vars = effective_vars(context.snapshot(), context.catalog(), *node, group, r.vars);
-    plan.roles[node->id] = context.catalog().role(group, capabilities);
+    plan.work.roles[node->id] = context.catalog().role(group, capabilities);
     plan.stages[0].services[node->id] = context.catalog().services_for(group, capabilities, vars);
-    plan.changes[node->id] = {
+    plan.work.changes[node->id] = {
         group, given, r.availability.value_or(node->spec.availability), {}, {}};
   }
 }

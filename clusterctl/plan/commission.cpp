@@ -15,6 +15,7 @@
 #include "fleet/words.h"
 #include "plan/candidates.h"
 #include "plan/context.h"
+#include "plan/kinds.h"
 #include "plan/pending.h"
 
 namespace clusterctl::plan {
@@ -119,7 +120,7 @@ void Commission::add_candidate(const Node& node) {
     problems_.add(Code::kInvalid,
                   Problem{"no_group", fmt::format("{} {}has no host group", node.name, first),
                           fmt::format("`clusterctl node {} {} --host-group={}`",
-                                      accepted ? "commission" : "accept", node.name,
+                                      accepted ? kind_name::kCommission : "accept", node.name,
                                       join(catalog_.host_group_names(), "|")),
                           node.name});
     return;
@@ -144,8 +145,8 @@ void Commission::add_candidate(const Node& node) {
   const auto given = fleet::with_variable_forms(
       node, !request_.capabilities.empty() || !own ? request_.capabilities : node.spec.capabilities,
       catalog_.capabilities_for(c.host_group, {}), c.vars, own_vars, catalog_.registry());
-  plan_.changes[node.id] = {c.host_group, given,
-                            request_.availability.value_or(node.spec.availability)};
+  plan_.work.changes[node.id] = {c.host_group, given,
+                                 request_.availability.value_or(node.spec.availability)};
   if (!request_.availability && node.spec.availability != fleet::Availability::kActive)
     plan_.warnings.push_back(gets_no_work(node, node.spec.availability));
   c.capabilities = catalog_.capabilities_for(c.host_group, given);
@@ -172,7 +173,7 @@ void Commission::order() {
   for (const Candidate& c : candidates_) {
     targets_.push_back(c.node);
     plan_.targets.push_back(c.node->id);
-    plan_.roles[c.node->id] = c.role;
+    plan_.work.roles[c.node->id] = c.role;
     if (c.role == Role::kManager) new_managers_.push_back(c.node);
   }
   staying_ = context_.managers(ids_of(targets_));
@@ -274,7 +275,7 @@ Stage Commission::stage(const std::string& name, const RunVars& vars) const {
 }
 
 void Commission::fill() {
-  plan_.kind = "commission";
+  plan_.kind = kind_name::kCommission;
   plan_.title = title();
   NodeList members = staying_;
   members.insert(members.end(), new_managers_.begin(), new_managers_.end());
@@ -297,27 +298,29 @@ void Commission::add_stages(const RunVars& vars) {
   const bool observe = changes_members && !staying_.empty();
   const auto add_observe = [&] {
     if (observe)
-      plan_.stages.push_back(context_.stage("observe", staying_, vars, ids_of(targets_)));
+      plan_.stages.push_back(
+          context_.stage(stage_name::kObserve, staying_, vars, ids_of(targets_)));
   };
   if (!unclean_.empty()) {
     add_observe();
     RunVars leaving = context_.run_vars(staying_, peer_, Json::object());
     leaving.endpoint = vars.endpoint;
     leaving.leaving = names_of(unclean_);
-    Stage cleanup = context_.stage("cleanup", unclean_, std::move(leaving), ids_of(targets_));
+    Stage cleanup =
+        context_.stage(stage_name::kCleanup, unclean_, std::move(leaving), ids_of(targets_));
     for (const Node* node : unclean_)
       cleanup.services[node->id] = context_.services_of_any_group(*node);
     plan_.stages.push_back(std::move(cleanup));
   }
-  plan_.stages.push_back(stage("check", vars));
+  plan_.stages.push_back(stage(stage_name::kCheck, vars));
   plan_.stages.back().one_by_one = false;
   if (unclean_.empty()) add_observe();
-  plan_.stages.push_back(stage("site", vars));
-  plan_.stages.push_back(stage("verify", vars));
+  plan_.stages.push_back(stage(stage_name::kSite, vars));
+  plan_.stages.push_back(stage(stage_name::kVerify, vars));
   plan_.stages.back().one_by_one = false;
   if (request_.keep_on_failure) return;
-  plan_.cleanup = stage("cleanup", vars);
-  plan_.cleanup->vars.leaving = names_of(targets_);
+  plan_.work.undo_cleanup = stage(stage_name::kCleanup, vars);
+  plan_.work.undo_cleanup->vars.leaving = names_of(targets_);
 }
 
 }  // namespace
@@ -328,19 +331,19 @@ Result<Plan> plan_commission(const Context& context) {
 
 std::optional<Stage> cleanup_for(const Plan& plan, const fleet::Snapshot& snapshot,
                                  const std::vector<std::string>& failed) {
-  if (!plan.cleanup || failed.empty()) return std::nullopt;
+  if (!plan.work.undo_cleanup || failed.empty()) return std::nullopt;
   const std::set<std::string_view> broken(failed.begin(), failed.end());
   const auto name_of = [&](const std::string& id) {
     const auto it = snapshot.nodes.find(id);
     return it == snapshot.nodes.end() ? id : it->second.name;
   };
-  Stage out = *plan.cleanup;
+  Stage out = *plan.work.undo_cleanup;
   out.nodes.clear();
   out.vars.leaving.clear();
   std::string joined;  // a manager of this plan that did not fail
-  for (const std::string& id : plan.cleanup->nodes) {
-    const auto role = plan.roles.find(id);
-    const bool manager = role != plan.roles.end() && role->second == Role::kManager;
+  for (const std::string& id : plan.work.undo_cleanup->nodes) {
+    const auto role = plan.work.roles.find(id);
+    const bool manager = role != plan.work.roles.end() && role->second == Role::kManager;
     if (broken.count(id)) {
       out.nodes.push_back(id);
       out.vars.leaving.push_back(name_of(id));

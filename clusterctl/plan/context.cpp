@@ -193,7 +193,7 @@ NodeList Context::members_on_workers(const std::set<std::string>& except) const 
 Stage Context::stage(std::string name, const NodeList& given, RunVars vars,
                      const std::set<std::string>& absent) const {
   NodeList nodes = given;
-  if (name == "observe") {
+  if (name == stage_name::kObserve) {
     std::set<std::string> known = ids_of(given);
     known.insert(absent.begin(), absent.end());
     const NodeList more = members_on_workers(known);
@@ -287,7 +287,7 @@ Problem too_many_nodes(size_t nodes) {
 
 void leave_for_later(std::vector<NodeList>& batches, Plan& plan) {
   for (size_t i = kBatchesAtOnce; i < batches.size(); ++i) {
-    for (const Node* node : batches[i]) plan.later.push_back(node->id);
+    for (const Node* node : batches[i]) plan.work.later.push_back(node->id);
   }
   if (batches.size() > kBatchesAtOnce) batches.resize(kBatchesAtOnce);
 }

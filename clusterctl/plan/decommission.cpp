@@ -11,6 +11,7 @@
 #include "fleet/recognize.h"
 #include "fleet/words.h"
 #include "plan/context.h"
+#include "plan/kinds.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -43,7 +44,7 @@ class Decommission {
   void fill();
   void add_live_stages(const RunVars& vars);
   void add_dead_stages(const RunVars& vars);
-  Lost lost(const Node& node) const;
+  fleet::LostMember lost(const Node& node) const;
 
   const Context& context_;
   const Request& request_;
@@ -80,7 +81,7 @@ void Decommission::order() {
                         [&](const Node* n) { return !manager(n); });
   for (const Node* node : targets_) {
     plan_.targets.push_back(node->id);
-    plan_.roles[node->id] = manager(node) ? Role::kManager : Role::kWorker;
+    plan_.work.roles[node->id] = manager(node) ? Role::kManager : Role::kWorker;
     if (manager(node) || context_.is_member(*node)) leaving_managers_.push_back(node);
   }
   staying_ = context_.managers(ids_of(targets_));
@@ -151,8 +152,8 @@ void Decommission::check_managers() {
   }
 }
 
-Lost Decommission::lost(const Node& node) const {
-  Lost out{node.name, node.spec.addr, {}};
+fleet::LostMember Decommission::lost(const Node& node) const {
+  fleet::LostMember out{node.name, node.spec.addr, {}};
   for (const auto& [service, status] : node.status.services) {
     if (!status.member_id.empty()) out.ids[service] = status.member_id;
   }
@@ -164,7 +165,7 @@ Lost Decommission::lost(const Node& node) const {
 }
 
 void Decommission::fill() {
-  plan_.kind = "decommission";
+  plan_.kind = kind_name::kDecommission;
   plan_.powered_off = dead_;
   plan_.title = targets_.size() == 1 ? fmt::format("decommission {}", targets_[0]->name)
                                      : fmt::format("decommission {} nodes", targets_.size());
@@ -191,9 +192,9 @@ void Decommission::add_live_stages(const RunVars& vars) {
     NodeList all = staying_;
     all.insert(all.end(), leaving_managers_.begin(), leaving_managers_.end());
     sort_by_name(all);
-    plan_.stages.push_back(context_.stage("observe", all, vars));
+    plan_.stages.push_back(context_.stage(stage_name::kObserve, all, vars));
   }
-  Stage cleanup = context_.stage("cleanup", targets_, leaving);
+  Stage cleanup = context_.stage(stage_name::kCleanup, targets_, leaving);
   for (const Node* node : targets_) {
     // What was never verified, or failed in between, may carry anything.
     const bool unsure = !node->status.applied ||
@@ -203,7 +204,8 @@ void Decommission::add_live_stages(const RunVars& vars) {
   }
   cleanup.one_by_one = leaving_managers_.size() > 1;
   plan_.stages.push_back(std::move(cleanup));
-  if (watch) plan_.stages.push_back(context_.stage("observe", staying_, vars, ids_of(targets_)));
+  if (watch)
+    plan_.stages.push_back(context_.stage(stage_name::kObserve, staying_, vars, ids_of(targets_)));
 }
 
 void Decommission::add_dead_stages(const RunVars& vars) {
@@ -214,11 +216,11 @@ void Decommission::add_dead_stages(const RunVars& vars) {
     return;
   }
   const bool watch = !leaving_managers_.empty();
-  if (watch) plan_.stages.push_back(context_.stage("observe", staying_, vars, gone));
+  if (watch) plan_.stages.push_back(context_.stage(stage_name::kObserve, staying_, vars, gone));
   RunVars forget = vars;
   for (const Node* node : targets_) forget.lost.push_back(lost(*node));
-  plan_.stages.push_back(context_.stage("forget", {peer_}, std::move(forget), gone));
-  if (watch) plan_.stages.push_back(context_.stage("observe", staying_, vars, gone));
+  plan_.stages.push_back(context_.stage(stage_name::kForget, {peer_}, std::move(forget), gone));
+  if (watch) plan_.stages.push_back(context_.stage(stage_name::kObserve, staying_, vars, gone));
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "fleet/operation.h"
 #include "fleet/placement_vip.h"
 #include "fleet/recognize.h"
+#include "fleet/spec_fields.h"
 #include "fleet/tombstone.h"
 #include "plan/changed_fields.h"
 #include "plan/steps.h"
@@ -18,8 +19,9 @@ namespace {
 
 using fleet::Node;
 
-// Fields that only a job changes while the node is commissioned.
-const std::vector<std::string> kOfJobs{"acceptance", "availability", "capabilities", "host_group"};
+bool is_set_by_job(const fleet::SpecField& field) {
+  return field.while_commissioned == fleet::WhileCommissioned::kOnlyByJob;
+}
 
 // The spec as it would be: before, and what the document says over it.
 Result<fleet::NodeSpec> laid_over(const Node& node, const WantedNode& wanted, Reading reading) {
@@ -34,9 +36,10 @@ Result<fleet::NodeSpec> laid_over(const Node& node, const WantedNode& wanted, Re
     Json merged = fleet::to_json(node.spec);
     Json whole = Json::object();
     whole["vars"] = Json::object();
-    for (const char* key : {"vars", "labels", "versions"}) {
-      if (patch.contains(key)) whole[key] = patch[key];
-      patch.erase(key);
+    for (const fleet::SpecField& field : fleet::spec_fields()) {
+      if (!field.is_map() || !patch.contains(field.name)) continue;
+      whole[field.name] = patch[field.name];
+      patch.erase(field.name);
     }
     merged.merge_patch(patch);
     for (const auto& [key, value] : whole.items()) merged[key] = value;
@@ -134,14 +137,13 @@ class Differ {
     return a.host_group == b.host_group && of(a) == of(b);
   }
 
-  // What a job has to change stays until its acceptance changes it (kOfJobs).
+  // Fields that only a job may set keep their values until that job is accepted.
   static fleet::NodeSpec record_part(const Node& before, const fleet::NodeSpec& wanted) {
     fleet::NodeSpec out = wanted;
     if (!is_commissioned(before)) return out;
-    out.host_group = before.spec.host_group;
-    out.capabilities = before.spec.capabilities;
-    out.availability = before.spec.availability;
-    out.acceptance = before.spec.acceptance;
+    for (const fleet::SpecField& field : fleet::spec_fields()) {
+      if (is_set_by_job(field)) field.copy(before.spec, out);
+    }
     return out;
   }
 
@@ -298,7 +300,9 @@ class Differ {
           !is_commissioned(before->second))
         continue;
       const size_t erased = std::erase_if(d.fields, [](const FieldChange& c) {
-        return std::find(kOfJobs.begin(), kOfJobs.end(), c.field) != kOfJobs.end();
+        return std::ranges::any_of(fleet::spec_fields(), [&](const fleet::SpecField& field) {
+          return field.name == c.field && is_set_by_job(field);
+        });
       });
       if (erased > 0) out_.left_out.push_back(d.name);
     }

@@ -25,16 +25,16 @@ std::set<std::string> with_role(const Plan& plan) {
     }
   }
   // What is planned piece by piece goes on as it began.
-  if (!out.empty()) out.insert(plan.later.begin(), plan.later.end());
+  if (!out.empty()) out.insert(plan.work.later.begin(), plan.work.later.end());
   return out;
 }
 
 bool is_switched_off(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                      const Request& request, const Plan& plan, const Node& node) {
-  const auto change = plan.changes.find(node.id);
-  const std::string& group = change != plan.changes.end() ? change->second.host_group
-                             : node.status.applied        ? node.status.applied->host_group
-                                                          : node.spec.host_group;
+  const auto change = plan.work.changes.find(node.id);
+  const std::string& group = change != plan.work.changes.end() ? change->second.host_group
+                             : node.status.applied             ? node.status.applied->host_group
+                                                               : node.spec.host_group;
   const Json vars = effective_vars(snapshot, catalog, node, group, request.vars);
   const auto value = vars.find(kVariable);
   return value != vars.end() && *value == false;

@@ -4,15 +4,17 @@
 #include "base/time.h"
 #include "fleet/recognize.h"
 #include "plan/context.h"
+#include "plan/kinds.h"
 
 namespace clusterctl::plan {
 
 Status check_identity(const fleet::Snapshot& snapshot, const Request& request, Plan& plan) {
   fleet::Problems problems;
+  const Kind& kind = kind_of(request.kind);
+  const bool changes_machines = !kind.looks && !(request.force && request.powered_off);
   for (const std::string& id : plan.targets) {
-    const auto block = fleet::identity_block(snapshot.nodes.at(id), request.kind,
-                                             request.force && request.powered_off);
-    if (block) problems.add(Code::kConflict, *block);
+    const auto block = fleet::identity_block(snapshot.nodes.at(id), kind.leaves);
+    if (block && changes_machines) problems.add(Code::kConflict, *block);
   }
   if (!problems.empty()) return problems.refuse("nothing is changed");
   if (snapshot.isolated_since) {

@@ -18,6 +18,19 @@ namespace clusterctl::plan {
 
 class Context;
 
+// Names of the kinds that other code creates jobs of. Any other kind is named only in its row.
+namespace kind_name {
+inline constexpr const char* kCommission = "commission";
+inline constexpr const char* kDecommission = "decommission";
+inline constexpr const char* kVerify = "verify";
+inline constexpr const char* kDrain = "drain";
+inline constexpr const char* kActivate = "activate";
+inline constexpr const char* kUpdate = "update";
+inline constexpr const char* kPause = "pause";
+inline constexpr const char* kPromote = "promote";
+inline constexpr const char* kDemote = "demote";
+}  // namespace kind_name
+
 // Fields of a request that not every kind knows.
 enum class Field : uint8_t {
   kCapabilities,

@@ -221,7 +221,7 @@ Stage Leaving::observe() const {
                         ? Json::object()
                         : effective_vars(context_.snapshot(), context_.catalog(), *managers[0],
                                          managers[0]->status.applied->host_group);
-  return context_.stage("observe", managers, context_.run_vars(managers, nullptr, vars));
+  return context_.stage(stage_name::kObserve, managers, context_.run_vars(managers, nullptr, vars));
 }
 
 Stage handover_stage(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
@@ -251,7 +251,7 @@ Plan maintenance_plan(const Context& context, const NodeList& targets, const std
                                    : fmt::format("{} {} nodes", doing, targets.size());
   for (const Node* node : targets) {
     plan.targets.push_back(node->id);
-    plan.roles[node->id] = role_of(context.catalog(), *node).value_or(fleet::Role::kWorker);
+    plan.work.roles[node->id] = role_of(context.catalog(), *node).value_or(fleet::Role::kWorker);
   }
   return plan;
 }

@@ -44,7 +44,7 @@ Result<Plan> plan_maintenance_enter(const Context& context) {
       stage.batch = n;
       plan.stages.push_back(std::move(stage));
     };
-    add(leaving.availability("drain", batch, Availability::kDrain));
+    add(leaving.availability(stage_name::kDrain, batch, Availability::kDrain));
     const NodeList handing = leaving.handing_over(batch);
     if (!handing.empty()) {
       add(handover_stage(context.snapshot(), context.catalog(), "handover", ids_of(handing),
@@ -102,8 +102,9 @@ Result<Plan> plan_maintenance_exit(const Context& context) {
                         ? Json::object()
                         : effective_vars(context.snapshot(), context.catalog(), *managers[0],
                                          managers[0]->status.applied->host_group);
-  plan.stages.push_back(context.stage(
-      "verify", targets, context.run_vars(managers, context.peer(ids_of(targets)), vars)));
+  plan.stages.push_back(
+      context.stage(stage_name::kVerify, targets,
+                    context.run_vars(managers, context.peer(ids_of(targets)), vars)));
   std::set<std::string> back;
   std::map<std::string, Availability> before;
   for (const Node* node : targets) {

@@ -26,18 +26,18 @@ class MoveStages {
   void add(const std::vector<Move>& moves) {
     NodeList targets;
     for (const Move& m : moves) targets.push_back(m.node);
-    Stage check = stage("check", targets);
+    Stage check = stage(stage_name::kCheck, targets);
     for (const Move& m : moves) check.services[m.node->id] = m.after;
     plan_.stages.push_back(std::move(check));
-    plan_.stages.push_back(stage("observe", members_));
+    plan_.stages.push_back(stage(stage_name::kObserve, members_));
     bool seen = true;  // the first batch follows an observation
     for (const Move& m : moves) {
-      add_batch(m, !seen && plan_.roles[m.node->id] == Role::kManager);
+      add_batch(m, !seen && plan_.work.roles[m.node->id] == Role::kManager);
       seen = false;
     }
     const bool members_change =
         std::any_of(moves.begin(), moves.end(), [](const Move& m) { return m.from != m.to; });
-    if (members_change) plan_.stages.push_back(stage("observe", members_));
+    if (members_change) plan_.stages.push_back(stage(stage_name::kObserve, members_));
   }
 
  private:
@@ -94,7 +94,7 @@ Stage MoveStages::stage_for(const Move& m, const std::string& name, const Names&
 }
 
 void MoveStages::add_put_back(const Move& m) {
-  std::vector<Stage>& out = plan_.put_back[m.node->id];
+  std::vector<Stage>& out = plan_.work.undo_stages[m.node->id];
   const Names gained = without(m.after, m.before);
   Stage back = stage_for(m, "put-back", m.before);
   back.playbook = "site.yml";
@@ -107,12 +107,12 @@ void MoveStages::add_put_back(const Move& m) {
   }
   out.push_back(back);
   if (!gained.empty()) {
-    Stage cleanup = stage_for(m, "cleanup", gained);
+    Stage cleanup = stage_for(m, stage_name::kCleanup, gained);
     std::erase(cleanup.vars.managers, m.node->name);
     cleanup.vars.leaving = {m.node->name};
     out.push_back(std::move(cleanup));
   }
-  if (m.from != m.to) out.push_back(stage("observe", members_));
+  if (m.from != m.to) out.push_back(stage(stage_name::kObserve, members_));
 }
 
 void MoveStages::add_batch(const Move& m, bool watched) {
@@ -121,7 +121,7 @@ void MoveStages::add_batch(const Move& m, bool watched) {
     s.batch = number;
     plan_.stages.push_back(std::move(s));
   };
-  if (watched) add(stage("observe", members_));
+  if (watched) add(stage(stage_name::kObserve, members_));
   if (m.leaves()) std::erase(members_, m.node);
   add_put_back(m);
   if (m.leaves()) {
@@ -132,7 +132,7 @@ void MoveStages::add_batch(const Move& m, bool watched) {
   }
   const Names lost = context_.strays(*m.node, m.after);
   if (!lost.empty()) {
-    Stage cleanup = stage_for(m, "cleanup", lost);
+    Stage cleanup = stage_for(m, stage_name::kCleanup, lost);
     cleanup.as_before = true;
     cleanup.vars.leaving = {m.node->name};
     add(std::move(cleanup));
@@ -141,8 +141,8 @@ void MoveStages::add_batch(const Move& m, bool watched) {
     members_.push_back(m.node);
     sort_by_name(members_);
   }
-  add(stage_for(m, "site", m.after));
-  add(stage_for(m, "verify", m.after));
+  add(stage_for(m, stage_name::kSite, m.after));
+  add(stage_for(m, stage_name::kVerify, m.after));
   moved_[m.node->id] = m.after;
 }
 

@@ -16,15 +16,15 @@ Result<Plan> plan_observe(const Context& context) {
                 "`clusterctl node commission NAME --host-group=service-master`");
   }
   Plan plan;
-  plan.kind = "observe";
+  plan.kind = context.request().kind;
   plan.title = "observe the managers";
   const Json vars = effective_vars(context.snapshot(), context.catalog(), *managers[0],
                                    managers[0]->status.applied->host_group, context.request().vars);
   plan.stages.push_back(
-      context.stage("observe", managers, context.run_vars(managers, nullptr, vars)));
+      context.stage(stage_name::kObserve, managers, context.run_vars(managers, nullptr, vars)));
   for (const Node* node : managers) {
     plan.targets.push_back(node->id);
-    plan.roles[node->id] = fleet::Role::kManager;
+    plan.work.roles[node->id] = fleet::Role::kManager;
   }
   for (const fleet::View& view : context.views()) {
     const fleet::Count c = view.count();

@@ -7,6 +7,7 @@
 #include "fleet/conditions.h"
 #include "fleet/input_checks.h"
 #include "fleet/words.h"
+#include "plan/kinds.h"
 #include "plan/plan.h"
 
 namespace clusterctl::plan {
@@ -21,7 +22,7 @@ std::optional<std::string> why_pending(const fleet::Snapshot& snapshot,
                                        const catalog::Catalog& catalog, const fleet::Node& node) {
   if (!waits_for_service(node)) return std::nullopt;
   Request request;
-  request.kind = "commission";
+  request.kind = kind_name::kCommission;
   request.nodes = {node.id};
   const auto plan = make_plan(snapshot, catalog, request);
   if (plan) return std::nullopt;

@@ -53,7 +53,7 @@ Json to_json(const Plan& plan, const fleet::Snapshot& snapshot) {
            {"stages", std::move(stages)},
            {"quorum", std::move(quorum)},
            {"warnings", std::move(warnings)}};
-  if (!plan.later.empty()) out["later"] = plan.later.size();
+  if (!plan.work.later.empty()) out["later"] = plan.work.later.size();
   return out;
 }
 

@@ -16,6 +16,7 @@
 #include "base/error.h"
 #include "catalog/catalog.h"
 #include "fleet/quorum.h"
+#include "fleet/run_vars.h"
 #include "fleet/snapshot.h"
 
 namespace clusterctl::plan {
@@ -66,31 +67,24 @@ struct Limits {
 Result<Limits> parse_limits(const Json& body);
 Json to_json(const Request& request);
 
-// A member that will never answer, with the ids by which it is removed.
-struct Lost {
-  std::string name;
-  std::string addr;
-  std::map<std::string, std::string> ids;  // service -> member id
-};
+using fleet::RunVars;
 
-// Variables of group `all` of a run (docs/run-contract.md section 2); node names, not ids.
-struct RunVars {
-  std::string initiator;
-  std::string peer;
-  std::vector<std::string> managers;
-  std::string endpoint;
-  std::vector<std::string> leaving;
-  std::vector<Lost> lost;
-  std::vector<std::string> only_services;
-  std::string cleanup_level = "state";
-  std::optional<int> drain_deadline;  // seconds; 0: set the availability and do not wait
-};
+// Names of the stages whose results the job room treats in a special way.
+namespace stage_name {
+inline constexpr const char* kCheck = "check";
+inline constexpr const char* kObserve = "observe";
+inline constexpr const char* kSite = "site";
+inline constexpr const char* kUpgrade = "upgrade";
+inline constexpr const char* kVerify = "verify";
+inline constexpr const char* kCleanup = "cleanup";
+inline constexpr const char* kForget = "forget";
+inline constexpr const char* kShow = "show";
+inline constexpr const char* kDrain = "drain";
+}  // namespace stage_name
 
 struct Stage {
-  std::string name;      // "check", "observe", "site", "upgrade", "verify", "cleanup", "forget",
-                         // "drain", "activate", "restore", "undo", "step-down", "put-back",
-                         // "pause", "handover", "reboot", "takeback", "return"
-  std::string playbook;  // "site.yml"
+  std::string name;                // one of stage_name, or any other word that is shown to users
+  std::string playbook;            // "site.yml"
   std::vector<std::string> nodes;  // target ids, in the order of work
   // Ids of commissioned managers, and of nodes that a vendor's tool upgrades from a target: they go
   // along as data and as delegates.
@@ -114,7 +108,7 @@ struct Stage {
 
 // True for stages that make nodes what is wanted of them now.
 inline bool converges(const Stage& stage) {
-  return stage.name == "site" || stage.name == "upgrade";
+  return stage.name == stage_name::kSite || stage.name == stage_name::kUpgrade;
 }
 
 // The members of one quorum service around this job.
@@ -140,24 +134,28 @@ inline SpecChange spec_values_of(const fleet::Node& node) {
   return {node.spec.host_group, node.spec.capabilities, node.spec.availability, {}, {}};
 }
 
+// The part of a plan that its job keeps as it is. All maps are keyed by node id.
+struct NodeWork {
+  std::map<std::string, SpecChange> changes;  // set by the commit that accepts the job
+  std::map<std::string, fleet::Role> roles;
+  // The kind of work that a node goes through, if it differs from the job's kind (replace).
+  std::map<std::string, std::string> parts;
+  // Ids of the targets whose batches are not planned yet, in the order of work. Rolling work in
+  // many batches is planned piece by piece.
+  std::vector<std::string> later;
+  // Cleans the nodes that a commission touched and that failed; cleanup_for narrows it to them.
+  // It is absent with keep_on_failure.
+  std::optional<Stage> undo_cleanup;
+  // Stages that restore the old role of a node that was touched and failed.
+  std::map<std::string, std::vector<Stage>> undo_stages;
+};
+
 struct Plan {
   std::string kind;
   std::string title;
-  std::vector<std::string> targets;           // node ids, in the order of work: managers first
-  std::map<std::string, SpecChange> changes;  // by node id
-  std::map<std::string, fleet::Role> roles;   // by node id of targets
+  std::vector<std::string> targets;  // node ids, in the order of work: managers first
   std::vector<Stage> stages;
-  // Rolling work in many batches is planned piece by piece: ids of the targets whose batches are
-  // not in `stages` yet, in the order of work.
-  std::vector<std::string> later;
-  // Run for the nodes that failed, when they were touched (commission); narrowed to them by
-  // cleanup_for. Absent with keep_on_failure.
-  std::optional<Stage> cleanup;
-  // By node id: closing stages that give a node back what it was, when it failed and was touched.
-  std::map<std::string, std::vector<Stage>> put_back;
-  // By node id: the kind of work that this node goes through, where that is not the plan's
-  // (replace).
-  std::map<std::string, std::string> parts;
+  NodeWork work;
   std::map<std::string, QuorumView> quorum;  // by service
   // Targets that are powered off for good (decommission with force): no stage goes there, they end
   // Decommissioned with NotCleaned.

@@ -243,9 +243,9 @@ void Reassign::fill() {
   for (const Move& m : moves_) {
     const std::string& id = m.node->id;
     plan_.targets.push_back(id);
-    plan_.changes[id] = m.wish;
+    plan_.work.changes[id] = m.wish;
     const bool manager = m.from == Role::kManager || m.to == Role::kManager;
-    plan_.roles[id] = manager ? Role::kManager : Role::kWorker;
+    plan_.work.roles[id] = manager ? Role::kManager : Role::kWorker;
   }
   add_move_stages(context_, moves_, peer_, plan_);
 }

@@ -44,7 +44,7 @@ class Reboot {
     if (seen) plan_.stages.push_back(leaving_.observe());
     for (const NodeList& batch : batches) {
       ++number_;
-      const bool manager = plan_.roles[batch[0]->id] == fleet::Role::kManager;
+      const bool manager = plan_.work.roles[batch[0]->id] == fleet::Role::kManager;
       if (manager && !seen) add(leaving_.observe());
       seen = false;
       add_batch(batch);
@@ -96,14 +96,14 @@ class Reboot {
   void add_batch(const NodeList& batch) {
     const bool stays = stays_in_maintenance(*batch[0]);
     const NodeList handing = stays ? NodeList{} : leaving_.handing_over(batch);
-    if (!stays) add(leaving_.availability("drain", batch, Availability::kDrain));
+    if (!stays) add(leaving_.availability(stage_name::kDrain, batch, Availability::kDrain));
     if (!handing.empty()) {
       add(handover_stage(context_.snapshot(), context_.catalog(), "handover", ids_of(handing),
                          false));
       add(leaving_.observe());
     }
     add(on_nodes("reboot", batch));
-    add(on_nodes("verify", batch));
+    add(on_nodes(stage_name::kVerify, batch));
     if (!handing.empty()) {
       Stage back = handover_stage(context_.snapshot(), context_.catalog(), "takeback",
                                   ids_of(handing), true);

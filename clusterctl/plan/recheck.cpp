@@ -21,8 +21,8 @@ std::vector<Reassigned> moves_of(const Context& context, const Plan& plan) {
   std::vector<Reassigned> out;
   for (const Node* node : targets_of(context, plan)) {
     const std::string& id = node->id;
-    const auto wish = plan.changes.find(id);
-    if (wish == plan.changes.end()) continue;
+    const auto wish = plan.work.changes.find(id);
+    if (wish == plan.work.changes.end()) continue;
     Reassigned r;
     r.node = node;
     r.before = role_of(catalog, *node).value_or(fleet::Role::kWorker);
@@ -31,7 +31,7 @@ std::vector<Reassigned> moves_of(const Context& context, const Plan& plan) {
                      catalog.capabilities_for(wish->second.host_group, wish->second.capabilities));
     for (const Stage& stage : plan.stages) {
       const auto services = stage.services.find(id);
-      if (stage.name == "site" && stage.nodes == std::vector<std::string>{id} &&
+      if (stage.name == stage_name::kSite && stage.nodes == std::vector<std::string>{id} &&
           services != stage.services.end())
         r.services = services->second;
     }
@@ -55,14 +55,14 @@ std::vector<Problem> recheck_joining(const Context& context, const Plan& plan) {
   std::map<std::string, std::vector<std::string>> services;
   std::set<std::string> cleaned;
   for (const Stage& stage : plan.stages) {
-    if (stage.name == "cleanup") cleaned.insert(stage.nodes.begin(), stage.nodes.end());
-    if (stage.name == "site") services = stage.services;
+    if (stage.name == stage_name::kCleanup) cleaned.insert(stage.nodes.begin(), stage.nodes.end());
+    if (stage.name == stage_name::kSite) services = stage.services;
   }
   std::vector<Joining> joining;
   for (const Node* node : targets_of(context, plan)) {
-    const auto role = plan.roles.find(node->id);
+    const auto role = plan.work.roles.find(node->id);
     joining.push_back({node, cleaned.count(node->id) != 0,
-                       role != plan.roles.end() && role->second == fleet::Role::kManager});
+                       role != plan.work.roles.end() && role->second == fleet::Role::kManager});
   }
   std::map<std::string, QuorumView> views;
   return check_joining(context, joining, services, views);

@@ -9,6 +9,7 @@
 #include "fleet/conditions.h"
 #include "fleet/words.h"
 #include "plan/context.h"
+#include "plan/kinds.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -151,7 +152,7 @@ void Replace::check_pair() {
 Request Replace::joining() const {
   const SpecChange given = given_of(*old_);
   Request r = request_;
-  r.kind = "commission";
+  r.kind = kind_name::kCommission;
   r.nodes = {new_->name};
   r.host_group = given.host_group;
   r.capabilities = given.capabilities;
@@ -165,7 +166,7 @@ Request Replace::joining() const {
 
 Request Replace::leaving() const {
   Request r = request_;
-  r.kind = "decommission";
+  r.kind = kind_name::kDecommission;
   r.nodes = {old_->name};
   r.vars = Json::object();
   r.with.clear();
@@ -200,7 +201,7 @@ void Replace::plan_halves() {
                             old_->name});
     }
     Plan gone;  // also when that half was refused: the other one is looked at all the same
-    gone.kind = "decommission";
+    gone.kind = kind_name::kDecommission;
     gone.targets = {old_->id};
     if (joins_) keep(make_plan(fleet_after(now, catalog_, gone), catalog_, joining()), in_);
     return;
@@ -211,7 +212,7 @@ void Replace::plan_halves() {
 }
 
 SpecChange Replace::wish() const {
-  SpecChange out = in_.changes.at(new_->id);
+  SpecChange out = in_.work.changes.at(new_->id);
   // What it was given itself describes the machine, and stays.
   std::map<std::string, std::string> labels = new_->spec.labels;
   labels.insert(old_->spec.labels.begin(), old_->spec.labels.end());
@@ -227,31 +228,31 @@ SpecChange Replace::wish() const {
 void Replace::add(std::vector<Stage> stages, int batch) {
   for (Stage& s : stages) {
     // Nothing is changed before the check has passed, whoever goes first.
-    if (s.name != "check") s.batch = batch;
+    if (s.name != stage_name::kCheck) s.batch = batch;
     plan_.stages.push_back(std::move(s));
   }
 }
 
 void Replace::join_halves() {
-  plan_.kind = "replace";
+  plan_.kind = context_.request().kind;
   plan_.title = fmt::format("replace {} with {}{}", old_->name, new_->name,
                             dead_ && leaves_ ? " (powered off)" : "");
   if (joins_) {
     plan_.targets.push_back(new_->id);
-    plan_.parts[new_->id] = "commission";
-    plan_.changes[new_->id] = wish();
-    plan_.cleanup = in_.cleanup;
+    plan_.work.parts[new_->id] = kind_name::kCommission;
+    plan_.work.changes[new_->id] = wish();
+    plan_.work.undo_cleanup = in_.work.undo_cleanup;
     // It was the other one that somebody has drained, maybe only to replace it.
-    if (const auto wanted = plan_.changes[new_->id].availability;
+    if (const auto wanted = plan_.work.changes[new_->id].availability;
         wanted != fleet::Availability::kActive)
       plan_.warnings.push_back(gets_no_work(*new_, wanted));
   }
   if (leaves_) {
     plan_.targets.push_back(old_->id);
-    plan_.parts[old_->id] = "decommission";
+    plan_.work.parts[old_->id] = kind_name::kDecommission;
   }
   for (const Plan* half : {&in_, &out_}) {
-    plan_.roles.insert(half->roles.begin(), half->roles.end());
+    plan_.work.roles.insert(half->work.roles.begin(), half->work.roles.end());
     plan_.warnings.insert(plan_.warnings.end(), half->warnings.begin(), half->warnings.end());
   }
   const bool gone_first = dead_ && leaves_;
@@ -263,10 +264,10 @@ void Replace::join_halves() {
     }
   }
   for (Stage& s : out_.stages) {
-    if (s.name == "forget") s.about = {old_->id};
+    if (s.name == stage_name::kForget) s.about = {old_->id};
   }
   const auto check = std::find_if(in_.stages.begin(), in_.stages.end(),
-                                  [](const Stage& s) { return s.name == "check"; });
+                                  [](const Stage& s) { return s.name == stage_name::kCheck; });
   if (gone_first) {
     if (check != in_.stages.end()) {
       plan_.stages.push_back(*check);

@@ -117,7 +117,7 @@ void ServiceUpgrade::finish(Plan& plan) const {
     SpecChange wish = spec_values_of(node);
     wish.versions = node.spec.versions;
     (*wish.versions)[name_] = request_.version;
-    plan.changes[id] = std::move(wish);
+    plan.work.changes[id] = std::move(wish);
   }
 }
 

@@ -32,7 +32,7 @@ class Steps {
   void add(const Target& t) {
     const auto it = around_.snapshot.nodes.find(t.id);
     const Node& node = it == around_.snapshot.nodes.end() ? out_.after.nodes.at(t.id) : it->second;
-    if (t.leaves) return want(kDecommission, node, {{"kind", "decommission"}}, true);
+    if (t.leaves) return want(kDecommission, node, {{"kind", kind_name::kDecommission}}, true);
     if (!is_commissioned(node)) return fresh(node, t.spec);
     if (t.spec.acceptance != node.spec.acceptance) {
       return problem(Code::kConflict, "needs_job", node.name,
@@ -42,7 +42,7 @@ class Steps {
     const bool out_of_service = t.spec.allocation != fleet::Allocation::kInService;
     if (out_of_service && (t.spec.allocation != node.spec.allocation ||
                            node.status.lifecycle == Lifecycle::kCancelled))
-      return want(kDecommission, node, {{"kind", "decommission"}});
+      return want(kDecommission, node, {{"kind", kind_name::kDecommission}});
     if (node.status.lifecycle == Lifecycle::kProvisioning) return fresh(node, t.spec);
     if (node.status.lifecycle == Lifecycle::kCancelled) {
       return warn("unfinished", node, "its removal was begun and has not ended well",
@@ -97,7 +97,7 @@ class Steps {
                       "makes it one more",
                       node.name));
     }
-    want(kCommission, node, {{"kind", "commission"}});
+    want(kCommission, node, {{"kind", kind_name::kCommission}});
   }
 
   void serving(const Node& node, const Target& t) {
@@ -115,7 +115,9 @@ class Steps {
                                   around_.catalog.capabilities_for(s.host_group, s.capabilities));
     };
     const Role from = role(node.spec), to = role(spec);
-    Json body{{"kind", from == to ? "update" : to == Role::kManager ? "promote" : "demote"}};
+    Json body{{"kind", from == to             ? kind_name::kUpdate
+                       : to == Role::kManager ? kind_name::kPromote
+                                              : kind_name::kDemote}};
     body["host_group"] = spec.host_group;
     if (!spec.capabilities.empty()) {
       body["capabilities"] = spec.capabilities;
@@ -126,7 +128,8 @@ class Steps {
   }
 
   void reschedule(const Node& node, Availability to) {
-    static constexpr const char* kKind[] = {"activate", "pause", "drain"};
+    static constexpr const char* kKind[] = {kind_name::kActivate, kind_name::kPause,
+                                            kind_name::kDrain};
     static constexpr Rank kRank[] = {kActivate, kPause, kDrain};
     const auto i = static_cast<size_t>(to);
     want(kRank[i], node, {{"kind", kKind[i]}});
@@ -149,7 +152,7 @@ class Steps {
       return warn("left_out", node, "does not answer and is not updated",
                   fmt::format("`clusterctl node check {}`, then apply again", node.name));
     }
-    want(kUpdate, node, {{"kind", "update"}});
+    want(kUpdate, node, {{"kind", kind_name::kUpdate}});
   }
 
   void want(Rank rank, const Node& node, Json body, bool removes = false) {

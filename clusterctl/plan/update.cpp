@@ -338,7 +338,7 @@ void Update::fill() {
                                      : fmt::format("update {}{} nodes", what, targets_.size());
   for (const Node* node : targets_) {
     plan_.targets.push_back(node->id);
-    plan_.roles[node->id] = role_of(catalog_, *node).value_or(Role::kWorker);
+    plan_.work.roles[node->id] = role_of(catalog_, *node).value_or(Role::kWorker);
   }
   leave_for_later(batches_, plan_);
   UpdateStages stages(context_, services_, plan_);

@@ -25,8 +25,8 @@ bool in_order(const Node* node) {
 }  // namespace
 
 void UpdateStages::begin(const NodeList& targets) {
-  plan_.stages.push_back(stage("check", targets));
-  plan_.stages.push_back(stage("observe", context_.managers()));
+  plan_.stages.push_back(stage(stage_name::kCheck, targets));
+  plan_.stages.push_back(stage(stage_name::kObserve, context_.managers()));
 }
 
 // Only when something may stop the whole node: a service that does is there, and what was applied
@@ -52,16 +52,17 @@ Stage UpdateStages::stage(const std::string& name, const NodeList& nodes) const 
   const Json vars = managers.empty() ? request_.vars : services_.vars(*managers[0]);
   Stage out =
       context_.stage(name, nodes, context_.run_vars(managers, context_.peer(ids_of(nodes)), vars));
-  if (name != "observe") {
+  if (name != stage_name::kObserve) {
     for (const Node* node : nodes) out.services[node->id] = services_.after(*node);
   }
   // The others of a node in good order are what they were verified to be, which need not be what is
   // wanted now. Where something failed or was away, all of it has to be seen well.
   const bool all =
-      name == "observe" || (name == "verify" && !std::all_of(nodes.begin(), nodes.end(), in_order));
+      name == stage_name::kObserve ||
+      (name == stage_name::kVerify && !std::all_of(nodes.begin(), nodes.end(), in_order));
   if (!all) out.vars.only_services = request_.services;
   // What every node needs for anything at all is looked at whatever is meant.
-  if (name == "check" && !request_.services.empty() && !services_.is_meant("base"))
+  if (name == stage_name::kCheck && !request_.services.empty() && !services_.is_meant("base"))
     out.vars.only_services.insert(out.vars.only_services.begin(), "base");
   return out;
 }
@@ -104,15 +105,16 @@ void UpdateStages::add_batch_of_tool(const NodeList& batch) {
     upgrade.services[id] = services_.after(*batch[i]);
   }
   add(std::move(upgrade), number);
-  add(stage("verify", batch), number);
+  add(stage(stage_name::kVerify, batch), number);
 }
 
 void UpdateStages::add_batch(const NodeList& batch, bool watched) {
   const int number = next_batch();
-  if (watched) add(stage("observe", context_.managers()), number);
+  if (watched) add(stage(stage_name::kObserve, context_.managers()), number);
   const auto drain = to_drain(batch);
   if (!drain.empty()) {
-    Stage s = availability_stage(context_.snapshot(), context_.catalog(), "drain", drain);
+    Stage s =
+        availability_stage(context_.snapshot(), context_.catalog(), stage_name::kDrain, drain);
     s.vars.drain_deadline = request_.deadline;
     add(std::move(s), number);
   }
@@ -120,13 +122,13 @@ void UpdateStages::add_batch(const NodeList& batch, bool watched) {
     // Not wanted any more, or left by a change of its role that broke off.
     const auto strays = context_.strays(*node, services_.after(*node));
     if (strays.empty()) continue;
-    Stage s = stage("cleanup", {node});
+    Stage s = stage(stage_name::kCleanup, {node});
     s.services[node->id] = strays;
     s.vars.leaving = {node->name};
     add(std::move(s), number);
   }
   add(convergence(batch), number);
-  add(stage("verify", batch), number);
+  add(stage(stage_name::kVerify, batch), number);
   if (drain.empty()) return;
   std::map<std::string, Availability> before;
   for (const auto& [id, to] : drain)

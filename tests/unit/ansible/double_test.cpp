@@ -11,8 +11,8 @@ class Double : public AnsibleRig {
     add("n1", fleet::Role::kManager);
     add("n2", fleet::Role::kManager);
     add("w1", fleet::Role::kWorker, {"base", "docker", "swarm"});
-    input.managers = {"n1", "n2"};
-    input.initiator = "n1";
+    input.vars.managers = {"n1", "n2"};
+    input.vars.initiator = "n1";
   }
   int play(const std::string& name) {
     write("playbooks/" + name + ".yml", "---\n");

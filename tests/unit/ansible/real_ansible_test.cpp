@@ -42,7 +42,7 @@ TEST_F(RealAnsible, SlowPrecedenceAndNothingIsEvaluated) {
   write("roles/level/tasks/main.yml", "[]\n");
   write("playbooks/dump.yml", kDump);
   input.cluster_name = evil;
-  input.lost = {{evil, evil, {{"etcd", evil}}}};
+  input.vars.lost = {{evil, evil, {{"etcd", evil}}}};
   Json& vars = input.hosts[0].vars;
   vars = {{"node", "node"},
           {"request", "node"},

@@ -28,7 +28,7 @@ RunInput input(std::vector<Host> hosts) {
   out.run_id = "01jabcdefghjkmnpqrstvwxyz0";
   out.cluster_name = "lab {{ 1 }}";
   out.hosts = std::move(hosts);
-  out.managers = {"n1"};
+  out.vars.managers = {"n1"};
   out.run_dir = "/var/lib/clusterctl/runs/r1";
   out.pki_dir = "/var/lib/clusterctl/pki";
   out.private_key = "/etc/clusterctl/id_ed25519";
@@ -64,9 +64,9 @@ TEST(Render, WritesHostsGroupsAndVariables) {
   in.hosts[0].vars = {
       {"text", "{{ 7*7 }}"}, {"number", 5}, {"deep", {{"list", {"a", true, nullptr}}}}};
   in.hosts[0].capabilities = {"storage"};
-  in.peer = "n2";
-  in.endpoint = "10.0.0.100";
-  in.lost = {{"n{{9}}", "10.9.9.9", {{"etcd", "$(id)"}}}};
+  in.vars.peer = "n2";
+  in.vars.endpoint = "10.0.0.100";
+  in.vars.lost = {{"n{{9}}", "10.9.9.9", {{"etcd", "$(id)"}}}};
   in.members = "etcd 8e9e n7\n";
   const Json all = inventory_of(in).at("all");
   const Json n1 = all.at("children").at("clusterctl_targets").at("hosts").at("n1");
@@ -189,10 +189,10 @@ TEST(Render, RefusesWhatCouldBecomeAnOptionOrACommand) {
     in.hosts[0].services = {text};
     EXPECT_EQ(reason_of(in), "bad_name") << text;
     in = input({host("n1")});
-    in.managers = {text};
+    in.vars.managers = {text};
     EXPECT_EQ(reason_of(in), "bad_name") << text;
     in = input({host("n1")});
-    in.endpoint = text;
+    in.vars.endpoint = text;
     EXPECT_EQ(reason_of(in), "bad_address") << text;
     in = input({host("n1")});
     in.hosts[0].vars = {{text, 1}};
@@ -208,7 +208,7 @@ TEST(Render, RefusesWhatCouldBecomeAnOptionOrACommand) {
   in.hosts[0].ssh.extra_args = {"-o\nProxyCommand=x"};
   EXPECT_EQ(reason_of(in), "bad_connection");
   in = input({host("n1")});
-  in.peer = "not-there";
+  in.vars.peer = "not-there";
   EXPECT_EQ(reason_of(in), "unknown_peer");
   EXPECT_EQ(reason_of(input({host("n1"), host("n1")})), "twice");
   in = input({host("n1")});

@@ -48,7 +48,7 @@ class MortalTest : public ControllerTest {
                                 std::to_string(point) + (power_cut ? " with the runs" : "");
       if (!job) continue;
       const auto ended = w.wait(job->id);
-      for (const job::UndoEntry& e : ended.ledger) EXPECT_FALSE(job::is_open(e.state)) << where;
+      for (const job::UndoEntry& e : ended.undo_steps) EXPECT_FALSE(job::is_open(e.state)) << where;
       if (!power_cut) {
         EXPECT_EQ(ended.state, job::State::kSucceeded) << where << ": " << ended.error;
       }

@@ -36,7 +36,7 @@ class RollingTest : public MortalTest {
   // "w1 drain→active undone"
   std::vector<std::string> ledger(const job::Job& job) {
     std::vector<std::string> out;
-    for (const job::UndoEntry& e : job.ledger)
+    for (const job::UndoEntry& e : job.undo_steps)
       out.push_back(job.outcome(e.node)->name + " " + e.from + "→" + e.to + " " +
                     std::string(job::to_word(e.state)));
     return out;

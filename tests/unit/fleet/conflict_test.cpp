@@ -15,9 +15,8 @@ TEST_F(Recognize, OneIdentityAtTwoLivingAddressesIsAConflictUntilOneIsGone) {
   EXPECT_EQ(fleet_.snapshot().nodes.size(), 1u);
   for (const char* addr : {"10.0.1.1", "10.0.1.2"})
     EXPECT_NE(reason("web", "IdentityConflict").find(addr), std::string::npos) << addr;
-  for (const char* kind : {"commission", "update", "decommission", "drain"})
-    EXPECT_TRUE(blocked("web", kind)) << kind;
-  EXPECT_FALSE(blocked("web", "check"));
+  EXPECT_TRUE(blocked("web"));
+  EXPECT_TRUE(blocked("web", /*leaves=*/true));
 
   lose("web", "10.0.1.2", "SA1");
   EXPECT_FALSE(has("web", "IdentityConflict"));
@@ -127,7 +126,7 @@ TEST_F(Recognize, TwoNodesWithOneIdentityBlockEachOther) {
   facts("w1", {"SA1", kUuid, kHostKey1, {kMac}});
   facts("w2", {"SA1", kUuid, kHostKey2, {kMac}});
   for (const char* name : {"w1", "w2"}) {
-    EXPECT_TRUE(blocked(name, "update"));
+    EXPECT_TRUE(blocked(name));
     EXPECT_NE(reason(name, "IdentityConflict").find("10.0.0.11"), std::string::npos);
     EXPECT_NE(reason(name, "IdentityConflict").find("10.0.0.12"), std::string::npos);
   }
@@ -192,7 +191,7 @@ RC_GTEST_PROP(RecognizeProperty, ConflictsAreMutualAndBlock, ()) {
     const auto twins =
         alike(fleet.snapshot(), {node.name, node.spec.addr, known_identity(node)}, id);
     RC_ASSERT(twins.empty() != has_condition(node.status, "IdentityConflict"));
-    RC_ASSERT(twins.empty() != identity_block(node, "update", false).has_value());
+    RC_ASSERT(twins.empty() != identity_block(node, false).has_value());
     for (const Node* t : twins) RC_ASSERT(has_condition(t->status, "IdentityConflict"));
   }
   const auto before = fleet.snapshot().nodes;

@@ -114,8 +114,8 @@ TEST(Conditions, OneOfEachTypeSorted) {
   EXPECT_TRUE(clear_condition(s, condition::kDirty));
   EXPECT_FALSE(clear_condition(s, condition::kDirty));
   EXPECT_TRUE(has_condition(s, condition::kFailed));
-  for (std::string_view type : condition_types())
-    EXPECT_TRUE(set_condition(s, type, "r", "", at(3)));
+  for (const ConditionType& type : condition_types())
+    EXPECT_TRUE(set_condition(s, type.word, "r", "", at(3)));
   EXPECT_TRUE(std::is_sorted(s.conditions.begin(), s.conditions.end(),
                              [](auto& a, auto& b) { return a.type < b.type; }));
 }

@@ -128,7 +128,7 @@ TEST(Operation, AServiceThatIsNotCarriedAnyMoreHasNothingToTell) {
 
 TEST(Operation, VerifiedMeansNothingIsOwed) {
   Node n = make_node("n1", 1);
-  for (std::string_view type : condition_types()) set_condition(n, type, "r", "j", at(1));
+  for (const ConditionType& type : condition_types()) set_condition(n, type.word, "r", "j", at(1));
   set_applied(n, Applied{});
   std::vector<std::string> left;
   for (const Condition& c : n.status.conditions) left.push_back(c.type);

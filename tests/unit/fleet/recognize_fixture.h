@@ -76,8 +76,8 @@ class Recognize : public testing::Test {
     const Condition* c = find_condition(fleet_.node(name).status, type);
     return c ? c->reason : "";
   }
-  bool blocked(const std::string& name, std::string_view kind) {
-    return identity_block(fleet_.node(name), kind, false).has_value();
+  bool blocked(const std::string& name, bool leaves = false) {
+    return identity_block(fleet_.node(name), leaves).has_value();
   }
 
   FleetBuilder fleet_;

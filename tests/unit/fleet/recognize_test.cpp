@@ -77,9 +77,8 @@ TEST_F(Recognize, ASwappedBladeIsTheSameNodeAndAsksFirst) {
   EXPECT_NE(reason("w1", "HardwareReplaced").find("\"SA1\" → \"SB2\""), std::string::npos)
       << reason("w1", "HardwareReplaced");
   EXPECT_EQ(fleet_.node("w1").status.identity->serial, "SA1") << "not accepted yet";
-  EXPECT_TRUE(blocked("w1", "update"));
-  EXPECT_FALSE(blocked("w1", "verify"));
-  EXPECT_FALSE(blocked("w1", "decommission")) << "a way out";
+  EXPECT_TRUE(blocked("w1"));
+  EXPECT_FALSE(blocked("w1", /*leaves=*/true)) << "a way out";
 
   ASSERT_TRUE(confirm_hardware(fleet_.snapshot(), fleet_.node("w1").id, at(40), changed_));
   EXPECT_FALSE(has("w1", "HardwareReplaced"));

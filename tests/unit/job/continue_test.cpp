@@ -110,7 +110,7 @@ TEST(Continue, WhatEarlierJobsOfTheChainHadPassedCounts) {
 TEST(Continue, StagesLoseTheNodesThatHaveThemBehind) {
   Job job;
   job.nodes = {node("a", OutcomeState::kPending), node("m", OutcomeState::kPending)};
-  job.roles = {{"a", fleet::Role::kWorker}, {"m", fleet::Role::kManager}};
+  job.work.roles = {{"a", fleet::Role::kWorker}, {"m", fleet::Role::kManager}};
   job.continuation.passed = {{"a", {"check", "observe"}}, {"m", {"check", "site"}}};
   job.stages = {stage("check", StageState::kPending, {"a", "m"}),
                 stage("observe", StageState::kPending, {"a"}),

@@ -69,7 +69,7 @@ TEST(Limits, NothingIsEndedTwiceOrWhileItPutsNodesInOrder) {
   Job paused = job;
   paused.state = State::kPaused;
   EXPECT_FALSE(overrun(paused, at(500), at(0)));
-  job.stages[0].closing = true;
+  job.stages[0].added_to_undo = true;
   EXPECT_FALSE(overrun(job, at(500), at(0)));
 }
 

@@ -16,7 +16,7 @@ Job make(std::string id, std::string kind, std::vector<std::string> targets,
     NodeOutcome outcome;
     outcome.node = node;
     job.nodes.push_back(outcome);
-    job.roles[node] = role;
+    job.work.roles[node] = role;
   }
   StageStatus stage;
   stage.def.peers = std::move(peers);

@@ -23,12 +23,12 @@ Job example() {
   node.cleanup = "cleaned";
   node.begun = node.was_out = true;
   job.nodes.push_back(node);
-  job.roles["id1"] = fleet::Role::kManager;
-  job.changes["id1"] = {"service-master", {"ucp-controller"}, fleet::Availability::kDrain};
-  job.changes["id1"].labels = std::map<std::string, std::string>{{"rack", "r1"}};
-  job.undo["id1"] = {"", {}, fleet::Availability::kActive};
-  job.undo["id1"].vars = Json{{"a", 1}};
-  job.parts["id1"] = "commission";
+  job.work.roles["id1"] = fleet::Role::kManager;
+  job.work.changes["id1"] = {"service-master", {"ucp-controller"}, fleet::Availability::kDrain};
+  job.work.changes["id1"].labels = std::map<std::string, std::string>{{"rack", "r1"}};
+  job.undo_specs["id1"] = {"", {}, fleet::Availability::kActive};
+  job.undo_specs["id1"].vars = Json{{"a", 1}};
+  job.work.parts["id1"] = "commission";
   StageStatus stage;
   stage.def.name = "site";
   stage.def.playbook = "site.yml";
@@ -39,7 +39,7 @@ Job example() {
   stage.run = "run1";
   stage.nodes = {"id1"};
   stage.state = StageState::kInterrupted;
-  stage.closing = true;
+  stage.added_to_undo = true;
   stage.def.availability["id1"] = fleet::Availability::kDrain;
   stage.def.restores = true;
   stage.def.batch = 3;
@@ -49,8 +49,8 @@ Job example() {
   stage.def.about = {"id2"};
   stage.fences = {"run0"};
   job.stages.push_back(stage);
-  job.cleanup = stage.def;
-  job.put_back["id1"] = {stage.def};
+  job.work.undo_cleanup = stage.def;
+  job.work.undo_stages["id1"] = {stage.def};
   job.problems.push_back({"c", "m", "h", "node1"});
   job.pause = {true, Time(std::chrono::milliseconds(7)), std::chrono::milliseconds(8)};
   job.overrun = {"timeout", "too long", Time(std::chrono::milliseconds(9))};
@@ -58,7 +58,7 @@ Job example() {
                       true,    true,    "01first"};
   job.request.kind = "commission";
   job.request.timeout = std::chrono::seconds(90);
-  job.ledger.push_back({"id1", "availability", "active", "drain", UndoState::kDone});
+  job.undo_steps.push_back({"id1", "availability", "active", "drain", UndoState::kDone});
   return job;
 }
 
@@ -69,8 +69,8 @@ TEST(JobRecord, KeepsEverything) {
   ASSERT_TRUE(again) << again.error().line();
   EXPECT_EQ(to_record(*again), record);
   EXPECT_EQ(again->stages[0].def.services.at("id1"), (std::vector<std::string>{"base", "docker"}));
-  EXPECT_EQ(again->roles.at("id1"), fleet::Role::kManager);
-  EXPECT_TRUE(again->stages[0].closing);
+  EXPECT_EQ(again->work.roles.at("id1"), fleet::Role::kManager);
+  EXPECT_TRUE(again->stages[0].added_to_undo);
   EXPECT_EQ(again->stages[0].fences, job.stages[0].fences);
   EXPECT_EQ(again->pause.sum, job.pause.sum);
   EXPECT_EQ(again->overrun.error, "too long");
@@ -83,12 +83,12 @@ TEST(JobRecord, KeepsEverything) {
   EXPECT_EQ(again->stages[0].def.vars.drain_deadline, 0);
   EXPECT_TRUE(again->nodes[0].begun);
   EXPECT_EQ(again->part_of("id1"), "commission");
-  EXPECT_TRUE(again->put_back.at("id1")[0].as_before);
-  EXPECT_EQ(again->put_back.at("id1")[0].about, (std::vector<std::string>{"id2"}));
-  EXPECT_EQ(again->changes.at("id1"), job.changes.at("id1"));
-  EXPECT_EQ(again->undo.at("id1"), job.undo.at("id1"));
-  ASSERT_EQ(again->ledger.size(), 1U);
-  EXPECT_EQ(again->ledger[0].state, UndoState::kDone);
+  EXPECT_TRUE(again->work.undo_stages.at("id1")[0].as_before);
+  EXPECT_EQ(again->work.undo_stages.at("id1")[0].about, (std::vector<std::string>{"id2"}));
+  EXPECT_EQ(again->work.changes.at("id1"), job.work.changes.at("id1"));
+  EXPECT_EQ(again->undo_specs.at("id1"), job.undo_specs.at("id1"));
+  ASSERT_EQ(again->undo_steps.size(), 1U);
+  EXPECT_EQ(again->undo_steps[0].state, UndoState::kDone);
 }
 
 TEST(JobRecord, OfAnOlderDaemonCanBeRead) {
@@ -110,7 +110,7 @@ TEST(JobRecord, OneOfAnEarlierVersionHasNoLedger) {
   record["nodes"][0].erase("was_out");
   const auto job = from_record(record);
   ASSERT_TRUE(job) << job.error().line();
-  EXPECT_TRUE(job->ledger.empty());
+  EXPECT_TRUE(job->undo_steps.empty());
   EXPECT_EQ(job->stages[0].def.batch, 0);
 }
 

@@ -26,8 +26,8 @@ TEST_F(PlanTest, ADrainGoesThroughAManagerThatAnswers) {
   EXPECT_EQ(s.vars.drain_deadline, 120);
   EXPECT_EQ(s.availability.at(fleet_["w1"].id), Availability::kDrain);
   EXPECT_FALSE(s.restores);
-  EXPECT_EQ(p.changes.at(fleet_["w1"].id).availability, Availability::kDrain);
-  EXPECT_EQ(p.changes.at(fleet_["w1"].id).host_group, "service-worker");
+  EXPECT_EQ(p.work.changes.at(fleet_["w1"].id).availability, Availability::kDrain);
+  EXPECT_EQ(p.work.changes.at(fleet_["w1"].id).host_group, "service-worker");
 }
 
 TEST_F(PlanTest, TheOnlyManagerIsDrainedThroughItself) {

@@ -29,8 +29,8 @@ TEST_F(PlanTest, AFirstCluster) {
   EXPECT_EQ(p.quorum.at("etcd").tolerates_after, 1);
   EXPECT_EQ(p.quorum.at("swarm").total_before, 0);
   EXPECT_TRUE(p.warnings.empty());
-  ASSERT_TRUE(p.cleanup);
-  EXPECT_EQ(p.cleanup->playbook, "cleanup.yml");
+  ASSERT_TRUE(p.work.undo_cleanup);
+  EXPECT_EQ(p.work.undo_cleanup->playbook, "cleanup.yml");
 }
 
 TEST_F(PlanTest, ManagersAndWorkersInOneRequestManagersFirst) {
@@ -43,7 +43,7 @@ TEST_F(PlanTest, ManagersAndWorkersInOneRequestManagersFirst) {
   EXPECT_EQ(stage(p, "site")->vars.initiator, "z-manager");
   EXPECT_EQ(stage(p, "site")->services.at(fleet_["a-worker"].id),
             (Names{"base", "docker", "swarm"}));
-  EXPECT_EQ(p.roles.at(fleet_["a-worker"].id), Role::kWorker);
+  EXPECT_EQ(p.work.roles.at(fleet_["a-worker"].id), Role::kWorker);
 }
 
 TEST_F(PlanTest, NamesGivenInOrderKeepIt) {
@@ -103,23 +103,23 @@ TEST_F(PlanTest, GroupsAndCapabilities) {
   EXPECT_NE(plan(commission({"n"}, "service-workers")).error().hint.find("service-worker"),
             std::string::npos);
   Plan p = accepted(commission({"n"}, "service-worker"));
-  EXPECT_EQ(p.changes.at(fleet_["n"].id).capabilities, Names{"storage"});
-  EXPECT_EQ(p.changes.at(fleet_["n"].id).host_group, "service-worker");
+  EXPECT_EQ(p.work.changes.at(fleet_["n"].id).capabilities, Names{"storage"});
+  EXPECT_EQ(p.work.changes.at(fleet_["n"].id).host_group, "service-worker");
   // Of another group than asked for: they say nothing about this one.
   fleet_["n"].spec.host_group = "service-master";
   p = accepted(commission({"n"}, "service-worker"));
-  EXPECT_EQ(p.changes.at(fleet_["n"].id).capabilities, Names{});
+  EXPECT_EQ(p.work.changes.at(fleet_["n"].id).capabilities, Names{});
   fleet_.snapshot().globals["registry_address"] = "registry.example.com";
   Json body = commission({"n"}, "service-worker");
   body["capabilities"] = {"dtr-controller"};
   body["availability"] = "drain";
   p = accepted(body);
-  EXPECT_EQ(p.changes.at(fleet_["n"].id).capabilities, Names{"dtr-controller"});
-  EXPECT_EQ(p.changes.at(fleet_["n"].id).availability, fleet::Availability::kDrain);
+  EXPECT_EQ(p.work.changes.at(fleet_["n"].id).capabilities, Names{"dtr-controller"});
+  EXPECT_EQ(p.work.changes.at(fleet_["n"].id).availability, fleet::Availability::kDrain);
   EXPECT_EQ(stage(p, "site")->services.at(fleet_["n"].id),
             (Names{"base", "docker", "swarm", "dtr"}));
   body["host_group"] = "service-master";
-  EXPECT_EQ(accepted(body).roles.at(fleet_["n"].id), Role::kWorker)
+  EXPECT_EQ(accepted(body).work.roles.at(fleet_["n"].id), Role::kWorker)
       << "a registry node is a worker whatever its group";
 }
 
@@ -294,7 +294,7 @@ TEST_F(PlanTest, CleanupOfTheFailedOnes) {
   EXPECT_FALSE(cleanup_for(p, fleet_.snapshot(), {"stranger"}));
   Json keep = commission({"a"});
   keep["keep_on_failure"] = true;
-  EXPECT_FALSE(accepted(keep).cleanup);
+  EXPECT_FALSE(accepted(keep).work.undo_cleanup);
 }
 
 TEST_F(PlanTest, PinnedRequestsPlanTheSameAgain) {

@@ -36,7 +36,7 @@ TEST_F(PlanTest, AWorkerLeaves) {
   EXPECT_EQ(s.vars.cleanup_level, "packages");
   EXPECT_EQ(s.vars.endpoint, "10.0.0.200");
   EXPECT_EQ(names(s.peers), (Names{"m1", "m2", "m3"}));
-  EXPECT_FALSE(p.cleanup);
+  EXPECT_FALSE(p.work.undo_cleanup);
 }
 
 TEST_F(PlanTest, AManagerLeaves) {

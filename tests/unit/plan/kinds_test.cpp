@@ -7,7 +7,7 @@
 #include <set>
 
 #include "fleet/conditions.h"
-#include "fleet/recognize.h"
+#include "plan/context.h"
 #include "plan_fixture.h"
 
 namespace clusterctl::plan {
@@ -46,13 +46,24 @@ TEST(Kinds, EveryStateOfABusyNodeHasAWayOut) {
   }
 }
 
-// The room below has its own list of the kinds that only look.
-TEST(Kinds, OnlyLookingIsAllowedWhereTheIdentityIsInDoubt) {
+bool passes_identity_check(const Kind& kind, std::string_view condition) {
   fleet::Node node = fleet::make_node("n1", 1);
-  node.status.conditions.push_back(
-      {std::string(fleet::condition::kIdentityConflict), "n2 answers as well", "", {}});
-  for (const Kind& kind : kinds())
-    EXPECT_EQ(fleet::identity_block(node, kind.name, false).has_value(), !kind.looks) << kind.name;
+  fleet::set_condition(node.status, condition, "a reason", "", {});
+  fleet::Snapshot snapshot;
+  snapshot.nodes[node.id] = node;
+  Request request;
+  request.kind = kind.name;
+  Plan plan;
+  plan.targets = {node.id};
+  return check_identity(snapshot, request, plan).has_value();
+}
+
+TEST(Kinds, OnlyLookingIsAllowedWhereTheIdentityIsInDoubt) {
+  for (const Kind& kind : kinds()) {
+    EXPECT_EQ(passes_identity_check(kind, "IdentityConflict"), kind.looks) << kind.name;
+    EXPECT_EQ(passes_identity_check(kind, "HardwareReplaced"), kind.looks || kind.leaves)
+        << kind.name;
+  }
 }
 
 TEST(Kinds, ANameOfANewerVersionIsTreatedLikeAnyChange) {

@@ -39,7 +39,7 @@ TEST_F(MaintenanceTest, AManagerHandsOverAfterItWasDrained) {
   EXPECT_EQ(stages(p), "observe m1,m2,m3; drain m2; handover m2; observe m1,m2,m3");
   EXPECT_EQ(stage(p, "handover")->in_service, false);
   EXPECT_NE(stage(p, "handover")->vars.peer, "m2");
-  EXPECT_THAT(p.changes, IsEmpty()) << "what is wanted stays";
+  EXPECT_THAT(p.work.changes, IsEmpty()) << "what is wanted stays";
 }
 
 TEST_F(MaintenanceTest, SeveralArePausedBeforeTheFirstIsDrained) {

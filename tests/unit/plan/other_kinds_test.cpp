@@ -18,7 +18,7 @@ TEST_F(PlanTest, CheckTakesAnyAcceptedNode) {
   EXPECT_EQ(p.title, "check n");
   EXPECT_EQ(p.stages[0].services.at(fleet_["n"].id),
             (Names{"base", "docker", "etcd", "ucarp", "swarm"}));
-  EXPECT_EQ(p.roles.at(fleet_["n"].id), fleet::Role::kManager);
+  EXPECT_EQ(p.work.roles.at(fleet_["n"].id), fleet::Role::kManager);
   EXPECT_EQ(accepted({{"kind", "check"}, {"nodes", {"n"}}}).stages[0].services.at(fleet_["n"].id),
             (Names{"base", "docker", "swarm"}));
 }

@@ -93,7 +93,7 @@ void check_node(const UcpWorld& w, const Plan& plan, const Stage& site, const st
   const auto& snapshot = const_cast<UcpWorld&>(w).fleet.fleet.snapshot();
   const fleet::Node& node = snapshot.nodes.at(id);
   const Names& services = site.services.at(id);
-  const bool manager = plan.roles.at(id) == fleet::Role::kManager;
+  const bool manager = plan.work.roles.at(id) == fleet::Role::kManager;
   // Who may hold the address carries what is behind it, and only managers may.
   if (has(services, "ucarp")) RC_ASSERT(manager && has(services, "etcd") && has(services, "ucp"));
   RC_ASSERT(manager == has(services, "etcd"));
@@ -117,9 +117,9 @@ void check_fleet(const UcpWorld& w, const Plan& plan, const Stage& site) {
     const bool dtr = has(site.services.at(id), "dtr");
     registry += dtr;
     fresh_registry += dtr;
-    const auto capabilities = plan.changes.at(id).capabilities;
+    const auto capabilities = plan.work.changes.at(id).capabilities;
     controllers += has(capabilities, "dtr-controller");
-    fresh_managers += plan.roles.at(id) == fleet::Role::kManager;
+    fresh_managers += plan.work.roles.at(id) == fleet::Role::kManager;
   }
   managers = fresh_managers;
   for (const auto& [id, node] : snapshot.nodes) {

@@ -116,7 +116,7 @@ void walk_commission(World& w, const Plan& plan) {
   bool begins = !w.members.empty() || plan.stages.empty();
   for (const std::string& id : plan.targets) {
     const std::string& name = w.fleet.snapshot().nodes.at(id).name;
-    if (plan.roles.at(id) != fleet::Role::kManager) continue;
+    if (plan.work.roles.at(id) != fleet::Role::kManager) continue;
     RC_ASSERT(majority_answers(w.members, w.alive));
     w.members.insert(name);
     w.alive.insert(name);
@@ -230,7 +230,7 @@ void walk_update(World& w, const Plan& plan, const catalog::Catalog& catalog, in
   for (const auto& [number, batch] : batches) {
     size_t managers = 0;
     for (const std::string& id : batch) {
-      managers += plan.roles.at(id) == fleet::Role::kManager;
+      managers += plan.work.roles.at(id) == fleet::Role::kManager;
       if (before.all.count(id)) away.insert(id);
     }
     RC_ASSERT(managers == 0 || batch.size() == 1);  // a manager is worked on alone

@@ -51,17 +51,18 @@ TEST_F(ReassignTest, PromoteIsOrderedAndNamesTheNewMemberOnlyWhenItJoins) {
   EXPECT_EQ(stage(p, "site")->vars.managers, (Names{"m1", "m2", "m3", "w1"}));
   EXPECT_EQ(stage(p, "site")->vars.initiator, "");
   EXPECT_NE(stage(p, "site")->vars.peer, "w1");
-  const SpecChange& wish = p.changes.at(fleet_["w1"].id);
+  const SpecChange& wish = p.work.changes.at(fleet_["w1"].id);
   EXPECT_EQ(wish.host_group, "service-master");
   EXPECT_TRUE(wish.capabilities.empty()) << "those of the group";
   EXPECT_EQ(p.quorum.at("etcd").total_after, 4);
-  EXPECT_EQ(p.roles.at(fleet_["w1"].id), Role::kManager) << "it takes the lock of the managers";
+  EXPECT_EQ(p.work.roles.at(fleet_["w1"].id), Role::kManager)
+      << "it takes the lock of the managers";
 }
 
 TEST_F(ReassignTest, WhatAPromotionThatFailsIsPutBackBy) {
   fleet(3, 1);
   const Plan p = accepted(ask("promote", {"w1"}));
-  const auto& back = p.put_back.at(fleet_["w1"].id);
+  const auto& back = p.work.undo_stages.at(fleet_["w1"].id);
   EXPECT_EQ(steps(back), "0 put-back w1 as before; 0 cleanup w1; 0 observe m1 m2 m3");
   EXPECT_EQ(back[0].playbook, "site.yml");
   EXPECT_EQ(back[0].vars.only_services, (Names{"swarm"})) << "its part in the majority goes first";
@@ -86,7 +87,7 @@ TEST_F(ReassignTest, DemoteGivesUpThePartBeforeItsServicesAreCleanedWithTheOldRo
     EXPECT_NE(stage(p, name)->vars.peer, "m2") << name;
     EXPECT_FALSE(stage(p, name)->vars.peer.empty()) << name;
   }
-  const auto& back = p.put_back.at(fleet_["m2"].id);
+  const auto& back = p.work.undo_stages.at(fleet_["m2"].id);
   EXPECT_EQ(steps(back), "0 put-back m2 as before; 0 observe m1 m3");
   EXPECT_TRUE(back[0].vars.only_services.empty());
   EXPECT_EQ(back[0].vars.managers, (Names{"m1", "m2", "m3"}));
@@ -183,7 +184,7 @@ services:
   Plan p = accepted(body);
   EXPECT_EQ(steps(p.stages), "0 check w1; 0 observe m1 m2 m3; 1 site w1; 1 verify w1");
   EXPECT_EQ(services(p, "site", "w1"), (Names{"base", "docker", "swarm", "volumes"}));
-  EXPECT_EQ(p.changes.at(fleet_["w1"].id).capabilities, (Names{"storage"}));
+  EXPECT_EQ(p.work.changes.at(fleet_["w1"].id).capabilities, (Names{"storage"}));
   fleet_["w1"].status.applied->capabilities = {"storage"};
   fleet_["w1"].status.applied->services = {"base", "docker", "swarm", "volumes"};
   body["capabilities"] = {"service-worker"};
@@ -206,7 +207,7 @@ TEST_F(ReassignTest, AGroupWithoutNamesStillOnlySelects) {
   Json body{{"kind", "update"}, {"host_group", "service-worker"}};
   const Plan p = accepted(body);
   EXPECT_EQ(names(p.targets), (Names{"w1"}));
-  EXPECT_TRUE(p.changes.empty());
+  EXPECT_TRUE(p.work.changes.empty());
   const Request pinned_request = pinned(request(body), p, fleet_.snapshot());
   EXPECT_FALSE(reassigns(pinned_request)) << "it must not become a change of the group";
 }
@@ -222,7 +223,7 @@ TEST_F(ReassignTest, ARequestIsPlannedTheSameWhenItsTurnComes) {
     const auto again = make_plan(fleet_.snapshot(), catalog_, kept);
     ASSERT_TRUE(again) << body << again.error().line();
     EXPECT_EQ(steps(again->stages), steps(p.stages)) << body;
-    EXPECT_EQ(again->changes, p.changes) << body;
+    EXPECT_EQ(again->work.changes, p.work.changes) << body;
   }
 }
 
@@ -243,7 +244,7 @@ TEST_F(ReassignTest, PauseIsSetThroughAManager) {
   ASSERT_EQ(p.stages.size(), 1u);
   EXPECT_EQ(p.stages[0].playbook, "availability.yml");
   EXPECT_EQ(p.stages[0].availability.at(fleet_["w1"].id), Availability::kPause);
-  EXPECT_EQ(p.changes.at(fleet_["w1"].id).availability, Availability::kPause);
+  EXPECT_EQ(p.work.changes.at(fleet_["w1"].id).availability, Availability::kPause);
 }
 
 }  // namespace

@@ -34,7 +34,7 @@ TEST_F(Registry, ANodeVariableOrAGlobalSaysTheSameAsACapability) {
   const auto p = plan({{"kind", "commission"}, {"nodes", {"n1", "n2", "n3"}}});
   ASSERT_TRUE(p) << p.error().line();
   const auto capabilities = [&](const std::string& n) {
-    return p->changes.at(f_[n].id).capabilities;
+    return p->work.changes.at(f_[n].id).capabilities;
   };
   EXPECT_EQ(capabilities("n1"),
             (Codes{"can-run-user-containers", "dtr-controller", "service-worker"}));
@@ -50,8 +50,8 @@ TEST_F(Registry, ANodeOfTheRegistryIsAWorkerWhateverItsGroup) {
   const auto p =
       plan({{"kind", "commission"}, {"nodes", {"n1"}}, {"host_group", "service-master"}});
   ASSERT_TRUE(p) << p.error().line();
-  EXPECT_EQ(p->roles.at(f_["n1"].id), fleet::Role::kWorker);
-  EXPECT_EQ(p->changes.at(f_["n1"].id).capabilities, Codes{"dtr-controller"})
+  EXPECT_EQ(p->work.roles.at(f_["n1"].id), fleet::Role::kWorker);
+  EXPECT_EQ(p->work.changes.at(f_["n1"].id).capabilities, Codes{"dtr-controller"})
       << "nobody asked for ucp-controller, which the registry excludes";
   const auto& services = p->stages.back().services.at(f_["n1"].id);
   EXPECT_EQ(services, (Codes{"base", "docker", "ucp", "dtr"})) << "no etcd, no virtual address";

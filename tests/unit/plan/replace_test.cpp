@@ -44,8 +44,8 @@ TEST_F(ReplaceTest, ALiveManagerLeavesWhenTheNewOneIsVerified) {
             "0 check new; 1 observe m1 m2 m3; 1 site new; 1 verify new; "
             "2 observe m1 m2 m3 new; 2 cleanup m2; 2 observe m1 m3 new");
   EXPECT_EQ(names(p.targets), (Names{"new", "m2"}));
-  EXPECT_EQ(p.parts.at(fleet_["new"].id), "commission");
-  EXPECT_EQ(p.parts.at(fleet_["m2"].id), "decommission");
+  EXPECT_EQ(p.work.parts.at(fleet_["new"].id), "commission");
+  EXPECT_EQ(p.work.parts.at(fleet_["m2"].id), "decommission");
   EXPECT_EQ(stage(p, "site")->vars.managers, (Names{"m1", "m2", "m3", "new"}));
   EXPECT_EQ(stage(p, "cleanup")->vars.managers, (Names{"m1", "m3", "new"}));
   EXPECT_EQ(p.quorum.at("etcd").total_before, 3);
@@ -115,13 +115,13 @@ TEST_F(ReplaceTest, TheNewNodeGetsWhatTheOldOneHad) {
   fleet_["new"].spec.labels = {{"rack", "r2"}};
   fleet_["new"].spec.vars = {{"b", 2}};
   Json body = replace("w1", "new");
-  SpecChange wish = accepted(body).changes.at(fleet_["new"].id);
+  SpecChange wish = accepted(body).work.changes.at(fleet_["new"].id);
   EXPECT_EQ(wish.host_group, "service-worker");
   EXPECT_EQ(wish.availability, fleet::Availability::kPause);
   EXPECT_EQ(*wish.labels, (std::map<std::string, std::string>{{"tier", "gold"}, {"rack", "r2"}}));
   EXPECT_FALSE(wish.vars) << "variables belong to the machine, unless asked for";
   body["take_vars"] = true;
-  wish = accepted(body).changes.at(fleet_["new"].id);
+  wish = accepted(body).work.changes.at(fleet_["new"].id);
   EXPECT_EQ(*wish.vars, (Json{{"a", 1}, {"b", 2}}));
 }
 

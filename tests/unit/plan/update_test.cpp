@@ -65,8 +65,8 @@ TEST_F(UpdateTest, ManagersOneByOneThenWorkersInBatches) {
     for (const std::string& id : s.nodes)
       EXPECT_NE(s.vars.peer, fleet_.snapshot().nodes.at(id).name);
   }
-  EXPECT_TRUE(p.changes.empty()) << "what is wanted of the nodes stays as it is";
-  EXPECT_FALSE(p.cleanup) << "nothing is torn down";
+  EXPECT_TRUE(p.work.changes.empty()) << "what is wanted of the nodes stays as it is";
+  EXPECT_FALSE(p.work.undo_cleanup) << "nothing is torn down";
   EXPECT_EQ(p.quorum.at("etcd").total_after, 3);
 }
 
@@ -192,11 +192,11 @@ TEST_F(UpdateTest, ManyBatchesArePlannedPieceByPiece) {
   const Plan p = accepted(body);
   EXPECT_EQ(p.targets.size(), 120U);
   EXPECT_EQ(p.stages.back().batch, 100);
-  EXPECT_EQ(p.later, (Names{p.targets.begin() + 100, p.targets.end()}));
+  EXPECT_EQ(p.work.later, (Names{p.targets.begin() + 100, p.targets.end()}));
   EXPECT_EQ(to_json(p, fleet_.snapshot())["later"], 20);
   body["max_unavailable"] = "2%";
   EXPECT_EQ(accepted(body).stages.back().batch, 60);
-  EXPECT_TRUE(accepted(body).later.empty());
+  EXPECT_TRUE(accepted(body).work.later.empty());
 }
 
 TEST_F(UpdateTest, Budgets) {

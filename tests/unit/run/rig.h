@@ -68,8 +68,8 @@ class Rig : public ::testing::Test {
     ansible::RunInput input;
     input.run_id = "r1";
     input.cluster_name = "lab";
-    input.initiator = "n1";
-    input.managers = {"n1"};
+    input.vars.initiator = "n1";
+    input.vars.managers = {"n1"};
     input.run_dir = "/nowhere";
     input.pki_dir = "/nowhere/pki";
     ansible::Host host;
