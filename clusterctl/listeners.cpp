@@ -99,7 +99,7 @@ api::AuthOptions Listeners::auth_options(const controller::Controller& controlle
   if (!config_.tcp_host.empty()) {
     for (const std::string& name : names()) out.hosts.push_back(name);
   }
-  out.group = api::find_group(unix_group_);
+  out.group = http::find_group(unix_group_);
   out.clock = &clock_;
   out.find_token = [&controller](const std::string& id) -> std::optional<access::ApiToken> {
     const auto state = controller.state();
@@ -122,23 +122,22 @@ Status Listeners::listen_tcp() {
   return {};
 }
 
-Status Listeners::open(const api::Router& router, const controller::Controller& controller,
+Status Listeners::open(const http::Router& router, const controller::Controller& controller,
                        api::Meters& meters) {
   unix_group_ = config_.unix_group;
-  if (unix_group_.empty() && api::find_group("clusterctl")) unix_group_ = "clusterctl";
+  if (unix_group_.empty() && http::find_group("clusterctl")) unix_group_ = "clusterctl";
   auth_ = std::make_unique<api::Auth>(auth_options(controller));
   service_ = std::make_unique<api::Service>(router, *auth_, &meters.requests);
   const size_t descriptors = raise_descriptor_limit(kDescriptors);
   if (descriptors < kDescriptors)
     log::warn("only {} file descriptors (LimitNOFILE): fewer connections and followers",
               descriptors);
-  api::EngineOptions options = api::options_for(descriptors);
-  if (config_.compat) options.reword = api::compat::reword;
-  engine_ = std::make_unique<api::HttpEngine>(std::move(options),
-                                              [this](api::Request& r) { return handle(r); });
+  http::Application application{[this](http::Request& r) { return service_->handle(r); }};
+  if (config_.compat) application = api::compat::in_front_of(std::move(application));
+  engine_ = std::make_unique<http::Engine>(http::options_for(descriptors), std::move(application));
   meters.engine = [&engine = *engine_] {
-    return api::EngineNumbers{engine.connections(api::Transport::kUnix),
-                              engine.connections(api::Transport::kTcp), engine.streams(),
+    return api::EngineNumbers{engine.connections(http::Transport::kUnix),
+                              engine.connections(http::Transport::kTcp), engine.streams(),
                               engine.max_streams()};
   };
   if (auto ok = make_dirs(config_.unix_socket.parent_path()); !ok) return ok;
@@ -150,11 +149,6 @@ Status Listeners::open(const api::Router& router, const controller::Controller& 
   if (!announcement_.empty()) std::printf("%s\n", announcement_.c_str());
   std::fflush(stdout);
   return {};
-}
-
-api::Response Listeners::handle(api::Request& request) const {
-  const auto next = [this](api::Request& r) { return service_->handle(r); };
-  return config_.compat ? api::compat::through(request, next) : next(request);
 }
 
 void Listeners::stop() {

@@ -10,13 +10,13 @@
 #include "access/authority.h"
 #include "api/auth.h"
 #include "api/certificate_keeper.h"
-#include "api/http_engine.h"
 #include "api/meters.h"
-#include "api/router.h"
 #include "api/service.h"
 #include "base/clock.h"
 #include "controller/controller.h"
 #include "daemon_config.h"
+#include "http/engine.h"
+#include "http/router.h"
 
 namespace clusterctl {
 
@@ -36,7 +36,7 @@ class Listeners {
   std::string key_pin() const { return keeper_ ? keeper_->key_pin() : ""; }
   // Opens the sockets and says on standard output which. Router, controller and meters must outlive
   // stop(); the meters learn of the connections.
-  Status open(const api::Router& router, const controller::Controller& controller,
+  Status open(const http::Router& router, const controller::Controller& controller,
               api::Meters& meters);
   void stop();
 
@@ -45,7 +45,6 @@ class Listeners {
   std::set<std::string> names() const;
   api::AuthOptions auth_options(const controller::Controller& controller) const;
   Status listen_tcp();
-  api::Response handle(api::Request& request) const;
 
   const DaemonConfig& config_;
   const Clock& clock_;
@@ -55,10 +54,10 @@ class Listeners {
   std::string unix_group_;
   std::string announcement_;  // of the TCP listener
   std::unique_ptr<api::CertificateKeeper> keeper_;
-  std::shared_ptr<const api::TlsServer> tls_;
+  std::shared_ptr<const http::TlsServer> tls_;
   std::unique_ptr<api::Auth> auth_;
   std::unique_ptr<api::Service> service_;
-  std::unique_ptr<api::HttpEngine> engine_;
+  std::unique_ptr<http::Engine> engine_;
 };
 
 }  // namespace clusterctl

@@ -306,7 +306,7 @@ class Daemon {
   std::unique_ptr<notify::Notifier> notifier_;
   std::unique_ptr<notify::NotifyThread> notify_thread_;
   uint64_t notify_events_ = 0;  // the notifier's place among the followers of events
-  api::Router router_;
+  http::Router router_;
   std::unique_ptr<Listeners> listeners_;
 };
 

@@ -1,7 +1,6 @@
 #include "api/auth.h"
 
 #include <fmt/format.h>
-#include <grp.h>
 #include <openssl/crypto.h>
 #include <openssl/sha.h>
 #include <sys/stat.h>
@@ -52,17 +51,17 @@ Auth::Auth(AuthOptions options) : options_(std::move(options)) {
   for (const char* name : {"localhost", "127.0.0.1", "[::1]"}) options_.hosts.emplace_back(name);
 }
 
-Result<Identity> Auth::check(const Request& request) const {
+Result<http::Identity> Auth::check(const Request& request) const {
   if (auto browser = check_browser(request); !browser) return fail(browser.error());
-  if (request.peer.transport == Transport::kUnix) return check_unix(request.peer);
+  if (request.peer.transport == http::Transport::kUnix) return check_unix(request.peer);
   if (auto host = check_host(request); !host) return fail(host.error());
   const std::string path = request.target.substr(0, request.target.find('?'));
   const auto& open = options_.open_paths;
-  if (std::find(open.begin(), open.end(), path) != open.end()) return Identity{"anonymous"};
+  if (std::find(open.begin(), open.end(), path) != open.end()) return http::Identity{"anonymous"};
   return check_token(request);
 }
 
-Result<Identity> Auth::check_unix(const Peer& peer) const {
+Result<http::Identity> Auth::check_unix(const http::Peer& peer) const {
   const bool member = options_.group && (peer.gid == *options_.group ||
                                          std::find(peer.groups.begin(), peer.groups.end(),
                                                    *options_.group) != peer.groups.end());
@@ -71,7 +70,7 @@ Result<Identity> Auth::check_unix(const Peer& peer) const {
                 fmt::format("user {} may not use this daemon", static_cast<int64_t>(peer.uid)),
                 "root and members of the socket's group may");
   }
-  return Identity{fmt::format("uid:{}", peer.uid)};
+  return http::Identity{fmt::format("uid:{}", peer.uid)};
 }
 
 Status Auth::check_host(const Request& request) const {
@@ -99,7 +98,7 @@ Status Auth::check_browser(const Request& request) const {
   return fail(Code::kForbidden, "cross_site", "requests from pages of other sites are refused");
 }
 
-Result<Identity> Auth::check_token(const Request& request) const {
+Result<http::Identity> Auth::check_token(const Request& request) const {
   const auto header = request.headers.get("Authorization");
   constexpr std::string_view kScheme = "bearer ";
   const bool bearer = header && request.headers.count("Authorization") == 1 &&
@@ -111,10 +110,10 @@ Result<Identity> Auth::check_token(const Request& request) const {
   const std::string given = trim(header->substr(kScheme.size()));
   if (const auto id = access::api_token_id(given)) return check_named_token(request, *id, given);
   if (options_.token.empty() || !same_secret(given, options_.token)) return wrong_token();
-  return Identity{"token"};
+  return http::Identity{"token"};
 }
 
-StillAllowed Auth::still_allowed(const Identity& identity) const {
+http::StillAllowed Auth::still_allowed(const http::Identity& identity) const {
   if (!identity.named_token) return {};  // the socket's peer and the daemon's own token stay
   return [this, id = identity.token] {
     const auto token = options_.find_token(id);
@@ -126,8 +125,8 @@ bool Auth::has_expired(const access::ApiToken& token) const {
   return token.expires && options_.clock->now() >= *token.expires;
 }
 
-Result<Identity> Auth::check_named_token(const Request& request, const std::string& id,
-                                         std::string_view text) const {
+Result<http::Identity> Auth::check_named_token(const Request& request, const std::string& id,
+                                               std::string_view text) const {
   const auto token = options_.find_token ? options_.find_token(id) : std::nullopt;
   if (!token || !access::is_text_of(*token, text)) return wrong_token();
   if (has_expired(*token)) {
@@ -141,10 +140,10 @@ Result<Identity> Auth::check_named_token(const Request& request, const std::stri
     return fail(Code::kForbidden, "read_only",
                 fmt::format("the token {} is for reading only", token->name));
   }
-  return Identity{"token:" + token->name, true, id};
+  return http::Identity{"token:" + token->name, true, id};
 }
 
-bool Auth::known_host(std::string_view authority, const Peer& peer) const {
+bool Auth::known_host(std::string_view authority, const http::Peer& peer) const {
   const std::string host = lower(host_of(authority));
   if (!peer.local.empty() && host == peer.local) return true;
   return std::find(options_.hosts.begin(), options_.hosts.end(), host) != options_.hosts.end();
@@ -177,15 +176,6 @@ Result<std::string> load_or_create_token(const fs::path& path) {
                 "remove it to get a new token");
   }
   return token;
-}
-
-std::optional<gid_t> find_group(const std::string& name) {
-  std::array<char, 16384> buffer;
-  group entry{};
-  group* found = nullptr;
-  const int error = getgrnam_r(name.c_str(), &entry, buffer.data(), buffer.size(), &found);
-  if (error != 0 || !found) return std::nullopt;
-  return found->gr_gid;
 }
 
 }  // namespace clusterctl::api

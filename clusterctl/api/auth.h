@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "access/api_token.h"
-#include "api/http.h"
+#include "api/http_types.h"
 #include "base/files.h"
 
 namespace clusterctl::api {
@@ -37,19 +37,19 @@ class Auth {
   explicit Auth(AuthOptions options);
 
   // kUnauthenticated or kForbidden when the request must not be served.
-  Result<Identity> check(const Request& request) const;
+  Result<http::Identity> check(const Request& request) const;
   // For an answer that goes on after the request: asks again whether the token is good.
-  StillAllowed still_allowed(const Identity& identity) const;
+  http::StillAllowed still_allowed(const http::Identity& identity) const;
 
  private:
-  Result<Identity> check_unix(const Peer& peer) const;
+  Result<http::Identity> check_unix(const http::Peer& peer) const;
   Status check_host(const Request& request) const;
   Status check_browser(const Request& request) const;
-  Result<Identity> check_token(const Request& request) const;
-  Result<Identity> check_named_token(const Request& request, const std::string& id,
-                                     std::string_view text) const;
+  Result<http::Identity> check_token(const Request& request) const;
+  Result<http::Identity> check_named_token(const Request& request, const std::string& id,
+                                           std::string_view text) const;
   bool has_expired(const access::ApiToken& token) const;
-  bool known_host(std::string_view authority, const Peer& peer) const;
+  bool known_host(std::string_view authority, const http::Peer& peer) const;
 
   AuthOptions options_;
 };
@@ -57,8 +57,5 @@ class Auth {
 // The token in the file, which is made with mode 0600 if it does not exist. A file that others can
 // read, or that is not the daemon's or root's, is an Error.
 Result<std::string> load_or_create_token(const fs::path& path);
-
-// nullopt: there is no such group.
-std::optional<gid_t> find_group(const std::string& name);
 
 }  // namespace clusterctl::api

@@ -11,15 +11,15 @@ constexpr std::chrono::seconds kAgain{5};  // while there is trouble, which a co
 
 }  // namespace
 
-Result<std::shared_ptr<const TlsServer>> CertificateKeeper::open() {
+Result<std::shared_ptr<const http::TlsServer>> CertificateKeeper::open() {
   auto identity = source_(clock_.now());
   if (!identity) return fail(identity.error());
-  auto tls = TlsServer::make(identity->chain, identity->key);
+  auto tls = http::TlsServer::make(identity->chain, identity->key);
   if (!tls) return fail(tls.error());
   tls_ = std::move(*tls);
   note(identity->trouble);
   take(std::move(*identity));
-  return std::shared_ptr<const TlsServer>(tls_);
+  return std::shared_ptr<const http::TlsServer>(tls_);
 }
 
 void CertificateKeeper::look() {

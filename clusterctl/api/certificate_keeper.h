@@ -12,9 +12,9 @@
 #include <thread>
 
 #include "access/authority.h"
-#include "api/tls.h"
 #include "base/annotations.h"
 #include "base/clock.h"
+#include "http/tls.h"
 
 namespace clusterctl::api {
 
@@ -29,7 +29,7 @@ class CertificateKeeper {
 
   // Before everything else: the first certificate, or why there is none. One that is not valid now
   // is shown all the same: this machine's clock may be wrong.
-  Result<std::shared_ptr<const TlsServer>> open();
+  Result<std::shared_ptr<const http::TlsServer>> open();
   // A thread that looks every minute, and every few seconds while something is wrong.
   void start();
   void stop();
@@ -50,7 +50,7 @@ class CertificateKeeper {
 
   const Source source_;
   const Clock& clock_;
-  std::shared_ptr<TlsServer> tls_;
+  std::shared_ptr<http::TlsServer> tls_;
   access::ServerIdentity current_;
   mutable Mutex report_mutex_;
   std::optional<Error> trouble_ GUARDED_BY(report_mutex_);

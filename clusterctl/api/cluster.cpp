@@ -1,10 +1,10 @@
 // The cluster as a whole.
-#include "api/body.h"
-#include "api/paging.h"
-#include "api/problem.h"
 #include "api/resources.h"
 #include "controller/cluster_views.h"
 #include "controller/views.h"
+#include "http/body.h"
+#include "http/paging.h"
+#include "http/problem.h"
 
 namespace clusterctl::api {
 namespace {
@@ -22,7 +22,7 @@ Json status(const Controller& c, const notify::Notifier* notifier, const About& 
   if (about.problems) {
     for (Problem& p : about.problems()) more.push_back(std::move(p));
   }
-  for (Json& problem : warnings_json(more)) out["problems"].push_back(std::move(problem));
+  for (Json& problem : http::warnings_json(more)) out["problems"].push_back(std::move(problem));
   return out;
 }
 
@@ -36,7 +36,7 @@ Response answer(const fleet::Cluster& cluster, const Controller& c) {
                          {"host_groups", c.catalog().host_group_names()},
                          {"capabilities", c.catalog().capabilities()},
                          {"ssh_public_key", c.settings().ssh_public_key}})
-      .with("ETag", etag(static_cast<int64_t>(cluster.version)));
+      .with("ETag", http::etag(static_cast<int64_t>(cluster.version)));
 }
 
 }  // namespace
@@ -50,17 +50,17 @@ void add_cluster_routes(Router& router, Controller& c, const notify::Notifier* n
   router.get(
       "/v1/notifications",
       [notifier](const Request& r) {
-        return page_of(r, notifier ? notifier->view() : Json{{"receivers", Json::array()}},
-                       "receivers", false);
+        return http::page_of(r, notifier ? notifier->view() : Json{{"receivers", Json::array()}},
+                             "receivers", false);
       },
-      paged());
+      http::paged());
   router.get("/v1/cluster",
              [&c](const Request&) -> Result<Response> { return answer(c.fleet()->cluster, c); });
   router.patch("/v1/cluster",
                [&c](const Request& r) -> Result<Response> {
-                 auto body = json_body(r);
+                 auto body = http::json_body(r);
                  if (!body) return fail(body.error());
-                 const auto versions = if_match(r);
+                 const auto versions = http::if_match(r);
                  if (!versions) return fail(versions.error());
                  const auto dry_run = r.query_bool("dry_run");
                  if (!dry_run) return fail(dry_run.error());
@@ -72,15 +72,17 @@ void add_cluster_routes(Router& router, Controller& c, const notify::Notifier* n
   router.get(
       "/v1/managers",
       [&c](const Request& r) {
-        return page_of(r, controller::managers_view(*c.state(), c.catalog()), "managers", true);
+        return http::page_of(r, controller::managers_view(*c.state(), c.catalog()), "managers",
+                             true);
       },
-      paged());
+      http::paged());
   router.get(
       "/v1/services",
       [&c](const Request& r) {
-        return page_of(r, controller::services_view(*c.state(), c.catalog()), "services", false);
+        return http::page_of(r, controller::services_view(*c.state(), c.catalog()), "services",
+                             false);
       },
-      paged());
+      http::paged());
   router.get("/v1/inventory", [&c](const Request&) -> Result<Response> {
     return Response::json(
         controller::inventory_view(*c.state(), c.catalog(), c.settings().run_defaults.pki_dir));

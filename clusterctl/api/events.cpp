@@ -6,8 +6,8 @@
 #include <memory>
 #include <optional>
 
-#include "api/paging.h"
 #include "api/resources.h"
+#include "http/paging.h"
 
 namespace clusterctl::api {
 namespace {
@@ -21,10 +21,10 @@ constexpr size_t kCached = 8;
 
 // The events after a number as they are sent, for everybody who stands at that number. One for all
 // followers; belongs to the stream thread.
-class EventNews final : public Topic {
+class EventNews final : public http::Topic {
  public:
   struct Page {
-    SharedText text;  // null: there is none
+    http::SharedText text;  // null: there is none
     uint64_t last = 0;
   };
 
@@ -58,11 +58,11 @@ class EventNews final : public Topic {
     std::string text;
     if (page.gap_from != 0) {
       out.last = std::min(page.gap_to, page.last);
-      text += sse_event(fmt::format("{}", out.last), "gap",
-                        dump_json({{"from", page.gap_from}, {"to", page.gap_to}}));
+      text += http::sse_event(fmt::format("{}", out.last), "gap",
+                              dump_json({{"from", page.gap_from}, {"to", page.gap_to}}));
     }
     for (const controller::Event& e : page.events) {
-      text += sse_event(fmt::format("{}", e.seq), "event", dump_json(controller::to_json(e)));
+      text += http::sse_event(fmt::format("{}", e.seq), "event", dump_json(controller::to_json(e)));
       out.last = e.seq;
       if (text.size() >= kPageBytes) break;
     }
@@ -75,15 +75,15 @@ class EventNews final : public Topic {
   std::deque<std::pair<uint64_t, Page>> cached_;
 };
 
-class FleetEvents final : public StreamSource {
+class FleetEvents final : public http::StreamSource {
  public:
   FleetEvents(std::shared_ptr<EventNews> news, uint64_t since)
       : news_(std::move(news)), since_(since) {}
 
-  StreamStep next() override {
+  http::StreamStep next() override {
     EventNews::Page page = news_->after(since_);
     since_ = page.last;
-    return page.text ? StreamStep::data(std::move(page.text)) : StreamStep::idle(news_);
+    return page.text ? http::StreamStep::data(std::move(page.text)) : http::StreamStep::idle(news_);
   }
 
  private:
@@ -123,7 +123,7 @@ Result<Response> events(Controller& c, const std::shared_ptr<EventNews>& news, c
   }
   if (*follow)
     return Response::sse(std::make_unique<FleetEvents>(news, static_cast<uint64_t>(since)));
-  const auto asked = read_page(r, 1000, 10000);
+  const auto asked = http::read_page(r, 1000, 10000);
   if (!asked) return fail(asked.error());
   const auto page = c.events().since(static_cast<uint64_t>(since), asked->limit);
   Json out{{"events", Json::array()}, {"last", page.last}};
@@ -140,7 +140,7 @@ void add_event_routes(Router& router, Controller& c) {
   const auto news = std::make_shared<EventNews>(c.events());
   router.get(
       "/v1/events", [&c, news](const Request& r) { return events(c, news, r); },
-      paged({"since", "follow"}));
+      http::paged({"since", "follow"}));
 }
 
 }  // namespace clusterctl::api

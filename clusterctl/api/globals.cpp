@@ -1,9 +1,9 @@
 #include <algorithm>
 
-#include "api/body.h"
-#include "api/problem.h"
 #include "api/resources.h"
 #include "fleet/conditions.h"
+#include "http/body.h"
+#include "http/problem.h"
 
 namespace clusterctl::api {
 namespace {
@@ -19,19 +19,19 @@ Response answer(const Controller& c, const std::vector<Problem>& warnings = {}) 
   return Response::json({{"vars", now->fleet->globals},
                          {"revision", now->globals_revision},
                          {"drifted", drifted},
-                         {"warnings", warnings_json(warnings)}})
-      .with("ETag", etag(static_cast<int64_t>(now->globals_revision)));
+                         {"warnings", http::warnings_json(warnings)}})
+      .with("ETag", http::etag(static_cast<int64_t>(now->globals_revision)));
 }
 
 Result<Response> change(Controller& c, const Request& r, bool merge) {
-  auto body = json_body(r);
+  auto body = http::json_body(r);
   if (!body) return fail(body.error());
   if (auto ok = check_keys(*body, {"vars"}, "the request"); !ok) return fail(ok.error());
   if (!body->contains("vars")) {
     return fail(Code::kInvalid, "no_vars", "the request has no \"vars\"",
                 R"(send {"vars": {…}}; nothing was changed)");
   }
-  const auto versions = if_match(r);
+  const auto versions = http::if_match(r);
   if (!versions) return fail(versions.error());
   auto warnings = c.set_globals((*body)["vars"], merge, *versions, {r.identity.name});
   if (!warnings) return fail(warnings.error());

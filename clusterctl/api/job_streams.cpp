@@ -53,36 +53,36 @@ struct StreamRequest {
 };
 
 // Walks over the runs of a job in order. Subclasses say what a file's new content becomes.
-class RunWalker : public StreamSource {
+class RunWalker : public http::StreamSource {
  public:
   explicit RunWalker(StreamRequest request) : r_(std::move(request)) {}
 
-  StreamStep next() override {
+  http::StreamStep next() override {
     if (!tail_) tail_ = r_.tails->get(r_.job, r_.file);
     for (;;) {
       const auto job = tail_->job();
-      if (!job) return StreamStep::end();
+      if (!job) return http::StreamStep::end();
       const job::StageStatus* stage = find_stage(*job);
       if (!stage) {
-        if (!r_.follow) return StreamStep::end();
+        if (!r_.follow) return http::StreamStep::end();
         if (std::string text = standing(*job); !text.empty())
-          return StreamStep::data(std::move(text));
-        if (!job::is_final(job->state)) return StreamStep::idle(tail_);
-        return StreamStep::end(end_text(*job));
+          return http::StreamStep::data(std::move(text));
+        if (!job::is_final(job->state)) return http::StreamStep::idle(tail_);
+        return http::StreamStep::end(end_text(*job));
       }
       if (run_ != stage->run) enter(*stage);
       if (!announced_) {
         announced_ = true;
         if (std::string text = announce(*stage, *job); !text.empty())
-          return StreamStep::data(std::move(text));
+          return http::StreamStep::data(std::move(text));
       }
       const bool finished = job::is_final(stage->state);
       if (const auto chunk = next_chunk(*stage, finished)) {
         at_ = *chunk;
-        if (chunk->text) return StreamStep::data(chunk->text);
+        if (chunk->text) return http::StreamStep::data(chunk->text);
         continue;  // all of it lies before the cursor
       }
-      if (!finished && r_.follow) return StreamStep::idle(tail_);
+      if (!finished && r_.follow) return http::StreamStep::idle(tail_);
       done_ = true;
     }
   }
@@ -141,13 +141,14 @@ class RunWalker : public StreamSource {
   bool done_ = false, announced_ = false;
 };
 
-SharedText shared(std::string text) {
+http::SharedText shared(std::string text) {
   return text.empty() ? nullptr : std::make_shared<const std::string>(std::move(text));
 }
 
 // The id lets a browser's event source, which connects again after every end, be told to stop.
 std::string end_message(const job::Job& job) {
-  return sse_event(kEndId, "end", dump_json({{"state", to_word(job.state)}, {"error", job.error}}));
+  return http::sse_event(kEndId, "end",
+                         dump_json({{"state", to_word(job.state)}, {"error", job.error}}));
 }
 
 // The text as it was printed, for `GET …/log` without follow.
@@ -189,7 +190,8 @@ class FollowedLog final : public RunWalker {
     Json data{{"run", stage.run}, {"text", lines}};
     // A piece of a line that is longer than a message.
     if (lines.back() != '\n' && lines.size() + 3 >= kLongestText) data["partial"] = true;
-    return {shared(sse_event(fmt::format("{}:{}", stage.run, end), "log", dump_json(data))), 0, 0};
+    return {shared(http::sse_event(fmt::format("{}:{}", stage.run, end), "log", dump_json(data))),
+            0, 0};
   }
   uint64_t skip_to(uint64_t position) override { return position; }
   std::string end_text(const job::Job& job) override { return end_message(job); }
@@ -202,15 +204,15 @@ std::string stage_message(const job::StageStatus& stage, const job::Job& job) {
   for (const std::string& id : stage.nodes) {
     if (const auto name = names.find(id); name != names.end()) nodes.push_back(name->second);
   }
-  return sse_event("", "stage",
-                   dump_json({{"name", stage.def.name},
-                              {"run", stage.run},
-                              {"state", to_word(stage.state)},
-                              {"nodes", nodes}}));
+  return http::sse_event("", "stage",
+                         dump_json({{"name", stage.def.name},
+                                    {"run", stage.run},
+                                    {"state", to_word(stage.state)},
+                                    {"nodes", nodes}}));
 }
 
 std::string state_message(job::State state) {
-  return sse_event("", "state", dump_json({{"state", to_word(state)}}));
+  return http::sse_event("", "state", dump_json({{"state", to_word(state)}}));
 }
 
 // Task events with `run` and `stage` added: one JSON a line, or as SSE.
@@ -245,8 +247,9 @@ class TaskEvents final : public RunWalker {
       if (!event || !event->is_object()) continue;
       (*event)["run"] = stage.run;
       (*event)["stage"] = stage.def.name;
-      out += sse_ ? sse_event(fmt::format("{}:{}", stage.run, number), "task", dump_json(*event))
-                  : dump_json(*event) + "\n";
+      out +=
+          sse_ ? http::sse_event(fmt::format("{}:{}", stage.run, number), "task", dump_json(*event))
+               : dump_json(*event) + "\n";
     }
     return {shared(std::move(out)), 0, number};
   }

@@ -9,19 +9,19 @@
 #include <string>
 #include <utility>
 
-#include "api/http.h"
+#include "api/http_types.h"
 #include "controller/controller.h"
 
 namespace clusterctl::api {
 
 // What is sent for the lines that begin at an offset.
 struct Chunk {
-  SharedText text;      // null: the lines give nothing to send
-  uint64_t offset = 0;  // where the next one begins
-  uint64_t line = 0;    // number of its last line
+  http::SharedText text;  // null: the lines give nothing to send
+  uint64_t offset = 0;    // where the next one begins
+  uint64_t line = 0;      // number of its last line
 };
 
-class JobTail final : public Topic {
+class JobTail final : public http::Topic {
  public:
   JobTail(const controller::Controller& controller, std::string job, std::string file)
       : c_(controller), job_(std::move(job)), file_(std::move(file)) {}

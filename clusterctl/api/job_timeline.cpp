@@ -2,9 +2,9 @@
 
 #include <memory>
 
-#include "api/problem.h"
 #include "api/resources.h"
 #include "controller/log_keeper.h"
+#include "http/problem.h"
 #include "job/timeline.h"
 
 namespace clusterctl::api {
@@ -18,9 +18,9 @@ std::optional<Response> log_expired(const controller::Controller& c, const std::
       fmt::format("the log of job {} is no longer kept", (*job)->id),
       "logs.keep_jobs, logs.keep_days and logs.max_bytes of the daemon say how long it is",
       {}};
-  Response response = problem_response(error);
+  Response response = http::problem_response(error);
   response.status = 410;
-  response.body = dump_json(problem_json(error, response.status)) + "\n";
+  response.body = dump_json(http::problem_json(error, response.status)) + "\n";
   return response;
 }
 

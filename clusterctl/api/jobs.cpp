@@ -2,11 +2,11 @@
 
 #include <algorithm>
 
-#include "api/body.h"
-#include "api/paging.h"
 #include "api/resources.h"
 #include "base/strings.h"
 #include "controller/resumable.h"
+#include "http/body.h"
+#include "http/paging.h"
 #include "job/job_json.h"
 #include "plan/kinds.h"
 
@@ -25,13 +25,14 @@ std::optional<job::Conflict> waiting_of(const job::Job& job,
 Response answer(const job::Job& job, const Controller& c, int status = 200) {
   const auto now = c.state();
   return Response::json(Resumable(*now).view(job, waiting_of(job, c.waiting(*now))), status)
-      .with("ETag", etag(static_cast<int64_t>(job.resource_version)));
+      .with("ETag", http::etag(static_cast<int64_t>(job.resource_version)));
 }
 
 // Of a request that makes a job, or lets one go on.
 Response accepted_answer(const controller::Accepted& accepted, const Controller& c) {
-  return replayed(accepted.repeated,
-                  answer(*accepted.job, c, 202).with("Location", "/v1/jobs/" + accepted.job->id));
+  return http::replayed(
+      accepted.repeated,
+      answer(*accepted.job, c, 202).with("Location", "/v1/jobs/" + accepted.job->id));
 }
 
 Status known(const std::string& word, const std::vector<std::string>& words,
@@ -43,7 +44,7 @@ Status known(const std::string& word, const std::vector<std::string>& words,
 }
 
 Result<Response> list(const Controller& c, const Request& request) {
-  const auto page = read_page_by_id(request, 100, 1000);
+  const auto page = http::read_page_by_id(request, 100, 1000);
   if (!page) return fail(page.error());
   const std::string state = request.query_string("state"), kind = request.query_string("kind");
   const std::string node_ref = request.query_string("node");
@@ -76,11 +77,11 @@ Result<Response> list(const Controller& c, const Request& request) {
 }
 
 Result<Response> create_job(Controller& c, const Request& request) {
-  auto body = json_body(request);
+  auto body = http::json_body(request);
   if (!body) return fail(body.error());
-  const auto key = idempotency_key(request);
+  const auto key = http::idempotency_key(request);
   if (!key) return fail(key.error());
-  const auto versions = if_match(request);
+  const auto versions = http::if_match(request);
   if (!versions) return fail(versions.error());
   auto accepted = c.create_job(*body, request.identity.name, key->value_or(""), *versions);
   if (!accepted) return fail(accepted.error());
@@ -89,7 +90,7 @@ Result<Response> create_job(Controller& c, const Request& request) {
 }
 
 Result<Response> cancel(Controller& c, const Request& request) {
-  auto body = json_body(request, true);
+  auto body = http::json_body(request, true);
   if (!body) return fail(body.error());
   if (auto ok = check_keys(*body, {"now"}, "a cancel request"); !ok) return fail(ok.error());
   const auto now = get_bool(*body, "now");
@@ -100,7 +101,7 @@ Result<Response> cancel(Controller& c, const Request& request) {
 }
 
 Result<Response> pause(Controller& c, const Request& request) {
-  auto body = json_body(request, true);
+  auto body = http::json_body(request, true);
   if (!body) return fail(body.error());
   if (auto ok = check_keys(*body, {}, "a pause request"); !ok) return fail(ok.error());
   auto job = c.pause_job(request.param("id"));
@@ -115,7 +116,7 @@ Result<Response> continued(Controller& c, const Request& request, const Json& bo
   const auto limits = plan::parse_limits(body);
   if (!limits) return fail(limits.error());
   what.limits = *limits;
-  const auto key = idempotency_key(request);
+  const auto key = http::idempotency_key(request);
   if (!key) return fail(key.error());
   auto accepted =
       c.continue_job(request.param("id"), what, *dry_run, request.identity.name, key->value_or(""));
@@ -126,7 +127,7 @@ Result<Response> continued(Controller& c, const Request& request, const Json& bo
 
 // A pause is taken back; of a job that ended badly a new one goes on.
 Result<Response> resume(Controller& c, const Request& request) {
-  auto body = json_body(request, true);
+  auto body = http::json_body(request, true);
   if (!body) return fail(body.error());
   if (auto ok = check_keys(*body, {"dry_run", "timeout", "silence_timeout"}, "a resume request");
       !ok)
@@ -137,7 +138,7 @@ Result<Response> resume(Controller& c, const Request& request) {
 }
 
 Result<Response> retry(Controller& c, const Request& request) {
-  auto body = json_body(request, true);
+  auto body = http::json_body(request, true);
   if (!body) return fail(body.error());
   if (auto ok = check_keys(*body, {"failed", "untouched", "dry_run", "timeout", "silence_timeout"},
                            "a retry request");
@@ -156,7 +157,8 @@ Result<Response> retry(Controller& c, const Request& request) {
 
 void add_job_routes(Router& router, Controller& c) {
   router.get(
-      "/v1/jobs", [&c](const Request& r) { return list(c, r); }, paged({"state", "kind", "node"}));
+      "/v1/jobs", [&c](const Request& r) { return list(c, r); },
+      http::paged({"state", "kind", "node"}));
   router.post_once("/v1/jobs", [&c](const Request& r) { return create_job(c, r); });
   router.get("/v1/jobs/{id}", [&c](const Request& r) -> Result<Response> {
     const auto job = c.find_job(r.param("id"));

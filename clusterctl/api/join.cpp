@@ -3,11 +3,11 @@
 
 #include <memory>
 
-#include "api/body.h"
-#include "api/paging.h"
-#include "api/rate_limit.h"
 #include "api/resources.h"
 #include "fleet/words.h"
+#include "http/body.h"
+#include "http/paging.h"
+#include "http/rate_limit.h"
 
 namespace clusterctl::api {
 namespace {
@@ -19,20 +19,21 @@ constexpr size_t kMaxAnnouncement = 32 << 10;
 constexpr int kBurst = 30;
 constexpr std::chrono::milliseconds kInterval{1000};
 
-Status admit_stranger(RateLimit& limit, const Request& r) {
-  if (r.peer.transport != Transport::kTcp || limit.admit(address_without_port(r.peer.address)))
+Status admit_stranger(http::RateLimit& limit, const Request& r) {
+  if (r.peer.transport != http::Transport::kTcp ||
+      limit.admit(http::address_without_port(r.peer.address)))
     return {};
   return fail(Code::kTooMany, "too_many", "too many requests from this address",
               "wait as long as Retry-After says, and try again");
 }
 
 // The body of a request without a token is bounded before it is read.
-Result<Json> stranger_body(RateLimit& limit, const Request& r) {
+Result<Json> stranger_body(http::RateLimit& limit, const Request& r) {
   if (auto ok = admit_stranger(limit, r); !ok) return fail(ok.error());
   if (r.body.size() > kMaxAnnouncement)
     return fail(Code::kTooLarge, "too_large",
                 fmt::format("the body is larger than {} bytes", kMaxAnnouncement));
-  return json_body(r);
+  return http::json_body(r);
 }
 
 // What an operator does with it now; empty: nothing.
@@ -44,7 +45,7 @@ std::string next_for(const fleet::Node& node) {
   return fmt::format("clusterctl node commission {}{}", node.name, group);
 }
 
-Result<Response> take_join(Controller& c, RateLimit& limit, const Request& r) {
+Result<Response> take_join(Controller& c, http::RateLimit& limit, const Request& r) {
   const auto body = stranger_body(limit, r);
   if (!body) return fail(body.error());
   const auto joined = c.join_machine(*body);
@@ -65,7 +66,7 @@ Result<Response> take_join(Controller& c, RateLimit& limit, const Request& r) {
   return Response::json(out);
 }
 
-Result<Response> take_leave(Controller& c, RateLimit& limit, const Request& r) {
+Result<Response> take_leave(Controller& c, http::RateLimit& limit, const Request& r) {
   const auto body = stranger_body(limit, r);
   if (!body) return fail(body.error());
   const auto left = c.leave_machine(*body);
@@ -80,7 +81,7 @@ Json shown_token(const Controller& c, const controller::JoinToken& token) {
 }  // namespace
 
 void add_join_routes(Router& router, Controller& c, const PackageOffer& packages) {
-  const auto limit = std::make_shared<RateLimit>(kBurst, kInterval);
+  const auto limit = std::make_shared<http::RateLimit>(kBurst, kInterval);
   router.post("/v1/join", [&c, limit](const Request& r) { return take_join(c, *limit, r); });
   router.post("/v1/join/leave", [&c, limit](const Request& r) { return take_leave(c, *limit, r); });
   router.get("/v1/join/install",
@@ -97,12 +98,12 @@ void add_join_routes(Router& router, Controller& c, const PackageOffer& packages
         Json tokens = Json::array();
         const auto now = c.state();
         for (const auto& [id, token] : now->join_tokens) tokens.push_back(shown_token(c, token));
-        return page_of(r, {{"tokens", std::move(tokens)}}, "tokens", true, "id");
+        return http::page_of(r, {{"tokens", std::move(tokens)}}, "tokens", true, "id");
       },
-      paged());
+      http::paged());
   router.post("/v1/join-tokens", [&c, packages](const Request& r) -> Result<Response> {
     if (auto ok = may_manage_tokens(r); !ok) return fail(ok.error());
-    auto body = json_body(r, true);
+    auto body = http::json_body(r, true);
     if (!body) return fail(body.error());
     const auto made = c.create_join_token(*body, {r.identity.name});
     if (!made) return fail(made.error());
@@ -113,7 +114,7 @@ void add_join_routes(Router& router, Controller& c, const PackageOffer& packages
   });
   router.del("/v1/join-tokens/{id}", [&c](const Request& r) -> Result<Response> {
     if (auto ok = may_manage_tokens(r); !ok) return fail(ok.error());
-    if (auto ok = no_body(r); !ok) return fail(ok.error());
+    if (auto ok = http::no_body(r); !ok) return fail(ok.error());
     const auto token = c.revoke_join_token(r.param("id"), {r.identity.name});
     if (!token) return fail(token.error());
     return Response::json(shown_token(c, *token));

@@ -32,16 +32,16 @@ std::map<std::string, fs::path> packages_in(const fs::path& folder) {
 }
 
 // Sends a file piece by piece, so that slow clients cost no memory.
-class PackageStream final : public StreamSource {
+class PackageStream final : public http::StreamSource {
  public:
   explicit PackageStream(Fd file) : file_(std::move(file)) {}
 
-  StreamStep next() override {
+  http::StreamStep next() override {
     std::string piece(64 << 10, '\0');
     const ssize_t size = ::read(file_.get(), piece.data(), piece.size());
-    if (size <= 0) return StreamStep::end();
+    if (size <= 0) return http::StreamStep::end();
     piece.resize(static_cast<size_t>(size));
-    return StreamStep::data(std::move(piece));
+    return http::StreamStep::data(std::move(piece));
   }
 
  private:

@@ -5,7 +5,7 @@
 #include <functional>
 #include <string>
 
-#include "api/http.h"
+#include "api/http_types.h"
 #include "base/files.h"
 
 namespace clusterctl::api {

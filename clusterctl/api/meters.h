@@ -7,7 +7,7 @@
 #include <string>
 #include <tuple>
 
-#include "api/http.h"
+#include "api/http_types.h"
 #include "base/annotations.h"
 #include "base/histogram.h"
 

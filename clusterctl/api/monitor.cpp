@@ -1,7 +1,7 @@
 // What monitors tell, and what the operator says about the machine behind a node.
-#include "api/body.h"
 #include "api/node_texts.h"
 #include "api/resources.h"
+#include "http/body.h"
 
 namespace clusterctl::api {
 namespace {
@@ -9,7 +9,7 @@ namespace {
 using controller::Controller;
 
 Result<Response> take_event(Controller& c, const Request& request) {
-  auto body = json_body(request);
+  auto body = http::json_body(request);
   if (!body) return fail(body.error());
   const auto seen = c.monitor_event(*body);
   if (!seen) return fail(seen.error());
@@ -30,8 +30,8 @@ void add_monitor_routes(Router& router, Controller& c) {
   router.post("/v1/monitor/event", [&c](const Request& r) { return take_event(c, r); });
   router.post("/v1/nodes/{n}/confirm-hardware",
               [&c](const Request& r) -> Result<Response> {
-                if (auto ok = no_body(r); !ok) return fail(ok.error());
-                const auto versions = if_match(r);
+                if (auto ok = http::no_body(r); !ok) return fail(ok.error());
+                const auto versions = http::if_match(r);
                 if (!versions) return fail(versions.error());
                 const auto dry_run = r.query_bool("dry_run");
                 if (!dry_run) return fail(dry_run.error());
@@ -42,9 +42,9 @@ void add_monitor_routes(Router& router, Controller& c) {
               {"dry_run"});
   router.post("/v1/nodes/{n}/rename",
               [&c](const Request& r) -> Result<Response> {
-                auto body = json_body(r);
+                auto body = http::json_body(r);
                 if (!body) return fail(body.error());
-                const auto versions = if_match(r);
+                const auto versions = http::if_match(r);
                 if (!versions) return fail(versions.error());
                 const auto dry_run = r.query_bool("dry_run");
                 if (!dry_run) return fail(dry_run.error());

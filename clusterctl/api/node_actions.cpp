@@ -2,11 +2,11 @@
 
 #include <fmt/format.h>
 
-#include "api/body.h"
-#include "api/paging.h"
 #include "api/resources.h"
 #include "base/strings.h"
 #include "fleet/problems.h"
+#include "http/body.h"
+#include "http/paging.h"
 
 namespace clusterctl::api {
 namespace {
@@ -27,12 +27,12 @@ Result<std::string> read_reason(const Json& body) {
 // A body with these fields of spec and a reason, made into a patch.
 Result<Response> patch(Controller& c, const Request& r, const std::vector<std::string>& fields,
                        std::string_view what, Json spec) {
-  auto body = json_body(r, true);
+  auto body = http::json_body(r, true);
   if (!body) return fail(body.error());
   std::vector<std::string> keys = fields;
   keys.emplace_back("reason");
   if (auto ok = check_keys(*body, keys, what); !ok) return fail(ok.error());
-  const auto versions = if_match(r);
+  const auto versions = http::if_match(r);
   if (!versions) return fail(versions.error());
   auto reason = read_reason(*body);
   if (!reason) return fail(reason.error());
@@ -51,9 +51,9 @@ Result<Response> patch(Controller& c, const Request& r, const std::vector<std::s
 }
 
 Result<Response> history(const Controller& c, const Request& r) {
-  const auto page = read_page(r, controller::kHistoryKept, controller::kHistoryKept);
+  const auto page = http::read_page(r, controller::kHistoryKept, controller::kHistoryKept);
   if (!page) return fail(page.error());
-  const auto after = number_cursor(*page);
+  const auto after = http::number_cursor(*page);
   if (!after) return fail(after.error());
   const auto now = c.state();
   const auto node = now->fleet->find(r.param("n"));
@@ -87,7 +87,8 @@ void add_node_action_routes(Router& router, Controller& c) {
   router.post("/v1/nodes/{n}/forget-hostkey", [&c](const Request& r) {
     return patch(c, r, {}, "a forget-hostkey request", {{"ssh", {{"host_key", ""}}}});
   });
-  router.get("/v1/nodes/{n}/history", [&c](const Request& r) { return history(c, r); }, paged());
+  router.get(
+      "/v1/nodes/{n}/history", [&c](const Request& r) { return history(c, r); }, http::paged());
 }
 
 }  // namespace clusterctl::api

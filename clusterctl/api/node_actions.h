@@ -2,7 +2,7 @@
 // history. Called by add_node_routes.
 #pragma once
 
-#include "api/router.h"
+#include "api/http_types.h"
 #include "controller/controller.h"
 
 namespace clusterctl::api {

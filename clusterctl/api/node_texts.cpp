@@ -6,7 +6,7 @@
 
 namespace clusterctl::api {
 
-SharedText NodeTexts::all(const std::shared_ptr<const fleet::Snapshot>& fleet) {
+http::SharedText NodeTexts::all(const std::shared_ptr<const fleet::Snapshot>& fleet) {
   const MutexLock lock(mutex_);
   if (fleet == fleet_) return all_;
   std::erase_if(known_, [&](const auto& entry) { return !fleet->nodes.count(entry.first); });
@@ -15,12 +15,14 @@ SharedText NodeTexts::all(const std::shared_ptr<const fleet::Snapshot>& fleet) {
   return all_;
 }
 
-SharedText NodeTexts::list(const std::vector<const fleet::Node*>& nodes, const std::string& next) {
+http::SharedText NodeTexts::list(const std::vector<const fleet::Node*>& nodes,
+                                 const std::string& next) {
   const MutexLock lock(mutex_);
   return join(nodes, next);
 }
 
-SharedText NodeTexts::join(const std::vector<const fleet::Node*>& nodes, const std::string& next) {
+http::SharedText NodeTexts::join(const std::vector<const fleet::Node*>& nodes,
+                                 const std::string& next) {
   std::vector<const std::string*> texts;
   texts.reserve(nodes.size());
   size_t size = next.size() + 64;

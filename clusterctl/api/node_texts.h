@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "api/out_queue.h"
 #include "base/annotations.h"
 #include "fleet/snapshot.h"
+#include "http/out_queue.h"
 
 namespace clusterctl::api {
 
@@ -21,9 +21,9 @@ class NodeTexts {
   explicit NodeTexts(Render render) : render_(std::move(render)) {}
 
   // {"nodes": [every node, by name]}
-  SharedText all(const std::shared_ptr<const fleet::Snapshot>& fleet) EXCLUDES(mutex_);
+  http::SharedText all(const std::shared_ptr<const fleet::Snapshot>& fleet) EXCLUDES(mutex_);
   // {"nodes": [these, in this order], "next"?: next}
-  SharedText list(const std::vector<const fleet::Node*>& nodes, const std::string& next)
+  http::SharedText list(const std::vector<const fleet::Node*>& nodes, const std::string& next)
       EXCLUDES(mutex_);
 
  private:
@@ -32,14 +32,14 @@ class NodeTexts {
     std::string text;
   };
   const std::string& text_of(const fleet::Node& node) REQUIRES(mutex_);
-  SharedText join(const std::vector<const fleet::Node*>& nodes, const std::string& next)
+  http::SharedText join(const std::vector<const fleet::Node*>& nodes, const std::string& next)
       REQUIRES(mutex_);
 
   const Render render_;
   Mutex mutex_;
   std::map<std::string, Known> known_ GUARDED_BY(mutex_);  // by id
   std::shared_ptr<const fleet::Snapshot> fleet_ GUARDED_BY(mutex_);
-  SharedText all_ GUARDED_BY(mutex_);  // of fleet_
+  http::SharedText all_ GUARDED_BY(mutex_);  // of fleet_
 };
 
 }  // namespace clusterctl::api

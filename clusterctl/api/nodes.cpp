@@ -2,16 +2,16 @@
 
 #include <algorithm>
 
-#include "api/body.h"
 #include "api/node_actions.h"
 #include "api/node_texts.h"
-#include "api/paging.h"
-#include "api/problem.h"
 #include "api/resources.h"
 #include "base/strings.h"
 #include "fleet/node_json.h"
 #include "fleet/selector.h"
 #include "fleet/words.h"
+#include "http/body.h"
+#include "http/paging.h"
+#include "http/problem.h"
 #include "plan/plan.h"
 
 namespace clusterctl::api {
@@ -74,7 +74,7 @@ struct Filter {
 Result<Response> list(const Controller& c, NodeTexts& texts, const Request& request) {
   const auto filter = Filter::read(request);
   if (!filter) return fail(filter.error());
-  const auto page = read_page(request, 10000, 10000);
+  const auto page = http::read_page(request, 10000, 10000);
   if (!page) return fail(page.error());
   const auto fleet = c.fleet();
   const bool whole = !filter->any && page->after.empty() && fleet->nodes.size() <= page->limit;
@@ -99,16 +99,16 @@ Response changed_answer(const fleet::Node& node, const Controller& c, const Json
   const Json spec = get_object(body, "spec").value_or(Json::object());
   const auto warnings = c.warnings_of(get_object(spec, "vars").value_or(Json::object()));
   Json out = view(node, c.catalog());
-  if (!warnings.empty()) out["warnings"] = warnings_json(warnings);
+  if (!warnings.empty()) out["warnings"] = http::warnings_json(warnings);
   return Response::json(out, status)
-      .with("ETag", etag(static_cast<int64_t>(node.resource_version)));
+      .with("ETag", http::etag(static_cast<int64_t>(node.resource_version)));
 }
 
 }  // namespace
 
 Response node_answer(const fleet::Node& node, const Controller& c) {
   return Response::json(view(node, c.catalog()))
-      .with("ETag", etag(static_cast<int64_t>(node.resource_version)));
+      .with("ETag", http::etag(static_cast<int64_t>(node.resource_version)));
 }
 
 void add_node_routes(Router& router, Controller& c) {
@@ -116,17 +116,18 @@ void add_node_routes(Router& router, Controller& c) {
       [&c](const fleet::Node& node) { return dump_json(view(node, c.catalog())); });
   router.get(
       "/v1/nodes", [&c, texts](const Request& r) { return list(c, *texts, r); },
-      paged({"lifecycle", "host_group", "presence", "capability", "selector"}));
+      http::paged({"lifecycle", "host_group", "presence", "capability", "selector"}));
   router.post_once("/v1/nodes", [&c](const Request& r) -> Result<Response> {
-    auto body = json_body(r);
+    auto body = http::json_body(r);
     if (!body) return fail(body.error());
-    const auto key = idempotency_key(r);
+    const auto key = http::idempotency_key(r);
     if (!key) return fail(key.error());
     controller::Idempotency idempotency{key->value_or("")};
     auto node = c.add_node(*body, {r.identity.name}, &idempotency);
     if (!node) return fail(node.error());
-    return replayed(idempotency.repeated,
-                    changed_answer(*node, c, *body, 201).with("Location", "/v1/nodes/" + node->id));
+    return http::replayed(
+        idempotency.repeated,
+        changed_answer(*node, c, *body, 201).with("Location", "/v1/nodes/" + node->id));
   });
   router.get("/v1/nodes/{n}", [&c](const Request& r) -> Result<Response> {
     const auto fleet = c.fleet();
@@ -135,17 +136,17 @@ void add_node_routes(Router& router, Controller& c) {
     return node_answer(**node, c);
   });
   router.patch("/v1/nodes/{n}", [&c](const Request& r) -> Result<Response> {
-    auto body = json_body(r);
+    auto body = http::json_body(r);
     if (!body) return fail(body.error());
-    const auto versions = if_match(r);
+    const auto versions = http::if_match(r);
     if (!versions) return fail(versions.error());
     auto node = c.patch_node(r.param("n"), *body, *versions, {r.identity.name});
     if (!node) return fail(node.error());
     return changed_answer(*node, c, *body, 200);
   });
   router.del("/v1/nodes/{n}", [&c](const Request& r) -> Result<Response> {
-    if (auto ok = no_body(r); !ok) return fail(ok.error());
-    const auto versions = if_match(r);
+    if (auto ok = http::no_body(r); !ok) return fail(ok.error());
+    const auto versions = http::if_match(r);
     if (!versions) return fail(versions.error());
     if (auto done = c.remove_node(r.param("n"), *versions, {r.identity.name}); !done)
       return fail(done.error());

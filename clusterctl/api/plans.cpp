@@ -1,7 +1,7 @@
-#include "api/body.h"
-#include "api/paging.h"
 #include "api/resources.h"
 #include "base/time.h"
+#include "http/body.h"
+#include "http/paging.h"
 #include "job/job_json.h"
 
 namespace clusterctl::api {
@@ -24,24 +24,24 @@ Json view(const StoredPlan& p) {
 }
 
 Result<Response> create_plan(Controller& c, const Request& request) {
-  auto body = json_body(request);
+  auto body = http::json_body(request);
   if (!body) return fail(body.error());
-  const auto key = idempotency_key(request);
+  const auto key = http::idempotency_key(request);
   if (!key) return fail(key.error());
   controller::Idempotency idempotency{key->value_or("")};
   auto plan = c.create_plan(*body, request.identity.name, &idempotency);
   if (!plan) return fail(plan.error());
   if (!plan->contains("id")) return Response::json(*plan);
-  return replayed(idempotency.repeated,
-                  Response::json(*plan, 201)
-                      .with("Location", "/v1/plans/" + plan->at("id").get<std::string>()));
+  return http::replayed(idempotency.repeated,
+                        Response::json(*plan, 201)
+                            .with("Location", "/v1/plans/" + plan->at("id").get<std::string>()));
 }
 
 Result<Response> apply(Controller& c, const Request& request) {
-  auto body = json_body(request, true);
+  auto body = http::json_body(request, true);
   if (!body) return fail(body.error());
   if (auto ok = check_keys(*body, {}, "an apply request"); !ok) return fail(ok.error());
-  const auto key = idempotency_key(request);
+  const auto key = http::idempotency_key(request);
   if (!key) return fail(key.error());
   auto applied = c.apply_plan(request.param("id"), request.identity.name, key->value_or(""));
   if (!applied) return fail(applied.error());
@@ -56,16 +56,16 @@ Result<Response> apply(Controller& c, const Request& request) {
                                 w == waiting.end() ? std::nullopt : std::optional(w->second)));
   }
   const uint64_t revision = now->revisions.empty() ? 0 : now->revisions.rbegin()->first;
-  return replayed(
+  return http::replayed(
       applied->repeated && key->has_value(),
       Response::json({{"plan", applied->id}, {"jobs", std::move(jobs)}, {"revision", revision}},
                      applied->jobs.empty() ? 200 : 202));
 }
 
 Result<Response> revisions(const Controller& c, const Request& request) {
-  const auto page = read_page(request, 200, 1000);
+  const auto page = http::read_page(request, 200, 1000);
   if (!page) return fail(page.error());
-  const auto after = number_cursor(*page);
+  const auto after = http::number_cursor(*page);
   if (!after) return fail(after.error());
   const auto now = c.state();
   const bool none = now->revisions.empty();
@@ -81,7 +81,7 @@ Result<Response> revisions(const Controller& c, const Request& request) {
 }
 
 Result<Response> plans(const Controller& c, const Request& request) {
-  const auto page = read_page_by_id(request, 100, 1000);
+  const auto page = http::read_page_by_id(request, 100, 1000);
   if (!page) return fail(page.error());
   const auto now = c.state();
   Json out{{"plans", Json::array()}};
@@ -97,14 +97,14 @@ Result<Response> plans(const Controller& c, const Request& request) {
 
 void add_plan_routes(Router& router, Controller& c) {
   router.post_once("/v1/plans", [&c](const Request& r) { return create_plan(c, r); });
-  router.get("/v1/plans", [&c](const Request& r) { return plans(c, r); }, paged());
+  router.get("/v1/plans", [&c](const Request& r) { return plans(c, r); }, http::paged());
   router.get("/v1/plans/{id}", [&c](const Request& r) -> Result<Response> {
     const auto plan = c.find_plan(r.param("id"));
     if (!plan) return fail(plan.error());
     return Response::json(view(**plan));
   });
   router.post_once("/v1/plans/{id}/apply", [&c](const Request& r) { return apply(c, r); });
-  router.get("/v1/revisions", [&c](const Request& r) { return revisions(c, r); }, paged());
+  router.get("/v1/revisions", [&c](const Request& r) { return revisions(c, r); }, http::paged());
 }
 
 }  // namespace clusterctl::api

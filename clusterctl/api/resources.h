@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "api/http_types.h"
 #include "api/join_package.h"
-#include "api/router.h"
 #include "controller/controller.h"
 #include "notify/notifier.h"
 

@@ -2,9 +2,9 @@
 
 #include <chrono>
 
-#include "api/problem.h"
-#include "api/target.h"
 #include "base/log.h"
+#include "http/problem.h"
+#include "http/target.h"
 
 namespace clusterctl::api {
 
@@ -18,7 +18,7 @@ Response Service::handle(Request& request) const {
   if (times_) times_->add(request, response.status, took);
   if (!reads || response.status >= 500) {
     log::info("request {}: {} {} by {} from {}: {} in {} ms", request.id, request.method,
-              loggable_path(request),
+              http::loggable_path(request),
               request.identity.name.empty() ? "nobody" : request.identity.name,
               request.peer.address, response.status,
               std::chrono::duration_cast<std::chrono::milliseconds>(took).count());
@@ -28,9 +28,10 @@ Response Service::handle(Request& request) const {
 
 Response Service::route(Request& request) const {
   auto identity = auth_.check(request);
-  if (!identity) return problem_response(identity.error());
+  if (!identity) return http::problem_response(identity.error());
   request.identity = std::move(*identity);
-  if (auto parsed = parse_target(request); !parsed) return problem_response(parsed.error());
+  if (auto parsed = http::parse_target(request); !parsed)
+    return http::problem_response(parsed.error());
   Response response = router_.handle(request);
   if (response.stream) response.still_allowed = auth_.still_allowed(request.identity);
   return response;

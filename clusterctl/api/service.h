@@ -3,9 +3,8 @@
 #pragma once
 
 #include "api/auth.h"
-#include "api/http.h"
+#include "api/http_types.h"
 #include "api/meters.h"
-#include "api/router.h"
 
 namespace clusterctl::api {
 

@@ -1,9 +1,9 @@
 // Named tokens: GET and POST /v1/tokens, DELETE /v1/tokens/{t}.
 #include <algorithm>
 
-#include "api/body.h"
-#include "api/paging.h"
 #include "api/resources.h"
+#include "http/body.h"
+#include "http/paging.h"
 
 namespace clusterctl::api {
 namespace {
@@ -27,12 +27,12 @@ void add_token_routes(Router& router, Controller& c) {
         for (const auto& [id, token] : state->tokens) list.push_back(access::token_view(token));
         std::sort(list.begin(), list.end(),
                   [](const Json& a, const Json& b) { return a["name"] < b["name"]; });
-        return page_of(r, {{"tokens", std::move(list)}}, "tokens", true);
+        return http::page_of(r, {{"tokens", std::move(list)}}, "tokens", true);
       },
-      paged());
+      http::paged());
   router.post("/v1/tokens", [&c](const Request& r) -> Result<Response> {
     if (auto ok = may_manage_tokens(r); !ok) return fail(ok.error());
-    auto body = json_body(r);
+    auto body = http::json_body(r);
     if (!body) return fail(body.error());
     auto made = c.create_token(*body, r.identity.name);
     if (!made) return fail(made.error());
@@ -42,7 +42,7 @@ void add_token_routes(Router& router, Controller& c) {
   });
   router.del("/v1/tokens/{t}", [&c](const Request& r) -> Result<Response> {
     if (auto ok = may_manage_tokens(r); !ok) return fail(ok.error());
-    if (auto ok = no_body(r); !ok) return fail(ok.error());
+    if (auto ok = http::no_body(r); !ok) return fail(ok.error());
     if (auto ok = c.revoke_token(r.param("t"), r.identity.name); !ok) return fail(ok.error());
     return Response::no_content();
   });

@@ -3,7 +3,7 @@ find_package(rapidcheck REQUIRED)
 
 # Each test program runs as two processes with half of its tests each: a process for every single test would spend most of its time on
 # starting. What the tests said is in results/<name>.xml; scripts/test.d/count reads it.
-set(threaded api base client controller monitor notify run store)  # rooms with something for the thread sanitizer to find
+set(threaded api base client controller http monitor notify run store)  # rooms with something for the thread sanitizer to find
 function(clusterctl_add_tests name program)
   cmake_parse_arguments(ARG "" "FILTER" "ENVIRONMENT" ${ARGN})
   string(REPLACE _test "" room ${program})
@@ -40,7 +40,7 @@ if(CLUSTERCTL_PRECOMPILE)
 endif()
 
 # One test program per room: tests/unit/<room>/*_test.cpp.
-foreach(room base access fleet catalog ansible plan run store job monitor notify controller api inventory client cli)
+foreach(room base access http fleet catalog ansible plan run store job monitor notify controller api inventory client cli)
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${room}/*.cpp)
   if(sources)
     add_executable(${room}_test ${sources})
@@ -54,8 +54,9 @@ foreach(room base access fleet catalog ansible plan run store job monitor notify
 endforeach()
 add_custom_target(threaded_tests DEPENDS ${threaded_tests})
 # The engine's own tests a second time with TLS under them.
-clusterctl_add_tests(api_over_tls api_test FILTER "EngineTest.*:AbuseTest.*:StreamTest.*:TopicTest.*" ENVIRONMENT CLUSTERCTL_TEST_TLS=1)
-target_link_libraries(client_test PRIVATE clusterctl_api clusterctl_access)  # a server with TLS
+clusterctl_add_tests(http_over_tls http_test FILTER "EngineTest.*:AbuseTest.*:StreamTest.*:TopicTest.*" ENVIRONMENT CLUSTERCTL_TEST_TLS=1)
+target_link_libraries(http_test PRIVATE clusterctl_access)  # certificates
+target_link_libraries(client_test PRIVATE clusterctl_http clusterctl_access)  # a server with TLS
 target_link_libraries(cli_test PRIVATE clusterctl_plan)  # the daemon's table of kinds
 # Tests of runs start the program. It has no threads there, so the build with the thread sanitizer takes the program of another build.
 set(CLUSTERCTL_PROGRAM "" CACHE FILEPATH "Program that tests start; empty: the one of this build")

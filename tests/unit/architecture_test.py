@@ -11,18 +11,18 @@ TOP = pathlib.Path(__file__).resolve().parents[2] / "clusterctl"
 
 # Dependencies point to a lower number, or to a room of the same number without a cycle. The command line is a client: it shares
 # nothing with the daemon but `base`, and reaches copies of the store only through `backup`.
-LAYERS = {"base": 0, "access": 1, "fleet": 1, "catalog": 1, "ansible": 1, "plan": 2, "run": 2, "store": 3, "job": 3, "monitor": 3, "notify": 3,
+LAYERS = {"base": 0, "access": 1, "http": 1, "fleet": 1, "catalog": 1, "ansible": 1, "plan": 2, "run": 2, "store": 3, "job": 3, "monitor": 3, "notify": 3,
           "backup": 3, "controller": 4, "api": 5}
 CLIENT_LAYERS = {"base": 0, "access": 1, "client": 1, "inventory": 1, "backup": 1, "cli": 2}
 
 # Where the headers of a library may be included. A new library starts with a line here and one in docs/dependencies.md.
 THIRD_PARTY = {
-    "zlib.h": ["api/gzip.cpp"],
+    "zlib.h": ["http/gzip.cpp"],
     "curl/*": ["client/*", "notify/curl_transport.cpp"],
     "CLI/*": ["cli/*"],
     "yaml-cpp/*": ["base/yaml.cpp"],
     "sqlite3.h": ["store/sqlite_store*"],
-    "openssl/*": ["access/*", "api/auth.cpp", "api/tls.cpp", "base/digest.cpp", "client/server_trust.cpp"],
+    "openssl/*": ["access/*", "api/auth.cpp", "http/tls.cpp", "base/digest.cpp", "client/server_trust.cpp"],
     "spdlog/*": ["base/log.cpp"],
     "nlohmann/*": ["base/json.h"],
     "tl/*": ["base/error.h"],
@@ -191,7 +191,7 @@ PLANTED = [
     (includes_follow_the_edges, {"base/error.h": '\n  # include "fleet/node.h"\n'}, "base/error.h:2: base must not include"),
     (includes_follow_the_edges, {"store/sqlite_store.cpp": '#include "sqlite_store_db.h"\n'}, "not a header of a room"),
     (includes_follow_the_edges, {"garage/x.cpp": ""}, "not declared"),
-    (libraries_stay_in_their_room, {"controller/controller.cpp": "#include <zlib.h>\n"}, "only in api/gzip.cpp"),
+    (libraries_stay_in_their_room, {"controller/controller.cpp": "#include <zlib.h>\n"}, "only in http/gzip.cpp"),
     (libraries_stay_in_their_room, {"store/memory_store.cpp": "#include <sqlite3.h>\n"}, "only in store/sqlite_store*"),
     (libraries_stay_in_their_room, {"fleet/node.h": "#include <nlohmann/json.hpp>\n"}, "only in base/json.h"),
     (libraries_stay_in_their_room, {"main.cpp": "#include <curl/curl.h>\n"}, "only in client/*"),

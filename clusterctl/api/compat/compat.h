@@ -10,6 +10,7 @@
 
 #include "api/resources.h"
 #include "base/files.h"
+#include "http/application.h"
 
 namespace clusterctl::api::compat {
 
@@ -29,13 +30,11 @@ void add_routes(Router& router, controller::Controller& controller, Settings set
 // "/info/nodes?x" is one of these routes' addresses, whether or not there is such a route.
 bool owns(std::string_view target);
 
-// A problem document in answer to one of these addresses becomes one line of text. Any thread.
-void reword(std::string_view target, Response& response);
-
-// Runs `next` for a request. One of these routes only from this machine (loopback or Unix socket);
-// the token may also come as the password of Basic authentication, because that is what clients
-// make of http://any:TOKEN@HOST; a problem document becomes one line of text. Other requests pass
-// untouched. Any thread.
-Response through(Request& request, const std::function<Response(Request&)>& next);
+// Returns an application that applies the rules of contiv's routes and then calls `next`:
+//  * Only this machine may use them, by loopback or the Unix socket.
+//  * The token may be the password of Basic authentication (http://any:TOKEN@HOST).
+//  * Errors are one line of text instead of a problem document.
+// Other requests pass through unchanged.
+http::Application in_front_of(http::Application next);
 
 }  // namespace clusterctl::api::compat

@@ -13,15 +13,15 @@ constexpr std::array<std::string_view, 8> kFirstSegments{
 constexpr std::string_view kProblem = "application/problem+json";
 constexpr size_t kMaxProblems = 5;
 
-bool is_here(const Peer& peer) {
-  return peer.transport == Transport::kUnix || peer.address.starts_with("127.") ||
+bool is_here(const http::Peer& peer) {
+  return peer.transport == http::Transport::kUnix || peer.address.starts_with("127.") ||
          peer.address.starts_with("[::1]:") || peer.address.starts_with("[::ffff:127.");
 }
 
 // The password of Basic authentication becomes the bearer token; what is no such header stays.
 void take_password(Request& request) {
   constexpr std::string_view kScheme = "basic ";
-  Headers headers;
+  http::Headers headers;
   for (const auto& [name, value] : request.headers.fields()) {
     std::string given = value;
     if (lower(name) == "authorization" && lower(given.substr(0, kScheme.size())) == kScheme) {
@@ -61,11 +61,16 @@ void make_plain(Response& response) {
   response.body = one_line(line) + "\n";
 }
 
-}  // namespace
-
-void reword(std::string_view target, Response& response) {
-  if (owns(target)) make_plain(response);
+Response handle_own_route(Request& request, const std::function<Response(Request&)>& next) {
+  if (!is_here(request.peer))
+    return Response::text("this route is for this machine only: use /v1 from elsewhere\n", 403);
+  take_password(request);
+  Response response = next(request);
+  make_plain(response);
+  return response;
 }
+
+}  // namespace
 
 bool owns(std::string_view target) {
   if (target.empty() || target.front() != '/') return false;
@@ -74,14 +79,17 @@ bool owns(std::string_view target) {
   return std::find(kFirstSegments.begin(), kFirstSegments.end(), first) != kFirstSegments.end();
 }
 
-Response through(Request& request, const std::function<Response(Request&)>& next) {
-  if (!owns(request.target)) return next(request);
-  if (!is_here(request.peer))
-    return Response::text("this route is for this machine only: use /v1 from elsewhere\n", 403);
-  take_password(request);
-  Response response = next(request);
-  make_plain(response);
-  return response;
+http::Application in_front_of(http::Application next) {
+  http::Application front;
+  front.handle = [handle = std::move(next.handle)](Request& request) {
+    return owns(request.target) ? handle_own_route(request, handle) : handle(request);
+  };
+  front.format_error = [format = std::move(next.format_error)](std::string_view target,
+                                                               Response& response) {
+    format(target, response);
+    if (owns(target)) make_plain(response);
+  };
+  return front;
 }
 
 }  // namespace clusterctl::api::compat

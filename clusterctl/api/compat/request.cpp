@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "api/body.h"
+#include "http/body.h"
 
 namespace clusterctl::api::compat {
 namespace {
@@ -25,7 +25,7 @@ bool says_nothing(const Json& value) {
 }
 
 Result<Body> read_body(const Request& request) {
-  const auto json = json_body(request, true);
+  const auto json = http::json_body(request, true);
   if (!json) return fail(json.error());
   if (auto ok = check_keys(*json, kKeys, "the request"); !ok) return fail(ok.error());
   Body out;

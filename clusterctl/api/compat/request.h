@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "api/http.h"
+#include "api/http_types.h"
 
 namespace clusterctl::api::compat {
 

@@ -8,8 +8,8 @@
 #include "api/openapi.h"
 #include "api/service.h"
 #include "base/digest.h"
-#include "engine_fixture.h"
 #include "fakes/fake_clock.h"
+#include "http/engine_fixture.h"
 
 namespace clusterctl::api {
 namespace {
@@ -28,13 +28,13 @@ class AuthTest : public testing::Test {
     Request request;
     request.method = "GET";
     request.target = target;
-    request.peer.transport = Transport::kTcp;
+    request.peer.transport = http::Transport::kTcp;
     for (auto& [name, value] : headers) request.headers.add(name, value);
     return request;
   }
   static Request local(uid_t uid, gid_t gid = 5000, std::vector<gid_t> groups = {}) {
     Request request;
-    request.peer = {Transport::kUnix, "unix:1", uid, gid, 1, std::move(groups)};
+    request.peer = {http::Transport::kUnix, "unix:1", uid, gid, 1, std::move(groups)};
     return request;
   }
   // "ok: <identity>" or "<code>: <reason>".
@@ -139,7 +139,7 @@ TEST_F(AuthTest, NamedTokens) {
     EXPECT_EQ(check(with(text, method)), "forbidden: read_only") << method;
   }
   const Auth auth(options_);
-  const StillAllowed still = auth.still_allowed(*auth.check(with(text)));
+  const http::StillAllowed still = auth.still_allowed(*auth.check(with(text)));
   EXPECT_FALSE(auth.still_allowed(*auth.check(with(kToken)))) << "nothing ends the daemon's own";
   known->expires = clock.now() + std::chrono::milliseconds(1);
   EXPECT_EQ(check(with(text)), "ok: token:ci");
@@ -196,7 +196,7 @@ TEST(TokenFile, IsMadeOnceAndChecked) {
 }
 
 // Everything together: sockets, engine, authentication, routes.
-class ServiceTest : public EngineTest {
+class ServiceTest : public http::EngineTest {
  protected:
   ServiceTest() : auth_({kToken, {}, std::nullopt, {"/healthz"}}), service_(router_, auth_) {
     add_openapi_route(router_);

@@ -6,9 +6,9 @@
 
 #include "api/compat/request.h"
 #include "api/compat/views.h"
-#include "api/problem.h"
 #include "fleet/conditions.h"
 #include "fleet/words.h"
+#include "http/problem.h"
 
 namespace clusterctl::api {
 namespace {
@@ -17,14 +17,18 @@ Request request(const std::string& target, const std::string& address = "127.0.0
   Request r;
   r.method = "GET";
   r.target = target;
-  r.peer.transport = Transport::kTcp;
+  r.peer.transport = http::Transport::kTcp;
   r.peer.address = address;
   return r;
 }
 
+Response through_front(Request& r, std::function<Response(Request&)> next) {
+  return compat::in_front_of({std::move(next)}).handle(r);
+}
+
 std::string authorization(Request r) {
   std::string seen;
-  compat::through(r, [&](Request& passed) {
+  through_front(r, [&](Request& passed) {
     seen = std::string(passed.headers.get("authorization").value_or("none"));
     return Response{};
   });
@@ -44,7 +48,7 @@ TEST(CompatFront, IsForThisMachineOnly) {
   for (const char* address : {"10.0.0.5:4711", "[::2]:4711", "[fe80::1]:4711", "1.127.0.0:1",
                               "[::ffff:10.0.0.5]:1", "", "[::10]:1"}) {
     Request r = request("/info/nodes", address);
-    const Response answer = compat::through(r, [&](Request&) -> Response {
+    const Response answer = through_front(r, [&](Request&) -> Response {
       ADD_FAILURE() << address;
       return {};
     });
@@ -54,10 +58,10 @@ TEST(CompatFront, IsForThisMachineOnly) {
   for (const char* address :
        {"127.0.0.1:4711", "127.9.0.1:1", "[::1]:4711", "[::ffff:127.0.0.1]:1"}) {
     Request r = request("/info/nodes", address);
-    EXPECT_EQ(compat::through(r, [](Request&) { return Response{}; }).status, 200) << address;
+    EXPECT_EQ(through_front(r, [](Request&) { return Response{}; }).status, 200) << address;
   }
   Request v1 = request("/v1/nodes", "10.0.0.5:4711");  // has its own rules
-  EXPECT_EQ(compat::through(v1, [](Request&) { return Response{}; }).status, 200);
+  EXPECT_EQ(through_front(v1, [](Request&) { return Response{}; }).status, 200);
 }
 
 TEST(CompatFront, TakesThePasswordAsTheToken) {
@@ -79,7 +83,8 @@ TEST(CompatFront, TakesThePasswordAsTheToken) {
 TEST(CompatFront, ErrorsAreOneLineOfText) {
   const auto line = [](const Error& error) {
     Request r = request("/info/nodes");
-    const Response answer = compat::through(r, [&](Request&) { return problem_response(error); });
+    const Response answer =
+        through_front(r, [&](Request&) { return http::problem_response(error); });
     EXPECT_EQ(answer.status, http_status(error.code));
     EXPECT_EQ(answer.content_type, "text/plain; charset=utf-8");
     return answer.body;
@@ -95,9 +100,19 @@ TEST(CompatFront, ErrorsAreOneLineOfText) {
   EXPECT_EQ(line({Code::kInternal, "x", "/secret/path", "", {}}).find("/secret"),
             std::string::npos);
   Request v1 = request("/v1/nodes");
-  const Response untouched = compat::through(
-      v1, [](Request&) { return problem_response(Error{Code::kNotFound, "x", "gone", "", {}}); });
+  const Response untouched = through_front(v1, [](Request&) {
+    return http::problem_response(Error{Code::kNotFound, "x", "gone", "", {}});
+  });
   EXPECT_EQ(untouched.content_type, "application/problem+json");
+}
+
+TEST(CompatFront, ErrorsOfTheEngineAreTextOnItsRoutesOnly) {
+  const http::Application front = compat::in_front_of({});
+  Response response = http::problem_response(408, "timeout", "too slow");
+  front.format_error("/v1/nodes", response);
+  EXPECT_EQ(response.content_type, "application/problem+json");
+  front.format_error("/info/nodes", response);
+  EXPECT_EQ(response.body, "too slow\n");
 }
 
 TEST(CompatBody, EmptyFieldsAreNoFields) {

@@ -104,7 +104,7 @@ TEST_F(MetricsTest, SaysWhatWaitsAndForHowLong) {
 
 // The labels of requests are words of ours, whatever a client sends.
 TEST_F(MetricsTest, RequestsAreCountedByRouteAndClass) {
-  api::Request request;
+  http::Request request;
   request.method = "GET";
   request.target = "/v1/nodes/secret-name";
   request.route = "/v1/nodes/{n}";

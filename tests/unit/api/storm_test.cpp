@@ -9,7 +9,6 @@
 #include <mutex>
 #include <thread>
 
-#include "api/http_engine.h"
 #include "api/resources.h"
 #include "api/service.h"
 #include "base/strings.h"
@@ -18,8 +17,9 @@
 #include "fakes/fake_runs.h"
 #include "fakes/pause.h"
 #include "fakes/temp_dir.h"
+#include "http/engine.h"
+#include "http/raw_client.h"
 #include "notify/notify_thread.h"
-#include "raw_client.h"
 
 namespace clusterctl::api {
 namespace {
@@ -120,8 +120,9 @@ class StormTest : public testing::Test {
     ASSERT_TRUE(controller_->start());
     start_notifier();
     add_routes(router_, *controller_, {}, notifier_.get());
-    engine_ = std::make_unique<HttpEngine>(EngineOptions{},
-                                           [this](Request& r) { return service_.handle(r); });
+    engine_ = std::make_unique<http::Engine>(
+        http::EngineOptions{},
+        http::Application{[this](Request& r) { return service_.handle(r); }});
     ASSERT_TRUE(engine_->listen_unix(socket(), ""));
     ASSERT_TRUE(engine_->start());
   }
@@ -148,26 +149,26 @@ class StormTest : public testing::Test {
   }
 
   fs::path socket() const { return dir_.path() / "s"; }
-  RawClient client() const { return RawClient::unix_socket(socket()); }
+  http::RawClient client() const { return http::RawClient::unix_socket(socket()); }
 
-  static RawAnswer get(RawClient& client, const std::string& path) {
+  static http::RawAnswer get(http::RawClient& client, const std::string& path) {
     return client.ask("GET " + path + " HTTP/1.1\r\nHost: x\r\n\r\n");
   }
-  static RawAnswer send(RawClient& client, const std::string& method, const std::string& path,
-                        const Json& body) {
+  static http::RawAnswer send(http::RawClient& client, const std::string& method,
+                              const std::string& path, const Json& body) {
     const std::string text = dump_json(body);
     return client.ask(
         fmt::format("{} {} HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\n"
                     "Content-Length: {}\r\n\r\n{}",
                     method, path, text.size(), text));
   }
-  static void add(RawClient& c, const std::string& name, const std::string& addr,
+  static void add(http::RawClient& c, const std::string& name, const std::string& addr,
                   const std::string& group) {
     const auto answer = send(c, "POST", "/v1/nodes",
                              {{"name", name}, {"spec", {{"addr", addr}, {"host_group", group}}}});
     ASSERT_EQ(answer.status, 201) << answer.body;
   }
-  static std::string submit(RawClient& c, const Json& request) {
+  static std::string submit(http::RawClient& c, const Json& request) {
     const auto answer = send(c, "POST", "/v1/jobs", request);
     EXPECT_TRUE(answer.status == 202 || answer.status == 409 || answer.status == 422)
         << answer.status << answer.body;
@@ -182,11 +183,11 @@ class StormTest : public testing::Test {
         "/v1/inventory",     "/v1/events?since=3",
         "/v1/globals",       "/v1/notifications",
         "/v1/jobs/last/log", "/readyz"};
-    RawClient c = client();
+    http::RawClient c = client();
     for (int i = 0; i < kReads; ++i) {
       const std::string& path = kPaths[static_cast<size_t>(i) % kPaths.size()];
       if (path.ends_with("/log")) {  // a stream has a connection of its own
-        RawClient own = client();
+        http::RawClient own = client();
         own.send("GET " + path + " HTTP/1.1\r\nHost: x\r\n\r\n");
         EXPECT_TRUE(own.receive_all().starts_with("HTTP/1.1 200"));
         continue;
@@ -196,7 +197,7 @@ class StormTest : public testing::Test {
   }
 
   void write_all(int writer) const {
-    RawClient c = client();
+    http::RawClient c = client();
     const std::string name = fmt::format("w{}", writer);
     std::string job;
     for (int i = 0; i < kWrites; ++i) {
@@ -225,7 +226,7 @@ class StormTest : public testing::Test {
 
   // Follows until the marker (fleet events) or the end of the job, and gives what came.
   std::string follow(const std::string& path, const std::string& until) const {
-    RawClient c = client();
+    http::RawClient c = client();
     c.send("GET " + path + " HTTP/1.1\r\nHost: x\r\n\r\n");
     EXPECT_TRUE(c.receive_until(until)) << path;
     return c.buffer();
@@ -278,11 +279,11 @@ class StormTest : public testing::Test {
   Router router_;
   Auth auth_{AuthOptions{}};
   Service service_{router_, auth_};
-  std::unique_ptr<HttpEngine> engine_;
+  std::unique_ptr<http::Engine> engine_;
 };
 
 TEST_F(StormTest, ReadersWritersFollowersAndJobsAtOnce) {
-  RawClient c = client();
+  http::RawClient c = client();
   add(c, "m1", "10.0.0.1", "service-master");
   for (int i = 0; i < kWriters; ++i)
     add(c, fmt::format("w{}", i), fmt::format("10.0.1.{}", i + 1), "service-worker");
@@ -299,7 +300,7 @@ TEST_F(StormTest, ReadersWritersFollowersAndJobsAtOnce) {
       threads.emplace_back([&, i] {
         write_all(i);
         if (--writing == 0) {
-          RawClient last = client();
+          http::RawClient last = client();
           add(last, "marker", "10.0.2.1", "service-worker");
         }
       });
@@ -311,7 +312,7 @@ TEST_F(StormTest, ReadersWritersFollowersAndJobsAtOnce) {
           followed[n] = follow("/v1/events?follow=true", "\"node\":\"marker\"");
           return;
         }
-        RawClient ask = client();
+        http::RawClient ask = client();
         const std::string job = Json::parse(get(ask, "/v1/jobs/last").body)["id"];
         const std::string what = i % 4 == 1 ? "log" : "events";
         followed[n] = follow("/v1/jobs/" + job + "/" + what + "?follow=true", "event: end");

@@ -13,8 +13,8 @@ namespace {
 using testing::HasSubstr;
 using testing::Not;
 
-std::string http(int status, std::string_view body, std::string_view type = "application/json",
-                 std::string_view more = "") {
+std::string raw_response(int status, std::string_view body,
+                         std::string_view type = "application/json", std::string_view more = "") {
   return fmt::format(
       "HTTP/1.1 {} X\r\nContent-Type: {}\r\nContent-Length: {}\r\nConnection: close\r\n{}\r\n{}",
       status, type, body.size(), more, body);
@@ -38,8 +38,9 @@ int dead_port() {
 }
 
 TEST(CurlClient, SendsAndReads) {
-  TinyServer server(
-      [](const auto&) { return http(200, R"({"a":1})", "application/json", "ETag: \"5\"\r\n"); });
+  TinyServer server([](const auto&) {
+    return raw_response(200, R"({"a":1})", "application/json", "ETag: \"5\"\r\n");
+  });
   setenv("http_proxy", "http://127.0.0.1:1", 1);
   const auto client = client_for(url(server), "secret");
   Request r{"PATCH",
@@ -65,7 +66,7 @@ TEST(CurlClient, UnixSocketNeedsNoToken) {
   ASSERT_TRUE(mkdtemp(dir));
   const std::string path = std::string(dir) + "/s";
   {
-    TinyServer server([](const auto&) { return http(200, "{}"); }, path);
+    TinyServer server([](const auto&) { return raw_response(200, "{}"); }, path);
     EXPECT_TRUE(
         client_for("unix:" + path, "secret")->send({"GET", "/healthz", {}, std::nullopt, {}}));
     EXPECT_THAT(server.requests().at(0), Not(HasSubstr("Authorization")));
@@ -75,8 +76,8 @@ TEST(CurlClient, UnixSocketNeedsNoToken) {
 
 TEST(CurlClient, ReadsProblems) {
   TinyServer server([](const auto&) {
-    return http(409, R"({"detail":"busy","code":"duplicate","hint":"wait"})",
-                "application/problem+json");
+    return raw_response(409, R"({"detail":"busy","code":"duplicate","hint":"wait"})",
+                        "application/problem+json");
   });
   const auto answer = client_for(url(server))->send({"POST", "/v1/jobs", {}, Json::object(), {}});
   ASSERT_FALSE(answer);
@@ -95,7 +96,7 @@ TEST(CurlClient, NobodyThereIsUnreachable) {
 }
 
 TEST(CurlClient, TheFirstThatAnswersIsKept) {
-  TinyServer server([](const auto&) { return http(200, "{}"); });
+  TinyServer server([](const auto&) { return raw_response(200, "{}"); });
   const auto client = client_for(fmt::format("http://127.0.0.1:{},{}", dead_port(), url(server)));
   EXPECT_TRUE(client->send({"GET", "/a", {}, std::nullopt, {}}));
   EXPECT_EQ(client->server(), url(server));
@@ -105,7 +106,7 @@ TEST(CurlClient, TheFirstThatAnswersIsKept) {
 
 TEST(CurlClient, EveryServerThatDoesNotAnswerIsNamed) {
   TinyServer silent([](const auto&) { return ""; });
-  TinyServer server([](const auto&) { return http(200, "{}"); });
+  TinyServer server([](const auto&) { return raw_response(200, "{}"); });
   const auto dead = fmt::format("http://127.0.0.1:{}", dead_port());
   const auto none = client_for(dead + "," + url(silent))->send({"GET", "/", {}, std::nullopt, {}});
   EXPECT_THAT(none.error().message, HasSubstr(dead + ": "));
@@ -125,19 +126,22 @@ TEST(CurlClient, BrokenAnswers) {
   EXPECT_EQ(ask("garbage\r\n\r\n").error().code, Code::kUnavailable);
   EXPECT_EQ(ask("HTTP/1.1 200 OK\r\nContent-Length: 50\r\n\r\nshort").error().reason,
             "connection_lost");
-  EXPECT_EQ(ask(http(200, "{not json")).error().reason, "bad_answer");
-  EXPECT_EQ(ask(http(200, std::string(200000, '['))).error().reason, "bad_answer");
-  EXPECT_EQ(ask(http(200, std::string((1 << 20) + 1, ' '))).error().reason, "bad_answer");
-  EXPECT_EQ(ask(http(500, "<html>")).error().code, Code::kInternal);
-  EXPECT_THAT(ask(http(302, "", "text/html", "Location: http://evil.example/\r\n")).error().message,
-              HasSubstr("redirect"));
-  EXPECT_THAT(ask(http(401, "{}")).error().hint, HasSubstr("--token-file"));
+  EXPECT_EQ(ask(raw_response(200, "{not json")).error().reason, "bad_answer");
+  EXPECT_EQ(ask(raw_response(200, std::string(200000, '['))).error().reason, "bad_answer");
+  EXPECT_EQ(ask(raw_response(200, std::string((1 << 20) + 1, ' '))).error().reason, "bad_answer");
+  EXPECT_EQ(ask(raw_response(500, "<html>")).error().code, Code::kInternal);
+  EXPECT_THAT(
+      ask(raw_response(302, "", "text/html", "Location: http://evil.example/\r\n")).error().message,
+      HasSubstr("redirect"));
+  EXPECT_THAT(ask(raw_response(401, "{}")).error().hint, HasSubstr("--token-file"));
 }
 
 TEST(CurlClient, StreamsWithoutCollecting) {
   TinyServer server([](const std::string& request) {
-    if (request.find("/bad") != std::string::npos) return http(404, R"({"detail":"no job"})");
-    return http(200, "data: 1\n\ndata: 2\n\n" + std::string(3 << 20, 'x'), "text/event-stream");
+    if (request.find("/bad") != std::string::npos)
+      return raw_response(404, R"({"detail":"no job"})");
+    return raw_response(200, "data: 1\n\ndata: 2\n\n" + std::string(3 << 20, 'x'),
+                        "text/event-stream");
   });
   const auto client = client_for(url(server));
   size_t bytes = 0;
@@ -182,7 +186,7 @@ TEST(CurlClient, FollowsThroughARestart) {
       return "HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\nContent-Length: 999\r\n\r\nid: "
              "r:5\ndata: a\n\n";
     if (n == 2) return "";
-    return http(200, "event: end\ndata: {}\n\n", "text/event-stream");
+    return raw_response(200, "event: end\ndata: {}\n\n", "text/event-stream");
   });
   const auto client = client_for(url(server));
   SystemTimer timer;

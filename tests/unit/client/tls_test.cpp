@@ -1,14 +1,14 @@
 // The client against a server with TLS: whom it trusts, and what it says when it does not.
-#include "api/tls.h"
+#include "http/tls.h"
 
 #include <gmock/gmock.h>
 
-#include "api/http_engine.h"
 #include "base/time.h"
 #include "client/curl_client.h"
 #include "client/server_trust.h"
 #include "fakes/temp_dir.h"
 #include "fakes/test_tls.h"
+#include "http/engine.h"
 
 namespace clusterctl::client {
 namespace {
@@ -16,11 +16,11 @@ namespace {
 using std::chrono::hours;
 using testing::HasSubstr;
 
-class EndlessSource final : public api::StreamSource {
+class EndlessSource final : public http::StreamSource {
  public:
-  api::StreamStep next() override {
-    return n_++ == 0 ? api::StreamStep::data(std::string("data: hello\n\n"))
-                     : api::StreamStep::end();
+  http::StreamStep next() override {
+    return n_++ == 0 ? http::StreamStep::data(std::string("data: hello\n\n"))
+                     : http::StreamStep::end();
   }
 
  private:
@@ -31,14 +31,15 @@ class ClientTlsTest : public testing::Test {
  protected:
   void serve(const TestIdentity& identity) {
     identity_ = identity;
-    auto tls = api::TlsServer::make(identity.chain, identity.key);
+    auto tls = http::TlsServer::make(identity.chain, identity.key);
     ASSERT_TRUE(tls) << tls.error().line();
-    engine_ = std::make_unique<api::HttpEngine>(api::EngineOptions(), [this](api::Request& r) {
-      ++asked_;
-      if (r.target == "/stream") return api::Response::sse(std::make_unique<EndlessSource>());
-      return api::Response::json(
-          {{"token", std::string(r.headers.get("Authorization").value_or(""))}});
-    });
+    engine_ = std::make_unique<http::Engine>(
+        http::EngineOptions(), http::Application{[this](http::Request& r) {
+          ++asked_;
+          if (r.target == "/stream") return http::Response::sse(std::make_unique<EndlessSource>());
+          return http::Response::json(
+              {{"token", std::string(r.headers.get("Authorization").value_or(""))}});
+        }});
     const auto port = engine_->listen_tcp("127.0.0.1", 0, *tls);
     ASSERT_TRUE(port);
     port_ = *port;
@@ -70,7 +71,7 @@ class ClientTlsTest : public testing::Test {
   TempDir temp_;
   const TestAuthority authority_ = TestAuthority::make();
   TestIdentity identity_;
-  std::unique_ptr<api::HttpEngine> engine_;
+  std::unique_ptr<http::Engine> engine_;
   std::atomic<int> asked_{0};
   int port_ = 0;
   Settings settings_;
@@ -151,8 +152,9 @@ TEST_F(ClientTlsTest, NamesAndTimesAreCheckedWithAPinToo) {
 }
 
 TEST_F(ClientTlsTest, APlainServerIsNamed) {
-  api::HttpEngine plain(api::EngineOptions(),
-                        [](api::Request&) { return api::Response::no_content(); });
+  http::Engine plain(http::EngineOptions(), http::Application{[](http::Request&) {
+                       return http::Response::no_content();
+                     }});
   const auto port = plain.listen_tcp("127.0.0.1", 0);
   ASSERT_TRUE(port);
   ASSERT_TRUE(plain.start());

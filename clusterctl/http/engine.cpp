@@ -1,0 +1,136 @@
+#include "http/engine.h"
+
+#include <fmt/format.h>
+
+#include "base/ids.h"
+#include "base/log.h"
+#include "http/problem.h"
+
+namespace clusterctl::http {
+
+Engine::Engine(EngineOptions options, Application application)
+    : options_(std::move(options)),
+      application_(std::move(application)),
+      id_prefix_(random_hex(4)),
+      writer_(options_.idle_timeout),
+      hub_({options_.max_streams, options_.heartbeat, options_.write_timeout, options_.now}),
+      loop_(options_, application_, hub_,
+            [this](uint64_t connection, RawRequest request, const Peer& peer) {
+              const MutexLock lock(mutex_);
+              jobs_.push_back({connection, std::move(request), peer});
+              changed_.notify_one();
+            }) {}
+
+Engine::~Engine() {
+  stop();
+}
+
+Status Engine::listen_unix(const fs::path& path, const std::string& group) {
+  auto listener = Listener::unix_socket(path, group);
+  if (!listener) return fail(listener.error());
+  listeners_.push_back(std::move(*listener));
+  return {};
+}
+
+Result<int> Engine::listen_tcp(const std::string& host, int port,
+                               std::shared_ptr<const TlsServer> tls) {
+  auto listener = Listener::tcp(host, port, std::move(tls));
+  if (!listener) return fail(listener.error());
+  const int bound = listener->port();
+  listeners_.push_back(std::move(*listener));
+  return bound;
+}
+
+Status Engine::start() {
+  if (auto started = hub_.start(); !started) return started;
+  for (int i = 0; i < options_.workers; ++i) workers_.emplace_back([this] { work(); });
+  return loop_.start(std::move(listeners_));
+}
+
+void Engine::stop() {
+  listeners_.clear();
+  loop_.stop();
+  {
+    const MutexLock lock(mutex_);
+    stopping_ = true;
+    changed_.notify_all();
+  }
+  for (std::thread& worker : workers_) worker.join();
+  workers_.clear();
+  hub_.stop();
+}
+
+void Engine::wake() {
+  loop_.wake();
+  hub_.wake();
+}
+
+void Engine::work() {
+  while (true) {
+    Job job;
+    {
+      const MutexLock lock(mutex_);
+      while (jobs_.empty() && !stopping_) changed_.wait(mutex_);
+      if (stopping_) return;
+      job = std::move(jobs_.front());
+      jobs_.pop_front();
+    }
+    loop_.answer(serve(std::move(job)));
+  }
+}
+
+Answer Engine::serve(Job job) {
+  RawRequest& raw = job.request;
+  Request request;
+  request.id = fmt::format("{}-{}", id_prefix_, requests_.fetch_add(1) + 1);
+  request.method = raw.method;
+  request.target = std::move(raw.target);
+  request.headers = raw.headers;
+  request.body = std::move(raw.body);
+  request.peer = std::move(job.peer);
+
+  Response response = call(request);
+  response.headers.emplace_back("X-Request-Id", request.id);
+  if (response.stream && raw.method != "HEAD" && !hub_.reserve()) {
+    response =
+        problem_response(Error{Code::kTooMany,
+                               "too_many_streams",
+                               fmt::format("{} streams are open already", options_.max_streams),
+                               "try again",
+                               {}});
+    application_.format_error(request.target, response);
+  }
+  Answer answer;
+  answer.connection = job.connection;
+  if (response.stream && raw.method != "HEAD") {
+    answer.bytes = stream_head(raw, response);
+    answer.stream = std::move(response.stream);
+    answer.chunked = raw.minor == 1;
+    answer.heartbeat = response.heartbeat;
+    answer.still_allowed = std::move(response.still_allowed);
+  } else {
+    answer.keep_alive = raw.keep_alive;
+    ResponseWriter::Written written = writer_.write(raw, response, raw.keep_alive);
+    answer.bytes = std::move(written.bytes);
+    answer.body = std::move(written.body);
+  }
+  return answer;
+}
+
+// Libraries below a handler may throw; the client learns nothing of it.
+Response Engine::call(Request& request) {
+  std::string what;
+  try {
+    return application_.handle(request);
+  } catch (const std::exception& e) {
+    what = e.what();
+  } catch (...) {
+    what = "an exception of unknown type";
+  }
+  log::error("request {}: {} {}: {}", request.id, request.method, loggable_path(request), what);
+  Response response = problem_response(Error{Code::kInternal, "", "", "", {}});
+  application_.format_error(request.target, response);
+  return response;
+}
+
+}  // namespace clusterctl::http

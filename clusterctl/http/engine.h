@@ -1,0 +1,77 @@
+// The HTTP server: listeners, one thread for connections, one for streams, and workers that run the
+// handler. Nothing above this header needs to know how. Set up and stopped by one thread.
+//
+//   Engine engine(options, [&](Request& r) { return service.handle(r); });
+//   engine.listen_unix(path, "clusterctl"); engine.listen_tcp("127.0.0.1", 9007); engine.start(); …
+//   engine.stop();
+#pragma once
+
+#include <atomic>
+#include <deque>
+#include <memory>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "base/annotations.h"
+#include "http/application.h"
+#include "http/connection_loop.h"
+#include "http/engine_options.h"
+#include "http/listener.h"
+#include "http/message.h"
+#include "http/response_writer.h"
+#include "http/stream_hub.h"
+
+namespace clusterctl::http {
+
+class Engine {
+ public:
+  Engine(EngineOptions options, Application application);
+  ~Engine();
+  Engine(const Engine&) = delete;
+  Engine& operator=(const Engine&) = delete;
+
+  // Before start(). Connections queue from here on and are served after start(). The TCP one
+  // returns the port.
+  Status listen_unix(const fs::path& path, const std::string& group);
+  Result<int> listen_tcp(const std::string& host, int port,
+                         std::shared_ptr<const TlsServer> tls = nullptr);
+
+  Status start();
+  // Refuses new connections, lets running handlers finish, ends streams. The handler's own objects
+  // may be destroyed afterwards.
+  void stop();
+
+  size_t streams() const { return hub_.count(); }
+  size_t max_streams() const { return options_.max_streams; }
+  size_t connections(Transport transport) const { return loop_.count(transport); }
+  // Looks at the clock again (for tests that move it).
+  void wake();
+
+ private:
+  struct Job {
+    uint64_t connection = 0;
+    RawRequest request;
+    Peer peer;
+  };
+
+  void work();
+  Answer serve(Job job);
+  Response call(Request& request);
+
+  const EngineOptions options_;
+  const Application application_;
+  const std::string id_prefix_;
+  const ResponseWriter writer_;
+  std::atomic<uint64_t> requests_{0};
+  std::vector<Listener> listeners_;
+  StreamHub hub_;
+  ConnectionLoop loop_;
+  Mutex mutex_;
+  CondVar changed_;
+  std::deque<Job> jobs_ GUARDED_BY(mutex_);
+  bool stopping_ GUARDED_BY(mutex_) = false;
+  std::vector<std::thread> workers_;
+};
+
+}  // namespace clusterctl::http

@@ -1,0 +1,34 @@
+// Writes whole answers, and the heads of streams, as HTTP/1.1 bytes. Any thread.
+#pragma once
+
+#include <chrono>
+#include <string>
+
+#include "http/message.h"
+#include "http/request_reader.h"
+
+namespace clusterctl::http {
+
+class ResponseWriter {
+ public:
+  // `idle`: how long a connection is kept between requests; told to clients.
+  explicit ResponseWriter(std::chrono::milliseconds idle);
+
+  // The bytes of an answer are `bytes`, followed by `body` if there is one. `body` is the
+  // response's own shared text, which is not copied.
+  struct Written {
+    std::string bytes;
+    SharedText body;
+  };
+  // Text and JSON are compressed for clients that accept gzip.
+  Written write(const RawRequest& request, const Response& response, bool keep_alive) const;
+
+ private:
+  const std::chrono::seconds idle_;
+};
+
+// The head of an answer that is a stream: chunked for HTTP/1.1, else ended by closing the
+// connection.
+std::string stream_head(const RawRequest& request, const Response& response);
+
+}  // namespace clusterctl::http
