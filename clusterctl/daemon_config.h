@@ -1,6 +1,6 @@
 // The daemon's file, read strictly: an unknown or doubled key, a wrong type, a path that is not
 // there is one clear line and no start. Keys: listen, state_dir, log_level, cluster_name, ansible,
-// ssh, jobs, logs, monitor, compat, join, auth, tls, notifications (docs/operations.md).
+// ssh, jobs, logs, monitor, compat, join, auth, tls, notifications (docs/configuration.md).
 #pragma once
 
 #include <map>

@@ -1,5 +1,5 @@
 ---
-# Configuration of the daemon, /etc/clusterctl/clusterctl.yml. An unknown key is an error. Every key and its default: docs/operations.md.
+# Configuration of the daemon, /etc/clusterctl/clusterctl.yml. An unknown key is an error. Every key and its default: docs/configuration.md.
 # Variables of the playbooks are not here but in the globals (clusterctl global set …).
 
 listen:
@@ -58,12 +58,12 @@ auth:
   # Whether GET /metrics needs no token on TCP.
   open_metrics: false
 
-# A certificate from elsewhere for the TLS listener; else the daemon makes its own (docs/operations.md, TLS).
+# A certificate from elsewhere for the TLS listener; else the daemon makes its own (docs/access.md, TLS).
 # tls:
 #   certificate: /etc/clusterctl/api.crt
 #   key: /etc/clusterctl/api.key
 
-# Who is told of the end of jobs and of nodes that come and go: docs/operations.md, Notifications.
+# Who is told of the end of jobs and of nodes that come and go: docs/monitoring.md, Notifications.
 # notifications:
 #   - url: https://hooks.example.com/clusterctl
 #     secret_file: /etc/clusterctl/hook.secret

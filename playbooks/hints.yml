@@ -1,5 +1,5 @@
 # Known causes of failures and what to do about them. The daemon reads this file when it starts (and has a copy inside for when it is
-# missing); add what your site meets. docs/operations.md, "Known causes", describes it.
+# missing); add what your site meets. docs/troubleshooting.md, "Known causes", describes it.
 #
 # The first entry that fits wins, so the special ones stand before the general ones.
 #   code         stable word of the cause, shown in the job
@@ -298,7 +298,7 @@ causes:
     text:
       ["requires ansible-core", "requires ansible *or newer", "ansible requires the locale", "ansible requires blocking io",
        "ansible requires python"]
-    hint: "this Ansible does not fit: clusterctl version says which one is used, docs/operations.md which are supported"
+    hint: "this Ansible does not fit: clusterctl version says which one is used, docs/install.md which are supported"
   - code: playbook_missing
     text: ["the playbook: * could not be found", "the role '*' was not found", "unable to retrieve file contents", "could not find or access"]
     hint: "a playbook, role or file is missing on the controller: check ansible.playbooks and the roles beside it"

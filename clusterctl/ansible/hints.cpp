@@ -18,7 +18,7 @@ constexpr size_t kMaxHint = 400;
 
 tl::unexpected<Error> bad(const std::string& where, std::string why) {
   return fail(Code::kInvalid, "bad_hints", fmt::format("{}: {}", where, why),
-              "docs/operations.md, \"Known causes\", says what an entry holds");
+              "docs/troubleshooting.md, \"Known causes\", says what an entry holds");
 }
 
 // A list of texts, or one text.

@@ -85,7 +85,7 @@ def view(daemon):
 
 
 def check_signature(got):
-    """As docs/operations.md tells receivers to do it."""
+    """As docs/monitoring.md tells receivers to do it."""
     signed = got["headers"]["Clusterctl-Timestamp"].encode() + b"." + got["body"]
     expected = "v1=" + hmac.new(SECRET.encode(), signed, hashlib.sha256).hexdigest()
     assert hmac.compare_digest(expected, got["headers"]["Clusterctl-Signature"])

@@ -45,7 +45,7 @@ def settings_of_the_daemon():
 def test_every_setting_of_the_daemon_is_explained():
     known = settings_of_the_daemon()
     assert len(known) > 12
-    explained = set(re.findall(r"^\| `([a-z_.]+)` \| ", (TOP / "docs/operations.md").read_text(), re.M))
+    explained = set(re.findall(r"^\| `([a-z_.]+)` \| ", (TOP / "docs/configuration.md").read_text(), re.M))
     assert known <= explained, known - explained
 
 
@@ -118,7 +118,7 @@ def test_the_kinds_of_events_are_those_of_the_sources():
 
 
 def test_what_takes_one_time_limit_takes_the_other():
-    """docs/operations.md, Jobs: any command that makes jobs."""
+    """docs/jobs.md: any command that makes jobs."""
     takes = {}
     for path in sorted((TOP / "tests/api/golden").glob("*.txt")):
         options = set(re.findall(r"^  .*?(--[\w-]+)", path.read_text().split("\n$ ")[0], re.M))

@@ -44,7 +44,7 @@ std::string text_at(const Json& document, std::string_view section, std::string_
 std::string config_text(const ControllerPlace& place, const ControllerWish& wish,
                         const fs::path& key) {
   std::string out =
-      "# Written by clusterctl cluster init. Every key and its default: docs/operations.md.\n"
+      "# Written by clusterctl cluster init. Every key and its default: docs/configuration.md.\n"
       "listen:\n"
       "  # Who may use the socket is root on every node: root, and members of the group "
       "clusterctl.\n";

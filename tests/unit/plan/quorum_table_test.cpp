@@ -217,16 +217,12 @@ std::string table() {
   return out.str();
 }
 
-constexpr std::string_view kHead = R"(# What is allowed with how many managers
+constexpr std::string_view kHead = R"(# What each number of managers allows
 
-This page is written by a test (tests/unit/plan/quorum_table_test.cpp) out of what the planner answers; the rules are in placement.md.
-The columns are clusters of 1, 2, 3 and 5 managers and two workers; the dead ones do not answer. A code is the reason of the refusal, `–`
-means that there is no such node. Options that are not named change nothing here.
-
-* `quorum`: too few members of etcd or of the scheduler would answer. The message has the numbers.
-* `last_manager`: other nodes stay and would be left without a manager.
-* `unreachable`: the node does not answer, so nothing can be done on it; a dead one is removed by the options of the next row.
-* `no_reachable_manager`: no manager answers through which it could be done.
+tests/unit/plan/quorum_table_test.cpp generates this page from the planner's answers. Each column
+is a cluster with that many managers and two workers. A code is a refusal, explained in
+[placement.md](placement.md) or [errors.md](errors.md); `–` means that there is no such node.
+Options that are not listed make no difference.
 
 )";
 
