@@ -1,5 +1,5 @@
-// Mutex types whose use clang checks at compile time (-Wthread-safety). With other compilers the
-// annotations are empty.
+// Mutex types whose use clang checks at compile time (-Wthread-safety).
+// With other compilers the annotations are empty.
 #pragma once
 
 #include <condition_variable>

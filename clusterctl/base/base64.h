@@ -1,4 +1,4 @@
-// Base64 as in RFC 4648 section 4. Pure; any thread.
+// Base64 encoding and decoding (RFC 4648, section 4). Pure; any thread.
 #pragma once
 
 #include <optional>
@@ -7,9 +7,9 @@
 
 namespace clusterctl {
 
-// nullopt when there is anything else than its digits, besides "=" at the end.
+// Returns nullopt if the text holds anything but base64 digits and trailing "=".
 std::optional<std::string> base64_decode(std::string_view text);
-// Without "=" at the end.
+// Encodes without "=" padding.
 std::string base64_encode(std::string_view bytes);
 
 }  // namespace clusterctl

@@ -1,12 +1,12 @@
-// Time as a collaborator, so that tests decide what time it is. Implementations may be called from
-// any thread.
+// The clock interface, which lets tests control the time.
+// Implementations may be called from any thread.
 #pragma once
 
 #include <chrono>
 
 namespace clusterctl {
 
-// Wall-clock time, UTC, milliseconds: what is stored, sent and shown.
+// Wall-clock time in UTC with millisecond precision, used for all times stored, sent and shown.
 using Time = std::chrono::sys_time<std::chrono::milliseconds>;
 
 class Clock {

@@ -1,5 +1,4 @@
-// SHA-256 as lower-case hexadecimal: of a text (fingerprints, comparing tokens), and keyed
-// (signatures). Pure, any thread.
+// SHA-256 and HMAC digests as lower-case hexadecimal. Pure; any thread.
 #pragma once
 
 #include <string>

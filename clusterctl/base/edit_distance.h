@@ -1,4 +1,4 @@
-// How far a mistyped word is from the one that was meant. Pure; any thread.
+// The edit distance between two words, used to suggest corrections. Pure; any thread.
 #pragma once
 
 #include <cstddef>
@@ -6,7 +6,7 @@
 
 namespace clusterctl {
 
-// How many letters have to be put in, taken out or exchanged to make the one text of the other.
+// Returns the number of insertions, deletions and substitutions that turn `a` into `b`.
 size_t edit_distance(std::string_view a, std::string_view b);
 
 }  // namespace clusterctl

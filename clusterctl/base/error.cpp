@@ -69,9 +69,9 @@ Code code_from_http(int status) {
   for (const Row& r : kTable) {
     if (r.http == status && r.code != Code::kJobFailed) return r.code;
   }
-  if (status == 410) return Code::kNotFound;  // it was there, and is kept no longer
+  if (status == 410) return Code::kNotFound;  // it existed, but is no longer kept
   if (status == 502 || status == 504)
-    return Code::kUnavailable;  // something between us and the daemon
+    return Code::kUnavailable;  // from a proxy in front of the daemon
   return status >= 500 ? Code::kInternal : Code::kInvalid;
 }
 

@@ -1,9 +1,9 @@
-// What every fallible function returns. Plain values, safe to use from any thread.
+// Error and Result, the return types of every function that can fail. Plain values; any thread.
 //
-// A Result<T> holds a value or an Error. The Code says which kind of trouble it is; exactly one
-// table (error.cpp) maps it to the HTTP status and to the exit code of the command line. `reason`
-// is the stable machine-readable word of this very case
-// ("needs_job", "duplicate", "quorum_lost"); it never changes once released.
+// A Result<T> holds a value or an Error. The Code gives the kind of error; one table (error.cpp)
+// maps it to the HTTP status and to the exit code of the command line. `reason` identifies the
+// specific case for programs ("needs_job", "duplicate", "quorum_lost") and never changes once
+// released.
 #pragma once
 
 #include <string>
@@ -20,18 +20,18 @@ enum class Code {
   kNotFound,
   kMethodNotAllowed,
   kConflict,     // the state of the fleet forbids it now: lock, duplicate, transition, quorum
-  kStale,        // If-Match or plan does not fit the present version
-  kTooLarge,     // a limit on size was passed
+  kStale,        // If-Match or the plan does not match the current version
+  kTooLarge,     // a size limit was exceeded
   kMediaType,    // a body of the wrong type
-  kRefused,      // well-formed, but the placement rules say no
-  kTooMany,      // a limit on number or rate was passed
+  kRefused,      // well-formed, but against the placement rules
+  kTooMany,      // a count or rate limit was exceeded
   kUnavailable,  // cannot be reached or is not ready
   kJobFailed,    // a job that was waited for did not succeed
   kInternal,     // our own fault
 };
 
-// One reason out of possibly many why a request was refused. `node` is empty when it concerns the
-// request as a whole.
+// One of possibly many reasons why a request was refused. `node` is empty if the problem concerns
+// the whole request.
 struct Problem {
   std::string code;
   std::string message;
@@ -47,7 +47,7 @@ struct [[nodiscard]] Error {
   std::string hint;
   std::vector<Problem> problems;
 
-  // "message (hint)" on one line, for logs and terminals.
+  // Returns "message (hint)" on one line, for logs and terminals.
   std::string line() const;
 };
 
@@ -59,13 +59,13 @@ tl::unexpected<Error> fail(Code code, std::string reason, std::string message,
                            std::string hint = "");
 tl::unexpected<Error> fail(Error error);
 
-// The word of the code itself, used when an Error has no reason of its own.
+// Returns the name of the code, which is used when an Error has no reason of its own.
 std::string_view code_name(Code code);
 int http_status(Code code);
 Code code_from_http(int status);
 int exit_code(Code code);
 
-// Exit codes of the command line that belong to no Error.
+// Exit codes of the command line.
 inline constexpr int kExitOk = 0;
 inline constexpr int kExitJobFailed = 1;
 inline constexpr int kExitUsage = 64;

@@ -108,11 +108,10 @@ Status create_file(const fs::path& path, std::string_view content, mode_t mode) 
   Fd fd(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode));
   if (!fd.valid()) {
     if (errno == EEXIST)
-      return fail(Code::kConflict, "exists", fmt::format("{} exists already", path.string()));
+      return fail(Code::kConflict, "exists", fmt::format("{} already exists", path.string()));
     return fail(errno_error("create", path));
   }
-  // What could not be written whole is taken away: half a file that "exists already" would block
-  // the next try.
+  // Remove a partly written file, or the next attempt would fail because it exists.
   const auto give_up = [&](Error error) {
     ::unlink(path.c_str());
     return fail(std::move(error));
@@ -137,8 +136,7 @@ Status make_dirs(const fs::path& path, mode_t mode) {
 Result<FileLock> FileLock::acquire(const fs::path& path) {
   Fd fd(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
   if (!fd.valid()) return fail(errno_error("open", path));
-  // held() takes the lock for a moment to look: a lock that is busy for longer than that has an
-  // owner.
+  // Retry, because held() takes the lock briefly to test it. A lock that stays busy has an owner.
   constexpr int kTries = 200;
   for (int i = 0; ::flock(fd.get(), LOCK_EX | LOCK_NB) != 0; ++i) {
     if (errno != EWOULDBLOCK && errno != EINTR) return fail(errno_error("lock", path));

@@ -1,5 +1,5 @@
-// Files, as far as durability and locks are concerned. Any thread; every failure is an Error naming
-// the path.
+// File helpers for bounded reads, durable writes and locks.
+// Any thread. Every failure is an Error that names the path.
 #pragma once
 
 #include <sys/types.h>
@@ -14,7 +14,7 @@ namespace clusterctl {
 
 namespace fs = std::filesystem;
 
-// Owns a file descriptor; closes it at the end. Movable, not copyable.
+// Owns a file descriptor and closes it on destruction.
 class Fd {
  public:
   Fd() = default;
@@ -41,23 +41,23 @@ class Fd {
   int fd_ = -1;
 };
 
-// Whole content; more than `limit` bytes is an Error (kTooLarge).
+// Reads the whole file. Fails with kTooLarge if it has more than `limit` bytes.
 Result<std::string> read_file(const fs::path& path, size_t limit = 64 << 20);
-// Readers see the old content or the whole new one, also after a power cut: temporary file, fsync,
-// rename, fsync of the folder.
+// Replaces a file so that readers see all of the old or all of the new content, even after a power
+// cut. The steps are: temporary file, fsync, rename, fsync of the folder.
 Status write_file_atomic(const fs::path& path, std::string_view content, mode_t mode = 0644);
 // Creates the file with exactly this mode; an existing one is an Error (kConflict, "exists").
 Status create_file(const fs::path& path, std::string_view content, mode_t mode);
 Status make_dirs(const fs::path& path, mode_t mode = 0755);
 Status sync_dir(const fs::path& path);
-// write(2) until everything is out.
+// Calls write(2) until everything is written.
 Status write_all(int fd, std::string_view content);
 
 // An flock(2) lock on a file, held until destruction (or, after a kill, until the kernel closes the
 // descriptor).
 class FileLock {
  public:
-  // kConflict ("locked") when somebody else holds it.
+  // Fails with kConflict ("locked") if the lock is still held elsewhere after about a second.
   static Result<FileLock> acquire(const fs::path& path);
   // True when some process holds the lock now; false when the file is free or missing.
   static bool held(const fs::path& path);
@@ -67,7 +67,7 @@ class FileLock {
   Fd fd_;
 };
 
-// An Error made of errno: "cannot open /x: No such file or directory".
+// Builds an Error from errno: "cannot open /x: No such file or directory".
 Error errno_error(std::string_view what, const fs::path& path);
 
 }  // namespace clusterctl

@@ -23,11 +23,12 @@ Status check_surely_named(std::string_view text, std::string_view name, std::str
   const std::string given = normal_host_name(trim(text));
   if (given == name || given == id || is_short_for(given, name)) return {};
   if (given.size() >= kEnoughOfId && id.starts_with(given)) return {};
-  return fail(Code::kNotFound, "no_such_node",
-              fmt::format("there is no node \"{}\"; the id of {} begins so",
-                          truncate_utf8(one_line(text), 80), name),
-              fmt::format("if it is meant, give its name, or at least {} characters of its id",
-                          kEnoughOfId));
+  return fail(
+      Code::kNotFound, "no_such_node",
+      fmt::format("there is no node \"{}\"; it is only a prefix of the id of {}",
+                  truncate_utf8(one_line(text), 80), name),
+      fmt::format("if you mean that node, give its name or at least {} characters of its id",
+                  kEnoughOfId));
 }
 
 }  // namespace clusterctl

@@ -1,4 +1,4 @@
-// Names of hosts: one spelling for all of them, and what a text stands for. Pure; any thread.
+// Normalisation and matching of host names. Pure; any thread.
 #pragma once
 
 #include <string>
@@ -8,17 +8,17 @@
 
 namespace clusterctl {
 
-// Lower case, without the dot that ends a full name; the domain part stays. Whoever takes a node's
-// name from outside, or looks one up, goes through this.
+// Returns the name in lower case and without a trailing dot; the domain stays. Every node name that
+// comes from outside or is looked up must go through this function.
 std::string normal_host_name(std::string_view text);
 
-// `name` ("n1") is the first label of `full` ("n1.example.com"). Both in normal spelling. An
-// address has no short form.
+// Checks whether `name` ("n1") is the first label of `full` ("n1.example.com"). Both must be
+// normalised. An IP address has no short form.
 bool is_short_for(std::string_view name, std::string_view full);
 
-// Success when `text` is the node's name, with or without its domain, or at least 8 characters of
-// its id. Whatever takes a node away asks for this: a mistyped name can be the beginning of
-// another node's id. Else kNotFound "no_such_node".
+// Checks that `text` is the node's name, with or without its domain, or at least 8 characters of
+// its id. Every operation that removes a node requires this, because a mistyped name can be a
+// prefix of another node's id. Fails with kNotFound "no_such_node".
 Status check_surely_named(std::string_view text, std::string_view name, std::string_view id);
 
 }  // namespace clusterctl

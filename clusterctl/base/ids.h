@@ -1,6 +1,6 @@
-// Source of identifiers. Node ids: 12 characters of lower-case base32. Job, run and plan ids: ULID
-// (26 characters, lower case, sorts by time, monotonic within a millisecond). Safe to call from any
-// thread.
+// Generators of identifiers and random secrets. Any thread.
+// A node id has 12 characters of lower-case base32. Job, run and plan ids are ULIDs: 26 lower-case
+// characters that sort by time and are monotonic within a millisecond.
 #pragma once
 
 #include <cstdint>
@@ -31,9 +31,9 @@ class RandomIds final : public Ids {
   unsigned char random_[10] GUARDED_BY(mutex_) = {};
 };
 
-// `bytes` random bytes from the kernel as lower-case hexadecimal: tokens and secrets.
+// Returns `bytes` random bytes from the kernel as lower-case hexadecimal, for tokens and secrets.
 std::string random_hex(size_t bytes);
-// `characters` of lower-case base32, five random bits each.
+// Returns random lower-case base32, with five random bits per character.
 std::string random_base32(size_t characters);
 
 }  // namespace clusterctl

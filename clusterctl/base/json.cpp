@@ -9,7 +9,7 @@
 namespace clusterctl {
 namespace {
 
-constexpr size_t kMaxQuoted = 300;  // bytes of a foreign text inside one of our messages
+constexpr size_t kMaxQuoted = 300;  // bytes of the input that a message may quote
 
 // Feeds nlohmann's DOM builder, refusing duplicate keys and too much depth on the way.
 class StrictBuilder : public nlohmann::json_sax<Json> {
@@ -35,7 +35,7 @@ class StrictBuilder : public nlohmann::json_sax<Json> {
   }
   bool key(string_t& k) override {
     if (!keys_.back().insert(k).second)
-      return stop(fmt::format("the key \"{}\" stands twice in one object", k));
+      return stop(fmt::format("the key \"{}\" appears twice in one object", k));
     return dom_.key(k);
   }
   bool end_object() override {

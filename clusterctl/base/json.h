@@ -1,5 +1,5 @@
-// JSON at the edges: strict parsing of what others wrote, and readers that answer with an Error
-// instead of an exception. Pure functions, any thread.
+// Strict parsing of untrusted JSON, and field readers that return an Error instead of throwing.
+// Pure; any thread.
 #pragma once
 
 #include <nlohmann/json.hpp>
@@ -15,16 +15,17 @@ using Json = nlohmann::json;
 // Parses a whole text: no trailing text, no duplicate keys, valid UTF-8, at most `max_depth`
 // levels. `what` names the text in errors.
 Result<Json> parse_json(std::string_view text, std::string_view what, int max_depth = 32);
-// The same, and it must be an object. Blank text is `{}` when `blank_is_empty`.
+// Works like parse_json(), but requires an object. Blank text gives `{}` if `blank_is_empty`.
 Result<Json> parse_json_object(std::string_view text, std::string_view what,
                                bool blank_is_empty = false);
 
 // Never throws: invalid UTF-8 is replaced.
 std::string dump_json(const Json& value, int indent = -1);
-// A text as it is, anything else as JSON: what somebody meant who wrote it with or without quotes.
+// Returns a string unquoted and any other value as JSON, so that 1 and "1" give the same text.
 std::string plain_text(const Json& value);
 
-// Field readers; absent or null gives the default, a wrong type is an Error naming the field.
+// These read one field. An absent or null field gives the default; a wrong type is an Error that
+// names the field.
 Result<std::string> get_string(const Json& object, std::string_view key,
                                std::string_view fallback = "");
 Result<bool> get_bool(const Json& object, std::string_view key, bool fallback = false);
@@ -32,8 +33,8 @@ Result<int64_t> get_int(const Json& object, std::string_view key, int64_t fallba
 Result<std::vector<std::string>> get_strings(const Json& object, std::string_view key);
 Result<Json> get_object(const Json& object, std::string_view key);
 
-// Every key of `object` must be in `known`, else an Error naming the key, and the nearest known one
-// in the hint.
+// Checks that every key of `object` is in `known`. The Error names the unknown key, and its hint
+// suggests the closest known one.
 Status check_keys(const Json& object, const std::vector<std::string>& known, std::string_view what);
 
 }  // namespace clusterctl

@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::string_view kMarks[] = {"ccta-", "cctj-"};
 constexpr size_t kMarkSize = 5;
-constexpr size_t kShortest = 8;  // what follows a mark and is shorter tells nothing of a secret
+constexpr size_t kShortest = 8;  // fewer characters after the prefix reveal no secret
 constexpr size_t kLongHex = 32;
 constexpr std::string_view kCut = "…";
 
@@ -67,7 +67,7 @@ std::string mask_tokens(std::string_view text) {
 
 std::string mask_path(std::string_view path) {
   std::string plain(path);
-  // Escaped once more it still is one for who unescapes it.
+  // Unescape repeatedly: a token that was escaped twice is still a secret.
   for (std::string next = unescaped(plain); next != plain; next = unescaped(plain)) plain = next;
   const std::string text = mask_tokens(plain);
   std::string out;

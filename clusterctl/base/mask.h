@@ -1,5 +1,5 @@
-// Tokens must not come into logs and messages by what somebody typed in the wrong place. Pure; any
-// thread.
+// Masking of tokens, so that one typed in the wrong place stays out of logs and messages.
+// Pure; any thread.
 #pragma once
 
 #include <string>
@@ -7,10 +7,10 @@
 
 namespace clusterctl {
 
-// The text with every token of ours ("CCTA-…", "CCTJ-…", whole or in part) cut behind its mark.
+// Returns the text with every whole or partial token cut off after its prefix ("CCTA-", "CCTJ-").
 std::string mask_tokens(std::string_view text);
-// The path of a URL as it may be shown: unescaped, because a token can be escaped, and with long
-// runs of hexadecimal digits masked as well, which the daemon's own token is.
+// Returns a URL path that is safe to show. The path is unescaped first, because a token may be
+// escaped. Long runs of hexadecimal digits are masked too, since the daemon's own token is one.
 std::string mask_path(std::string_view path);
 
 }  // namespace clusterctl

@@ -17,13 +17,13 @@ bool is_lower(char c) {
 bool is_digit(char c) {
   return c >= '0' && c <= '9';
 }
-// Letters and digits of ASCII; what the locale calls a letter is none here.
+// Accepts only ASCII letters and digits, whatever the locale.
 bool is_alnum(char c) {
   return is_lower(c) || (c >= 'A' && c <= 'Z') || is_digit(c);
 }
 
-// Begins and ends with a letter or digit, at most `max` long, in between also the characters of
-// `inner`.
+// Checks that the text begins and ends with a letter or digit and has at most `max` characters.
+// Those of `inner` are also allowed in between.
 bool shaped(std::string_view text, size_t max, std::string_view inner, bool upper) {
   if (text.empty() || text.size() > max) return false;
   const auto edge = [&](char c) { return upper ? is_alnum(c) : is_lower(c) || is_digit(c); };
@@ -71,7 +71,7 @@ bool is_host_name(std::string_view text) {
 bool is_loopback(std::string_view addr) {
   const std::string a = canonical_addr(addr);
   if (is_ip(a)) return a.starts_with("127.") || a == "::1";
-  // Names that hosts files come with.
+  // The default names in /etc/hosts.
   constexpr std::string_view kNames[] = {"localhost",
                                          "localhost.localdomain",
                                          "localhost4",

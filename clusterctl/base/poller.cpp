@@ -13,7 +13,7 @@ namespace clusterctl {
 Status Poller::open() {
   epoll_.reset(epoll_create1(EPOLL_CLOEXEC));
   event_.reset(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
-  if (!epoll_.valid() || !event_.valid()) return fail(errno_error("cannot create", "epoll"));
+  if (!epoll_.valid() || !event_.valid()) return fail(errno_error("create", "epoll"));
   return add(event_.get(), 0, EPOLLIN);
 }
 
@@ -22,7 +22,7 @@ Status Poller::add(int fd, uint64_t id, uint32_t events) {
   event.events = events;
   event.data.u64 = id;
   if (epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, fd, &event) != 0) {
-    return fail(errno_error("cannot wait for", "a file descriptor"));
+    return fail(errno_error("wait for", "a file descriptor"));
   }
   return {};
 }

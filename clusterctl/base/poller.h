@@ -1,5 +1,5 @@
-// Waits for many file descriptors at once (epoll) and for other threads (eventfd). One thread owns
-// it and waits; only wake() may be called by any thread.
+// An epoll wrapper that waits for file descriptors and for wake-ups from other threads.
+// One thread owns it and waits; only wake() may be called from any thread.
 #pragma once
 
 #include <sys/epoll.h>
@@ -21,13 +21,14 @@ class Poller {
     uint32_t events = 0;
   };
 
-  // Before anything else.
+  // Must be called before any other method.
   Status open();
   // `events` are EPOLL… flags. The id must not be 0.
   Status add(int fd, uint64_t id, uint32_t events);
   void modify(int fd, uint64_t id, uint32_t events);
   void remove(int fd);
-  // What has happened; empty after the timeout or a wake(). No timeout: for ever.
+  // Returns the ready events, or none after the timeout or a wake(). Without a timeout it waits
+  // indefinitely.
   const std::vector<Event>& wait(std::optional<std::chrono::milliseconds> timeout);
   void wake();
 

@@ -52,9 +52,8 @@ struct Actions {
 
 namespace {
 
-// Which of the parent's descriptors becomes which of the child's. Sources are first copied out of
-// the way of all targets, so that a target number never hits a source that is still needed;
-// whatever is no target is closed.
+// Maps the parent's descriptors to the child's and closes all others. Sources are first copied
+// above all targets, so that no target overwrites a source that is still needed.
 Status map_descriptors(const ProcessSpec& spec, posix_spawn_file_actions_t& actions,
                        std::vector<Fd>& moved) {
   std::map<int, int> from;  // child's -> parent's
@@ -178,7 +177,7 @@ Result<Output> run_process(ProcessSpec spec, std::chrono::milliseconds timeout, 
   if (!pid) return fail(pid.error());
   writer.reset();
   Output out;
-  // A process may close its output and go on: the end of the text is not the end of the process.
+  // A process may close its output and keep running, so wait for its exit as well.
   const Fd process(static_cast<int>(::syscall(SYS_pidfd_open, *pid, 0)));
   const bool ended = drain(reader.get(), deadline, limit, out.text) && process.valid() &&
                      wait_readable(process.get(), deadline);

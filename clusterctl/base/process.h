@@ -1,4 +1,4 @@
-// Starting and watching child processes: an argv vector, never a shell. Any thread.
+// Functions that start and watch child processes, never through a shell. Any thread.
 #pragma once
 
 #include <sys/types.h>
@@ -39,19 +39,18 @@ struct Output {
   std::string text;  // stdout and stderr together, cut at `limit`
   bool timed_out = false;
 };
-// Runs to the end, or kills it after `timeout`.
+// Runs the process until it exits, or kills it after `timeout`.
 Result<Output> run_process(ProcessSpec spec, std::chrono::milliseconds timeout,
                            size_t limit = 1 << 20);
 
-// The boot id of this machine: changes with every boot, so a pid from another boot is recognised as
-// meaningless.
+// Returns the id of the current boot. It shows whether a stored pid is from an earlier boot.
 std::string boot_id();
-// Start time of a process in clock ticks since boot; with the pid it names a process beyond reuse
-// of its number. nullopt: no such process.
+// Returns the start time in clock ticks since boot, or nullopt if there is no such process. Pid and
+// start time together identify a process even if pids are reused.
 std::optional<uint64_t> process_start_time(pid_t pid);
 
-// Raises this process's limit of open files towards `wanted`, as far as it may; what it is then.
-// Programs that are started inherit it.
+// Raises the limit of open files towards `wanted`, up to the hard limit, and returns the new limit.
+// Child processes inherit it.
 size_t raise_descriptor_limit(size_t wanted);
 
 }  // namespace clusterctl

@@ -17,7 +17,7 @@ void tell_service_manager(std::string_view state) {
   if (length == 0 || length >= sizeof(address.sun_path)) return;
   address.sun_family = AF_UNIX;
   std::memcpy(address.sun_path, path, length);
-  if (path[0] == '@') address.sun_path[0] = '\0';  // a name without a file
+  if (path[0] == '@') address.sun_path[0] = '\0';  // an abstract socket
   const Fd fd(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0));
   if (!fd.valid()) return;
   (void)::sendto(fd.get(), state.data(), state.size(), MSG_NOSIGNAL,

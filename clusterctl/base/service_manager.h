@@ -1,12 +1,12 @@
-// What a daemon tells the service manager that has started it (systemd, Type=notify), by its own
-// protocol: one datagram to the socket that $NOTIFY_SOCKET names. Any thread.
+// Status notifications to systemd (Type=notify). Any thread.
+// Each is one datagram to the socket that $NOTIFY_SOCKET names.
 #pragma once
 
 #include <string_view>
 
 namespace clusterctl {
 
-// "READY=1", "STOPPING=1". Nothing happens when no service manager waits for it.
+// Sends a state such as "READY=1" or "STOPPING=1". Does nothing without a service manager.
 void tell_service_manager(std::string_view state);
 
 }  // namespace clusterctl

@@ -1,4 +1,4 @@
-// Public SSH keys as text ("ssh-ed25519 AAAA… comment"). Pure; any thread.
+// Validation and fingerprints of public SSH keys ("ssh-ed25519 AAAA… comment"). Pure; any thread.
 #pragma once
 
 #include <optional>
@@ -7,10 +7,10 @@
 
 namespace clusterctl {
 
-// "ssh-ed25519 AAAA…" without comment; nullopt when it is no public key: unknown type, a body that
-// is not base64 or does not begin with that type.
+// Returns "ssh-ed25519 AAAA…" without the comment. Returns nullopt if the type is unknown, or if
+// the body is not base64 or does not begin with that type.
 std::optional<std::string> plain_ssh_key(std::string_view line);
-// "SHA256:…" as ssh-keygen -l shows it; "" when it is no public key.
+// Returns "SHA256:…" as ssh-keygen -l prints it, or "" if `key` is not a public key.
 std::string ssh_fingerprint(std::string_view key);
 
 }  // namespace clusterctl

@@ -64,8 +64,7 @@ std::string one_line(std::string_view text) {
 }
 
 std::string nearest(std::string_view word, const std::vector<std::string>& candidates) {
-  constexpr size_t kLongest =
-      64;  // nobody mistypes more than that, and the work grows with the length
+  constexpr size_t kLongest = 64;  // longer words are not typos and are costly to compare
   std::string best;
   if (word.size() > kLongest) return best;
   size_t best_distance = (word.size() < 4 ? 1 : std::max<size_t>(2, word.size() / 3)) + 1;

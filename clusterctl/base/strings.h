@@ -1,4 +1,4 @@
-// Small text functions without state. Any thread.
+// Small string helpers. Pure; any thread.
 #pragma once
 
 #include <string>
@@ -13,10 +13,10 @@ std::vector<std::string> split(std::string_view text, char separator, bool skip_
 std::string trim(std::string_view text);
 std::string lower(std::string_view text);
 bool contains(const std::vector<std::string>& list, std::string_view text);
-// Control characters and line breaks, those of Unicode included, become spaces: text of others
-// inside one line of ours.
+// Replaces control characters and line breaks, including Unicode ones, with spaces. Use it to quote
+// untrusted text in a one-line message.
 std::string one_line(std::string_view text);
-// The candidate with the smallest edit distance, or "" when none is near enough to be meant.
+// Returns the candidate with the smallest edit distance, or "" if none is close enough.
 std::string nearest(std::string_view word, const std::vector<std::string>& candidates);
 bool valid_utf8(std::string_view text);
 // Cuts to at most `max` bytes without breaking a UTF-8 character.

@@ -1,4 +1,4 @@
-// What the machine this program runs on is known by. Any thread.
+// The names, addresses and machine id of the local host. Any thread.
 #pragma once
 
 #include <string>
@@ -6,10 +6,10 @@
 
 namespace clusterctl {
 
-// Addresses of its interfaces as text, without zones, and its host names: "localhost", the name it
-// has and that without domain. As they are at this moment; never an error, at worst incomplete.
+// Returns the current interface addresses (without zones), "localhost", and the host name with and
+// without its domain. Never fails, but the list may be incomplete.
 std::vector<std::string> this_host_names();
-// /etc/machine-id; empty where there is none.
+// Returns the content of /etc/machine-id, or "" if there is none.
 std::string this_machine_id();
 
 }  // namespace clusterctl

@@ -53,7 +53,7 @@ int64_t count_descriptors() {
   std::error_code ec;
   int64_t n = 0;
   for (fs::directory_iterator it("/proc/self/fd", ec), end; !ec && it != end; it.increment(ec)) ++n;
-  return n > 0 ? n - 1 : 0;  // one of them was this look
+  return n > 0 ? n - 1 : 0;  // the iterator itself holds one
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// What the kernel counts of this process. Any thread; a few files below /proc are read.
+// The resource usage of this process, read from /proc. Any thread.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@ struct ProcessNumbers {
   int64_t max_descriptors = 0;
 };
 
-// nullopt: /proc cannot be read.
+// Returns nullopt if /proc cannot be read.
 std::optional<ProcessNumbers> this_process();
 
 }  // namespace clusterctl

@@ -21,7 +21,7 @@ bool take(std::string_view s, size_t& pos, size_t digits, char sep, int& out) {
   return true;
 }
 
-// "Z" or "+01:00" up to the end; how far the clock is ahead of UTC.
+// Reads the UTC offset ("Z" or "+01:00"), which must end the text.
 bool take_offset(std::string_view s, size_t pos, std::chrono::minutes& out) {
   if (pos >= s.size()) return false;
   const char sign = s[pos++];
@@ -83,7 +83,7 @@ Result<std::chrono::seconds> parse_duration(std::string_view text) {
   const size_t unit = rest == end ? 0 : rest + 1 == end ? kUnits.find(*rest) : kUnits.npos;
   if (!digits || unit == kUnits.npos || number < 1 || number > kMax / kSeconds[unit]) {
     return fail(Code::kInvalid, "bad_duration",
-                fmt::format("\"{}\" is no time from a second to 365 days",
+                fmt::format("\"{}\" is not a duration between 1 second and 365 days",
                             one_line(truncate_utf8(text, 64))),
                 "write 90s, 10m, 2h or 1d");
   }

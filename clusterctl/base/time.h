@@ -1,5 +1,6 @@
-// RFC 3339 in UTC with milliseconds ("2026-11-30T10:26:02.123Z"), the only time format on the wire
-// and on disk.
+// Parsing and formatting of times and durations. Pure; any thread.
+// The only time format on the wire and on disk is RFC 3339 in UTC with milliseconds:
+// "2026-11-30T10:26:02.123Z".
 #pragma once
 
 #include <string>
@@ -11,13 +12,14 @@
 namespace clusterctl {
 
 std::string format_time(Time t);
-// Any offset is understood: "…Z", "…+01:00".
+// Accepts any offset: "…Z", "…+01:00".
 Result<Time> parse_time(std::string_view text);
 
-// "90", "90s", "10m", "2h", "1d": at least a second, at most 365 days. kInvalid "bad_duration".
+// Parses "90", "90s", "10m", "2h" or "1d", from one second to 365 days. Fails with kInvalid
+// "bad_duration".
 Result<std::chrono::seconds> parse_duration(std::string_view text);
 
-// "43s", "2m05s", "1h02m": for people.
+// Formats a duration for display: "43s", "2m05s", "1h02m".
 std::string format_duration(std::chrono::milliseconds d);
 
 }  // namespace clusterctl

@@ -1,4 +1,4 @@
-// Times as members of JSON views. Pure, any thread.
+// Conversion of optional times to JSON. Pure; any thread.
 #pragma once
 
 #include <optional>

@@ -1,5 +1,5 @@
-// Version numbers as packages and vendors write them: numbers between points. What follows the
-// numbers ("-ee", "+dfsg1") is not compared. Pure functions, any thread.
+// Parsing and comparison of dotted version numbers. Pure; any thread.
+// Suffixes ("-ee", "+dfsg1") are ignored.
 #pragma once
 
 #include <string_view>
@@ -7,11 +7,11 @@
 
 namespace clusterctl {
 
-// "5:20.10.24+dfsg1" gives 20, 10, 24. Empty when the text begins with no number.
+// Returns 20, 10, 24 for "5:20.10.24+dfsg1", and nothing if the text does not begin with a number.
 std::vector<int> version_numbers(std::string_view text);
 
-// True when `version` is older than `other` in the numbers that both have: 20.9 is older than
-// 20.10.24, 20.10 is not. False when one of them is no version.
+// Compares only the components that both versions have: 20.9 is older than 20.10.24, but 20.10 is
+// not. Returns false if either text is not a version.
 bool is_older(std::string_view version, std::string_view other);
 
 }  // namespace clusterctl

@@ -39,9 +39,9 @@ size_t digits(std::string_view t, size_t from) {
   return n;
 }
 
-// A decimal integer or fraction in its one usual spelling: -?(0|[1-9][0-9]*)(.[0-9]+)?. Whatever
-// would lose something as a number (leading zeros, exponents of what may be a serial or a commit,
-// more digits than a number holds) is the text itself.
+// Converts -?(0|[1-9][0-9]*)(.[0-9]+)? to a number. Anything that would lose information stays
+// text: leading zeros, too many digits, or an "exponent" that may be part of a serial number or
+// hash.
 Json number_or_text(const std::string& text) {
   const size_t sign = text.starts_with('-') ? 1 : 0;
   const size_t whole = digits(text, sign);
@@ -76,9 +76,9 @@ std::string shown(std::string_view text) {
   return truncate_utf8(one_line(text), 80);
 }
 
-// Builds JSON from the parser's events. The first problem wins; after it the remaining events are
-// ignored, since the parser cannot be stopped. An alias is the finished value of its anchor, so a
-// cycle cannot come into being, and it counts as much as that value.
+// Builds JSON from the parser's events. Events after the first problem are ignored, since the
+// parser cannot be stopped. An alias copies the finished value of its anchor, so cycles are
+// impossible and the copy counts fully against the limits.
 class Builder final : public YAML::EventHandler {
  public:
   using Resolve = Result<Json> (*)(std::string_view);
@@ -99,7 +99,7 @@ class Builder final : public YAML::EventHandler {
 
   void OnDocumentStart(const YAML::Mark& mark) override {
     if (seen_document_)
-      problem(mark, "more than one document, or text behind the end of the document");
+      problem(mark, "more than one document, or text after the end of the document");
     seen_document_ = true;
   }
   void OnDocumentEnd() override {}
@@ -138,7 +138,7 @@ class Builder final : public YAML::EventHandler {
   void OnMapEnd() override { close(); }
 
  private:
-  // A finished value with what it weighs: values in it, bytes of text in it, levels below it.
+  // A finished value and its size: number of values, bytes of text, levels of nesting.
   struct Value {
     Json json;
     YAML::anchor_t anchor;
@@ -175,13 +175,13 @@ class Builder final : public YAML::EventHandler {
       return bad_tag(mark, tag);
     Frame& frame = frames_.back();
     if (frame.value.json.contains(text))
-      return problem(mark, fmt::format("the key \"{}\" stands twice", shown(text)));
+      return problem(mark, fmt::format("the key \"{}\" appears twice", shown(text)));
     frame.key = text;
   }
 
   Json scalar(const YAML::Mark& mark, const std::string& tag, const std::string& text) {
     if (untagged(tag)) return resolved(mark, text);
-    // Quoted, or told to be text. Ansible's !unsafe says that it is no template.
+    // Quoted scalars are text. So are those tagged !unsafe, Ansible's mark for "not a template".
     if (tag == "!" || tag == kUnsafe) return Json(text);
     const std::string_view type =
         tag.starts_with(kCoreTag) ? std::string_view(tag).substr(kCoreTag.size()) : "";
@@ -277,7 +277,7 @@ Result<Json> parse(std::string_view text, std::string_view file_name, Builder::R
   try {
     std::istringstream stream{std::string(text)};
     YAML::Parser parser(stream);
-    // Never a third time: on some broken texts the parser finds empty documents without end.
+    // Stop after two documents: on some broken input the parser yields empty ones forever.
     if (parser.HandleNextDocument(builder)) parser.HandleNextDocument(builder);
   } catch (const YAML::Exception& e) {
     builder.problem(e.mark, shown(e.msg));

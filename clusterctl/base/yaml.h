@@ -1,5 +1,4 @@
-// Reads operator-written YAML into JSON once, at the edge, so that the rest of the program knows
-// only JSON. Any thread.
+// A YAML reader that returns JSON, so that the rest of the program handles only JSON. Any thread.
 //
 // YAML 1.2 core rules for plain scalars: true/false, null/~, decimal integers and fractions;
 // everything else is text: "yes", "012", "1e3", "12:30:45". Quoted scalars are always text; the
@@ -18,12 +17,12 @@
 namespace clusterctl {
 
 Result<Json> parse_yaml(std::string_view text, std::string_view file_name);
-// The same text with plain scalars as Ansible takes them: base/yaml_scalars.h.
+// Works like parse_yaml(), but reads plain scalars as Ansible does (base/yaml_scalars.h).
 Result<Json> parse_yaml_1_1(std::string_view text, std::string_view file_name);
 Result<Json> read_yaml(const fs::path& path);
 
-// Keys of the mapping at `path` in the order of the file, which JSON objects do not keep; empty
-// when there is none. The text must have passed parse_yaml.
+// Returns the keys of the mapping at `path` in file order, which JSON objects lose, or nothing if
+// there is no such mapping. The text must have passed parse_yaml().
 std::vector<std::string> yaml_key_order(std::string_view text,
                                         const std::vector<std::string>& path);
 

@@ -31,14 +31,14 @@ tl::unexpected<Error> no_value(std::string_view text, std::string_view why) {
               "\"" + truncate_utf8(one_line(text), 80) + "\" " + std::string(why), "quote it");
 }
 
-// Digits in a base, with their sign; as text when they do not fit.
+// Parses a signed integer. A decimal one that does not fit into 64 bits stays text.
 Result<Json> integer(std::string_view whole, std::string_view sign, const std::string& digits,
                      int base) {
-  if (digits.empty()) return no_value(whole, "is no number");
+  if (digits.empty()) return no_value(whole, "is not a number");
   uint64_t value = 0;
   const auto [end, ec] = std::from_chars(digits.data(), digits.data() + digits.size(), value, base);
   if (end != digits.data() + digits.size() && ec == std::errc())
-    return no_value(whole, "is no number");
+    return no_value(whole, "is not a number");
   if (ec != std::errc()) {
     if (base == 10) return Json(std::string(sign == "-" ? "-" : "") + digits);
     return no_value(whole, "is larger than 64 bits");
@@ -124,7 +124,7 @@ std::optional<Result<Json>> number(std::string_view text) {
   if (body.empty()) return std::nullopt;
   if (body == ".inf" || body == ".Inf" || body == ".INF" ||
       (sign.empty() && (body == ".nan" || body == ".NaN" || body == ".NAN")))
-    return Result<Json>(no_value(text, "has no value in JSON"));
+    return Result<Json>(no_value(text, "cannot be represented in JSON"));
   if (auto value = fraction(text, sign, body)) return value;
   if (auto value = sexagesimal(text, sign, body)) return value;
   const std::string digits = without_underscores(body);
@@ -139,7 +139,7 @@ std::optional<Result<Json>> number(std::string_view text) {
   return std::nullopt;
 }
 
-// yyyy-mm-dd, alone or with a time behind it.
+// Recognises yyyy-mm-dd, alone or followed by a time.
 std::optional<Result<Json>> date(std::string_view t) {
   const auto digits_at = [&](size_t from, size_t n) {
     return t.size() >= from + n && all(t.substr(from, n), "0123456789");
@@ -153,7 +153,7 @@ std::optional<Result<Json>> date(std::string_view t) {
     const bool leap = (year % 4 == 0 && year % 100 != 0) || year % 400 == 0;
     if (year < 1 || month < 1 || month > 12 || day < 1 || day > kDays[month - 1] ||
         (month == 2 && day == 29 && !leap))
-      return Result<Json>(no_value(t, "is no date"));
+      return Result<Json>(no_value(t, "is not a valid date"));
     return Result<Json>(Json(std::string(t)));
   }
   if (!digits_at(0, 4) || t.size() < 12 || t[4] != '-') return std::nullopt;

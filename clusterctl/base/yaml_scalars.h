@@ -1,4 +1,4 @@
-// Plain scalars of YAML 1.1 as Ansible's reader (PyYAML) takes them. Pure; any thread.
+// Resolution of plain YAML 1.1 scalars, matching Ansible's reader (PyYAML). Pure; any thread.
 #pragma once
 
 #include <string_view>
@@ -8,9 +8,10 @@
 
 namespace clusterctl {
 
-// yes/no/on/off, 0b, octal, 0x, underscores, sexagesimal numbers, fractions with a sign in their
-// exponent. A date is its text. What has no value in JSON or loses digits (.inf, .nan, a date with
-// a time) is an Error; an integer beyond 64 bits is its text (docs/decisions/big-integers.md).
+// Understands yes/no/on/off, 0b, octal, 0x, underscores, base-60 numbers and fractions with a
+// signed exponent. A date stays text, and so does an integer beyond 64 bits
+// (docs/decisions/big-integers.md). Values that JSON cannot hold exactly (.inf, .nan, a date with a
+// time) are Errors.
 Result<Json> resolve_yaml_1_1(std::string_view text);
 
 }  // namespace clusterctl

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <chrono>
+#include <ctime>
 
 #include "base/this_process.h"
 
@@ -21,6 +22,17 @@ TEST(Histogram, CountsWhatTookAtMostTheEndOfEachClass) {
   EXPECT_EQ(h.at_most(Histogram::kBounds.size() - 1), 5u) << "11 s is beyond every class";
 }
 
+TEST(ThisProcess, ReportsTheCpuTimeThatItHasUsed) {
+  const auto used = [] { return static_cast<double>(std::clock()) / CLOCKS_PER_SEC; };
+  double before = used();
+  while (before < 0.1) before = used();
+  const auto p = this_process();
+  ASSERT_TRUE(p);
+  constexpr double kRounding = 0.05;  // /proc counts in ticks of 10 ms
+  EXPECT_GT(p->cpu_seconds, before - kRounding);
+  EXPECT_LT(p->cpu_seconds, used() + kRounding);
+}
+
 TEST(ThisProcess, CountsItself) {
   const auto p = this_process();
   ASSERT_TRUE(p);
@@ -29,7 +41,6 @@ TEST(ThisProcess, CountsItself) {
   EXPECT_GT(p->virtual_size, p->resident);
   EXPECT_GE(p->open_descriptors, 3);
   EXPECT_GE(p->max_descriptors, p->open_descriptors);
-  EXPECT_GE(p->cpu_seconds, 0);
   const auto now =
       std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch());
   EXPECT_NEAR(p->started, now.count(), 3600);

@@ -50,9 +50,9 @@ TEST(Json, ANulHidesNothing) {
 }
 
 TEST(Json, RefusesDuplicateKeysAtAnyDepth) {
-  EXPECT_THAT(why(R"({"a":1,"a":1})"), HasSubstr("\"a\" stands twice"));
-  EXPECT_THAT(why(R"([{"x":{"b":1,"c":2,"b":3}}])"), HasSubstr("\"b\" stands twice"));
-  EXPECT_THAT(why(R"({"a":1,"\u0061":1})"), HasSubstr("stands twice"));
+  EXPECT_THAT(why(R"({"a":1,"a":1})"), HasSubstr("\"a\" appears twice"));
+  EXPECT_THAT(why(R"([{"x":{"b":1,"c":2,"b":3}}])"), HasSubstr("\"b\" appears twice"));
+  EXPECT_THAT(why(R"({"a":1,"\u0061":1})"), HasSubstr("appears twice"));
   EXPECT_TRUE(parse_json(R"([{"a":1},{"a":{"a":1}}])", "x"));
 }
 
