@@ -66,7 +66,7 @@ Result<ApiToken> api_token_from_record(const Json& record) {
   out.name = get_string(record, "name", "").value_or("");
   out.digest = get_string(record, "digest", "").value_or("");
   out.by = get_string(record, "by", "").value_or("");
-  // A record that cannot be read must not become a token that may do more.
+  // A damaged record must never give a token more rights.
   const auto read_only = get_bool(record, "read_only", true);
   const auto created = parse_time(get_string(record, "created", "").value_or(""));
   const bool ends = record.contains("expires") && !record["expires"].is_null();

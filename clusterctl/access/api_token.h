@@ -1,5 +1,5 @@
-// Named tokens for the API: what is stored of them, and their text. The text is shown once, when a
-// token is made; stored is only its digest. Pure; any thread.
+// Named API tokens: their text format and their stored record. Pure; any thread.
+// The text is shown once, when the token is created. Only its digest is stored.
 #pragma once
 
 #include <optional>
@@ -13,23 +13,23 @@
 namespace clusterctl::access {
 
 struct ApiToken {
-  std::string id;  // part of the text, by which the token is found
+  std::string id;  // the part of the text that is used for lookup
   std::string name;
   std::string digest;  // SHA-256 of the text, hexadecimal
-  std::string by;      // who made it
+  std::string by;      // the creator
   Time created{};
   std::optional<Time> expires;
   bool read_only = false;  // GET and HEAD only
 };
 
-// "CCTA-1-<id>-<secret>": 12 characters of base32 and 40 hexadecimal digits.
+// Returns "CCTA-1-<id>-<secret>". The id has 12 base32 characters, the secret 40 hex digits.
 std::string api_token_text(std::string_view id, std::string_view secret);
-// The id in such a text; nullopt: this is no such text.
+// Extracts the id. Returns nullopt if the text is not an API token.
 std::optional<std::string> api_token_id(std::string_view text);
-// In a time that tells nothing of the digest.
+// Checks `text` against the token's digest in constant time.
 bool is_text_of(const ApiToken& token, std::string_view text);
 
-// As stored, and back. What is shown has no digest.
+// These convert to and from the stored record. The view for clients omits the digest.
 Json to_record(const ApiToken& token);
 Result<ApiToken> api_token_from_record(const Json& record);
 Json token_view(const ApiToken& token);

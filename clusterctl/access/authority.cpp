@@ -27,15 +27,15 @@ Error in_file(const fs::path& path, Error error, std::string hint) {
 
 std::string new_authority_hint(const fs::path& dir) {
   return fmt::format(
-      "restore it from a backup; or remove {} to have a new authority made, whose fingerprint all "
-      "clients then need",
+      "restore it from a backup, or remove {} to get a new authority; all clients then need the "
+      "new fingerprint",
       dir.string());
 }
 
-// `soon`: how long before its end somebody is told. `renew`: how it is renewed.
+// `soon` is how long before expiry the warning begins. `renew` is the hint on how to renew.
 std::optional<Error> time_trouble(const fs::path& file, const Certificate& c, Time now,
                                   std::chrono::milliseconds soon, const std::string& renew) {
-  const std::string clock = "look at this machine's clock; if that is right, " + renew;
+  const std::string clock = "check this machine's clock; if it is right, " + renew;
   const auto trouble = [&](const char* reason, const std::string& what, const std::string& hint) {
     return Error{Code::kInvalid,
                  reason,
@@ -43,12 +43,11 @@ std::optional<Error> time_trouble(const fs::path& file, const Certificate& c, Ti
                  hint,
                  {}};
   };
-  if (now > c.not_after)
-    return trouble("expired", "has expired on " + format_time(c.not_after), clock);
+  if (now > c.not_after) return trouble("expired", "expired on " + format_time(c.not_after), clock);
   if (now < c.not_before)
     return trouble("not_yet_valid", "is not valid before " + format_time(c.not_before), clock);
   if (c.not_after - now < soon)
-    return trouble("ends_soon", "ends on " + format_time(c.not_after), renew);
+    return trouble("ends_soon", "expires on " + format_time(c.not_after), renew);
   return std::nullopt;
 }
 
@@ -64,12 +63,12 @@ Status check_folder(const fs::path& dir) {
   if (stat(dir.c_str(), &info) == 0 && (info.st_mode & (S_IWGRP | S_IWOTH)) == 0) return {};
   return fail(Code::kInvalid, "bad_mode",
               fmt::format("the folder {} can be written by others", dir.string()),
-              fmt::format("chmod 700 {}; and look whether somebody did", dir.string()));
+              fmt::format("chmod 700 {}; then check whether its files were changed", dir.string()));
 }
 
 }  // namespace
 
-// In a folder beside, which then gets its name: nobody ever finds half of it.
+// Builds the authority in a sibling folder and renames that, so that it appears atomically.
 Status Authority::create(const fs::path& dir, Time now) {
   fs::path fresh = dir;
   fresh += ".new";
@@ -86,7 +85,7 @@ Status Authority::create(const fs::path& dir, Time now) {
     return fail(Code::kInternal, "io",
                 fmt::format("cannot create {}: {}", dir.string(), ec.message()));
   }
-  log::info("made the authority of the API, SHA-256 {}", made->fingerprint);
+  log::info("created the certificate authority of the API, SHA-256 {}", made->fingerprint);
   return sync_dir(dir.parent_path());
 }
 
@@ -126,8 +125,8 @@ Result<Authority> Authority::open(const fs::path& dir, Time now) {
 
 std::optional<Error> Authority::trouble(Time now) const {
   return time_trouble(dir_ / "ca.pem", certificate_, now, kWarnBefore,
-                      fmt::format("stop the daemon, remove {} and start it: it makes a new "
-                                  "authority, whose fingerprint all clients then need",
+                      fmt::format("stop the daemon, remove {} and start it: it creates a new "
+                                  "authority, and all clients need the new fingerprint",
                                   dir_.string()));
 }
 
@@ -151,14 +150,14 @@ Result<ServerIdentity> Authority::renew(const std::set<std::string>& names, Time
   if (auto ok = write_file_atomic(dir_ / "server.pem", *key + made->pem, 0600); !ok) {
     return fail(ok.error());
   }
-  log::info("made the certificate of the API, until {}", format_time(made->not_after));
+  log::info("issued the certificate of the API, valid until {}", format_time(made->not_after));
   return identity(*made, std::move(*key), now);
 }
 
 Result<ServerIdentity> Authority::server(const std::set<std::string>& given, Time now) const {
   const std::set<std::string> names = canonical(given);
   const fs::path file = dir_ / "server.pem";
-  const std::string hint = fmt::format("remove {} to have a new one made", file.string());
+  const std::string hint = fmt::format("remove {} to get a new one", file.string());
   auto pem = read_private_file(file);
   if (!pem) {
     if (pem.error().code == Code::kNotFound) return renew(names, now, make_key());
@@ -177,8 +176,8 @@ Result<ServerIdentity> Authority::server(const std::set<std::string>& given, Tim
   const bool early = now < server.not_before;  // it was made while the clock was ahead
   const bool longer = server.not_after < certificate_.not_after;
   if (early || (old && longer)) return renew(names, now, make_key());
-  // The key stays when only addresses come and go, because lines that install the package pin it.
-  if (server.names != names) return renew(names, now, key_alone(out.key));
+  // Keep the key if only the names change, because the install commands for nodes pin it.
+  if (server.names != names) return renew(names, now, extract_key(out.key));
   return out;
 }
 
@@ -208,7 +207,7 @@ Result<ServerIdentity> read_supplied(const fs::path& certificate, const fs::path
     const auto soon =
         std::min<std::chrono::milliseconds>(kSuppliedSoon, (one.not_after - one.not_before) / 4);
     auto trouble = time_trouble(certificate, one, now, soon,
-                                "put a renewed one there: it is taken within a minute");
+                                "replace it with a renewed one, which is loaded within a minute");
     if (trouble && out.valid_now()) out.trouble = std::move(trouble);
     if (i == 0) continue;
     if (auto ok = check_issuer((*chain)[i - 1], one); !ok) {

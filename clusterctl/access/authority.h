@@ -1,6 +1,6 @@
-// The certificate authority of the API: made at the daemon's first start, it signs the certificate
-// of the daemon's own TLS listener and nothing else. Clients pin its fingerprint, so it is never
-// replaced by itself. One thread at a time.
+// The certificate authority that signs the certificate of the daemon's TLS listener.
+// It is created at the first start and signs nothing else. Clients pin its fingerprint, so it is
+// never replaced automatically. One thread at a time.
 //
 //   <dir>/ca.pem      its key and certificate, 0600, 10 years
 //   <dir>/ca.crt      the certificate alone, for clients
@@ -18,16 +18,16 @@
 
 namespace clusterctl::access {
 
-// What a TLS listener shows.
+// The certificate chain and key of a TLS listener.
 struct ServerIdentity {
   std::string chain;        // PEM: its certificate first, the authority last
   std::string key;          // PEM
-  std::string fingerprint;  // of the authority: what clients pin
+  std::string fingerprint;  // the authority's fingerprint, which clients pin
   Time not_after{};
   std::set<std::string> names;
-  // Names the trouble with its time: "not_yet_valid", "expired", or "ends_soon" when somebody has
-  // to see to it. A wrong clock after a power cut looks like the first two, so they refuse nothing:
-  // the certificate is shown as it is, and the daemon looks again.
+  // A problem with the validity period: "not_yet_valid", "expired", or "ends_soon" if the operator
+  // must act. A wrong clock after a power cut looks like the first two, so they are not fatal: the
+  // daemon serves the certificate anyway and checks again later.
   std::optional<Error> trouble = {};
 
   bool valid_now() const { return !trouble || trouble->reason == "ends_soon"; }
@@ -35,20 +35,20 @@ struct ServerIdentity {
 
 class Authority {
  public:
-  // Makes folder and authority if there are none. Damaged, or readable by others: an Error naming
-  // the file and what to do. Whether it is valid now, trouble() says.
+  // Creates the folder and the authority if they are missing. Fails, naming the file and the
+  // remedy, if the key is damaged or readable by others. trouble() checks the validity period.
   static Result<Authority> open(const fs::path& dir, Time now);
 
-  // Lower-case hexadecimal SHA-256 of the certificate's DER.
+  // Returns the SHA-256 of the certificate's DER as lower-case hexadecimal.
   const std::string& fingerprint() const { return certificate_.fingerprint; }
   const Certificate& certificate() const { return certificate_; }
   fs::path certificate_file() const { return dir_ / "ca.crt"; }
-  // As in ServerIdentity.
+  // Returns a problem with the validity period; see ServerIdentity::trouble.
   std::optional<Error> trouble(Time now) const;
 
-  // The server's certificate for these names, in any spelling. The stored one as long as it is for
-  // exactly them and more than a third of its life is left; else a new one, which is stored.
-  // Nothing is renewed by a clock at which the authority is not valid.
+  // Returns the server certificate for these names, which need not be canonical. Reuses the stored
+  // one if it has exactly these names and more than a third of its lifetime left; otherwise issues
+  // and stores a new one. Renews nothing if the authority is not valid at `now`.
   Result<ServerIdentity> server(const std::set<std::string>& names, Time now) const;
 
  private:
@@ -64,9 +64,8 @@ class Authority {
   Certificate certificate_;
 };
 
-// The operator's own certificate (with what stands between it and the authority), key and, unless
-// it is empty, authority. Checked: readable, key and issuers match. The fingerprint is that of the
-// last certificate.
+// Reads the operator's own certificate (with intermediates), key and optional authority. Checks
+// that the key and the issuers match. The fingerprint is that of the last certificate.
 Result<ServerIdentity> read_supplied(const fs::path& certificate, const fs::path& key,
                                      const fs::path& ca, Time now);
 

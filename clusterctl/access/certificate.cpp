@@ -27,7 +27,7 @@ tl::unexpected<Error> failed(std::string_view what) {
   return fail(Code::kInternal, "openssl", fmt::format("{}: {}", what, openssl_reason()));
 }
 
-// Nobody is there to be asked for a passphrase.
+// A daemon cannot prompt for a passphrase.
 int no_passphrase(char*, int, int, void*) {
   return -1;
 }
@@ -37,7 +37,8 @@ Result<KeyPtr> parse_key(std::string_view pem) {
   KeyPtr key(in ? PEM_read_bio_PrivateKey(in.get(), nullptr, no_passphrase, nullptr) : nullptr);
   ERR_clear_error();
   if (!key) {
-    return fail(Code::kInvalid, "bad_key", "there is no private key in PEM without a passphrase");
+    return fail(Code::kInvalid, "bad_key",
+                "there is no private key in PEM format, or it has a passphrase");
   }
   return key;
 }
@@ -47,7 +48,7 @@ Result<X509Ptr> parse_certificate(std::string_view pem) {
   X509Ptr certificate(in ? PEM_read_bio_X509(in.get(), nullptr, no_passphrase, nullptr) : nullptr);
   ERR_clear_error();
   if (!certificate) {
-    return fail(Code::kInvalid, "bad_certificate", "there is no certificate in PEM");
+    return fail(Code::kInvalid, "bad_certificate", "there is no certificate in PEM format");
   }
   return certificate;
 }
@@ -63,14 +64,15 @@ Result<std::string> key_text(const KeyPtr& key) {
   const bool ok = key && text &&
                   PEM_write_bio_PKCS8PrivateKey(text.get(), key.get(), nullptr, nullptr, 0, nullptr,
                                                 nullptr) == 1;
-  if (!ok) return failed("a private key cannot be made");
+  if (!ok) return failed("cannot create a private key");
   return text_of(text.get());
 }
 
 Result<Time> time_of(const ASN1_TIME* time) {
   tm parts{};
   if (ASN1_TIME_to_tm(time, &parts) != 1) {
-    return fail(Code::kInvalid, "bad_certificate", "the certificate has no readable times");
+    return fail(Code::kInvalid, "bad_certificate",
+                "the certificate has no readable validity period");
   }
   return Time(std::chrono::seconds(timegm(&parts)));
 }
@@ -143,7 +145,7 @@ bool add_extension(X509* x, X509* issuer, int nid, const char* value) {
   return added;
 }
 
-// Made of values and not of a text that OpenSSL would take apart: a comma in a name stays one.
+// Passes each name separately, because OpenSSL would split a text at a comma inside a name.
 bool add_names(X509* x, const std::set<std::string>& names) {
   const NamesPtr list(GENERAL_NAMES_new());
   for (const std::string& name : names) {
@@ -188,13 +190,13 @@ bool set_times(X509* x, Validity validity) {
          ASN1_TIME_set(X509_getm_notAfter(x), seconds(validity.to));
 }
 
-// What every certificate of ours has; unsigned.
+// Returns an unsigned certificate with the fields that all of ours share.
 Result<X509Ptr> blank(EVP_PKEY* key, const std::string& subject, Validity validity) {
   X509Ptr x(X509_new());
   const bool ok = x && X509_set_version(x.get(), X509_VERSION_3) == 1 && set_serial(x.get()) &&
                   set_subject(x.get(), subject) && set_times(x.get(), validity) &&
                   X509_set_pubkey(x.get(), key) == 1;
-  if (!ok) return failed("a certificate cannot be made");
+  if (!ok) return failed("cannot create a certificate");
   return x;
 }
 
@@ -210,14 +212,14 @@ Result<std::vector<Certificate>> read_certificates(std::string_view pem) {
     if (!one) return fail(one.error());
     out.push_back(std::move(*one));
   }
-  // Running out of text is the only right end.
+  // The loop must have stopped at the end of the text, not at an error.
   const unsigned long last = ERR_peek_last_error();
   const bool ended =
       ERR_GET_LIB(last) == ERR_LIB_PEM && ERR_GET_REASON(last) == PEM_R_NO_START_LINE;
   ERR_clear_error();
   if (!ended || out.empty()) {
     return fail(Code::kInvalid, "bad_certificate",
-                out.empty() ? "there is no readable certificate in PEM"
+                out.empty() ? "there is no readable certificate in PEM format"
                             : "a certificate in it cannot be read");
   }
   return out;
@@ -231,7 +233,7 @@ Status check_key(const Certificate& certificate, std::string_view key_pem) {
   const bool same = X509_check_private_key(x->get(), key->get()) == 1;
   ERR_clear_error();
   if (same) return {};
-  return fail(Code::kInvalid, "key_mismatch", "the private key is not that of the certificate");
+  return fail(Code::kInvalid, "key_mismatch", "the private key does not match the certificate");
 }
 
 Status check_issuer(const Certificate& certificate, const Certificate& issuer) {
@@ -250,7 +252,7 @@ Result<std::string> make_key() {
   return key_text(KeyPtr(EVP_EC_gen("P-256")));
 }
 
-Result<std::string> key_alone(std::string_view pem) {
+Result<std::string> extract_key(std::string_view pem) {
   const auto key = parse_key(pem);
   if (!key) return fail(key.error());
   return key_text(*key);
@@ -260,8 +262,8 @@ Result<Certificate> make_authority(std::string_view key_pem, Validity validity) 
   auto key = parse_key(key_pem);
   if (!key) return fail(key.error());
   std::array<unsigned char, 4> tag;
-  if (RAND_bytes(tag.data(), tag.size()) != 1) return failed("a certificate cannot be made");
-  // Two authorities of the same name would be confused when they stand in one file.
+  if (RAND_bytes(tag.data(), tag.size()) != 1) return failed("cannot create a certificate");
+  // The random tag tells authorities apart when several are in one file.
   auto x =
       blank(key->get(),
             fmt::format("clusterctl CA {:02x}{:02x}{:02x}{:02x}", tag[0], tag[1], tag[2], tag[3]),
@@ -273,7 +275,7 @@ Result<Certificate> make_authority(std::string_view key_pem, Validity validity) 
                   add_extension(ca, ca, NID_key_usage, "critical,keyCertSign,cRLSign") &&
                   add_extension(ca, ca, NID_subject_key_identifier, "hash") &&
                   X509_sign(ca, key->get(), EVP_sha256()) > 0;
-  if (!ok) return failed("a certificate cannot be made");
+  if (!ok) return failed("cannot create a certificate");
   return describe(ca);
 }
 
@@ -296,7 +298,7 @@ Result<Certificate> issue(const Certificate& authority, std::string_view authori
                   add_extension(leaf, ca->get(), NID_subject_key_identifier, "hash") &&
                   add_extension(leaf, ca->get(), NID_authority_key_identifier, "keyid") &&
                   add_names(leaf, names) && X509_sign(leaf, ca_key->get(), EVP_sha256()) > 0;
-  if (!ok) return failed("a certificate cannot be made");
+  if (!ok) return failed("cannot create a certificate");
   return describe(leaf);
 }
 
@@ -319,17 +321,6 @@ std::string canonical_name(std::string_view name) {
                       return std::isalnum(c) || c == '-' || c == '.' || c == '_';
                     });
   return good ? text : "";
-}
-
-std::optional<std::string> parse_fingerprint(std::string_view text) {
-  std::string out;
-  for (const unsigned char c : lower(trim(text))) {
-    if (c == ':') continue;
-    if (!std::isxdigit(c)) return std::nullopt;
-    out += static_cast<char>(c);
-  }
-  if (out.size() != 64) return std::nullopt;
-  return out;
 }
 
 }  // namespace clusterctl::access

@@ -1,9 +1,8 @@
-// X.509 certificates and private keys as PEM texts: reading, making, comparing. Keys are P-256.
-// Pure but for the randomness of keys and serial numbers; any thread. Every refusal is an Error of
-// one line that does not name a file: the caller knows which one it was.
+// Functions that read, create and check X.509 certificates and private keys in PEM format.
+// New keys are P-256. Pure except for random keys and serial numbers; any thread. Errors have one
+// line and name no file; the caller adds that.
 #pragma once
 
-#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -15,20 +14,19 @@
 namespace clusterctl::access {
 
 struct Certificate {
-  std::string pem;          // this one alone
+  std::string pem;          // this certificate without its chain
   std::string fingerprint;  // SHA-256 of its DER, 64 lower-case hexadecimal digits
   Time not_before{}, not_after{};
-  std::set<std::string>
-      names;  // host names and addresses it is for, as canonical_name() spells them
+  std::set<std::string> names;  // host names and addresses, in canonical_name() form
   bool authority = false;
   std::string key_pin = {};  // its public key as curl's --pinnedpubkey takes it: "sha256//…"
 };
 
-// All certificates of a text, in its order; at least one. Anything unreadable is an Error.
+// Returns all certificates of the text in order. Fails if there is none or one is unreadable.
 Result<std::vector<Certificate>> read_certificates(std::string_view pem);
-// The key belongs to the certificate. kInvalid "bad_key", "key_mismatch".
+// Checks that the key belongs to the certificate. Fails with kInvalid "bad_key" or "key_mismatch".
 Status check_key(const Certificate& certificate, std::string_view key_pem);
-// `certificate` was signed by `issuer`. kInvalid "wrong_issuer".
+// Checks that `issuer` signed `certificate`. Fails with kInvalid "wrong_issuer".
 Status check_issuer(const Certificate& certificate, const Certificate& issuer);
 
 struct Validity {
@@ -37,19 +35,16 @@ struct Validity {
 
 Result<std::string> make_key();
 // Returns the private key of a text that holds certificates as well.
-Result<std::string> key_alone(std::string_view pem);
-// A self-signed certificate of an authority that may sign servers' certificates and nothing below.
+Result<std::string> extract_key(std::string_view pem);
+// Creates a self-signed authority that may sign server certificates but no intermediates.
 Result<Certificate> make_authority(std::string_view key_pem, Validity validity);
-// A server's certificate for these names, signed by the authority.
+// Issues a server certificate for these names.
 Result<Certificate> issue(const Certificate& authority, std::string_view authority_key,
                           std::string_view key_pem, const std::set<std::string>& names,
                           Validity validity);
 
-// How a host name or address stands in a certificate: lower case, without brackets, zone and dot at
-// the end, IPv6 in its shortest form. Empty: neither a name nor an address.
+// Returns a host name or address as a certificate holds it: in lower case, without brackets, zone
+// or trailing dot, and IPv6 shortened. Returns "" for any other text.
 std::string canonical_name(std::string_view name);
-
-// "ab12…" only 64 hexadecimal digits, in any case, with or without colons; nullopt otherwise.
-std::optional<std::string> parse_fingerprint(std::string_view text);
 
 }  // namespace clusterctl::access

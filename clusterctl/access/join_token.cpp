@@ -32,15 +32,15 @@ std::string format(const JoinTokenText& token) {
 
 Result<JoinTokenText> parse_join_token(std::string_view text) {
   const auto bad = [](std::string_view why) {
-    return fail(Code::kInvalid, "bad_join_token", fmt::format("this is no join token: {}", why),
-                "clusterctl cluster token create --join on the controller makes one");
+    return fail(Code::kInvalid, "bad_join_token", fmt::format("this is not a join token: {}", why),
+                "create one on the controller: clusterctl cluster token create --join");
   };
   const auto parts = split(trim(text), '-');
   if (parts.size() != 5 || parts[0] != kMark) return bad("it must be CCTJ-1-… as it was shown");
   if (parts[1] != kFormat) return bad("it has a format that this version does not know");
   if (!made_of(parts[2], kFingerprint, kHex) || !made_of(parts[3], kJoinTokenIdSize, kBase32) ||
       !made_of(parts[4], kJoinTokenSecretSize, kBase32))
-    return bad("something of it is missing or was changed");
+    return bad("part of it is missing or was changed");
   return JoinTokenText{parts[2], parts[3], parts[4]};
 }
 

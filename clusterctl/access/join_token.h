@@ -1,10 +1,10 @@
-// The text of a join token: what an operator hands to a machine so that it may announce itself.
-// Three parts behind a mark and a format: the fingerprint of the controller's certificate authority
-// (so that the machine knows whom it talks to), the token's id, and its secret.
+// The text format of join tokens, which allow a machine to announce itself.
+// After a prefix and a format number come the fingerprint of the controller's certificate authority
+// (with which the machine verifies the controller), the token's id and its secret:
 //
 //   CCTJ-1-<64 hex>-<8 base32>-<26 base32>
 //
-// Daemon and command line read the same text. Pure; any thread.
+// The daemon and the command line both parse it. Pure; any thread.
 #pragma once
 
 #include <string>
@@ -23,16 +23,16 @@ struct JoinTokenText {
 
 inline constexpr size_t kJoinTokenIdSize = 8;
 inline constexpr size_t kJoinTokenSecretSize = 26;
-// Of a controller that has no certificate authority.
+// Returns the placeholder fingerprint of a controller without a certificate authority.
 std::string no_authority();
 
 std::string format(const JoinTokenText& token);
-// kInvalid "bad_join_token" when it is none; the message never repeats the text.
+// Fails with kInvalid "bad_join_token". The message never quotes the text.
 Result<JoinTokenText> parse_join_token(std::string_view text);
 
-// What is stored of a secret.
+// Returns the digest that is stored instead of the secret.
 std::string digest(std::string_view secret);
-// Compares two digests in a time that tells nothing of what they hold.
+// Compares two digests in constant time.
 bool same_digest(std::string_view a, std::string_view b);
 
 }  // namespace clusterctl::access

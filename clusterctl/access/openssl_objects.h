@@ -1,5 +1,4 @@
-// Owners of OpenSSL's objects, and its words for what went wrong. Only for the .cpp files of this
-// room.
+// Smart pointers and error texts for OpenSSL. Only the .cpp files of this room include this.
 #pragma once
 
 #include <openssl/bio.h>
@@ -32,7 +31,7 @@ inline BioPtr read_from(std::string_view text) {
   return BioPtr(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
 }
 
-// The last of the errors that OpenSSL keeps for this thread; forgets all of them.
+// Returns this thread's last OpenSSL error and clears the error queue.
 inline std::string openssl_reason() {
   const char* text = ERR_reason_error_string(ERR_peek_last_error());
   std::string out = text ? text : "unknown reason";

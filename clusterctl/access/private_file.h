@@ -1,4 +1,4 @@
-// Files with keys in them. Any thread.
+// A reader for key files that checks their owner and permissions. Any thread.
 #pragma once
 
 #include <string>
@@ -8,8 +8,8 @@
 
 namespace clusterctl::access {
 
-// The content of a file that only the daemon's user (or root) can read or change; anything else is
-// kInvalid "bad_mode" that says how to mend it. kNotFound when there is no such file.
+// Reads a file that only the daemon's user (or root) can read or change. Fails otherwise with
+// kInvalid "bad_mode" and a remedy, or with kNotFound if the file is missing.
 Result<std::string> read_private_file(const fs::path& path);
 
 }  // namespace clusterctl::access

@@ -159,7 +159,7 @@ def test_the_operators_key_must_be_that_of_the_certificate(stopped, supplied):
     stopped.config["listen"]["tls"] = True
     stopped.config["tls"] = {"certificate": str(supplied / "crt"), "key": str(supplied / "ca.key")}
     _, told = stopped.fails_to_start()
-    assert str(supplied / "ca.key") in told and "not that of the certificate" in told
+    assert str(supplied / "ca.key") in told and "does not match the certificate" in told
 
 
 def test_a_certificate_that_has_ended_keeps_nobody_out_of_the_socket(stopped, supplied, tmp_path):
@@ -171,7 +171,7 @@ def test_a_certificate_that_has_ended_keeps_nobody_out_of_the_socket(stopped, su
     stopped.config["tls"] = {"certificate": str(tmp_path / "crt"), "key": str(tmp_path / "key"), "ca": str(tmp_path / "ca.crt")}
     daemon = stopped.start()
     shown = daemon.cli("status")
-    assert shown.returncode == 0 and "has expired" in shown.stdout and "clock" in shown.stdout, shown
+    assert shown.returncode == 0 and "expired on" in shown.stdout and "clock" in shown.stdout, shown
     trusting = {"pin": False, "env": {"CLUSTERCTL_CA_FILE": str(tmp_path / "ca.crt")}}
     assert remote(daemon, "node", "ls", **trusting).returncode == 69
     shutil.copy(supplied / "crt", tmp_path / "crt")
@@ -200,7 +200,7 @@ def test_what_the_command_line_says_when_it_does_not_trust(secure):
         assert secure.token() not in done.stderr
 
     refused(["not known here", fingerprint(secure), "--ca-fingerprint"], pin=False)
-    refused(["not what is pinned", fingerprint(secure)], pin="0" * 64)
+    refused(["does not match the pinned", fingerprint(secure)], pin="0" * 64)
     refused(["fingerprint"], code=64, pin="xyz")
     refused(["CA file"], code=64, pin=False, env={"CLUSTERCTL_CA_FILE": "/nonexistent/ca.crt"})
     refused(["this port speaks TLS", "https://"], code=64, server="http://127.0.0.1:%d" % secure.port)

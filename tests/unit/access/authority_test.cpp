@@ -4,7 +4,6 @@
 #include <gmock/gmock.h>
 #include <sys/stat.h>
 
-#include "base/digest.h"
 #include "fakes/temp_dir.h"
 #include "fakes/test_tls.h"
 
@@ -170,7 +169,7 @@ TEST_F(AuthorityTest, AWrongClockRefusesNothingAndRenewsNothing) {
   ASSERT_TRUE(first);
   EXPECT_TRUE(first->valid_now());
   const Time right = now_;
-  for (const auto& [off, words] : {std::pair{hours(24 * 3700), "has expired on"},
+  for (const auto& [off, words] : {std::pair{hours(24 * 3700), "expired on"},
                                    std::pair{hours(-24 * 3700), "is not valid before"}}) {
     now_ = right + off;
     const auto authority = open();
@@ -274,17 +273,6 @@ TEST(CanonicalName, IsOneSpelling) {
   EXPECT_EQ(canonical_name("10.0.0.1"), "10.0.0.1");
   for (const char* bad : {"", "a b", "a,b", "a\nb", "a:b:c", "*"})
     EXPECT_EQ(canonical_name(bad), "") << bad;
-}
-
-TEST(Fingerprint, IsReadInTheUsualForms) {
-  const std::string text = sha256_hex("x");
-  EXPECT_EQ(parse_fingerprint(text), text);
-  std::string colons;
-  for (size_t i = 0; i < text.size(); i += 2) colons += text.substr(i, 2) + ":";
-  EXPECT_EQ(parse_fingerprint(" " + colons + "\n"), text);
-  EXPECT_EQ(parse_fingerprint(text.substr(1)), std::nullopt);
-  EXPECT_EQ(parse_fingerprint(text + "0"), std::nullopt);
-  EXPECT_EQ(parse_fingerprint("g" + text.substr(1)), std::nullopt);
 }
 
 }  // namespace
