@@ -1,5 +1,4 @@
-// What every back end refuses before it looks at its records, so that the limits are the same
-// everywhere. Pure, any thread.
+// Batch checks that all back ends share, so that their limits are the same. Pure; any thread.
 #pragma once
 
 #include <vector>
@@ -8,11 +7,11 @@
 
 namespace clusterctl::store {
 
-// kTooLarge ("batch") when a limit is passed; kInvalid ("batch") for an empty key or a key named
-// twice.
+// Fails with kTooLarge ("batch") if a limit is exceeded, and with kInvalid ("batch") for an empty
+// or repeated key.
 Status check_batch(const std::vector<Operation>& batch);
 
-// The answer to an expectation that does not hold. `found` is 0 when there is no such key.
+// Returns the Error for a revision mismatch. `found` is 0 if the key does not exist.
 tl::unexpected<Error> stale(const Operation& operation, uint64_t found);
 
 }  // namespace clusterctl::store

@@ -47,7 +47,7 @@ Status copy_sqlite_store(const fs::path& file, const fs::path& copy) {
   }
   return fail(Code::kConflict, "busy",
               fmt::format("{} changes faster than it can be copied", file.string()),
-              "try again, or stop the daemon for a moment: playbook runs go on");
+              "try again, or stop the daemon for a moment: playbook runs continue");
 }
 
 Status check_sqlite_copy(const fs::path& copy) {

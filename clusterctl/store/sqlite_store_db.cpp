@@ -9,7 +9,7 @@
 namespace clusterctl::store {
 namespace {
 
-// What the last failure on this connection means to an operator.
+// Translates the connection's last failure into an Error for the operator.
 Error sqlite_error(sqlite3* db, int rc) {
   const char* name = sqlite3_db_filename(db, "main");
   const std::string file = name && *name ? name : "the store";
@@ -99,7 +99,7 @@ Result<Database> Database::open(const fs::path& file) {
   const int rc =
       sqlite3_open_v2(file.c_str(), &raw, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, nullptr);
   Database db(raw);
-  if (!raw) return fail(Code::kInternal, "store", "SQLite has no memory");
+  if (!raw) return fail(Code::kInternal, "store", "SQLite is out of memory");
   if (rc != SQLITE_OK) {
     Error error = sqlite_error(raw, rc);
     error.message = fmt::format("cannot open {}: {}", file.string(), one_line(sqlite3_errmsg(raw)));

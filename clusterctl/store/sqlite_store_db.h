@@ -1,6 +1,5 @@
-// The little of SQLite that the store needs, with owners for its handles and its result codes
-// turned into Errors. A Database and its Statements belong to one caller at a time: the store
-// guards them with its mutex.
+// A thin SQLite wrapper that owns the handles and turns result codes into Errors.
+// A Database and its Statements serve one caller at a time; the store guards them with its mutex.
 #pragma once
 
 #include <sqlite3.h>
@@ -19,7 +18,7 @@ class Statement {
  public:
   Statement& bind(int index, std::string_view text);
   Statement& bind(int index, int64_t number);
-  // True: a row can be read. False: finished.
+  // Returns true if a row can be read, and false when the statement has finished.
   Result<bool> step();
   void reset();
   std::string text(int column) const;
@@ -44,11 +43,10 @@ class Database {
   Result<Statement> prepare(std::string_view sql);
   // Runs one or more statements, ignoring rows.
   Status run(const std::string& sql);
-  // First column of the only row.
+  // These return the first column of the only row.
   Result<int64_t> number(std::string_view sql);
   Result<std::string> text(std::string_view sql);
-  // A transaction: begin, work, and end with what the work gave. After any failure nothing of it is
-  // left.
+  // Begins a transaction. end() commits it if `done` is a success, and rolls back on any failure.
   Status begin() { return run("BEGIN IMMEDIATE"); }
   Status end(Status done);
   template <typename Work>

@@ -67,8 +67,8 @@ Status create_tables(Database& db) {
   });
 }
 
-// A complete copy at <file>.schema-N.backup; a copy that was interrupted is never taken for one.
-Status copy_beside(Database& db, const fs::path& file, int64_t schema) {
+// Copies the store to <file>.schema-N.backup. An interrupted copy never gets that name.
+Status back_up_before_migration(Database& db, const fs::path& file, int64_t schema) {
   const fs::path target = fmt::format("{}.schema-{}.backup", file.string(), schema);
   const fs::path temporary = target.string() + ".tmp";
   std::error_code ignored;
@@ -82,7 +82,7 @@ Status copy_beside(Database& db, const fs::path& file, int64_t schema) {
 }
 
 Status migrate(Database& db, const fs::path& file, int64_t schema) {
-  if (auto copied = copy_beside(db, file, schema); !copied) return copied;
+  if (auto copied = back_up_before_migration(db, file, schema); !copied) return copied;
   auto done = db.transaction([&]() -> Status {
     for (const Migration& step : kMigrations) {
       if (step.from < schema) continue;
@@ -139,7 +139,7 @@ Status check_content(Database& db, const fs::path& file) {
 Status check_tables(Database& db, const fs::path& file) {
   const auto counters = db.number(
       "SELECT count(*) FROM counter, (SELECT count(key || value || revision) FROM record)");
-  if (!counters || *counters != 1) return damaged(file, "its tables are not those of its schema");
+  if (!counters || *counters != 1) return damaged(file, "its tables do not match its schema");
   return {};
 }
 

@@ -1,14 +1,13 @@
-// Brings a store file into a state that can be used: creates, checks, copies beside and migrates.
-// Called once, at start, by the thread that opens the store, with the lock of the file already
-// held.
+// Opens a store file, creating, checking, backing up and migrating it as needed.
+// It runs once at startup, on the thread that opens the store and already holds the file's lock.
 #pragma once
 
 #include "store/sqlite_store_db.h"
 
 namespace clusterctl::store {
 
-// Settings of the connection, identity of the file, integrity, schema. On success the file has the
-// schema of this program.
+// Configures the connection and checks the file's identity, integrity and schema. On success the
+// file has the current schema.
 Result<Database> open_checked(const fs::path& file);
 
 }  // namespace clusterctl::store

@@ -1,5 +1,5 @@
-// Durable key-value batches with compare-and-set. Only the controller commits. Any thread may call;
-// commits are serialised.
+// The store interface: durable key-value records, written in batches with compare-and-set.
+// Only the controller commits. Any thread may call; commits are serialised.
 //
 // Keys: meta/schema, cluster, globals, nodes/<id>, jobs/<id>, jobs/<id>/nodes/<node>, plans/<id>,
 // events/<%020d>, secrets/<name>, tokens/<id>. Values are JSON texts with a field "v". Every back
@@ -31,8 +31,8 @@ struct Record {
   uint64_t revision = 0;  // grows with every commit of this key; never 0 for an existing record
 };
 
-// One change. `expected`: nullopt = whatever is there, 0 = the key must not exist, else exactly
-// this revision.
+// One change. `expected` is the revision that the key must have: nullopt accepts any, and 0
+// requires that the key does not exist.
 struct Operation {
   std::string key;
   std::optional<std::string> value;  // nullopt: delete
@@ -42,20 +42,20 @@ struct Operation {
 class Store {
  public:
   virtual ~Store() = default;
-  // All records whose key begins with `prefix`, sorted by key.
+  // Returns all records whose key begins with `prefix`, sorted by key.
   virtual Result<std::vector<Record>> load(std::string_view prefix) = 0;
-  // All or nothing, durable when it returns; the new revision of every record written is the
-  // returned one. kStale ("revision") when an expectation does not hold, kTooLarge ("batch") when a
-  // limit is passed, kUnavailable ("no_space") when the disk is full.
+  // Applies the batch atomically and durably, and returns the new revision of the written records.
+  // Fails with kStale ("revision") on a revision mismatch, kTooLarge ("batch") if a limit is
+  // exceeded, and kUnavailable ("no_space") if the disk is full.
   virtual Result<uint64_t> commit(const std::vector<Operation>& batch) = 0;
 };
 
-// Forgets everything at the end: unit tests, and the reference for the contract.
+// Returns an in-memory store. It serves unit tests and is the reference implementation.
 std::unique_ptr<Store> make_memory_store();
 
-// SQLite in WAL mode with synchronous=FULL, opened exclusively for this process. Clear Errors for:
-// a second daemon on the same file (kConflict "second_daemon"), a newer schema ("newer_schema"), a
-// damaged file ("damaged"). An older schema is copied beside and migrated.
+// Opens a SQLite store exclusively, in WAL mode with synchronous=FULL. A file with an older schema
+// is backed up and migrated. Fails if another daemon uses the file (kConflict "second_daemon"), if
+// its schema is newer ("newer_schema") or if it is damaged ("damaged").
 Result<std::unique_ptr<Store>> open_sqlite_store(const fs::path& file);
 
 // Writes a checked copy, as one new file, with every commit that returned before the call. Another

@@ -1,4 +1,4 @@
-// A store that remembers how long its commits took. Any thread.
+// A Store wrapper that measures how long commits take. Any thread.
 #pragma once
 
 #include <functional>
@@ -14,8 +14,8 @@ namespace clusterctl::store {
 class TimedStore final : public Store {
  public:
   struct Numbers {
-    Histogram commits;    // those that succeeded
-    uint64_t failed = 0;  // that the store refused
+    Histogram commits;    // durations of successful commits
+    uint64_t failed = 0;  // number of failed commits
   };
 
   explicit TimedStore(std::unique_ptr<Store> store) : store_(std::move(store)) {}
