@@ -1,5 +1,6 @@
-// A POSIX tar file of regular files. Its last member, SHA256SUMS, has the digests of all others.
-// One member is in memory at a time. One thread.
+// A reader and a writer for backup archives, which are POSIX tar files of regular files.
+// The last member, SHA256SUMS, has the digests of all others. One member is in memory at a time.
+// One thread.
 #pragma once
 
 #include <cstdint>

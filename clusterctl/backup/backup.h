@@ -1,5 +1,5 @@
-// Backup and restore of the controller's state, keys and configuration (docs/backup.md). Both work
-// on local files with the caller's rights and never talk to a daemon. One thread.
+// Backup and restore of the controller's state, keys and configuration (docs/backup.md).
+// Both work on local files with the caller's rights and never talk to a daemon. One thread.
 #pragma once
 
 #include <functional>

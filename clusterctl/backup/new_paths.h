@@ -1,5 +1,5 @@
-// The files and folders that one command has created. They are removed at its end unless it calls
-// keep(), so a command that fails leaves nothing behind. One thread.
+// Tracks the files and folders that a command creates, so that a failure leaves nothing behind.
+// The destructor removes them unless keep() was called. One thread.
 #pragma once
 
 #include <string_view>
@@ -16,7 +16,7 @@ class NewPaths {
   NewPaths(const NewPaths&) = delete;
   NewPaths& operator=(const NewPaths&) = delete;
 
-  // Creates the folder and its parents, as far as they are missing.
+  // Creates the folder and any missing parents.
   Status folder(const fs::path& path, mode_t mode);
   // Creates a private folder in `parent`. It is removed at the end even after keep().
   Result<fs::path> scratch(const fs::path& parent);
@@ -26,8 +26,8 @@ class NewPaths {
 
  private:
   fs::path scratch_;
-  std::vector<fs::path> trees_;    // are removed with their content
-  std::vector<fs::path> folders_;  // are removed only if empty: others may have used them
+  std::vector<fs::path> trees_;    // removed with their content
+  std::vector<fs::path> folders_;  // removed only if empty: others may have used them
 };
 
 }  // namespace clusterctl::backup

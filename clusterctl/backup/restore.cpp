@@ -53,7 +53,7 @@ Status check_no_daemon(const fs::path& state_dir) {
   if (!FileLock::held(daemon_lock(state_dir))) return {};
   return fail(Code::kConflict, "second_daemon",
               fmt::format("a daemon is running on {}", state_dir.string()),
-              "stop it first, or look at the backup beside it: --trial with a new folder");
+              "stop it first, or inspect the backup with --trial and a new folder");
 }
 
 Status check_empty(const fs::path& state_dir) {

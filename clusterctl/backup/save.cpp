@@ -90,7 +90,7 @@ Status add_state(ArchiveWriter& out, const fs::path& state_dir, const fs::path& 
   const fs::path top = "state", file = state_dir / kStoreFile, copy = scratch / kStoreFile;
   if (auto ok = store::copy_sqlite_store(file, copy); !ok) {
     Error error = ok.error();
-    // A fault that was found in the copy is one of the original.
+    // Damage in the copy comes from the original, so name the original.
     if (error.message.starts_with(copy.string()))
       error.message.replace(0, copy.string().size(), file.string());
     return fail(std::move(error));
@@ -127,7 +127,7 @@ Status check_save(const fs::path& archive, const fs::path& state_dir) {
                 "run this on the controller, with the --config and --state-dir of its daemon");
   }
   if (fs::exists(fs::symlink_status(archive, ec))) {
-    return fail(Code::kConflict, "exists", fmt::format("{} exists already", archive.string()),
+    return fail(Code::kConflict, "exists", fmt::format("{} already exists", archive.string()),
                 "name a new file");
   }
   return {};
