@@ -1,4 +1,4 @@
-// Reads a growing file line by line, each complete line once. One thread.
+// A reader that follows a growing file and delivers each complete line once. One thread.
 #pragma once
 
 #include <functional>
@@ -13,8 +13,8 @@ class Follower {
  public:
   Follower(fs::path path, std::function<void(std::string_view)> on_line);
 
-  // Hands over what has become complete since the last call. A line beyond the limit comes as an
-  // empty one: something was there.
+  // Calls `on_line` for each line completed since the last call. A line over the limit is delivered
+  // as an empty line, so that the caller can count it.
   void read();
 
  private:

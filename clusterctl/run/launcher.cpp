@@ -35,7 +35,7 @@ std::string home() {
   return found && found->pw_dir ? found->pw_dir : "/";
 }
 
-// ssh adds 11 to 28 characters to it, and a socket's path ends at 107.
+// The path must be short: ssh adds 11 to 28 characters, and a socket path holds at most 107.
 fs::path new_control_dir() {
   const bool run = ::geteuid() == 0 && ::access("/run", W_OK) == 0;
   return fs::path(run ? "/run" : "/tmp") / ("cc-" + random_hex(6));
@@ -58,7 +58,7 @@ class FileRuns final : public Runs {
 
   Status prepare(const RunSpec& spec) override;
   Status start(const std::string& id) override;
-  RunState look(const std::string& id) const override { return look_at(at(id)); }
+  RunState look(const std::string& id) const override { return read_state(at(id)); }
   RunState follow(const std::string& id, std::stop_token stop,
                   const std::function<void(std::string_view)>& on_line) override;
   std::optional<Time> last_output(const std::string& id) const override;
@@ -68,7 +68,7 @@ class FileRuns final : public Runs {
   fs::path dir(const std::string& id) const override { return at(id).path; }
 
  private:
-  // An id that is none leads to a folder that cannot exist.
+  // An invalid id maps to a folder that never exists.
   RunDir at(const std::string& id) const {
     return RunDir{settings_.runs_dir / (valid_id(id) ? id : std::string("-"))};
   }
@@ -101,7 +101,7 @@ Result<RunRecord> FileRuns::record_of(const RunSpec& spec, const RunDir& dir) co
              {"ANSIBLE_NOCOLOR", "1"},
              {"PYTHONUNBUFFERED", "1"}};
   for (const auto& [key, value] : settings_.extra_env) out.env[key] = value;
-  // Not for configuration to change: the run would not be found, told or cleaned any more.
+  // The configuration must not override these: finding, cancelling and cleaning up need them.
   out.env["TMPDIR"] = dir.temporary().string();
   out.env["ANSIBLE_LOCAL_TEMP"] = dir.temporary().string();
   out.env["ANSIBLE_SSH_CONTROL_PATH_DIR"] = out.control_dir.string();
@@ -114,16 +114,16 @@ Result<RunRecord> FileRuns::record_of(const RunSpec& spec, const RunDir& dir) co
 Status FileRuns::prepare(const RunSpec& spec) {
   if (!valid_id(spec.id))
     return fail(Code::kInternal, "bad_run_id",
-                fmt::format("\"{}\" is no run id", one_line(spec.id)));
+                fmt::format("\"{}\" is not a valid run id", one_line(spec.id)));
   if (!valid_playbook(spec.playbook))
     return fail(Code::kInternal, "bad_playbook",
-                fmt::format("\"{}\" is no playbook", one_line(spec.playbook)));
+                fmt::format("\"{}\" is not a valid playbook name", one_line(spec.playbook)));
   const RunDir dir = at(spec.id);
   if (auto ok = make_dirs(settings_.runs_dir, 0700); !ok) return ok;
   std::error_code error;
   if (!fs::create_directory(dir.path, error)) {
     if (!error)
-      return fail(Code::kConflict, "exists", fmt::format("the run {} exists already", spec.id));
+      return fail(Code::kConflict, "exists", fmt::format("the run {} already exists", spec.id));
     return fail(Code::kUnavailable, "io",
                 fmt::format("cannot create {}: {}", dir.path.string(), error.message()),
                 "is the state directory full?");
@@ -154,7 +154,7 @@ Status FileRuns::fill(const RunSpec& spec, const RunDir& dir) const {
 
 Status FileRuns::start(const std::string& id) {
   const RunDir dir = at(id);
-  const Phase phase = look_at(dir).phase;
+  const Phase phase = read_state(dir).phase;
   if (phase == Phase::kUnknown) return unknown(id);
   if (phase != Phase::kPrepared) return {};
   ProcessSpec spec;
@@ -177,9 +177,8 @@ RunState FileRuns::follow(const std::string& id, std::stop_token stop,
   std::mutex mutex;
   std::condition_variable_any wake;
   for (;;) {
-    // The state is taken before the rest of the events is read: when it says that the run has
-    // ended, all of them are there.
-    RunState state = look_at(dir);
+    // Read the state before the events: if the run has ended, all its events are then in the file.
+    RunState state = read_state(dir);
     follower.read();
     if (state.phase == Phase::kUnknown) state.phase = Phase::kInterrupted;
     if (state.phase == Phase::kInterrupted) end_leftovers_of(dir);
@@ -205,10 +204,10 @@ std::optional<Time> FileRuns::last_output(const std::string& id) const {
 
 Status FileRuns::cancel(const std::string& id, bool now) {
   const RunDir dir = at(id);
-  const Phase phase = look_at(dir).phase;
+  const Phase phase = read_state(dir).phase;
   if (phase == Phase::kUnknown) return unknown(id);
   if (phase == Phase::kFinished || phase == Phase::kInterrupted) return {};
-  // A request for the end at once is not taken back by a later, milder one.
+  // A later graceful cancel must not replace an immediate one.
   const auto present = read_file(dir.cancel(), 64);
   if (present && (!now || present->rfind("now", 0) == 0)) return {};
   return write_file_atomic(dir.cancel(), now ? "now\n" : "\n", 0600);
@@ -225,7 +224,7 @@ void FileRuns::end_leftovers_of(const RunDir& dir) const {
 
 Status FileRuns::scrub(const std::string& id) {
   const RunDir dir = at(id);
-  const Phase phase = look_at(dir).phase;
+  const Phase phase = read_state(dir).phase;
   if (phase == Phase::kUnknown) return {};
   if (phase == Phase::kRunning)
     return fail(Code::kConflict, "running", fmt::format("the run {} has not ended", id));

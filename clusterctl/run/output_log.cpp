@@ -13,7 +13,7 @@
 namespace clusterctl::run {
 namespace {
 
-// What is freed for the note, and for the events, when the disk is full.
+// Bytes freed for the note and the events when the disk is full.
 constexpr size_t kReserve = 256 << 10;
 
 }  // namespace
@@ -53,7 +53,7 @@ void OutputLog::cut(size_t keep, std::string_view why) {
   append(fmt::format("\n[clusterctl: the log was cut here: {}]\n", why));
 }
 
-bool OutputLog::give_way() {
+bool OutputLog::free_space() {
   if (!fd_.valid() || size_ < 8192) return false;
   cut(size_ / 2, "the disk is full");
   return true;

@@ -1,5 +1,6 @@
-// output.log of a run: never an error, never without bounds. When the disk is full or the limit is
-// reached it is cut with a note and takes no more. One thread.
+// The size-limited writer of a run's output.log. One thread.
+// Writing never fails. When the disk is full or the limit is reached, the log ends with a note and
+// further output is dropped.
 #pragma once
 
 #include <string>
@@ -15,9 +16,8 @@ class OutputLog {
 
   void write(std::string_view bytes);
   bool truncated() const { return truncated_; }
-  // Gives disk space back because something more important has none. False when there is nothing
-  // left to give.
-  bool give_way();
+  // Halves the log to free disk space for more important data. Returns false if it is too small.
+  bool free_space();
   void sync();
 
  private:
@@ -30,8 +30,8 @@ class OutputLog {
   bool truncated_ = false;
 };
 
-// The end of the output.log in a run directory, at most `bytes` of it, beginning with a whole line;
-// "" when there is none. Any thread.
+// Returns at most the last `bytes` of a run's output.log, starting at a whole line, or "" if there
+// is no log. Any thread.
 std::string output_tail(const fs::path& run_dir, size_t bytes = 32 << 10);
 
 }  // namespace clusterctl::run

@@ -102,7 +102,7 @@ Result<fs::path> PlaybookCopies::for_job(const std::string& job, const fs::path&
 
 Status PlaybookCopies::refresh_locked() {
   const auto made = copy_source();
-  // The question comes last, because the upgrade may have begun while the files were read.
+  // Check for an upgrade after copying, because it may have begun while the files were read.
   if (newest_.empty() || !settings_.outdated()) {
     if (!made) return fail(made.error());
     newest_ = *made;

@@ -1,9 +1,9 @@
-// Copies of playbooks, roles and ansible.cfg that let a job end with the files it began with:
+// Copies of playbooks, roles and ansible.cfg that let a job end with the files it began with.
 // Ansible reads roles while it runs, and an upgrade replaces them. Any thread.
 //
-//   <dir>/<digest>/             one state of the source folder, shared by all jobs that began with
-//   it <dir>/<digest>/.jobs/<job>  a link to the job's first run; the copy stays as long as one of
-//                               these runs is kept
+//   <dir>/<digest>/             one version of the source, shared by the jobs that began with it
+//
+//   <dir>/<digest>/.jobs/<job>  a link to the job's first run; the copy stays while any is valid
 #pragma once
 
 #include <functional>
@@ -22,7 +22,7 @@ class PlaybookCopies {
     fs::path dir;                    // <state-dir>/playbooks
     fs::path source;                 // the folder above the playbooks
     std::vector<std::string> parts;  // names in it that are copied; all others become links
-    // Tells whether an upgrade has replaced this program. The source is then made for the next
+    // Returns true if an upgrade has replaced this program. The source then belongs to the next
     // daemon, and new jobs get the last copy.
     std::function<bool()> outdated;
   };
@@ -30,8 +30,7 @@ class PlaybookCopies {
 
   // Copies the source unless it is unchanged, and removes the copies that no job needs.
   Status refresh() EXCLUDES(mutex_);
-  // Returns the copy that stands for the source in all runs of a job. `run` is the folder of the
-  // run that asks.
+  // Returns the copy that all runs of a job use. `run` is the folder of the calling run.
   Result<fs::path> for_job(const std::string& job, const fs::path& run) EXCLUDES(mutex_);
 
  private:

@@ -33,7 +33,7 @@ std::string proc_text(pid_t pid, const char* name) {
   return read_file(fmt::format("/proc/{}/{}", pid, name), 4 << 20).value_or("");
 }
 
-// The letter and the number behind the command name, which may itself hold blanks and brackets.
+// Reads the two fields after the command name, which may itself contain spaces and brackets.
 bool state_and_parent(pid_t pid, char& state, pid_t& parent) {
   const std::string stat = proc_text(pid, "stat");
   const size_t name_end = stat.rfind(')');
@@ -45,7 +45,7 @@ bool state_and_parent(pid_t pid, char& state, pid_t& parent) {
          std::errc();
 }
 
-// A whole entry of the environment, not the beginning of a longer one.
+// Matches a whole entry of the environment, not part of a longer one.
 bool has_entry(std::string_view environment, std::string_view entry) {
   for (size_t at = environment.find(entry); at != std::string_view::npos;
        at = environment.find(entry, at + 1)) {

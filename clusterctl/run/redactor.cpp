@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::string_view kMask = "***";
 
-// How a value looks inside JSON text, without the quotes around it.
+// Returns the value as it appears inside a JSON string.
 std::string escaped(const std::string& value, bool ascii) {
   const std::string quoted = Json(value).dump(-1, ' ', ascii, Json::error_handler_t::replace);
   return quoted.substr(1, quoted.size() - 2);
@@ -23,7 +23,7 @@ Redactor::Redactor(const std::vector<std::string>& values) {
   for (const std::string& value : values) {
     if (trim(value).size() < kMinLength) continue;
     patterns.insert({value, escaped(value, true), escaped(value, false)});
-    // A long text of several lines, such as a key, is also shown line by line.
+    // A multi-line secret, such as a key, may also be printed line by line.
     const auto lines = split(value, '\n', true);
     for (const std::string& line : lines) {
       if (lines.size() > 1 && trim(line).size() >= 8) patterns.insert(trim(line));

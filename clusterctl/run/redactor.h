@@ -1,5 +1,4 @@
-// Replaces secret values in a stream of bytes by ***, also when a value is spread over several
-// reads. One thread.
+// A filter that replaces secrets in a byte stream with ***, even across reads. One thread.
 #pragma once
 
 #include <array>
@@ -22,16 +21,16 @@ class Redactor {
   Redactor& operator=(const Redactor&) = delete;
 
   bool empty() const { return patterns_.empty(); }
-  // The part of the stream that can be written now. What may be the beginning of a secret is held
-  // back until more is known.
+  // Returns the redacted bytes that can be written now. A possible start of a secret is held back
+  // until more input arrives.
   std::string feed(std::string_view bytes);
-  // The rest, at the end of the stream.
+  // Returns the bytes held back. Call it at the end of the stream.
   std::string finish();
 
-  // A whole text.
+  // Redacts a complete text.
   std::string replace(std::string_view text) const;
-  // One line of events.jsonl: only its free texts, never its names, so that it stays what it was
-  // for a reader. A line that is no JSON is replaced as text.
+  // Redacts one line of events.jsonl. Only free-text fields change, never names, so that the event
+  // can still be parsed. A line that is not JSON is redacted as text.
   std::string replace_in_event(std::string_view line) const;
 
  private:
@@ -39,7 +38,7 @@ class Redactor {
   void replace_strings(Json& value) const;
 
   std::vector<std::string> patterns_;                          // longest first
-  std::array<std::vector<const std::string*>, 256> by_first_;  // the same by their first byte
+  std::array<std::vector<const std::string*>, 256> by_first_;  // patterns_ by first byte
   std::string held_;
 };
 

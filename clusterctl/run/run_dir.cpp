@@ -13,7 +13,7 @@ constexpr int kFormat = 1;
 
 }  // namespace
 
-bool is_there(const fs::path& path) {
+bool path_exists(const fs::path& path) {
   std::error_code ignored;
   return fs::exists(path, ignored);
 }
@@ -90,20 +90,20 @@ Result<Exit> read_exit(const RunDir& dir) {
       static_cast<int>(*code), static_cast<int>(*signal), *cancelled, *truncated, *lost, *ended};
 }
 
-RunState look_at(const RunDir& dir) {
+RunState read_state(const RunDir& dir) {
   // `started` is written while the lock is held, so a free lock afterwards means that the shim has
   // ended; it may have written exit.json in between.
-  if (is_there(dir.exit())) {
+  if (path_exists(dir.exit())) {
     if (const auto exit = read_exit(dir)) return {Phase::kFinished, *exit};
     return {Phase::kInterrupted, std::nullopt};
   }
-  const bool started = is_there(dir.started());
+  const bool started = path_exists(dir.started());
   if (FileLock::held(dir.lock())) return {Phase::kRunning, std::nullopt};
   if (started) {
     if (const auto exit = read_exit(dir)) return {Phase::kFinished, *exit};
     return {Phase::kInterrupted, std::nullopt};
   }
-  return {is_there(dir.run_json()) ? Phase::kPrepared : Phase::kUnknown, std::nullopt};
+  return {path_exists(dir.run_json()) ? Phase::kPrepared : Phase::kUnknown, std::nullopt};
 }
 
 Status remove_temporaries(const RunDir& dir, const fs::path& control_dir) {

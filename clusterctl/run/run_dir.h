@@ -1,5 +1,5 @@
-// The files of one run (docs/run-contract.md section 5): where they are, what run.json and
-// exit.json hold. Any thread and any process.
+// The layout of a run directory and the formats of its run.json and exit.json.
+// See docs/run-contract.md, section 5. Any thread and any process.
 #pragma once
 
 #include <chrono>
@@ -13,7 +13,7 @@
 
 namespace clusterctl::run {
 
-bool is_there(const fs::path& path);
+bool path_exists(const fs::path& path);
 
 struct RunDir {
   fs::path path;
@@ -31,17 +31,17 @@ struct RunDir {
   fs::path exit() const { return path / "exit.json"; }
   fs::path exit_reserve() const { return path / ".exit.json"; }
   fs::path temporary() const { return path / "tmp"; }
-  // What the child knows as CLUSTERCTL_RUN_DIR: `events.jsonl` there is a pipe to the shim,
-  // `cancel` a link to ours.
+  // The playbook's CLUSTERCTL_RUN_DIR. In it, `events.jsonl` is a pipe to the shim and `cancel` is
+  // a link to the run's cancel file.
   fs::path child() const { return path / "child"; }
 };
 
-// What the shim needs to know; the content of run.json.
+// The content of run.json, from which the shim starts the run.
 struct RunRecord {
   std::string id, job, stage, playbook, created;
   std::vector<std::string> argv;
   std::map<std::string, std::string> env;
-  fs::path control_dir;  // of ssh's control sockets: short, outside the run directory
+  fs::path control_dir;  // for ssh's control sockets; a short path outside the run directory
   std::chrono::milliseconds kill_after{10000};
   size_t max_log_bytes = 256 << 20;
 };
@@ -51,11 +51,11 @@ Result<RunRecord> read_run_record(const RunDir& dir);
 std::string exit_text(const Exit& exit);
 Result<Exit> read_exit(const RunDir& dir);
 
-// Phase from the files and the lock alone.
-RunState look_at(const RunDir& dir);
+// Derives the run's state from its files and its lock alone.
+RunState read_state(const RunDir& dir);
 
-// Removes what only a living run needs: inventory, variables, secrets, temporary files, control
-// sockets. Missing ones are fine.
+// Removes the inventory, variables, secrets, temporary files and control sockets, which only an
+// active run needs. Missing files are ignored.
 Status remove_temporaries(const RunDir& dir, const fs::path& control_dir);
 
 }  // namespace clusterctl::run

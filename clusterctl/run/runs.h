@@ -1,6 +1,7 @@
-// Playbook runs: one ansible-playbook under a detached shim, found again after any death of the
-// daemon (docs/run-contract.md section 5). All functions may be called from any thread; one run
-// belongs to one job thread at a time.
+// The interface that prepares, starts, follows and cancels playbook runs.
+// Each run is one ansible-playbook under a detached shim, so it survives a crash or restart of the
+// daemon (docs/run-contract.md, section 5). Any thread may call; a run belongs to one job thread at
+// a time.
 #pragma once
 
 #include <chrono>
@@ -31,7 +32,7 @@ struct Exit {
   int signal = 0;
   bool cancelled = false;
   bool truncated = false;
-  bool events_lost = false;  // some could not be written before the run had to end
+  bool events_lost = false;  // some events could not be written to disk
   std::string ended;         // RFC 3339
 };
 
@@ -46,23 +47,22 @@ class Runs {
   virtual ~Runs() = default;
   // Creates the run directory with everything in it; starts nothing.
   virtual Status prepare(const RunSpec& spec) = 0;
-  // Spawns the shim and returns when the playbook's process runs. Harmless when it runs or ran
-  // already: the shim starts a run at most once. An Error says why it could not; the run may then
-  // be kFinished (code 127).
+  // Spawns the shim and returns once the playbook's process is running. Calling it again is
+  // harmless: a run starts at most once. After an Error the run may be kFinished with code 127.
   virtual Status start(const std::string& id) = 0;
   virtual RunState look(const std::string& id) const = 0;
-  // Blocks until the run is finished or interrupted, calling `on_line` for each complete line of
-  // events.jsonl from the start, or until stop is requested (the run goes on then). A run that was
-  // not started is not waited for. Of an interrupted run, whatever processes are left are ended. A
-  // run whose folder is gone is interrupted as well.
+  // Calls `on_line` for each complete line of events.jsonl, from the start. Blocks until the run is
+  // finished or interrupted, or until `stop` is requested, which leaves the run going. Returns at
+  // once if the run was not started. Kills the leftover processes of an interrupted run. A run
+  // whose folder is gone counts as interrupted.
   virtual RunState follow(const std::string& id, std::stop_token stop,
                           const std::function<void(std::string_view)>& on_line) = 0;
-  // When the run last wrote an event or a line of output; nullopt: it has not begun. Wall clock.
+  // Returns the wall-clock time of the run's last event or output, or nullopt before it starts.
   virtual std::optional<Time> last_output(const std::string& id) const = 0;
-  // Asks for the end at the next task, or at once. Idempotent.
+  // Asks the run to stop before its next task, or immediately if `now`. Idempotent.
   virtual Status cancel(const std::string& id, bool now) = 0;
-  // Removes inventory, variables, known hosts and temporary files of a run that ended, and ends
-  // what a killed shim left. Logs and events stay. kConflict "running" while it runs.
+  // Removes the inventory, variables, known hosts and temporary files of an ended run, and kills
+  // its leftover processes. Logs and events stay. Fails with kConflict "running" while it runs.
   virtual Status scrub(const std::string& id) = 0;
   virtual Result<std::string> read_known_hosts(const std::string& id) const = 0;
   virtual fs::path dir(const std::string& id) const = 0;
@@ -78,13 +78,13 @@ struct Settings {
   fs::path self;  // this program, for "run-shim"
   std::map<std::string, std::string> extra_env;
   std::chrono::milliseconds kill_after{10000};  // between TERM and KILL
-  size_t max_log_bytes = 256 << 20;             // of one run's output.log
-  // With copies, `ansible_config` lies beside `playbooks`. Null: runs read the originals.
+  size_t max_log_bytes = 256 << 20;             // the limit for one run's output.log
+  // If set, `ansible_config` must be next to `playbooks`. If null, runs read the originals.
   std::shared_ptr<PlaybookCopies> copies;
 };
 std::unique_ptr<Runs> make_runs(Settings settings);
 
-// Body of `clusterctl run-shim DIR`: returns the exit code of the shim (not of the run).
+// Implements `clusterctl run-shim DIR`. Returns the exit code of the shim, not of the run.
 int run_shim(const fs::path& dir);
 
 }  // namespace clusterctl::run

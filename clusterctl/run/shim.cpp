@@ -14,8 +14,7 @@
 namespace clusterctl::run {
 namespace {
 
-// Own session, no terminal, nothing of the daemon's: neither descriptors, nor folder, nor signals
-// meant for it.
+// Detaches from the daemon's session, terminal, descriptors, working directory and signals.
 void detach() {
   ::setsid();
   (void)!::chdir("/");

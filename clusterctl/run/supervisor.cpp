@@ -25,19 +25,19 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
-constexpr milliseconds kTick{200};        // how soon `cancel` is seen
-constexpr milliseconds kRestTick{20};     // while the rest of the run is being ended
-constexpr milliseconds kRestGrace{2000};  // between TERM and KILL for what the child left behind
-constexpr milliseconds kGiveUp{10000};    // after KILL: such a process is stuck in the kernel
+constexpr milliseconds kTick{200};          // how soon `cancel` is seen
+constexpr milliseconds kOrphanTick{20};     // while leftover processes are being ended
+constexpr milliseconds kOrphanGrace{2000};  // between TERM and KILL for what the child left behind
+constexpr milliseconds kGiveUp{10000};      // after KILL: such a process is stuck in the kernel
 constexpr size_t kChunk = 64 << 10;
 constexpr size_t kMaxEventLine = 4 << 20;
-constexpr size_t kMaxWaiting = 64 << 20;   // of events that wait for space on the disk
-constexpr milliseconds kWaitAtEnd{60000};  // for that space, when everything else is over
+constexpr size_t kMaxWaiting = 64 << 20;   // bytes of events that wait for disk space
+constexpr milliseconds kWaitAtEnd{60000};  // how long they wait after the run has ended
 constexpr int kCancelledByPlugin = 250;
 constexpr int kCannotStart = 127;
 
 Result<std::vector<std::string>> read_secrets(const RunDir& dir) {
-  if (!is_there(dir.secrets())) return std::vector<std::string>();
+  if (!path_exists(dir.secrets())) return std::vector<std::string>();
   const auto text = read_file(dir.secrets());
   if (!text) return fail(text.error());
   const auto json = parse_json_object(*text, dir.secrets().string());
@@ -45,7 +45,7 @@ Result<std::vector<std::string>> read_secrets(const RunDir& dir) {
   return get_strings(*json, "values");
 }
 
-// A folder that nobody else can have prepared for us.
+// Creates a private folder. Accepts an existing one only if it is ours and private.
 Status make_private_dir(const fs::path& path) {
   if (::mkdir(path.c_str(), 0700) == 0) return {};
   struct stat info{};
@@ -67,7 +67,7 @@ Supervisor::Begin Supervisor::begin(std::string& problem) {
   }
   if (ran_already) return Begin::kRanAlready;
   Status ok = open_all();
-  if (ok && is_there(dir_.cancel())) {  // asked to end before it began
+  if (ok && path_exists(dir_.cancel())) {  // asked to end before it began
     finish(Exit{kCancelledByPlugin, 0, true, false, false, ""});
     return Begin::kRanAlready;
   }
@@ -91,8 +91,8 @@ Status Supervisor::claim(bool& ran_already) {
       break;
     }
     if (lock.error().code != Code::kConflict) return fail(lock.error());
-    // Held by the shim of this run, or for a moment by somebody who looks whether it is held.
-    if (is_there(dir_.started())) {
+    // The run's shim holds the lock, or FileLock::held() is testing it.
+    if (path_exists(dir_.started())) {
       ran_already = true;
       return {};
     }
@@ -103,8 +103,8 @@ Status Supervisor::claim(bool& ran_already) {
                         {"pid", ::getpid()},
                         {"start_time", process_start_time(::getpid()).value_or(0)},
                         {"time", format_time(SystemClock().now())}};
-  // Space for exit.json is taken before `started` says that there will be one.
-  if (!is_there(dir_.started())) {
+  // Reserve space for exit.json before `started` promises that file.
+  if (!path_exists(dir_.started())) {
     exit_file_.reset(
         ::open(dir_.exit_reserve().c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644));
     if (!exit_file_.valid()) return fail(errno_error("create", dir_.exit_reserve()));
@@ -153,8 +153,7 @@ Status Supervisor::make_child_dir() {
   if (auto ok = make_private_dir(dir_.child()); !ok) return ok;
   const fs::path pipe = dir_.child() / "events.jsonl";
   if (::mkfifo(pipe.c_str(), 0600) != 0) return fail(errno_error("create", pipe));
-  // Open for both, so that it never reports an end while the child has not opened it yet, and a
-  // write there never blocks for a reader.
+  // With O_RDWR we see no EOF before the child opens the pipe, and the child always has a reader.
   pipe_.reset(::open(pipe.c_str(), O_RDWR | O_NONBLOCK | O_CLOEXEC));
   if (!pipe_.valid()) return fail(errno_error("open", pipe));
   const fs::path link = dir_.child() / "cancel";
@@ -217,12 +216,12 @@ void Supervisor::become_child(int error_fd) {
 
 void Supervisor::run() {
   while (!(ended_ && (childless_ || gave_up_))) {
-    wait_for_something();
+    poll_inputs();
     pump_output(16 * kChunk);
     pump_events(16 * kChunk);
     reap();
     check_cancel();
-    if (ended_ && !childless_) end_rest();
+    if (ended_ && !childless_) end_orphans();
   }
   pump_output(SIZE_MAX);
   pump_events(SIZE_MAX);
@@ -230,15 +229,15 @@ void Supervisor::run() {
   log_->write(redactor_->finish());
   if (gave_up_) log_->write("\n[clusterctl: processes of this run could not be ended]\n");
   const bool by_plugin =
-      ended_->signal == 0 && ended_->code == kCancelledByPlugin && is_there(dir_.cancel());
+      ended_->signal == 0 && ended_->code == kCancelledByPlugin && path_exists(dir_.cancel());
   finish(Exit{ended_->code, ended_->signal, by_plugin || (ending_now_ && !ended_->ok()), false,
               events_lost_ || !waiting_.empty(), ""});
 }
 
-void Supervisor::wait_for_something() {
+void Supervisor::poll_inputs() {
   pollfd fds[] = {
       {output_reader_.get(), POLLIN, 0}, {pipe_.get(), POLLIN, 0}, {signals_.get(), POLLIN, 0}};
-  const auto tick = ended_ || kill_at_ ? kRestTick : kTick;
+  const auto tick = ended_ || kill_at_ ? kOrphanTick : kTick;
   ::poll(fds, 3, static_cast<int>(tick.count()));
   signalfd_siginfo info;
   while (::read(signals_.get(), &info, sizeof info) > 0) {
@@ -288,7 +287,7 @@ void Supervisor::pump_events(size_t limit) {
   if (!waiting_.empty()) write_events("");
 }
 
-// In their order: while some wait, the later ones do so, too.
+// Keeps the order: new events queue up behind those that wait for disk space.
 void Supervisor::write_events(std::string_view lines) {
   waiting_ += lines;
   if (try_write(waiting_)) return waiting_.clear();
@@ -296,14 +295,14 @@ void Supervisor::write_events(std::string_view lines) {
   if (events_lost_) waiting_.clear();
 }
 
-// Whole lines or nothing: a line that broke off is cut away before the next attempt.
+// Writes all lines or none; a partial write is truncated before the next attempt.
 bool Supervisor::try_write(std::string_view lines) {
-  if (events_lost_) return false;  // with a gap in the middle they would tell another story
+  if (events_lost_) return false;  // events after a gap would be misleading
   for (;;) {
     struct stat before{};
     ::fstat(events_.get(), &before);
     if (write_all(events_.get(), lines)) return true;
-    if (::ftruncate(events_.get(), before.st_size) != 0 || !log_->give_way()) return false;
+    if (::ftruncate(events_.get(), before.st_size) != 0 || !log_->free_space()) return false;
   }
 }
 
@@ -340,7 +339,7 @@ void Supervisor::check_cancel() {
     }
     return;
   }
-  if (!is_there(dir_.cancel())) return;
+  if (!path_exists(dir_.cancel())) return;
   const auto how = read_file(dir_.cancel(), 64);
   if (!how || how->rfind("now", 0) != 0) return;  // the callback plugin ends it at the next task
   ending_now_ = true;
@@ -348,14 +347,14 @@ void Supervisor::check_cancel() {
   ::kill(-child_, SIGTERM);
 }
 
-void Supervisor::end_rest() {
+void Supervisor::end_orphans() {
   const auto now = steady_clock::now();
-  if (!rest_begun_) rest_begun_ = now;
-  const milliseconds grace = ending_now_ ? record_.kill_after : kRestGrace;
-  const bool kill = now - *rest_begun_ >= grace;
-  if (now - *rest_begun_ >= grace + kGiveUp) gave_up_ = true;
-  // ControlPersist masters, forgotten background jobs. Children of those become ours as they end;
-  // the loop comes again.
+  if (!orphans_since_) orphans_since_ = now;
+  const milliseconds grace = ending_now_ ? record_.kill_after : kOrphanGrace;
+  const bool kill = now - *orphans_since_ >= grace;
+  if (now - *orphans_since_ >= grace + kGiveUp) gave_up_ = true;
+  // Ends ControlPersist masters and stray background jobs. We inherit their children, which the
+  // next pass ends.
   for (const pid_t pid : children_of(::getpid())) ::kill(pid, kill ? SIGKILL : SIGTERM);
 }
 

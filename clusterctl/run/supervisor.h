@@ -1,6 +1,6 @@
-// The shim's body: one child, its output, its events, the request to end, and the record of its
-// end. Single-threaded, in its own process; uses process-wide things (signals, waitpid for any
-// child), so never inside the daemon.
+// The shim's main loop, which runs one playbook and records its output, events and exit.
+// It also acts on cancel requests. It is single-threaded and uses process-wide state (signals,
+// waitpid for any child), so it must never run inside the daemon.
 #pragma once
 
 #include <sys/types.h>
@@ -23,10 +23,10 @@ class Supervisor {
   explicit Supervisor(RunDir dir) : dir_(std::move(dir)) {}
 
   enum class Begin { kStarted, kRanAlready, kFailed };
-  // Takes the lock, makes `started`, starts the child. kFailed: `problem` says why; when `started`
-  // exists the run has ended with it.
+  // Takes the lock, creates `started` and starts the child. On kFailed, `problem` gives the reason;
+  // if `started` exists by then, the run is recorded as finished.
   Begin begin(std::string& problem);
-  // Until the child and everything it left behind have ended and exit.json is written.
+  // Returns when the child and all its descendants have exited and exit.json is written.
   void run();
 
  private:
@@ -37,7 +37,7 @@ class Supervisor {
   Status make_child_dir();
   Status start_child();
   [[noreturn]] void become_child(int error_fd);
-  void wait_for_something();
+  void poll_inputs();
   void pump_output(size_t limit);
   void pump_events(size_t limit);
   void write_events(std::string_view lines);
@@ -45,7 +45,7 @@ class Supervisor {
   void wait_for_space();
   void reap();
   void check_cancel();
-  void end_rest();
+  void end_orphans();
   void finish(Exit exit);
 
   RunDir dir_;
@@ -62,8 +62,8 @@ class Supervisor {
   std::optional<ExitStatus> ended_;
   bool childless_ = false;
   bool ending_now_ = false;
-  std::optional<TimePoint> kill_at_;  // KILL of the child's group
-  std::optional<TimePoint> rest_begun_;
+  std::optional<TimePoint> kill_at_;  // when the child's process group gets SIGKILL
+  std::optional<TimePoint> orphans_since_;
   bool gave_up_ = false;
 };
 

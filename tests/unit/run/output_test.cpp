@@ -168,7 +168,7 @@ TEST(OutputLog, NeverFails) {
   OutputLog log("/nowhere/at/all", 100);
   log.write("text");
   EXPECT_TRUE(log.truncated());
-  EXPECT_FALSE(log.give_way());
+  EXPECT_FALSE(log.free_space());
   OutputLog full("/dev/full", 100);
   full.write("text");
   EXPECT_TRUE(full.truncated());
