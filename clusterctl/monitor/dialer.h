@@ -1,5 +1,5 @@
-// Knocks at machines: connects by TCP and waits for the banner of an SSH server. Never blocks; one
-// thread owns it and calls everything but wake(), which may be called by any thread.
+// A non-blocking probe that connects over TCP and waits for an SSH banner.
+// One thread owns it; only wake() may be called from any thread.
 #pragma once
 
 #include <chrono>
@@ -15,8 +15,8 @@ namespace clusterctl::monitor {
 
 struct Answer {
   uint64_t probe = 0;  // as given to dial()
-  bool ssh = false;    // an SSH server has said its name
-  std::string why;     // else: one line
+  bool ssh = false;    // an SSH banner arrived
+  std::string why;     // otherwise the reason, in one line
 };
 
 class Dialer {
@@ -30,11 +30,11 @@ class Dialer {
   virtual void wake() = 0;
 };
 
-// Gives every IP address of a host name.
+// Returns every IP address of a host name.
 using LookUp = std::function<std::vector<std::string>(const std::string& name)>;
 
-// Sockets; host names are looked up in a thread of their own, and the addresses that were found
-// serve until newer ones are known. Without `look_up` the system is asked.
+// Returns a Dialer that uses real sockets. Host names are resolved and cached by a Resolver, with
+// the system's resolver if `look_up` is empty.
 Result<std::unique_ptr<Dialer>> make_socket_dialer(LookUp look_up = {});
 
 }  // namespace clusterctl::monitor

@@ -12,10 +12,10 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr milliseconds kReadAgain{1000};
-constexpr double kJitter = 0.2;  // an interval is so much longer or shorter in all
+constexpr double kJitter = 0.2;  // intervals vary by 10% in either direction
 
 bool is_probed(const fleet::Node& node) {
-  // Behind a jump host a node cannot be reached from here: what runs see of it is all there is.
+  // A node behind a jump host cannot be probed; only playbook runs report its presence.
   return node.spec.acceptance == fleet::Acceptance::kAccepted && !node.spec.addr.empty() &&
          node.spec.ssh.jump.empty();
 }
@@ -28,7 +28,7 @@ Prober::Prober(Options options, Fleet& watched, Dialer& dialer, const Clock& clo
 milliseconds Prober::turn(const std::vector<Answer>& answers) {
   const Steady now = options_.now();
   for (const Answer& a : answers) take(a, now);
-  give_up_late(now);
+  expire_probes(now);
   if (now >= next_read_) read_fleet(now);
   judge(now);
   start_due(now);
@@ -52,7 +52,7 @@ void Prober::read_fleet(Steady now) {
   for (const auto& [id, node] : snapshot_->nodes) {
     if (is_probed(node) && !targets_.count(id)) added.push_back(&node);
   }
-  // A few at once, a whole fleet over one interval.
+  // A few new nodes are probed almost at once; a whole fleet is spread over one interval.
   const double many = static_cast<double>(added.size());
   const double spread = many / (many + 50.0) * static_cast<double>(options_.interval.count());
   for (const fleet::Node* node : added) {
@@ -82,7 +82,7 @@ void Prober::take(const Answer& answer, Steady now) {
   if (it != targets_.end()) end_probe(it, answer.ssh, now);
 }
 
-void Prober::give_up_late(Steady now) {
+void Prober::expire_probes(Steady now) {
   while (!probes_.empty()) {
     const auto first = probes_.begin();
     const auto it = targets_.find(first->second);
@@ -128,7 +128,7 @@ bool Prober::present(const std::string& id) const {
   return it != snapshot_->nodes.end() && it->second.status.presence == fleet::Presence::kDiscovered;
 }
 
-// Those that were there and have missed since about the same time, against all that were there.
+// Checks whether most of the present nodes began to miss probes at about the same time.
 bool Prober::falls_silent_together(const std::vector<std::string>& gone) const {
   const auto window = options_.interval + options_.interval / 5 + options_.timeout;
   size_t there = 0, most = 0;
@@ -158,13 +158,13 @@ bool Prober::majority_is_back() const {
   return answering * 2 > there || there == 0;
 }
 
-// What it missed while this machine was cut off says nothing of it: the next probe decides.
-void Prober::look_again(const std::string& id, Target& t, Steady now) {
+// Misses during the controller's isolation prove nothing, so let the next probe decide.
+void Prober::reprobe(const std::string& id, Target& t, Steady now) {
   if (t.misses < options_.misses) return;
   t.misses = options_.misses - 1;
   to_judge_.erase(id);
   if (!t.probe) return;
-  dialer_.hang_up(*t.probe);  // it went out before the way was free
+  dialer_.hang_up(*t.probe);  // it was sent during the isolation
   probes_.erase(*t.probe);
   t.probe.reset();
   t.due = now;
@@ -178,7 +178,7 @@ void Prober::judge(Steady now) {
     if (!fleet_.isolated(std::nullopt, "most nodes answer again")) return;
     isolated_ = false;
     snapshot_ = fleet_.fleet();
-    for (auto& [id, t] : targets_) look_again(id, t, now);
+    for (auto& [id, t] : targets_) reprobe(id, t, now);
   }
   std::vector<Finding> findings;
   std::vector<std::string> gone;
@@ -207,7 +207,7 @@ void Prober::judge(Steady now) {
   }
   if (findings.empty()) return;
   if (auto done = fleet_.record(findings); !done)
-    log::warn("who is there cannot be recorded: {}", done.error().line());
+    log::warn("cannot record the presence of nodes: {}", done.error().line());
 }
 
 milliseconds Prober::until_next(Steady now) const {

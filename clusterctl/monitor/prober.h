@@ -1,12 +1,12 @@
-// Who is there: knocks at every accepted node once in an interval. Several misses in a row make a
-// node Disappeared, one answer makes it Discovered. When more than half of the nodes that were
-// there fall silent within one interval, it is this machine that is cut off: nothing is recorded of
-// them until most are back.
+// The prober, which tracks whether nodes are up by probing each accepted node once per interval.
+// Several misses in a row make a node Disappeared; one answer makes it Discovered. If more than
+// half of the present nodes fall silent within one interval, the controller assumes that it is
+// isolated itself and records no disappearance until most are back.
 //
-// The prober keeps no state of its own that matters: what it finds is compared with what is stored,
-// so a finding that could not be stored is found again.
+// The prober needs no durable state. It compares its findings with the stored presence, so a
+// finding that could not be stored comes up again.
 //
-// Passive: one thread calls turn() (prober_thread.h is that thread in the daemon).
+// It is passive: one thread calls turn() (in the daemon, that of prober_thread.h).
 #pragma once
 
 #include <chrono>
@@ -27,10 +27,10 @@ namespace clusterctl::monitor {
 struct Finding {
   std::string node;  // id
   fleet::Presence presence = fleet::Presence::kUnknown;
-  std::optional<Time> answered;  // when it answered last, as far as this prober has seen
+  std::optional<Time> answered;  // the last answer that this prober saw
 };
 
-// The fleet, and who writes it. Called by the prober's thread.
+// Lets the prober read the fleet and record its findings. The prober's thread calls it.
 class Fleet {
  public:
   virtual ~Fleet() = default;
@@ -45,9 +45,9 @@ struct Options {
   std::chrono::milliseconds interval{15'000};
   std::chrono::milliseconds timeout{5'000};
   int misses = 3;
-  size_t parallel = 128;  // probes under way at once
+  size_t parallel = 128;  // the maximum number of probes in flight
   std::function<Steady()> now = [] { return std::chrono::steady_clock::now(); };
-  // From 0 to 1: spreads the probes, so that they do not all go out at once.
+  // Returns a random number from 0 to 1, used to spread the probes over time.
   std::function<double()> chance = [] { return 0.5; };
 };
 
@@ -55,8 +55,8 @@ class Prober {
  public:
   Prober(Options options, Fleet& watched, Dialer& dialer, const Clock& clock);
 
-  // Takes what has come, starts what is due. Answers for how long nothing else is to be done unless
-  // something comes.
+  // Processes the answers and starts the probes that are due. Returns how long the caller may wait
+  // if no answer arrives.
   std::chrono::milliseconds turn(const std::vector<Answer>& answers);
 
  private:
@@ -64,7 +64,7 @@ class Prober {
     std::string addr;
     int port = 22;
     Steady due{};
-    std::optional<uint64_t> probe;  // under way
+    std::optional<uint64_t> probe;  // the probe in flight
     Steady deadline{};
     int misses = 0;  // in a row
     Steady first_miss{};
@@ -74,12 +74,12 @@ class Prober {
 
   void read_fleet(Steady now);
   void take(const Answer& answer, Steady now);
-  void give_up_late(Steady now);
+  void expire_probes(Steady now);
   void start_due(Steady now);
   void end_probe(Targets::iterator it, bool there, Steady now);
   void forget(Targets::iterator it);
   void judge(Steady now);
-  void look_again(const std::string& id, Target& t, Steady now);
+  void reprobe(const std::string& id, Target& t, Steady now);
   bool falls_silent_together(const std::vector<std::string>& gone) const;
   bool majority_is_back() const;
   bool present(const std::string& id) const;
@@ -90,13 +90,13 @@ class Prober {
   Dialer& dialer_;
   const Clock& clock_;
   std::shared_ptr<const fleet::Snapshot> snapshot_;  // the newest
-  std::shared_ptr<const fleet::Snapshot> read_;      // of which targets_ was made
+  std::shared_ptr<const fleet::Snapshot> read_;      // the one that targets_ was built from
   Steady next_read_{};
   Targets targets_;                               // by node id
-  std::set<std::pair<Steady, std::string>> due_;  // targets without a probe under way
-  std::map<uint64_t, std::string> probes_;        // under way, oldest first: deadlines in order
+  std::set<std::pair<Steady, std::string>> due_;  // targets without a probe in flight
+  std::map<uint64_t, std::string> probes_;        // in flight, ordered by age and thus by deadline
   uint64_t last_probe_ = 0;
-  std::set<std::string> to_judge_;  // answered, or missed often enough, since the last judgement
+  std::set<std::string> to_judge_;  // nodes that answered or hit the miss limit since judge() ran
   bool isolated_ = false;
 };
 

@@ -1,4 +1,4 @@
-// The thread that runs a Prober. Built and destroyed by one thread.
+// The thread that runs a Prober. One thread creates and destroys it.
 #pragma once
 
 #include <memory>

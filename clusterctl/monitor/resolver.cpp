@@ -83,7 +83,7 @@ Resolver::Resolver(std::function<void()> ready,
     : shared_(std::make_shared<Shared>()) {
   shared_->ready = std::move(ready);
   shared_->look_up = look_up ? std::move(look_up) : look_up_in_system;
-  // Detached: nobody waits for a name server that does not answer, not even the end of the daemon.
+  // The thread is detached, so that a hanging name server cannot delay shutdown.
   std::thread([shared = shared_] { shared->work(); }).detach();
 }
 

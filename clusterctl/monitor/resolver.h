@@ -1,5 +1,6 @@
-// Looks host names up without making anybody wait: one thread asks the system, answers are kept for
-// a minute, and an old answer serves until the new one is there. Any thread.
+// A non-blocking, caching resolver of host names. Any thread.
+// A background thread does the lookups. An entry expires after a minute, but is served until the
+// new answer arrives.
 #pragma once
 
 #include <functional>
@@ -14,15 +15,16 @@ class Resolver {
  public:
   using Addresses = std::vector<std::string>;  // IP addresses, each once
 
-  // `ready` is called by the resolver's thread whenever an answer has come. `look_up`: the system's
-  // when absent; gives every address of a name.
+  // The resolver's thread calls `ready` after each lookup. `look_up` returns every address of a
+  // name and defaults to the system's resolver.
   explicit Resolver(std::function<void()> ready,
                     std::function<Addresses(const std::string&)> look_up = {});
   ~Resolver();
   Resolver(const Resolver&) = delete;
   Resolver& operator=(const Resolver&) = delete;
 
-  // Empty when the name has no address; nullopt: not known yet, ask again after `ready`.
+  // Returns the name's addresses, possibly none. Returns nullopt while the first lookup is pending;
+  // ask again after `ready`.
   std::optional<Addresses> find(const std::string& name);
 
  private:

@@ -21,7 +21,7 @@ namespace {
 
 // RFC 4253, 4.2: other lines may come before the one that names the protocol.
 constexpr size_t kMaxBanner = 2048;
-constexpr size_t kMaxAddresses = 8;  // of one name that are tried
+constexpr size_t kMaxAddresses = 8;  // tried per name
 
 struct Address {
   sockaddr_storage storage{};
@@ -89,7 +89,7 @@ class SocketDialer final : public Dialer {
   struct Call {
     std::string name;  // while its addresses are looked up
     int port = 0;
-    std::set<uint64_t> lines;  // that have not failed yet
+    std::set<uint64_t> lines;  // connections that have not failed yet
   };
   // One connection to one address.
   struct Line {
@@ -111,7 +111,7 @@ class SocketDialer final : public Dialer {
     lines_.erase(it);
   }
 
-  // The probe has failed when the last of its lines has.
+  // Drops a failed connection. The probe fails with its last one.
   void give_up(uint64_t id, std::string why) {
     const uint64_t probe = lines_.at(id).probe;
     Call& call = calls_.at(probe);
@@ -184,11 +184,11 @@ class SocketDialer final : public Dialer {
     const ssize_t n = ::read(line.fd.get(), buffer.data(), buffer.size());
     if (n < 0 && (errno == EAGAIN || errno == EINTR)) return;
     if (n < 0) return give_up(id, std::strerror(errno));
-    if (n == 0) return give_up(id, "it hung up before naming itself");
+    if (n == 0) return give_up(id, "it hung up before sending an SSH banner");
     line.banner.append(buffer.data(), static_cast<size_t>(n));
     if (line.banner.starts_with("SSH-") || line.banner.find("\nSSH-") != std::string::npos)
       return end(line.probe, true, "");
-    if (line.banner.size() > kMaxBanner) give_up(id, "what answers is no SSH server");
+    if (line.banner.size() > kMaxBanner) give_up(id, "it is not an SSH server");
   }
 
   Poller poller_;

@@ -85,7 +85,7 @@ TEST_F(DialerTest, WhatIsNoSshServerIsNone) {
   listener_.say("HTTP/1.1 400 Bad Request\r\n" + std::string(4000, 'x'));
   const Answer a = answer();
   EXPECT_FALSE(a.ssh);
-  EXPECT_NE(a.why.find("no SSH"), std::string::npos);
+  EXPECT_NE(a.why.find("not an SSH"), std::string::npos);
 }
 
 TEST_F(DialerTest, HangingUpIsNoAnswer) {
