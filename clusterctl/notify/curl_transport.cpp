@@ -86,7 +86,7 @@ class CurlTransport final : public Transport {
     curl_easy_setopt(h, CURLOPT_PROTOCOLS_STR, "http,https");
     curl_easy_setopt(h, CURLOPT_FOLLOWLOCATION, 0L);
     curl_easy_setopt(h, CURLOPT_NOSIGNAL, 1L);
-    curl_easy_setopt(h, CURLOPT_QUICK_EXIT, 1L);  // a slow name server does not hold up the end
+    curl_easy_setopt(h, CURLOPT_QUICK_EXIT, 1L);  // slow DNS must not delay shutdown
     curl_easy_setopt(h, CURLOPT_PROXY, t.post.proxy.c_str());
     if (!t.post.ca_file.empty()) curl_easy_setopt(h, CURLOPT_CAINFO, t.post.ca_file.c_str());
     curl_easy_setopt(h, CURLOPT_CONNECTTIMEOUT_MS,
@@ -112,7 +112,7 @@ class CurlTransport final : public Transport {
       long status = 0;
       curl_easy_getinfo(h, CURLINFO_RESPONSE_CODE, &status);
       Outcome outcome{it->second->post.ticket, static_cast<int>(status), ""};
-      // An answer that broke off after its head has still said yes or no.
+      // A 2xx status counts as delivered even if the body was cut off.
       if (code != CURLE_OK && !outcome.delivered()) {
         outcome.status = 0;
         outcome.error =
@@ -127,7 +127,7 @@ class CurlTransport final : public Transport {
   const TransportOptions options_;
   std::unique_ptr<CURLM, MultiDelete> multi_;
   std::map<CURL*, std::unique_ptr<Transfer>> transfers_;
-  std::vector<Outcome> failed_;  // before they began
+  std::vector<Outcome> failed_;  // posts that could not be started
 };
 
 }  // namespace

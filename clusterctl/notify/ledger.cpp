@@ -10,7 +10,7 @@ Result<Cursors> FileLedger::load() {
   if (!fs::exists(file_, ec)) return out;
   const auto damaged = [&] {
     return fail(Code::kInternal, "damaged", file_.string() + " cannot be read",
-                "remove it: receivers then begin with what happens from now on");
+                "remove it: receivers then get only new events");
   };
   const auto text = read_file(file_, 1 << 20);
   if (!text) return fail(text.error());

@@ -1,5 +1,5 @@
-// How far each receiver has got, over restarts: a small file of the notifier's own beside the
-// store. One thread.
+// The delivery cursors of the receivers, kept across restarts in a file beside the store.
+// One thread.
 #pragma once
 
 #include <cstdint>
@@ -10,16 +10,16 @@
 
 namespace clusterctl::notify {
 
-// By receiver's name: the number of the last fleet event that is settled (delivered, given up or
-// not wanted).
+// Maps a receiver's name to the number of its last settled fleet event. An event is settled when it
+// is delivered, dropped or filtered out.
 using Cursors = std::map<std::string, uint64_t>;
 
 class Ledger {
  public:
   virtual ~Ledger() = default;
-  // Nothing there: empty. Damage is an Error.
+  // Returns no cursors if none were saved, and an Error if the file is damaged.
   virtual Result<Cursors> load() = 0;
-  // Durable when it returns.
+  // The cursors are durable when this returns.
   virtual Status save(const Cursors& cursors) = 0;
 };
 

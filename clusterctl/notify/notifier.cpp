@@ -14,7 +14,7 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr size_t kPage = 500;
-constexpr uint64_t kUnsavedSkips = 500;  // events that nobody wants, read since the last save
+constexpr uint64_t kUnsavedSkips = 500;  // filtered events after which the cursor is saved
 constexpr milliseconds kIdle{3'600'000};
 
 milliseconds delay_after(int attempts, const Options& o) {
@@ -71,7 +71,7 @@ milliseconds Notifier::turn(const std::vector<Outcome>& outcomes) {
   for (Lane& lane : lanes_) {
     read_events(lane);
     if (lane.ticket) continue;
-    give_up_old(lane);
+    drop_expired(lane);
     const Steady now = options_.now();
     while (!lane.ticket && !lane.waiting.empty() && lane.due <= now) send(lane);
     if (!lane.ticket && !lane.waiting.empty())
@@ -93,7 +93,7 @@ void Notifier::read_events(Lane& lane) {
       if (!lane.to.events.count(event.type)) continue;
       lane.waiting.push_back(event);
       if (lane.waiting.size() <= options_.queue) continue;
-      // The first may be under way: then the second is the oldest that can still be left out.
+      // If the oldest event is in flight, drop the second oldest.
       const bool busy = lane.ticket && lane.waiting.size() > 1;
       lane.waiting.erase(lane.waiting.begin() + (busy ? 1 : 0));
       if (!busy) lane.body.clear();
@@ -107,17 +107,18 @@ void Notifier::read_events(Lane& lane) {
 void Notifier::take(Lane& lane, const Outcome& outcome) {
   lane.ticket.reset();
   if (outcome.delivered()) {
-    if (!lane.last_error.empty()) log::info("notifications: {} takes them again", lane.to.name);
+    if (!lane.last_error.empty())
+      log::info("notifications: delivery to {} works again", lane.to.name);
     ++lane.delivered;
     lane.last_delivered = clock_.now();
     lane.last_error.clear();
-    lane.drop_told = false;
+    lane.drop_logged = false;
     return settle(lane);
   }
   const std::string error =
       outcome.status != 0 ? fmt::format("answered {}", outcome.status) : one_line(outcome.error);
   if (lane.last_error.empty())
-    log::warn("notifications: {} does not take them: {}; trying again", lane.to.name, error);
+    log::warn("notifications: delivery to {} failed: {}; retrying", lane.to.name, error);
   lane.last_error = error;
   lane.last_failed = clock_.now();
   ++lane.failures;
@@ -128,7 +129,7 @@ void Notifier::take(Lane& lane, const Outcome& outcome) {
   lane.due = options_.now() + delay_after(lane.attempts, options_);
 }
 
-// The first event is done with, one way or the other.
+// Moves the cursor past the first event, whether it was delivered or dropped.
 void Notifier::settle(Lane& lane) {
   lane.settled = lane.waiting.front().seq;
   lane.waiting.pop_front();
@@ -138,16 +139,16 @@ void Notifier::settle(Lane& lane) {
   lane.unsaved = true;
 }
 
-// One warning until something is delivered again.
+// Counts dropped events. Warns only once until a delivery succeeds.
 void Notifier::drop(Lane& lane, uint64_t count, std::string_view why) {
   lane.dropped += count;
   lane.unsaved = true;
-  if (lane.drop_told) return;
-  lane.drop_told = true;
+  if (lane.drop_logged) return;
+  lane.drop_logged = true;
   log::warn("notifications: {} misses events that {}", lane.to.name, why);
 }
 
-void Notifier::give_up_old(Lane& lane) {
+void Notifier::drop_expired(Lane& lane) {
   const Time limit = clock_.now() - options_.max_age;
   while (!lane.waiting.empty() && lane.waiting.front().time < limit) {
     const auto due = lane.due;
@@ -179,7 +180,7 @@ Post Notifier::make_post(const Lane& lane, const Event& event) const {
   post.ca_file = lane.to.ca_file;
   post.proxy = lane.to.proxy;
   post.body = lane.body;
-  // The same after a restart, so that a receiver can tell a repetition.
+  // The id is stable across restarts, so that a receiver can detect duplicates.
   const std::string id =
       sha256_hex(fmt::format("{}/{}/{}", source_.fleet_id(), lane.to.name, event.seq));
   const auto seconds =

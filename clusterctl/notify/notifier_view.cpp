@@ -4,7 +4,6 @@
 #include "notify/notifier.h"
 
 namespace clusterctl::notify {
-namespace {}  // namespace
 
 Json Notifier::view() const {
   const MutexLock lock(mutex_);
@@ -36,10 +35,9 @@ std::vector<Problem> Notifier::problems() const {
   for (const Lane& lane : lanes_) {
     if (lane.last_error.empty()) continue;
     out.push_back({"notification_failing",
-                   fmt::format("notifications to {} wait ({}): {}", lane.to.name,
+                   fmt::format("notifications to {} are failing ({} pending): {}", lane.to.name,
                                lane.waiting.size(), lane.last_error),
-                   fmt::format("look at {}, and at GET /v1/notifications", origin_of(lane.to.url)),
-                   ""});
+                   fmt::format("check {} and GET /v1/notifications", origin_of(lane.to.url)), ""});
   }
   return out;
 }

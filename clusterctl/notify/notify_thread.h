@@ -1,4 +1,4 @@
-// The thread that runs a Notifier. Built and destroyed by one thread; wake() from any.
+// The thread that runs a Notifier. One thread creates and destroys it; any may call wake().
 #pragma once
 
 #include <memory>
@@ -23,7 +23,7 @@ class NotifyThread {
   NotifyThread(const NotifyThread&) = delete;
   NotifyThread& operator=(const NotifyThread&) = delete;
 
-  // There may be new events.
+  // Signals that there may be new events.
   void wake() { transport_.wake(); }
 
  private:

@@ -32,7 +32,7 @@ Status check_url(const std::string& url, const std::string& what) {
   if (!plain || url.size() > kMaxUrl) return bad("has characters that must be percent-encoded");
   const std::string authority = authority_of(url);
   if (authority.find('@') != std::string::npos)
-    return bad("must not hold a user or a password", "what is sent is signed with secret_file");
+    return bad("must not hold a user or a password", "requests are signed with secret_file");
   if (authority.empty() || authority[0] == ':') return bad("names no host");
   return {};
 }
@@ -113,7 +113,7 @@ Result<std::string> read_secret(const Receiver& r) {
   struct stat info{};
   if (::stat(r.secret_file.c_str(), &info) != 0)
     return fail(Code::kInvalid, "no_secret", what + " cannot be read",
-                "make it, at least 16 random characters, mode 0600");
+                "create it with at least 16 random characters and mode 0600");
   const bool owned = info.st_uid == ::geteuid() || info.st_uid == 0;
   if (!S_ISREG(info.st_mode) || (info.st_mode & 077) != 0 || !owned)
     return fail(Code::kInvalid, "unsafe_secret", what + " can be read or changed by others",

@@ -1,4 +1,4 @@
-// Who is notified of what, as the daemon's file says it. Plain values; start-up code, one thread.
+// The configuration of webhook receivers. Plain values, read by one thread at startup.
 #pragma once
 
 #include <set>
@@ -12,8 +12,9 @@
 namespace clusterctl::notify {
 
 struct Receiver {
-  std::string name;  // unique; deliveries go on under it after a restart
-  std::string url;   // http or https; may hold a token in path or query, so it is never shown whole
+  std::string name;  // unique; identifies the receiver's cursor across restarts
+  // HTTP or HTTPS. It is never shown in full, because its path or query may hold a token.
+  std::string url;
   fs::path secret_file;
   std::string secret;  // read_secrets() fills it; never logged
   std::set<std::string> events;
@@ -21,18 +22,17 @@ struct Receiver {
   std::string proxy;  // empty: none, whatever the environment says
 };
 
-// The types of fleet events (docs/rest.md) that can be sent.
+// Returns the types of fleet events (docs/rest.md) that can be sent.
 const std::vector<std::string>& event_types();
 
-// `list` is the value of `notifications`: each item {url, secret_file, name?, events?, ca_file?,
-// proxy?}. An unknown key or event is an Error with the nearest known one; two receivers of one
-// name are an Error.
+// Parses the `notifications` setting, a list of {url, secret_file, name?, events?, ca_file?,
+// proxy?}. Fails on duplicate names and on unknown keys or events, suggesting the closest match.
 Result<std::vector<Receiver>> parse_receivers(const Json& list);
 
 // Reads every secret_file: at least 16 characters, readable by the daemon's user or root alone.
 Status read_secrets(std::vector<Receiver>& receivers);
 
-// "https://hooks.example.com:8443": what may be shown of a URL.
+// Returns the part of a URL that is safe to show: "https://hooks.example.com:8443".
 std::string origin_of(std::string_view url);
 
 }  // namespace clusterctl::notify

@@ -1,5 +1,5 @@
-// How a notification leaves the machine. One thread calls start() and wait(); wake() may be called
-// from any thread.
+// The non-blocking HTTP transport for notifications.
+// One thread calls start() and wait(); wake() may be called from any thread.
 #pragma once
 
 #include <chrono>
@@ -13,7 +13,7 @@
 namespace clusterctl::notify {
 
 struct Post {
-  uint64_t ticket = 0;  // names it in its Outcome
+  uint64_t ticket = 0;  // identifies the post in its Outcome
   std::string url;
   std::vector<std::string> headers;  // "Name: value"
   std::string body;                  // JSON
@@ -23,18 +23,17 @@ struct Post {
 
 struct Outcome {
   uint64_t ticket = 0;
-  int status = 0;     // of the answer; 0: none came
-  std::string error;  // one line, when none came
+  int status = 0;     // the HTTP status; 0 if there was no answer
+  std::string error;  // one line, if there was no answer
   bool delivered() const { return status >= 200 && status < 300; }
 };
 
 class Transport {
  public:
   virtual ~Transport() = default;
-  // Never waits.
+  // Starts a post without blocking.
   virtual void start(Post post) = 0;
-  // Drives what is under way for at most `limit`; returns earlier when something has ended or on
-  // wake().
+  // Drives the posts in flight for at most `limit`. Returns early when one finishes or on wake().
   virtual std::vector<Outcome> wait(std::chrono::milliseconds limit) = 0;
   virtual void wake() = 0;
 };
@@ -45,8 +44,8 @@ struct TransportOptions {
   std::string user_agent = "clusterctl";
 };
 
-// libcurl: http and https only, certificates checked, redirects not followed, no proxy but the
-// receiver's own. Unfinished posts are given up at once when it is destroyed.
+// Returns a libcurl transport for http and https. It verifies certificates, follows no redirects
+// and uses only the receiver's own proxy. Destroying it aborts unfinished posts.
 std::unique_ptr<Transport> make_curl_transport(TransportOptions options);
 
 }  // namespace clusterctl::notify
