@@ -32,19 +32,19 @@ using Easy = std::unique_ptr<CURL, EasyDelete>;
 using Multi = std::unique_ptr<CURLM, MultiDelete>;
 using List = std::unique_ptr<curl_slist, ListDelete>;
 
-// One transfer: what the callbacks of libcurl write into.
+// The state of one transfer, which libcurl's callbacks fill.
 struct Transfer {
   CURL* handle = nullptr;
   size_t limit = 0;
   std::string body;  // everything, or only an error's when `receive` is set
   const Receive* receive = nullptr;
   bool too_large = false;
-  bool foreign = false;    // a stream of another kind of content than the daemon's
-  bool stopped = false;    // the receiver had enough
+  bool foreign = false;    // the stream has a content type that the daemon never sends
+  bool stopped = false;    // the receiver asked to stop
   bool got_bytes = false;  // anything at all came back
   std::string etag;
   std::string content_type;
-  int retry_after = 0;  // seconds; 0: not said
+  int retry_after = 0;  // seconds; 0 if absent
 
   bool success() const {
     long status = 0;
@@ -53,7 +53,7 @@ struct Transfer {
   }
 };
 
-// What the daemon's streams and logs are; a page of some web server is no log.
+// Checks for the content types of the daemon's streams, so that a web page is not shown as a log.
 bool is_stream(const std::string& content_type) {
   for (const char* kind : {"text/event-stream", "text/plain", "application/x-ndjson"}) {
     if (content_type.starts_with(kind)) return true;
@@ -116,7 +116,7 @@ class CurlClient final : public RestClient {
       if (auto done = try_all(request, t, keep_going); !done) return fail(done.error());
       if (t.stopped) return fail(Code::kUnavailable, "interrupted", "interrupted");
       curl_easy_getinfo(t.handle, CURLINFO_RESPONSE_CODE, &status);
-      // It was not taken, so it may be sent again whatever it is.
+      // A request refused with 429 had no effect, so any method may be retried.
       if (status != kTooManyRequests || t.retry_after <= 0 || !settings_.wait_for_turn ||
           !settings_.wait_for_turn(std::chrono::seconds(t.retry_after), request.keep_going))
         break;
@@ -151,8 +151,8 @@ class CurlClient final : public RestClient {
   }
 
  private:
-  // Begins with the server that answered last and goes on to the next only when this request cannot
-  // have had an effect: no connection was made, or nothing came back of what only reads.
+  // Starts with the server that answered last. Tries the next only if the request cannot have had
+  // an effect: no connection was made, or a GET got no answer.
   Status try_all(const Request& request, Transfer& t, const KeepGoing* keep_going) {
     std::vector<Error> failed;
     for (size_t i = 0; i < settings_.endpoints.size(); ++i) {
@@ -169,12 +169,12 @@ class CurlClient final : public RestClient {
         break;
     }
     if (failed.empty()) return fail(Code::kInvalid, "no_server", "no server is given");
-    return fail(all_of(failed));
+    return fail(combine_errors(failed));
   }
 
-  // Who could be used, if one were allowed to, or what may have had an effect is the better news;
-  // the message tells of each.
-  static Error all_of(const std::vector<Error>& failed) {
+  // Picks the most useful error: one that denied access, or one that may have had an effect. The
+  // message lists all of them.
+  static Error combine_errors(const std::vector<Error>& failed) {
     Error out = failed.front();
     std::vector<std::string> messages;
     for (const Error& e : failed) {
@@ -228,7 +228,7 @@ class CurlClient final : public RestClient {
     curl_easy_setopt(h, CURLOPT_SSL_CTX_FUNCTION, on_tls);
     curl_easy_setopt(h, CURLOPT_SSL_CTX_DATA, &trust_);
     if (!settings_.ca_file.empty() || !settings_.ca_pin.empty()) {
-      // A pin needs no others, and a new machine may have none.
+      // A pin needs no system authorities, which a new machine may lack.
       curl_easy_setopt(h, CURLOPT_CAINFO,
                        settings_.ca_pin.empty() ? settings_.ca_file.c_str() : nullptr);
       curl_easy_setopt(h, CURLOPT_CAPATH, nullptr);
@@ -270,7 +270,7 @@ class CurlClient final : public RestClient {
     return list;
   }
 
-  // The transfer to its end, or until `keep_going` says no.
+  // Runs the transfer until it ends or `keep_going` returns false.
   std::pair<CURLcode, bool> run(CURL* h, const KeepGoing* keep_going) {
     CURLM* m = multi_.get();
     curl_multi_add_handle(m, h);
@@ -326,7 +326,7 @@ class CurlClient final : public RestClient {
                 unreachable_hint(endpoint));
   }
 
-  // A connection was made, and no whole answer came.
+  // Describes a connection that was established but gave no complete answer.
   Error lost(CURLcode code, const Endpoint& endpoint, const Transfer& t) const {
     Error error{Code::kUnavailable, "connection_lost", "", "", {}};
     const char* where = t.got_bytes ? "in the middle of its answer" : "without an answer";
@@ -335,11 +335,11 @@ class CurlClient final : public RestClient {
         const auto limit =
             t.receive ? settings_.silence
                       : std::chrono::duration_cast<std::chrono::seconds>(settings_.request_timeout);
-        error.message = t.got_bytes
-                            ? fmt::format("{} stopped {}", endpoint.name, where)
-                            : fmt::format("{} took the request and does not answer", endpoint.name);
+        error.message =
+            t.got_bytes ? fmt::format("{} stopped {}", endpoint.name, where)
+                        : fmt::format("{} accepted the request but does not answer", endpoint.name);
         error.message += fmt::format(" (waited {} s)", limit.count());
-        error.hint = "--request-timeout waits longer; the daemon's log may say what it does";
+        error.hint = "raise --request-timeout, or check the daemon's log";
         break;
       }
       case CURLE_GOT_NOTHING:
@@ -349,7 +349,7 @@ class CurlClient final : public RestClient {
         break;
       case CURLE_UNSUPPORTED_PROTOCOL:
       case CURLE_WEIRD_SERVER_REPLY:
-        error.message = fmt::format("{} answers something that is no HTTP", endpoint.name);
+        error.message = fmt::format("{} does not speak HTTP", endpoint.name);
         error.hint = "is it a clusterctl daemon?";
         break;
       default:
@@ -361,7 +361,7 @@ class CurlClient final : public RestClient {
 
   Error answer_error(int status, const std::string& body) const {
     Error error = error_from_answer(status, body);
-    // The daemon speaks to whoever writes requests; this is for who gives options.
+    // The daemon's hint is about HTTP headers; users of the command line need one about options.
     if (error.reason == "no_token" || error.reason == "wrong_token") error.hint.clear();
     if (error.code == Code::kUnauthenticated && error.hint.empty()) {
       error.hint = settings_.token.empty()

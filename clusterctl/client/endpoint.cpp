@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 
+#include "base/names.h"
 #include "base/strings.h"
 
 namespace clusterctl::client {
@@ -16,7 +16,7 @@ constexpr std::string_view kForms =
 
 tl::unexpected<Error> bad(std::string_view text, std::string_view why) {
   return fail(Code::kInvalid, "bad_server",
-              fmt::format("\"{}\" is no server address: {}", one_line(text), why),
+              fmt::format("\"{}\" is not a server address: {}", one_line(text), why),
               std::string(kForms));
 }
 
@@ -45,7 +45,7 @@ Result<Endpoint> parse_endpoint(std::string_view text) {
   if (text.starts_with(scheme)) {
     rest.remove_prefix(scheme.size());
   } else if (text.find("://") != std::string_view::npos) {
-    return bad(text, "only http, https and unix are known");
+    return bad(text, "only http, https and unix are supported");
   }
   if (rest.ends_with('/')) rest.remove_suffix(1);
   if (rest.empty() || !std::all_of(rest.begin(), rest.end(), host_character)) {
@@ -55,17 +55,16 @@ Result<Endpoint> parse_endpoint(std::string_view text) {
   const size_t colon = rest.rfind(':');
   if (colon != std::string_view::npos && rest.back() != ']') {
     host = rest.substr(0, colon);
-    const std::string_view port = rest.substr(colon + 1);
-    int number = 0;
-    const auto [end, ec] = std::from_chars(port.data(), port.data() + port.size(), number);
-    if (ec != std::errc() || end != port.data() + port.size() || number < 1 || number > 65535) {
+    if (!port_number(rest.substr(colon + 1))) {
       return bad(text, "the port must be a number from 1 to 65535");
     }
   }
   if (host.empty() || (host.find(':') != std::string_view::npos && host[0] != '[')) {
-    return bad(text, "expected a host; IPv6 addresses stand in brackets");
+    return bad(text, "expected a host; put an IPv6 address in brackets");
   }
-  const bool local = host == "localhost" || host == "[::1]" || host.starts_with("127.");
+  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
+  // A local server gets the token without TLS, so no name that DNS might resolve counts.
+  const bool local = host == "localhost" || (is_ip(host) && is_loopback(host));
   const std::string url = std::string(scheme) + std::string(rest);
   return Endpoint{"", url, local, url};
 }
@@ -74,7 +73,7 @@ Result<std::vector<Endpoint>> parse_endpoints(std::string_view text) {
   std::string blanks(text);
   std::replace(blanks.begin(), blanks.end(), ',', ' ');
   std::vector<std::string> parts = split(trim(blanks), ' ', true);
-  if (parts.empty() && !trim(text).empty()) return bad(text, "it names none");
+  if (parts.empty() && !trim(text).empty()) return bad(text, "the list is empty");
   if (parts.empty()) parts.emplace_back(kDefaultServer);
   std::vector<Endpoint> out;
   for (const std::string& part : parts) {
@@ -86,9 +85,9 @@ Result<std::vector<Endpoint>> parse_endpoints(std::string_view text) {
 }
 
 std::string unreachable_hint(const Endpoint& endpoint) {
-  // Only a socket is surely of this machine.
+  // Only a socket proves that the daemon belongs on this machine.
   return endpoint.socket.empty()
-             ? "look whether the address is right and the daemon runs there: systemctl status "
+             ? "check the address and that the daemon runs there: systemctl status "
                "clusterctl"
              : "start it (systemctl start clusterctl; the first time: clusterctl cluster init), or "
                "name another with --server or "
@@ -101,7 +100,7 @@ Result<std::string> read_token(const fs::path& path) {
     Error error = text.error();
     error.code = Code::kUnauthenticated;
     error.message = "the token file cannot be used: " + error.message;
-    error.hint = "the daemon makes it at its first start, readable by root only";
+    error.hint = "the daemon creates it at its first start, readable by root only";
     return fail(std::move(error));
   }
   std::string token = trim(*text);

@@ -1,5 +1,4 @@
-// Where daemons listen and what identifies the caller there. Pure reading of text and one file; any
-// thread.
+// Parsing of server addresses and reading of the client's token file. Any thread.
 #pragma once
 
 #include <string>
@@ -22,15 +21,15 @@ struct Endpoint {
   bool operator==(const Endpoint&) const = default;
 };
 
-// "unix:PATH", "/PATH", "http://HOST[:PORT]", "https://HOST[:PORT]", "HOST:PORT".
+// Parses "unix:PATH", "/PATH", "http://HOST[:PORT]", "https://HOST[:PORT]" or "HOST:PORT".
 Result<Endpoint> parse_endpoint(std::string_view text);
-// Several separated by commas or blanks; blank text is the default socket.
+// Parses a list separated by commas or spaces. Blank text gives the default socket.
 Result<std::vector<Endpoint>> parse_endpoints(std::string_view text);
-// What to do when nobody answers there.
+// Returns the hint for an endpoint at which no daemon answers.
 std::string unreachable_hint(const Endpoint& endpoint);
-// The bearer token in a file: one line of printable ASCII.
+// Reads a bearer token, which must be one word of printable ASCII.
 Result<std::string> read_token(const fs::path& path);
-// Says so when everybody on this machine can read or change the token file; else "".
+// Returns a warning if every user can read or change the token file, and "" otherwise.
 std::string exposed_token_file(const fs::path& path);
 
 }  // namespace clusterctl::client

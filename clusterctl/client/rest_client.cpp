@@ -45,7 +45,7 @@ std::string escape(std::string_view text) {
       out += fmt::format("%{:02X}", static_cast<unsigned char>(c));
     }
   }
-  // A segment of dots alone would be taken for "this" or "the parent" on the way.
+  // A proxy or server would resolve "." and ".." as relative segments.
   if (out == "." || out == "..") return out == "." ? "%2E" : "%2E%2E";
   return out;
 }
@@ -63,7 +63,7 @@ std::string target(const Request& request) {
 Error foreign_answer(std::string_view server, std::string_view why) {
   return {Code::kInternal,
           "bad_answer",
-          fmt::format("the answer of {} is not what clusterctl serve says: {}", server, why),
+          fmt::format("unexpected answer from {}: {}", server, why),
           "is it a clusterctl daemon?",
           {}};
 }

@@ -1,6 +1,6 @@
-// The command line's way to a daemon: requests, answers, streams. One thread per client. The
-// interface knows HTTP's words but no transport, so that commands are tested against a fake; the
-// real one (curl_client.h) speaks through libcurl.
+// The interface through which the command line sends requests to a daemon and reads streams.
+// It hides the transport, so that commands can be tested against a fake; the real client is in
+// curl_client.h. One thread per client.
 #pragma once
 
 #include <functional>
@@ -16,7 +16,7 @@
 
 namespace clusterctl::client {
 
-// Asked about ten times a second while waiting; false: give up waiting.
+// Polled about ten times a second during a wait. Returns false to stop waiting.
 using KeepGoing = std::function<bool()>;
 
 struct Request {
@@ -25,7 +25,7 @@ struct Request {
   std::vector<std::pair<std::string, std::string>> query;  // unescaped
   std::optional<Json> body;
   std::map<std::string, std::string> headers;  // e.g. Idempotency-Key, If-Match
-  KeepGoing keep_going = nullptr;              // of send(); none: waits for the answer
+  KeepGoing keep_going = nullptr;              // lets send() be interrupted; may be null
 };
 
 struct Response {
@@ -35,34 +35,33 @@ struct Response {
   Json json;         // the body, when the answer says that it is JSON
 };
 
-// Called with pieces of a body as they arrive; false: enough.
+// Receives the pieces of a body as they arrive. Returns false to stop.
 using Receive = std::function<bool(std::string_view)>;
 
 class RestClient {
  public:
   virtual ~RestClient() = default;
-  // An answer other than 2xx is an Error with the daemon's code, message, hint and problems.
-  // kUnavailable: no answer; reason "unreachable" when no connection was made (the request cannot
-  // have had an effect), "connection_lost" when it may have, "interrupted" when `keep_going` said
-  // no.
+  // Sends a request. An answer other than 2xx becomes an Error with the daemon's code, message,
+  // hint and problems. Without an answer it fails with kUnavailable: "unreachable" if no connection
+  // was made (the request had no effect), "connection_lost" if it may have had one, "interrupted"
+  // if `keep_going` returned false.
   virtual Result<Response> send(const Request& request) = 0;
-  // Hands the body on without collecting it and without a limit in time or size. Success: it ended,
-  // or a callback said so.
+  // Passes the body to `receive` without buffering it or limiting its time or size. Succeeds when
+  // the body ends or a callback returns false.
   virtual Status stream(const Request& request, const Receive& receive,
                         const KeepGoing& keep_going) = 0;
-  // Where this client talks to, for messages: "unix:/run/clusterctl/clusterctl.sock".
+  // Returns the current server, for messages: "unix:/run/clusterctl/clusterctl.sock".
   virtual std::string server() const = 0;
 };
 
 // Percent-encodes everything but unreserved characters: one path segment or query value.
 std::string escape(std::string_view text);
-// Path and query as they stand in the request line.
+// Returns the path and query as they appear in the request line.
 std::string target(const Request& request);
 
-// Of an answer that no daemon gives; `why` says what it is instead.
+// Returns the Error for an answer that cannot be from a daemon. `why` describes the answer.
 Error foreign_answer(std::string_view server, std::string_view why);
-// The Error in an answer that is not 2xx: problem+json as far as it can be read, else one made of
-// the status.
+// Builds an Error from a non-2xx answer, using its problem+json body or else its status.
 Error error_from_answer(int status, std::string_view body);
 
 }  // namespace clusterctl::client

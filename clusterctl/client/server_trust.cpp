@@ -19,7 +19,7 @@
 namespace clusterctl::client {
 namespace {
 
-constexpr size_t kMaxNames = 8;  // of a certificate, in a message
+constexpr size_t kMaxNames = 8;  // certificate names shown in a message
 
 struct StoreDelete {
   void operator()(X509_STORE* s) const { X509_STORE_free(s); }
@@ -154,10 +154,12 @@ Error ServerTrust::explain(const std::string& server, const std::string& host,
   };
   switch (verdict_) {
     case Verdict::kOtherPin:
-      return error("untrusted",
-                   fmt::format("{} is not what is pinned: its authority is {}", server, shown_),
-                   "somebody stands in between, or the daemon has a new authority: compare with "
-                   "clusterctl cluster info on the controller");
+      return error(
+          "untrusted",
+          fmt::format("{} does not match the pinned fingerprint: its authority is {}", server,
+                      shown_),
+          "the connection is being intercepted, or the daemon has a new authority: compare with "
+          "clusterctl cluster info on the controller");
     case Verdict::kUnknownAuthority:
       return error("untrusted",
                    fmt::format("the authority of {} is not known here: {}", server, shown_),
@@ -165,16 +167,16 @@ Error ServerTrust::explain(const std::string& server, const std::string& host,
                    "--ca-fingerprint or CLUSTERCTL_CA_FINGERPRINT");
     case Verdict::kExpired:
       return error("certificate_expired",
-                   fmt::format("the certificate of {} has expired on {}", server, detail_),
-                   "look at the clocks; the daemon renews its own certificate, one from elsewhere "
-                   "is renewed there");
+                   fmt::format("the certificate of {} expired on {}", server, detail_),
+                   "check the clocks; the daemon renews only its own certificate, not one that you "
+                   "supplied");
     case Verdict::kNotYet:
       return error("certificate_not_yet_valid",
                    fmt::format("the certificate of {} is not valid before {}", server, detail_),
-                   "look at the clocks of both machines");
+                   "check the clocks of both machines");
     case Verdict::kBad:
       return error("untrusted",
-                   fmt::format("the certificate of {} is not good: {}", server, detail_), "");
+                   fmt::format("the certificate of {} is invalid: {}", server, detail_), "");
     case Verdict::kGood:
       return error(
           "wrong_name",
@@ -201,10 +203,10 @@ Result<std::string> parse_fingerprint(std::string_view text) {
   const bool good =
       out.size() == 64 && out.find_first_not_of("0123456789abcdef") == std::string::npos;
   if (good) return out;
-  return fail(
-      Code::kInvalid, "bad_fingerprint",
-      fmt::format("\"{}\" is no fingerprint of an authority", truncate_utf8(one_line(text), 80)),
-      "64 hexadecimal digits: clusterctl cluster info on the controller shows it");
+  return fail(Code::kInvalid, "bad_fingerprint",
+              fmt::format("\"{}\" is not the fingerprint of an authority",
+                          truncate_utf8(one_line(text), 80)),
+              "64 hexadecimal digits: clusterctl cluster info on the controller shows it");
 }
 
 Status check_ca_file(const fs::path& file) {
@@ -222,7 +224,7 @@ Status check_ca_file(const fs::path& file) {
   if (good) return {};
   return fail(Code::kInvalid, "bad_ca_file",
               fmt::format("there is no certificate in {}", file.string()),
-              "it is made of PEM, like <state_dir>/api-pki/ca.crt of the daemon");
+              "it must be a PEM file, like <state_dir>/api-pki/ca.crt of the daemon");
 }
 
 }  // namespace clusterctl::client

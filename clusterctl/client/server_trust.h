@@ -1,6 +1,6 @@
-// Whether an https:// server is the one that is meant, and if not, why not in one line. By a pinned
-// authority (the chain that the server shows must end in exactly that certificate), or by those of
-// a file, or of the system. libcurl checks the name. One thread.
+// Verification of an https:// server's certificate, with a one-line explanation of failures.
+// It trusts a pinned authority, which must be in the server's chain, or else the authorities of a
+// file or of the system. libcurl checks the host name. One thread.
 #pragma once
 
 #include <string>
@@ -20,10 +20,10 @@ class ServerTrust {
   ServerTrust(const ServerTrust&) = delete;
   ServerTrust& operator=(const ServerTrust&) = delete;
 
-  // Before each connection, with libcurl's SSL_CTX, which must not outlive this.
+  // Call this before each connection with libcurl's SSL_CTX, which must not outlive this object.
   void install(void* ssl_context);
-  // After a connection to `server` that failed in TLS. `host` is what was asked for, `reason` what
-  // the library says.
+  // Explains a failed handshake with `server`. `host` is the requested name, and `reason` is the
+  // library's error text.
   Error explain(const std::string& server, const std::string& host, std::string_view reason) const;
 
  private:
@@ -32,16 +32,17 @@ class ServerTrust {
   void judge(int error, bool good, const x509_st* leaf);
 
   const std::string pin_;
-  // Of the last handshake.
+  // The results of the last handshake.
   Verdict verdict_ = Verdict::kNotAsked;
-  std::string shown_;  // fingerprint of the last certificate that the server has shown
-  std::string names_;  // that its certificate is for
+  std::string shown_;  // the fingerprint of the last certificate in the server's chain
+  std::string names_;  // the names in the server's certificate
   std::string detail_;
 };
 
-// "AB:12…" or "ab12…" as 64 lower-case hexadecimal digits; kInvalid "bad_fingerprint".
+// Normalises "AB:12…" or "ab12…" to 64 lower-case hexadecimal digits. Fails with kInvalid
+// "bad_fingerprint".
 Result<std::string> parse_fingerprint(std::string_view text);
-// There are certificates in it; else kInvalid "bad_ca_file".
+// Checks that the file holds a certificate. Fails with kInvalid "bad_ca_file".
 Status check_ca_file(const fs::path& file);
 
 }  // namespace clusterctl::client

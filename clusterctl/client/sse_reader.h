@@ -1,6 +1,5 @@
-// Server-sent events: an incremental parser, and a follower that connects again with its cursor
-// when the connection breaks, so that a restart of the daemon is a pause and not an end. One
-// thread.
+// An incremental parser of server-sent events, and a follower that reconnects. One thread.
+// The follower resumes from its cursor, so a restart of the daemon only pauses the stream.
 #pragma once
 
 #include <chrono>
@@ -13,22 +12,21 @@
 namespace clusterctl::client {
 
 struct SseMessage {
-  std::string id;  // the last id seen, also when this very message had none
+  std::string id;  // the last id seen, even if this message had none
   std::string event = "message";
   std::string data;
 };
-using OnMessage = std::function<bool(const SseMessage&)>;  // false: enough
+using OnMessage = std::function<bool(const SseMessage&)>;  // returns false to stop
 
 class SseParser {
  public:
   static constexpr size_t kMaxLine = 1 << 20;
   static constexpr size_t kMaxData = 4 << 20;
 
-  // Calls `on_message` for every message completed by this piece. False when it had enough, or the
-  // text passed a limit (see broken()).
+  // Calls `on_message` for every message that this piece completes. Returns false if the callback
+  // did, or if a limit was exceeded (see broken()).
   bool feed(std::string_view piece, const OnMessage& on_message);
   bool broken() const { return broken_; }
-  const std::string& last_id() const { return last_id_; }
 
  private:
   bool take_line(const OnMessage& on_message);
@@ -39,7 +37,7 @@ class SseParser {
   bool has_data_ = false, skip_lf_ = false, first_line_ = true, broken_ = false;
 };
 
-// Time for the follower, so that tests need none.
+// The follower's clock, which tests replace so that they need not sleep.
 class Timer {
  public:
   virtual ~Timer() = default;
@@ -58,11 +56,12 @@ struct Follow {
   std::chrono::milliseconds give_up_after{30000};  // without a connection
   OnMessage on_message;
   KeepGoing keep_going;
-  std::function<void()> on_lost;  // once for each break
+  std::function<void()> on_lost;  // called once per outage
 };
 
-// True: on_message had enough. False: keep_going said no. Errors that a new attempt cannot cure
-// (404, 401 …) end it at once, a lost connection and 503 after `give_up_after`.
+// Follows a stream. Returns true if `on_message` stopped it, and false if `keep_going` did.
+// Permanent errors (404, 401 …) fail at once; a lost connection or 503 is retried for
+// `give_up_after`.
 Result<bool> follow(RestClient& rest, Timer& timer, Follow what);
 
 }  // namespace clusterctl::client

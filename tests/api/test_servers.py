@@ -131,11 +131,11 @@ TROUBLE = [  # behaviour, exit code, what the one line says
     (drip, 69, "stopped in the middle of its answer"),
     (close_at_once, 69, "closed the connection"),
     (close_in_the_body, 69, "closed the connection in the middle of its answer"),
-    (no_http, 69, "no HTTP"),
-    (web_page, 70, "is not what clusterctl serve says"),
+    (no_http, 69, "does not speak HTTP"),
+    (web_page, 70, "unexpected answer from"),
     (web_page_not_found, 65, "not found"),
     (broken_json, 70, "not valid JSON"),
-    (a_list, 70, "is not what clusterctl serve says"),
+    (a_list, 70, "unexpected answer from"),
     (gateway, 69, "not ready"),
 ]
 
@@ -289,7 +289,7 @@ BROKEN = {
     "context: {}": "did you mean contexts?",
     "contexts: {a: {servers: unix:/x}}": "must be a list",
     "contexts: {a: {servers: []}}": "needs a server",
-    "contexts: {a: {servers: [ftp://x]}}": "no server address",
+    "contexts: {a: {servers: [ftp://x]}}": "not a server address",
     "contexts: {a: {servers: [unix:/x], ca_fingerprint: XYZ}}": "64 hexadecimal digits",
     "contexts: {a: {servers: [unix:/x], token_file: t}}": "absolute path",
     "contexts: {a: {servers: [unix:/x]}, a: {servers: [unix:/y]}}": "twice",
@@ -388,4 +388,4 @@ def test_what_no_daemon_says_is_not_believed(daemon, number, command):
         ended.set()
         listener.close()
     assert done.returncode == 70 and done.stdout == "", done
-    assert "is not what clusterctl serve says" in done.stderr and done.stderr.count("a clusterctl daemon?") == 1 and len(done.stderr.splitlines()) == 2, done.stderr
+    assert "unexpected answer from" in done.stderr and done.stderr.count("a clusterctl daemon?") == 1 and len(done.stderr.splitlines()) == 2, done.stderr

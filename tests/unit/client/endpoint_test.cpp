@@ -20,6 +20,12 @@ TEST(Endpoint, ReadsAllForms) {
   EXPECT_FALSE(parse_endpoint("http://10.0.0.1:80")->local);
 }
 
+TEST(Endpoint, ANameThatLooksLikeLoopbackIsNotLocal) {
+  EXPECT_TRUE(parse_endpoint("http://127.0.0.2:80")->local);
+  EXPECT_FALSE(parse_endpoint("http://127.example.com:80")->local);
+  EXPECT_FALSE(parse_endpoint("http://127.0.0.1.example.com")->local);
+}
+
 TEST(Endpoint, RefusesWhatIsNone) {
   for (const char* text : {"", "unix:", "unix:relative", "ftp://x", "http://", "http://a b",
                            "http://h:0", "http://h:99999", "http://h:1x", "http://user@h",

@@ -74,12 +74,14 @@ TEST(SseParser, HasLimits) {
   EXPECT_TRUE(broken);
 }
 
-TEST(SseParser, NoiseDoesNotCrash) {
+TEST(SseParser, RecoversAfterNoise) {
   std::mt19937 random(2);
   for (int round = 0; round < 300; ++round) {
     std::string noise;
     for (int i = 0; i < 500; ++i) noise += "dataidevent:\n\r \0\xff{}"[random() % 20];
-    read({noise});
+    const auto messages = read({noise, "\n\n\nid: 1\ndata: x\n\n"});
+    ASSERT_FALSE(messages.empty());
+    EXPECT_EQ(messages.back(), "message|1|x");
   }
 }
 

@@ -120,7 +120,7 @@ TEST_F(ClientTlsTest, OnlyThePinnedAuthorityWillDo) {
   settings_.ca_pin = TestAuthority::make().certificate.fingerprint;
   const Error error = refused();
   EXPECT_EQ(error.reason, "untrusted");
-  EXPECT_THAT(error.message, HasSubstr("not what is pinned"));
+  EXPECT_THAT(error.message, HasSubstr("does not match the pinned"));
   EXPECT_THAT(error.message, HasSubstr(authority_.certificate.fingerprint));
 }
 
