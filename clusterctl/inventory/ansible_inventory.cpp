@@ -1,4 +1,4 @@
-// What ansible-inventory answers, as the sources of an inventory.
+// Converts the output of ansible-inventory to Sources.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -26,14 +26,14 @@ std::set<std::string> names(const Json& parent, const std::string& key) {
 
 }  // namespace
 
-Json without_marks(const Json& value, bool& encrypted) {
+Json unwrap_unsafe(const Json& value, bool& encrypted) {
   if (value.is_object() && value.size() == 1) {
     if (value.contains(kUnsafeMark)) return value[kUnsafeMark];
     if (value.contains("__ansible_vault")) encrypted = true;
   }
   if (!value.is_structured()) return value;
   Json out = value;
-  for (auto it = out.begin(); it != out.end(); ++it) *it = without_marks(*it, encrypted);
+  for (auto it = out.begin(); it != out.end(); ++it) *it = unwrap_unsafe(*it, encrypted);
   return out;
 }
 
@@ -42,7 +42,7 @@ Sources sources_of_ansible(const Json& exported, const Json& listed) {
   out.groups["all"];
   const auto open = [&](const Json& vars, const std::string& what) {
     bool encrypted = false;
-    Json kept = without_marks(vars, encrypted);
+    Json kept = unwrap_unsafe(vars, encrypted);
     if (encrypted)
       out.problem("vault", fmt::format("{} holds a value encrypted with ansible-vault", what),
                   "decrypt it first: the controller keeps secrets itself");
@@ -66,7 +66,7 @@ Sources sources_of_ansible(const Json& exported, const Json& listed) {
   for (auto& [name, host] : out.hosts) {
     host.vars = open(object(own, name), one_line(name));
     bool known = false;
-    out.effective[name] = without_marks(object(effective, name), known);
+    out.effective[name] = unwrap_unsafe(object(effective, name), known);
   }
   return out;
 }

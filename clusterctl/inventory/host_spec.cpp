@@ -65,7 +65,8 @@ class SpecMaker {
 
   Json make() {
     if (!is_name(name_)) {
-      problem("bad_name", fmt::format("\"{}\" is no node name", truncate_utf8(one_line(name_), 80)),
+      problem("bad_name",
+              fmt::format("\"{}\" is not a valid node name", truncate_utf8(one_line(name_), 80)),
               "lower-case letters, digits, dots and dashes; at most 63 characters");
     }
     address();
@@ -96,7 +97,7 @@ class SpecMaker {
     if (is_addr(addr)) {
       spec_["addr"] = addr;
     } else if (value) {
-      problem("bad_addr", fmt::format("{}: {} is no address", key, shown(*value)),
+      problem("bad_addr", fmt::format("{}: {} is not an address", key, shown(*value)),
               "an IP address or a host name");
     }
   }
@@ -108,7 +109,7 @@ class SpecMaker {
     if (value->is_number_integer()) port = value->get<int64_t>();
     if (value->is_string()) port = port_number(value->get_ref<const std::string&>()).value_or(0);
     if (port < 1 || port > 65535) {
-      problem("bad_port", fmt::format("{}: {} is no port", key, shown(*value)));
+      problem("bad_port", fmt::format("{}: {} is not a port", key, shown(*value)));
       return;
     }
     ssh["port"] = port;
@@ -134,8 +135,8 @@ class SpecMaker {
     if (word && std::find(words.begin(), words.end(), *word) != words.end()) {
       spec_[field] = *word;
     } else {
-      problem("bad_" + field,
-              fmt::format("clusterctl_{}: {} is none of {}", field, shown(*v), join(words, ", ")));
+      problem("bad_" + field, fmt::format("clusterctl_{}: {} is not one of {}", field, shown(*v),
+                                          join(words, ", ")));
     }
   }
 
@@ -151,26 +152,27 @@ class SpecMaker {
     if (wrong == list->end()) {
       spec_["capabilities"] = *v;
     } else {
-      problem("bad_word",
-              fmt::format("clusterctl_capabilities: {} is no capability", shown(Json(*wrong))),
-              "lower-case letters, digits, '.', '_' and '-'; at most 63 characters");
+      problem(
+          "bad_word",
+          fmt::format("clusterctl_capabilities: {} is not a valid capability", shown(Json(*wrong))),
+          "lower-case letters, digits, '.', '_' and '-'; at most 63 characters");
     }
   }
 
-  // Names and what belongs to each of them.
+  // Reads a mapping from names to strings.
   void texts(const std::string& field, bool (*valid_name)(std::string_view)) {
     const std::string variable = "clusterctl_" + field;
     const Json* v = find(variable.c_str()).second;
     if (!v) return;
     if (!v->is_object() ||
         !std::all_of(v->begin(), v->end(), [](const Json& item) { return item.is_string(); })) {
-      problem("wrong_type", fmt::format("{} must map names to texts", variable),
-              "quote numbers and truth values");
+      problem("wrong_type", fmt::format("{} must map names to strings", variable),
+              "quote numbers and booleans");
       return;
     }
     for (const auto& [name, text] : v->items()) {
       if (!valid_name(name))
-        problem("bad_word", fmt::format("{}: {} is no name", variable, shown(Json(name))));
+        problem("bad_word", fmt::format("{}: {} is not a valid name", variable, shown(Json(name))));
     }
     spec_[field] = *v;
   }
@@ -226,7 +228,7 @@ Json plain_vars(const Json& vars, const std::string& what, const std::string& no
       continue;
     }
     if (key.starts_with("ansible_") && key != "ansible_python_interpreter") {
-      sources.problem("reserved_variable", fmt::format("{}: {} cannot be taken over", what, name),
+      sources.problem("reserved_variable", fmt::format("{}: {} cannot be imported", what, name),
                       key.find("pass") != std::string::npos
                           ? "use SSH keys and passwordless sudo; remove it from the inventory"
                           : "connection settings are ansible_host, ansible_port, ansible_user and "
@@ -235,7 +237,8 @@ Json plain_vars(const Json& vars, const std::string& what, const std::string& no
       continue;
     }
     if (!is_identifier(key)) {
-      sources.problem("bad_variable", fmt::format("{}: \"{}\" is no variable name", what, name),
+      sources.problem("bad_variable",
+                      fmt::format("{}: \"{}\" is not a valid variable name", what, name),
                       "letters, digits and underscores", node);
       continue;
     }

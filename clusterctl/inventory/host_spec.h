@@ -1,4 +1,4 @@
-// One host's variables as a node's spec. Internal to this room.
+// Conversion of one host's inventory variables to a node spec. Internal to this room.
 #pragma once
 
 #include <string>
@@ -7,13 +7,13 @@
 
 namespace clusterctl::inventory {
 
-// `connection`: everything that applies to the host, for ansible_* and clusterctl_* names. `vars`:
-// what becomes the node's own variables. Problems and notes go to `sources`.
+// Builds the spec. `connection` holds all variables that apply to the host and supplies the
+// ansible_* and clusterctl_* settings. `vars` become the node's own variables. Problems and notes
+// are added to `sources`.
 Json host_spec(const std::string& name, const Json& connection, const Json& vars, Sources& sources);
 
-// The variables of `vars` that stay Ansible variables: connection settings and names of the
-// controller are taken out. Complains about names and values that cannot be kept; `what` names the
-// place, `node` the host or "".
+// Returns `vars` without connection settings and the controller's own names. Reports names and
+// values that cannot be kept: `what` names their place, and `node` is the host or "".
 Json plain_vars(const Json& vars, const std::string& what, const std::string& node,
                 Sources& sources);
 

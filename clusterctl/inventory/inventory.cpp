@@ -16,7 +16,7 @@
 namespace clusterctl::inventory {
 namespace {
 
-// The groups of the inventory as a graph: who contains whom, and how deep.
+// The inventory's groups as a graph, with the parents and the depth of each.
 class Groups {
  public:
   explicit Groups(Sources& sources) : sources_(sources) {
@@ -35,8 +35,7 @@ class Groups {
     }
   }
 
-  // Groups of a host without `all`, in the order in which their variables are laid over one
-  // another.
+  // Returns a host's groups except `all`, from lowest to highest variable precedence.
   std::vector<std::string> of(const std::string& host) const {
     std::set<std::string> found;
     const std::function<void(const std::string&)> climb = [&](const std::string& name) {
@@ -91,9 +90,10 @@ class Groups {
   mutable std::map<std::string, std::vector<std::string>> direct_;
 };
 
-// Where Ansible was asked, its word counts; a value that is the global one is no variable of the
+// Applies the values that Ansible computed, if any. One that equals the global is not kept on the
 // host.
-void settle_with(const Sources& sources, const std::string& host, const Json& globals, Json& own) {
+void apply_effective_vars(const Sources& sources, const std::string& host, const Json& globals,
+                          Json& own) {
   const auto it = sources.effective.find(host);
   if (it == sources.effective.end()) return;
   for (const auto& [key, value] : it->second.items()) {
@@ -116,10 +116,10 @@ NodeDraft make_draft(const std::string& name, const Host& host,
   const Group& all = sources.groups.at("all");
   Json own = Json::object();
   for (const std::string& g : groups) overlay(own, sources.groups.at(g).vars);
-  // group_vars/all beats variables that stand in the inventory file for any group.
+  // group_vars/all overrides all group variables of the inventory file.
   for (const auto& [key, value] : all.file_vars.items()) own.erase(key);
   for (const std::string& g : groups) overlay(own, sources.groups.at(g).file_vars);
-  // What a group says of everybody anyway is left to the globals.
+  // Drop group variables that merely repeat a global.
   Json everything = all.vars;
   overlay(everything, all.file_vars);
   for (const auto& [key, value] : everything.items()) {
@@ -128,10 +128,10 @@ NodeDraft make_draft(const std::string& name, const Host& host,
   }
   overlay(own, host.vars);
   overlay(own, host.file_vars);
-  settle_with(sources, name, everything, own);
+  apply_effective_vars(sources, name, everything, own);
   overlay(everything, own);
 
-  // The spelling the daemon stores: the same host in another spelling is the same node.
+  // Normalise as the daemon does, so that another spelling matches the same node.
   const std::string normal = normal_host_name(name);
   NodeDraft draft{normal, host_spec(normal, everything, own, sources)};
   std::vector<std::string> wanted;
@@ -142,7 +142,7 @@ NodeDraft make_draft(const std::string& name, const Host& host,
   if (wanted.size() > 1) {
     sources.problem("two_host_groups",
                     fmt::format("is in several host groups: {}", join(wanted, ", ")),
-                    "a node has one", one_line(name));
+                    "keep it in only one of them", one_line(name));
   } else if (wanted.size() == 1) {
     draft.spec["host_group"] = wanted[0];
   } else {
@@ -153,7 +153,7 @@ NodeDraft make_draft(const std::string& name, const Host& host,
   return draft;
 }
 
-// An address is no host name.
+// Adds a note about nodes that are named by IP address, which cannot become a host name.
 void note_addresses(const std::vector<NodeDraft>& nodes, Sources& sources) {
   std::vector<std::string> names;
   for (const NodeDraft& node : nodes) {
@@ -169,8 +169,7 @@ void check_unique_names(const std::vector<NodeDraft>& nodes, Sources& sources) {
   std::set<std::string> names;
   for (const NodeDraft& node : nodes) {
     if (names.insert(node.name).second) continue;
-    sources.problem("duplicate_name", "stands there in two spellings", "keep one of them",
-                    node.name);
+    sources.problem("duplicate_name", "is listed in two spellings", "keep one of them", node.name);
   }
 }
 
@@ -215,7 +214,7 @@ Result<Inventory> make_inventory(Sources sources, const std::string& shown,
   }
   if (!sources.problems.empty()) {
     Error error{Code::kRefused, "bad_inventory",
-                fmt::format("{} cannot be taken over; nothing was changed", shown), "",
+                fmt::format("{} cannot be imported; nothing was changed", shown), "",
                 std::move(sources.problems)};
     if (error.problems.size() == 1 && error.problems[0].node.empty()) {
       error.reason = error.problems[0].code;

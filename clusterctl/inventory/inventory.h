@@ -1,6 +1,6 @@
-// The operator's Ansible inventory as node drafts, and back. Runs on the client side; everything
-// read is checked before anything is sent, and all problems are reported together. Reads files,
-// keeps no state; any thread.
+// Conversion between the operator's Ansible inventory and node drafts, in both directions.
+// It runs in the client, checks everything before anything is sent, and reports all problems
+// together. It reads files and keeps no state; any thread.
 #pragma once
 
 #include <string>
@@ -18,7 +18,7 @@ struct NodeDraft {
   Json spec = Json::object();  // only what the inventory says, in the shape of a node's `spec`
 };
 
-// A file of an inventory folder that says nothing here, though it may name hosts.
+// A file of an inventory folder that was skipped, although it may list hosts.
 struct LeftOut {
   std::string file, why;
   bool for_ansible = false;  // Ansible may be able to read it
@@ -27,8 +27,8 @@ struct LeftOut {
 struct Inventory {
   std::vector<NodeDraft> nodes;  // sorted by name
   Json globals = Json::object();
-  std::vector<std::string> notes;  // what was left out or may surprise, one line each
-  // While there is one, a node that is missing here may still be wanted.
+  std::vector<std::string> notes;  // one-line remarks on skipped or surprising input
+  // If any file was skipped, a node that is missing from `nodes` may still be desired.
   std::vector<LeftOut> left_out;
 };
 
@@ -39,8 +39,8 @@ struct Inventory {
 // go to `spec`. Plain scalars are those of Ansible (base/yaml_scalars.h).
 Result<Inventory> read_inventory(const fs::path& path, const std::vector<std::string>& host_groups);
 
-// The same from what Ansible makes of an inventory of any kind: the answers of
-// `ansible-inventory --list --export` and `ansible-inventory --list`, as texts. `shown` names it.
+// Works like read_inventory() for an inventory of any format, from the output of `ansible-inventory
+// --list --export` and `ansible-inventory --list`. `shown` names it in messages.
 Result<Inventory> inventory_of_ansible(const std::string& exported, const std::string& listed,
                                        const std::string& shown,
                                        const std::vector<std::string>& host_groups);
@@ -48,16 +48,16 @@ Result<Inventory> inventory_of_ansible(const std::string& exported, const std::s
 // Returns the files of an inventory folder that are left out here and by Ansible as well.
 std::vector<LeftOut> files_nobody_reads(const fs::path& path);
 
-// True for this program's own inventory script (inventory/clusterctl of the repository): it lists
-// what is, so it is no source for what shall be.
+// Recognises this program's own inventory script (inventory/clusterctl in the repository). It lists
+// the current fleet, so it cannot be a source of the desired one.
 bool lists_what_is(const fs::path& file);
 
-// Nodes (as the REST interface shows them) and globals as an Ansible inventory that read_inventory
-// understands. Texts that Ansible would take for templates are marked in the manner of its JSON.
+// Converts nodes (as the REST API shows them) and globals to an inventory that read_inventory()
+// understands. Strings that look like templates are marked unsafe, as in Ansible's JSON.
 Json to_ansible_inventory(const Json& nodes, const Json& globals);
 
-// YAML that every parser of 1.1 and 1.2 reads as the same values: keys sorted, text quoted when in
-// doubt. Marked texts get Ansible's tag !unsafe.
+// Returns YAML that 1.1 and 1.2 parsers read alike. Keys are sorted, ambiguous strings are quoted,
+// and strings marked unsafe get the tag !unsafe.
 std::string to_yaml(const Json& value);
 
 }  // namespace clusterctl::inventory

@@ -24,7 +24,7 @@ bool is_yaml(const fs::path& path) {
   return e == ".yml" || e == ".yaml" || e == ".json";
 }
 
-// Files beside an inventory that Ansible takes for none: variables, documents, copies.
+// Recognises entries that Ansible does not read as inventories: variables, documents, backups.
 bool is_beside_inventory(const fs::path& file) {
   static const std::set<std::string> names{"group_vars", "host_vars", "vars_plugins"};
   static const std::set<std::string> endings{".pyc", ".pyo", ".swp", ".bak",  ".rpm",  ".md",
@@ -39,8 +39,8 @@ bool may_list_hosts(const fs::path& file) {
          !others.contains(lower(file.filename().string()));
 }
 
-// Nothing but comments and empty lines, in YAML and INI files alike. A script does say something.
-bool says_nothing(const fs::path& file) {
+// Checks whether a YAML or INI file has only comments and blank lines. A script never counts.
+bool is_blank_file(const fs::path& file) {
   std::error_code ec;
   if (!fs::is_regular_file(file, ec)) return false;
   const auto text = read_file(file, 1 << 20);
@@ -79,8 +79,7 @@ class Reader {
   }
 
  private:
-  // Lists a folder, sorted. Half of a folder is no answer: a node that is missing in it could
-  // be removed.
+  // Lists a folder, sorted. A partial listing is a problem, since missing nodes could be pruned.
   std::vector<fs::path> entries(const fs::path& dir) {
     std::vector<fs::path> out;
     std::error_code ec;
@@ -103,11 +102,11 @@ class Reader {
   void folder(const fs::path& path) {
     for (const fs::path& file : entries(path)) {
       if (may_list_hosts(file))
-        leave_out(file, "Ansible takes no inventory with this ending", false);
+        leave_out(file, "Ansible ignores inventory files with this extension", false);
       if (is_beside_inventory(file) || lists_what_is(file)) continue;
       if (is_yaml(file)) {
         inventory_file(file);
-      } else if (says_nothing(file)) {
+      } else if (is_blank_file(file)) {
         leave_out(file, "it is empty", false);
       } else {
         leave_out(file, "only .yml, .yaml and .json files are read", true);
@@ -123,7 +122,7 @@ class Reader {
     std::error_code ec;
     const std::string shown = one_line(file.string());
     if (!fs::is_regular_file(file, ec)) {
-      out_.problem("no_file", fmt::format("{} is no file that can be read", shown));
+      out_.problem("no_file", fmt::format("{} is not a readable file", shown));
       return std::nullopt;
     }
     auto text = read_file(file, 1 << 20);
@@ -139,13 +138,13 @@ class Reader {
     return std::nullopt;
   }
 
-  // As Ansible does: what is JSON is read as JSON, in which 1e3 is a number.
+  // Like Ansible, tries JSON first, in which 1e3 is a number.
   static Result<Json> parse(const std::string& text, const std::string& shown, bool& encrypted) {
     encrypted = text.starts_with("$ANSIBLE_VAULT");
     if (encrypted) return Json();
     const size_t begin = text.find_first_not_of(" \t\r\n");
     if (begin != std::string::npos && text[begin] == '{') {
-      if (auto json = parse_json(text, shown)) return without_marks(*json, encrypted);
+      if (auto json = parse_json(text, shown)) return unwrap_unsafe(*json, encrypted);
     }
     return parse_yaml_1_1(text, shown);
   }
@@ -162,7 +161,7 @@ class Reader {
     if (!document->is_object()) {
       out_.problem(
           "no_inventory",
-          fmt::format("{} is no inventory: expected groups at the top", file.string()),
+          fmt::format("{} is not an inventory: expected groups at the top", file.string()),
           "only YAML inventories are read; ansible-inventory --list --yaml converts others");
       return;
     }
@@ -312,7 +311,7 @@ Result<std::vector<std::string>> expand_range(const std::string& pattern) {
   const auto bad = [&](std::string_view why) {
     return fail(Code::kInvalid, "bad_range", fmt::format("host {}: {}", in_quotes(pattern), why));
   };
-  // A code of its own: this is not for Ansible to try.
+  // This has its own code, so that the caller does not fall back to Ansible.
   const auto too_large = [&] {
     return fail(Code::kInvalid, "range_too_large",
                 fmt::format("host {}: the range is too large", in_quotes(pattern)),

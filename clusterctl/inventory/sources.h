@@ -1,5 +1,5 @@
-// The files of an inventory before anything is interpreted: groups, hosts and their variables as
-// written. Internal to this room.
+// The raw content of an inventory: its groups, hosts and variables as written.
+// Internal to this room.
 #pragma once
 
 #include <map>
@@ -26,7 +26,8 @@ struct Host {
 struct Sources {
   std::map<std::string, Group> groups;  // "all" is always there
   std::map<std::string, Host> hosts;
-  // What Ansible itself makes of each host, when it was asked: it wins. Connection settings too.
+  // Each host's variables and connection settings as Ansible computed them, if it was run. They
+  // take precedence.
   std::map<std::string, Json> effective;
   std::vector<LeftOut> left_out;
   std::vector<std::string> notes;
@@ -36,18 +37,18 @@ struct Sources {
 };
 
 Sources read_sources(const fs::path& path);
-// The answers of `ansible-inventory --list --export` and `ansible-inventory --list`.
+// Converts the output of `ansible-inventory --list --export` and `ansible-inventory --list`.
 Sources sources_of_ansible(const Json& exported, const Json& listed);
 
-// How Ansible's JSON marks a text that is no template.
+// The key with which Ansible's JSON marks a string as not being a template.
 inline constexpr const char* kUnsafeMark = "__ansible_unsafe";
-// The texts that are marked so, as texts. What ansible-vault has encrypted stays closed.
-Json without_marks(const Json& value, bool& encrypted);
+// Unwraps the strings marked unsafe. Leaves ansible-vault values as they are and sets `encrypted`.
+Json unwrap_unsafe(const Json& value, bool& encrypted);
 
-// "node[01:12].rack" -> node01.rack … node12.rack; a name without a range is itself.
+// Expands "node[01:12].rack" to node01.rack … node12.rack. A name without a range stays as it is.
 Result<std::vector<std::string>> expand_range(const std::string& pattern);
 
-// Later wins, shallow, as Ansible does by default.
+// Merges `top` into `base` shallowly, as Ansible does by default. Values of `top` win.
 void overlay(Json& base, const Json& top);
 
 }  // namespace clusterctl::inventory

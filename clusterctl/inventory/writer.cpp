@@ -29,7 +29,8 @@ bool plain(const std::string& text) {
          });
 }
 
-// Double quoted. Beyond JSON's escapes: what YAML takes for line breaks or does not allow at all.
+// Double-quotes a string as JSON does, and also escapes YAML's line breaks and forbidden
+// characters.
 std::string in_quotes(const std::string& text) {
   const std::string json = dump_json(Json(text));
   std::string out;
@@ -66,12 +67,12 @@ bool is_marked(const Json& value) {
 }
 
 // `value` with every text marked that Ansible would evaluate.
-Json with_marks(const Json& value) {
+Json mark_unsafe(const Json& value) {
   if (value.is_string() && looks_like_template(value.get_ref<const std::string&>()))
     return Json{{kUnsafeMark, value}};
   Json out = value;
   if (out.is_structured()) {
-    for (auto it = out.begin(); it != out.end(); ++it) *it = with_marks(*it);
+    for (auto it = out.begin(); it != out.end(); ++it) *it = mark_unsafe(*it);
   }
   return out;
 }
@@ -90,7 +91,7 @@ std::string scalar(const Json& value) {
   if (value.is_object()) return "{}";
   if (value.is_array()) return "[]";
   std::string text = dump_json(value);
-  // YAML 1.1 takes 1e+16 for text: a fraction has a point.
+  // YAML 1.1 reads 1e+16 as text, because its floats need a decimal point.
   const size_t exponent = value.is_number_float() ? text.find('e') : std::string::npos;
   if (exponent != std::string::npos && text.find('.') == std::string::npos)
     text.insert(exponent, ".0");
@@ -99,7 +100,7 @@ std::string scalar(const Json& value) {
 
 void write(std::string& out, const Json& value, size_t indent, bool in_list) {
   const std::string pad(indent, ' ');
-  bool first = in_list;  // the first key stands on the line of the dash
+  bool first = in_list;  // the first key shares the line of the dash
   const auto begin_line = [&] {
     if (!first) out += pad;
     first = false;
@@ -163,7 +164,7 @@ Json to_ansible_inventory(const Json& nodes, const Json& globals) {
     Json& hosts = group.empty() ? all["hosts"] : all["children"][group]["hosts"];
     hosts[name] = host_entry(spec);
   }
-  return Json{{"all", with_marks(all)}};
+  return Json{{"all", mark_unsafe(all)}};
 }
 
 std::string to_yaml(const Json& value) {

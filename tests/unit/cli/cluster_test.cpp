@@ -172,7 +172,7 @@ TEST_F(ImportTest, ProblemsFirstAndNothingSent) {
   EXPECT_EQ(rest.requests.size(), 3u);
   write("service-master: {hosts: {\"a\\nb\": , n1: {ansible_port: x}}}");
   EXPECT_EQ(run({"inventory", "import", dir}), 65);
-  EXPECT_THAT(err(), HasSubstr("a b: \"a b\" is no node name"));
+  EXPECT_THAT(err(), HasSubstr("a b: \"a b\" is not a valid node name"));
 }
 
 TEST_F(ImportTest, ARefusalTakesTheNewNodesBack) {

@@ -191,7 +191,7 @@ TEST_F(InventoryTest, RefusesHostileNamesAndValues) {
 TEST_F(InventoryTest, RefusesBrokenFiles) {
   EXPECT_THAT(code_of("all: [a"), HasSubstr("hosts.yml:1"));
   EXPECT_THAT(code_of("[masters]\nn1 ansible_host=1\n"), HasSubstr("hosts.yml"));
-  EXPECT_THAT(code_of("just text"), HasSubstr("no inventory"));
+  EXPECT_THAT(code_of("just text"), HasSubstr("not an inventory"));
   EXPECT_THAT(code_of(""), HasSubstr("has no hosts"));
   EXPECT_THAT(code_of("all: 5"), HasSubstr("must hold"));
   EXPECT_THAT(code_of("all: {host: {n1: }}"), HasSubstr("no \"host\""));
