@@ -7,8 +7,8 @@
 namespace clusterctl::catalog {
 namespace {
 
-// Not set, as far as a condition is concerned; 0 is a value. The playbooks' filter plugin has the
-// same rule.
+// Checks whether a condition treats the value as unset; 0 counts as set. The playbooks' filter
+// plugin has the same rule.
 bool is_empty(const Json* value) {
   if (!value || value->is_null()) return true;
   if (value->is_boolean()) return !value->get<bool>();
@@ -55,12 +55,6 @@ const Service* Catalog::service(std::string_view name) const {
 const HostGroup* Catalog::host_group(std::string_view name) const {
   const auto it = groups_.find(std::string(name));
   return it == groups_.end() ? nullptr : &it->second;
-}
-
-std::vector<std::string> Catalog::host_group_names() const {
-  std::vector<std::string> out;
-  for (const auto& [name, group] : groups_) out.push_back(name);
-  return out;
 }
 
 std::vector<std::string> Catalog::capabilities_for(std::string_view group,

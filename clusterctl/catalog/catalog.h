@@ -1,5 +1,5 @@
-// The catalog: host groups, capabilities and services, and which service is on which node. Read
-// once from playbooks/catalog.yml, then immutable. Pure, any thread.
+// The catalog of host groups, capabilities and services, which decides what runs on each node.
+// It is read once from playbooks/catalog.yml and is immutable afterwards. Pure; any thread.
 #pragma once
 
 #include <map>
@@ -21,51 +21,53 @@ struct HostGroup {
   std::string name;
   bool manager = false;
   std::vector<std::string> capabilities;  // the default when none are given
-  Json vars = Json::object();             // variables of the group, below node variables
+  Json vars = Json::object();             // group variables, which node variables override
 };
 
 class Catalog {
  public:
-  // Refuses unknown keys, `needs` that do not stand before, unknown names; errors name the file and
-  // the entry, or file:line where the YAML itself is wrong.
+  // Refuses unknown keys, unknown names and `needs` that are not listed earlier. Errors name the
+  // file and the entry, or file:line for invalid YAML.
   static Result<Catalog> read(const fs::path& file);
   static Result<Catalog> parse_text(std::string_view yaml, std::string_view what);
-  // `order`: names of the services in provisioning order, which a JSON object has lost; empty: what
-  // is needed first, else by name.
+  // `order` lists the services in provisioning order, which a JSON object does not keep. If it is
+  // empty, they are ordered by dependency and then by name.
   static Result<Catalog> parse(const Json& document, std::string_view what,
                                std::vector<std::string> order = {});
 
   const std::vector<Service>& services() const { return services_; }  // provisioning order
   const Service* service(std::string_view name) const;
   const HostGroup* host_group(std::string_view name) const;
-  std::vector<std::string> host_group_names() const;
-  const Json& defaults() const { return defaults_; }       // values of `when` variables nobody set
+  // Returns the names in file order (by name after parse()). Promote and demote default to the
+  // first group with the desired role.
+  const std::vector<std::string>& host_group_names() const { return group_names_; }
+  const Json& defaults() const { return defaults_; }       // for unset `when` variables
   const std::string& version() const { return version_; }  // digest of the document
-  // The capabilities it describes and those of its groups. A node may carry others as well.
+  // Returns the declared capabilities and those of the groups. A node may have others as well.
   const std::set<std::string>& capabilities() const { return capabilities_; }
   const fleet::RegistryCapabilities& registry() const { return registry_; }
-  // The words that a variable may hold: variable -> words.
+  // Returns the allowed values of each restricted variable.
   const std::map<std::string, std::vector<std::string>>& choices() const { return choices_; }
 
-  // What a node of the group may carry: what was given, or the group's default when nothing was.
-  // The functions below take the result.
+  // Returns `given`, or the group's default capabilities if it is empty. The functions below expect
+  // this result.
   std::vector<std::string> capabilities_for(std::string_view host_group,
                                             const std::vector<std::string>& given) const;
-  // Role of a node with these: manager = its group says manager and it is not of the registry.
+  // Returns manager if the group is a manager group and no capability belongs to the registry.
   fleet::Role role(std::string_view host_group, const std::vector<std::string>& capabilities) const;
-  // Services of a node in provisioning order. `vars` are its effective variables; `role` when it is
-  // not the one that follows.
+  // Returns a node's services in provisioning order. `vars` are its effective variables. `role`
+  // overrides the result of role().
   std::vector<std::string> services_for(std::string_view host_group,
                                         const std::vector<std::string>& capabilities,
                                         const Json& vars,
                                         std::optional<fleet::Role> role = std::nullopt) const;
-  // Names of the services whose members form majorities, in provisioning order.
+  // Returns the names of the services that need a quorum, in provisioning order.
   std::vector<std::string> quorum_services() const;
-  // The services that only capabilities of the registry bring, in provisioning order.
+  // Returns the services that are placed only by registry capabilities, in provisioning order.
   std::vector<const Service*> registry_services() const;
-  // What `service` needs with these variables: `needs` and whatever of `needs_when` applies.
+  // Returns the dependencies of `service`: `needs` plus the entries of `needs_when` that apply.
   std::vector<std::string> needs_of(const Service& service, const Json& vars) const;
-  // The variables of the service's `when` that do not hold what it wants.
+  // Returns the variables whose condition in the service's `when` is not met.
   std::vector<std::string> unmet(const Service& service, const Json& vars) const;
 
  private:
@@ -73,6 +75,7 @@ class Catalog {
   bool all_hold(const Conditions& conditions, const Json& vars) const;
 
   std::map<std::string, HostGroup> groups_;
+  std::vector<std::string> group_names_;
   std::set<std::string> capabilities_;
   fleet::RegistryCapabilities registry_;
   std::map<std::string, std::vector<std::string>> choices_;

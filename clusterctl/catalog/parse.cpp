@@ -18,9 +18,9 @@ const std::vector<std::string> kTopKeys{"host_groups", "capabilities", "choices"
                                         "services"};
 const std::vector<std::string> kGroupKeys{"manager", "capabilities", "vars"};
 
-// Stands for `capabilities` in catalogs that were written before it existed. The filter plugin of
-// the playbooks has the same.
-const Json& first_capabilities() {
+// The default for older catalogs that have no `capabilities`. The playbooks' filter plugin has the
+// same.
+const Json& default_capabilities() {
   static const Json kFirst{{"ucp-controller", {{"registry", "forbidden"}}},
                            {"dtr-controller", {{"registry", "controller"}}},
                            {"dtr-replica", {{"registry", "replica"}}}};
@@ -61,12 +61,12 @@ Status read_capability(const std::string& name, const Json& entry,
   if (*part == "forbidden") registry.forbidden.push_back(name);
   if (*part != "controller" && *part != "replica") return {};
   std::string& known = *part == "controller" ? registry.controller : registry.replica;
-  if (!known.empty()) return bad(fmt::format("{} is the registry's {} already", known, *part));
+  if (!known.empty()) return bad(fmt::format("{} is already the registry's {}", known, *part));
   known = name;
   return {};
 }
 
-// What is needed first, else by name: for documents that have lost their order.
+// Orders services by dependency and then by name, for documents whose order is unknown.
 std::vector<std::string> derive_order(const std::map<std::string, Service>& services) {
   std::vector<std::string> out;
   std::set<std::string> done;
@@ -95,8 +95,8 @@ tl::unexpected<Error> in(std::string_view what, std::string_view where, const Er
               error.hint);
 }
 
-// What is needed must be a service and stand before. A group that `on` names may be missing:
-// catalogs are cut down by removing groups.
+// Checks that each dependency is a service listed earlier. A group that `on` names may be missing,
+// because catalogs are trimmed by removing groups.
 Status check_references(const std::map<std::string, Service>& services,
                         const std::vector<std::string>& order) {
   std::set<std::string> before;
@@ -104,21 +104,21 @@ Status check_references(const std::map<std::string, Service>& services,
     const Service& s = services.at(name);
     for (const std::string& need : s.needs) {
       if (before.count(need)) continue;
-      return bad(
-          services.count(need)
-              ? fmt::format("service {} needs {}, which does not stand before it", name, need)
-              : fmt::format("service {} needs {}, which is no service", name, fleet::shown(need)));
+      return bad(services.count(need)
+                     ? fmt::format("service {} needs {}, which is not listed before it", name, need)
+                     : fmt::format("service {} needs {}, which is not a service", name,
+                                   fleet::shown(need)));
     }
     for (const auto& [variable, cases] : s.needs_when) {
       for (const auto& [value, need] : cases) {
         if (!before.count(need))
-          return bad(fmt::format("service {} may need {}, which does not stand before it", name,
+          return bad(fmt::format("service {} may need {}, which is not listed before it", name,
                                  fleet::shown(need)));
       }
     }
     for (const auto& [other, versions] : s.least) {
       if (!services.count(other))
-        return bad(fmt::format("service {}: `least` names {}, which is no service", name,
+        return bad(fmt::format("service {}: `least` names {}, which is not a service", name,
                                fleet::shown(other)));
     }
     before.insert(name);
@@ -146,6 +146,7 @@ class Reader {
       if (!group) return in(what_, "host group " + fleet::shown(name), group.error());
       out.capabilities_.insert(group->capabilities.begin(), group->capabilities.end());
       out.groups_[name] = std::move(*group);
+      out.group_names_.push_back(name);
     }
     if (auto fine = read_capabilities(document, out); !fine) return fail(fine.error());
     if (auto fine = read_choices(document, out); !fine) return fail(fine.error());
@@ -176,7 +177,7 @@ class Reader {
   Status read_capabilities(const Json& document, Catalog& out) const {
     auto given = get_object(document, "capabilities");
     if (!given) return in(what_, "capabilities", given.error());
-    const Json& known = document.contains("capabilities") ? *given : first_capabilities();
+    const Json& known = document.contains("capabilities") ? *given : default_capabilities();
     for (const auto& [name, entry] : known.items()) {
       if (auto fine = read_capability(name, entry, out.registry_); !fine)
         return in(what_, "capability " + fleet::shown(name), fine.error());
@@ -192,7 +193,7 @@ class Reader {
       auto words = get_strings(*choices, variable);
       if (!words) return in(what_, "choices", words.error());
       if (words->empty())
-        return in(what_, "choices", bad(fmt::format("{} has no words", variable)).value());
+        return in(what_, "choices", bad(fmt::format("{} has no values", variable)).value());
       out.choices_[variable] = std::move(*words);
     }
     return {};
@@ -209,7 +210,9 @@ Result<Catalog> Catalog::parse(const Json& document, std::string_view what,
 Result<Catalog> Catalog::parse_text(std::string_view yaml, std::string_view what) {
   auto document = parse_yaml(yaml, what);
   if (!document) return fail(document.error());
-  return parse(*document, what, yaml_key_order(yaml, {"services"}));
+  auto catalog = parse(*document, what, yaml_key_order(yaml, {"services"}));
+  if (catalog) catalog->group_names_ = yaml_key_order(yaml, {"host_groups"});
+  return catalog;
 }
 
 Result<Catalog> Catalog::read(const fs::path& file) {

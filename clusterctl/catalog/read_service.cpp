@@ -91,7 +91,7 @@ Result<Place> read_place(const Json& value) {
   const size_t conditions = value.is_object() ? value.count("when") : 0;
   if (!value.is_object() || value.size() - conditions != 1) {
     return bad("`on` must be all or one of {role: …}, {host_group: […]}, {capability: […]}",
-               "or a list of them, of which any holds");
+               "or a list of them, of which one must match");
   }
   for (const auto& [key, entry] : value.items()) {
     if (key == "when") {
@@ -180,7 +180,7 @@ Status take(Result<T> result, T& out) {
   return {};
 }
 
-// A flag that only the playbooks go by: it is checked and not kept.
+// Validates a flag that only the playbooks use, without storing it.
 Status check_flag(const Json& entry, std::string_view key) {
   bool ignored = false;
   return take(get_bool(entry, key), ignored);

@@ -1,5 +1,4 @@
-// Reads one service's entry of the catalog, and what the readers of other entries share. Pure, any
-// thread.
+// The reader of a catalog's service entry, with helpers for the other entries. Pure; any thread.
 #pragma once
 
 #include <string>
@@ -13,7 +12,7 @@
 namespace clusterctl::catalog {
 
 tl::unexpected<Error> bad(std::string message, std::string hint = "");
-// One of `choices`; the first of them when the key is missing or null.
+// Reads a value that must be one of `choices`. The first is the default for a missing or null key.
 Result<std::string> get_choice(const Json& object, std::string_view key,
                                const std::vector<std::string>& choices);
 

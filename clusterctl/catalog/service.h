@@ -1,5 +1,5 @@
-// One service of the catalog: where it is, what it needs, and what it does to a node. Plain data,
-// any thread.
+// A service of the catalog: its placement, its dependencies and its effects on a node.
+// Plain data; any thread.
 #pragma once
 
 #include <map>
@@ -11,20 +11,20 @@
 
 namespace clusterctl::catalog {
 
-// Variable -> the value it must have; nullopt: it is defined and not empty.
+// Maps a variable to its required value. nullopt accepts any value that is not empty.
 using Conditions = std::map<std::string, std::optional<std::string>>;
 
-// The nodes that carry a service. Exactly one of the first four is set.
+// Selects the nodes that run a service. Exactly one of the first four members is set.
 struct Place {
   bool all = false;
   std::optional<fleet::Role> role;
   std::vector<std::string> host_groups;
   std::vector<std::string> capabilities;
-  Conditions when;  // wanted of these nodes besides the service's own `when`
+  Conditions when;  // required in addition to the service's own `when`
 };
 
 struct Port {
-  std::string variable;             // moves it; empty: it is fixed
+  std::string variable;             // overrides the port; empty if the port is fixed
   int port = 0;                     // the default
   std::optional<fleet::Role> role;  // only nodes of this role open it
 };
@@ -38,31 +38,31 @@ struct Memory {
 
 struct Service {
   std::string name;
-  std::vector<Place> on;  // any of them
+  std::vector<Place> on;  // a node must match at least one
   Conditions when;
   std::vector<std::string> needs;
   // Further needs when a variable has a value: variable -> value -> service.
   std::map<std::string, std::map<std::string, std::string>> needs_when;
   std::string version_variable;
-  bool version_required = false;  // there is no version to take when nobody chose one
+  bool version_required = false;  // there is no default version
   std::string upgrade = "node";
-  std::string steps = "any";  // "minor": an upgrade leaves out no minor version
-  // From a version of this service on, others must have at least a version:
-  // service -> version of this one -> version of the other.
+  std::string steps = "any";  // "minor": an upgrade must not skip a minor version
+  // Minimum versions of other services: other service -> version of this one from which the rule
+  // applies -> minimum version of the other.
   std::map<std::string, std::map<std::string, std::string>> least;
   bool quorum_members = false;
-  std::string keeps_last;            // the last member goes only when this variable is true
+  std::string keeps_last;            // a variable that must be true to remove the last member
   std::string disrupts = "nothing";  // "nothing", "service", "node"
   bool hands_over = false;           // it moves to another node on request (door `handover`)
-  bool schedules = false;            // it keeps the availability of nodes (door `availability`)
+  bool schedules = false;            // it applies node availability (door `availability`)
   std::vector<Port> ports;
-  Memory memory;                     // the least it needs
+  Memory memory;                     // the minimum
   std::vector<std::string> forbids;  // services that may not be on the same node
-  // Digests of earlier entries: what was applied by one of them is as this entry wants it.
+  // Digests of earlier versions of this entry. A node provisioned with one is still up to date.
   std::vector<std::string> formerly;
 
-  // A service that only capabilities bring has a member on each of its nodes, whatever their role.
-  // The members of any other service are the managers.
+  // Returns true if only capabilities place the service. Each of its nodes is then a member,
+  // whatever its role. The members of any other service are the managers.
   bool members_by_capability() const;
 };
 

@@ -57,6 +57,15 @@ TEST(Catalog, ReadsWhatTheDesignShows) {
             std::vector<std::string>{"docker"});
 }
 
+TEST(Catalog, KeepsHostGroupsInFileOrder) {
+  const auto c = Catalog::parse_text(
+      "host_groups: {zeta: {manager: true}, alpha: {manager: true}, mid: {}}\n"
+      "services: {base: {on: all}}\n",
+      "x");
+  ASSERT_TRUE(c) << c.error().line();
+  EXPECT_EQ(c->host_group_names(), (std::vector<std::string>{"zeta", "alpha", "mid"}));
+}
+
 TEST(Catalog, CapabilitiesOfTheRegistry) {
   const std::string groups = "host_groups: {m: {manager: true, capabilities: [lead]}}\n";
   const std::string services = R"(
@@ -168,11 +177,11 @@ TEST(Catalog, ProblemsNameFileAndEntry) {
       {groups + "services: {a: {on: [all, some]}}", "`on` must be"},
       {groups + "services: {a: {on: {when: x}}}", "`on` must be"},
       {groups + "services: {a: {on: {role: manager, when: 5}}}", "`when` must be"},
-      {groups + "services: {a: {on: all, needs: [b]}}", "which is no service"},
-      {groups + "services: {a: {on: all, needs: [b]}, b: {on: all}}", "does not stand before"},
+      {groups + "services: {a: {on: all, needs: [b]}}", "which is not a service"},
+      {groups + "services: {a: {on: all, needs: [b]}, b: {on: all}}", "is not listed before"},
       {groups + "services: {a: {on: all, needs: [b]}, b: {on: all, needs: [a]}}",
-       "does not stand before"},
-      {groups + "services: {a: {on: all, needs: [a]}}", "does not stand before"},
+       "is not listed before"},
+      {groups + "services: {a: {on: all, needs: [a]}}", "is not listed before"},
       {groups + "services: {a: {on: all, memory: 256}}", "not an amount of memory"},
       {groups + "services: {a: {on: all, memory: -1M}}", "not an amount of memory"},
       {groups + "services: {a: {on: all, memory: 99999999999G}}", "not an amount of memory"},
@@ -180,7 +189,7 @@ TEST(Catalog, ProblemsNameFileAndEntry) {
       {groups + "services: {a: {on: all, memory: {worker: much}}}", "not an amount of memory"},
       {groups + "services: {a: {on: all, steps: small}}", "steps \"small\" is not known"},
       {groups + "services: {a: {on: all, least: {a: {1.0: 2.0}}}}", "`least` must be"},
-      {groups + "services: {a: {on: all, least: {b: {'1': '2'}}}}", "which is no service"},
+      {groups + "services: {a: {on: all, least: {b: {'1': '2'}}}}", "which is not a service"},
       {groups + "services: {a: {on: all, needs_cluster: maybe}}", "must be true or false"},
       {groups + "services: {a: {on: all, ports: {x: [80]}}}", "is not a port"},
       {groups + "services: {a: {on: all, ports: {'': [80, 0]}}}", "is not a port"},
@@ -189,8 +198,8 @@ TEST(Catalog, ProblemsNameFileAndEntry) {
       {groups + "services: {a: {on: all}}\ncapabilities: {a: {registry: maybe}}", "is not known"},
       {groups + "services: {a: {on: all}}\n"
                 "capabilities: {a: {registry: replica}, b: {registry: replica}}",
-       "a is the registry's replica already"},
-      {groups + "services: {a: {on: all}}\nchoices: {x: []}", "x has no words"},
+       "a is already the registry's replica"},
+      {groups + "services: {a: {on: all}}\nchoices: {x: []}", "x has no values"},
       {groups + "services: {a: {on: all}}\nchoices: {x: y}", "choices"},
       {groups + "services: {a: {on: all, ports: {x: 0}}}", "is not a port"},
       {groups + "services: {a: {on: all, ports: [80]}}", "`ports` must be"},
@@ -213,7 +222,7 @@ TEST(Catalog, ProblemsNameFileAndEntry) {
       {"host_groups: {m: {manager: maybe}}\nservices: {a: {on: all}}", "must be true or false"},
       {"host_groups: {m: {capabilities: [A]}}\nservices: {a: {on: all}}", "is not a capability"},
       {"host_groups: {m: {vars: 3}}\nservices: {a: {on: all}}", "must be an object"},
-      {groups + "services: {a: {on: all}, a: {on: all}}", "stands twice"},
+      {groups + "services: {a: {on: all}, a: {on: all}}", "appears twice"},
       {"a: [", "file.yml:"},
   };
   for (const auto& [text, want] : rows) {
