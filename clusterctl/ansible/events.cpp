@@ -10,8 +10,7 @@ namespace {
 constexpr size_t kMaxLine = 4 << 20;
 constexpr size_t kMaxText = 4000;
 
-// Text of an event: of any JSON type when absent or null, else a string. On one line, so that no
-// reader of ours is led astray.
+// Reads an optional string field and puts it on one line, so that it cannot forge log lines.
 Status read_text(const Json& object, const char* key, std::string& out) {
   auto text = get_string(object, key);
   if (!text) return fail(text.error());
@@ -51,7 +50,7 @@ Status read_numbers(const Json& object, Event& event) {
   return {};
 }
 
-// The lines of a text field; a wrong type is as good as none, the event itself still counts.
+// Splits a text field into lines. A field of the wrong type is ignored; the event stays valid.
 std::vector<std::string> read_lines(const Json& object, const char* key) {
   const auto text = get_string(object, key);
   return text ? evidence_lines(std::string_view(*text).substr(0, kMaxText * 2))
@@ -69,7 +68,7 @@ tl::unexpected<Error> bad(std::string_view why) {
   return fail(Code::kInvalid, "bad_event", fmt::format("bad event: {}", why));
 }
 
-// What a kind must have beyond the types of its fields.
+// Checks the fields that each kind of event requires.
 Status check_kind(const Json& object, Event& event) {
   if (event.kind == "result") {
     if (event.host.empty()) return bad("a result without host");

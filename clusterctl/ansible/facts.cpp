@@ -121,7 +121,7 @@ Result<fleet::Hardware> decode_hardware_fact(const Json& fact) {
       !ok) {
     return fail(ok.error());
   }
-  // Since they are newer than the rest: absent in the facts of older playbooks.
+  // Older playbooks do not report these fields.
   if (auto ok = read_texts<std::string*>(fact, {{"chassis", &out.chassis}, {"slot", &out.slot}});
       !ok) {
     return fail(ok.error());

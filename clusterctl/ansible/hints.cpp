@@ -35,7 +35,7 @@ Result<std::optional<bool>> flag(const Json& entry, const char* key) {
   return std::optional(*value);
 }
 
-// The pieces stand in the line one after another.
+// Checks that the line contains the pieces in this order.
 bool contains(std::string_view line, const std::vector<std::string>& pieces) {
   size_t from = 0;
   for (const std::string& piece : pieces) {
@@ -46,7 +46,7 @@ bool contains(std::string_view line, const std::vector<std::string>& pieces) {
   return true;
 }
 
-bool says_nothing(std::string_view line) {
+bool is_generic_message(std::string_view line) {
   static constexpr std::string_view kEmpty[] = {
       "non-zero return code", "MODULE FAILURE", "See stdout/stderr for the exact error",
       "One or more items failed", "All items completed",
@@ -58,7 +58,7 @@ bool says_nothing(std::string_view line) {
                      [&](std::string_view s) { return line.starts_with(s); });
 }
 
-// Without the frames that programs draw around their words.
+// Strips the banner characters around a message.
 std::string undecorated(std::string_view line) {
   const auto junk = [](char c) { return c == '@' || c == '*' || c == ' ' || c == '\t'; };
   while (!line.empty() && junk(line.front())) line.remove_prefix(1);
@@ -80,11 +80,11 @@ std::string filled(std::string hint, std::string_view node, std::string_view ser
   return hint;
 }
 
-// How ansible-playbook begins the line that says why it breaks off: before and since 2.19.
+// The prefixes of ansible-playbook's fatal errors, before and since 2.19.
 constexpr std::string_view kErrorMarks[] = {"ERROR!", "[ERROR]:"};
 
-// The text behind an error mark, if the line begins with one. Since 2.19 failed tasks are reported
-// in the same form ("[ERROR]: Task failed: …"), and the run goes on after them.
+// Returns the text after a fatal error's prefix. Since 2.19, failed tasks have the same prefix
+// ("[ERROR]: Task failed: …"), but they are not fatal.
 std::optional<std::string> after_error_mark(const std::string& line) {
   if (line.starts_with("[ERROR]: Task failed")) return std::nullopt;
   for (const std::string_view mark : kErrorMarks) {
@@ -106,7 +106,7 @@ std::string_view take_number(std::string_view& text) {
 // The place of a mistake as "'file': line 3"; "" if the line names none. Until 2.18: "The error
 // appears to be in 'file': line 3, column 7, but may …"; since 2.19: "Origin: file:3:7", where the
 // column may be missing.
-std::string mistake_place(std::string_view line) {
+std::string error_location(std::string_view line) {
   constexpr std::string_view kOrigin = "Origin: ";
   if (line.starts_with("The error appears to be in")) {
     const size_t quote = line.find('\''), comma = line.find(", column");
@@ -150,7 +150,7 @@ Result<Hints::Entry> Hints::parse_entry(const Json& value, const std::string& wh
     return bad(where, fmt::format("hint must be one line of at most {} bytes", kMaxHint));
   for (const std::string& pattern : *text) {
     const auto pieces = split(lower(pattern), '*', true);
-    if (pieces.empty()) return bad(where, "a text that fits everything");
+    if (pieces.empty()) return bad(where, "a text must not match everything");
     out.text.push_back(pieces);
   }
   if (const auto it = value.find("rc"); it != value.end()) {
@@ -234,11 +234,11 @@ Explanation Hints::explain(const Evidence& evidence, std::string_view node,
     if (!fits(entry, evidence, lowered, at)) continue;
     out.code = entry.code;
     out.hint = filled(entry.hint, node, service, target);
-    // One line of its own says it all; of several the one that fits is the reason.
-    const bool own = evidence.message.size() == 1 && !says_nothing(evidence.message[0]);
+    // Keep a specific one-line message. Otherwise the matching line is the reason.
+    const bool own = evidence.message.size() == 1 && !is_generic_message(evidence.message[0]);
     if (at < lines.size() && !(own && at == 0)) {
       std::string reason = undecorated(lines[at]);
-      // "Validation of arguments failed:" has its news in what follows.
+      // A line such as "Validation of arguments failed:" continues on the next.
       if (reason.ends_with(':') && at + 1 < lines.size())
         reason += " " + undecorated(lines[at + 1]);
       out.line = own ? out.line + ": " + reason : reason;
@@ -250,7 +250,7 @@ Explanation Hints::explain(const Evidence& evidence, std::string_view node,
 
 std::string plain_line(const Evidence& evidence) {
   const auto& message = evidence.message;
-  const bool empty = message.empty() || says_nothing(message[0]);
+  const bool empty = message.empty() || is_generic_message(message[0]);
   if (!empty && message[0].starts_with("Traceback")) return message.back();
   if (!empty) return join(message, " ");
   if (!evidence.output.empty()) return evidence.output.back();
@@ -291,13 +291,13 @@ Evidence output_evidence(std::string_view tail, int code, int signal) {
     out.output.assign(lines.end() - std::min<long>(20, std::ssize(lines)), lines.end());
     return out;
   }
-  // The reason, and further down the place: both are the message, the rest is help.
+  // The message is the error line plus the location further down. The rest is help text.
   const auto error = last.base() - 1;
   std::string why = after_error_mark(*error).value_or("");
   for (auto line = error + 1; line != lines.end(); ++line) {
     if (line->starts_with("Syntax Error while loading YAML") && line + 1 != lines.end())
       why = *line + " " + *(line + 1);
-    const std::string place = mistake_place(*line);
+    const std::string place = error_location(*line);
     if (place.empty()) continue;
     why += fmt::format(" (in {})", place);
     break;

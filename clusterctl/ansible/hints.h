@@ -1,5 +1,5 @@
-// Known causes of failures: which words in a message mean what, and what to do about it. The table
-// is data (playbooks/hints.yml); this only matches. Immutable once read: any thread.
+// Matches failures against a table of known causes and returns a hint on what to do.
+// The table is playbooks/hints.yml. It is immutable once read; any thread.
 #pragma once
 
 #include <cstdint>
@@ -14,17 +14,16 @@
 
 namespace clusterctl::ansible {
 
-// What is known about one failure, line by line; texts of others, already bounded and on one line
-// each.
+// The details of one failure. Its untrusted texts are already split into lines of limited length.
 struct Evidence {
   std::vector<std::string> message;  // the module's own message
   std::vector<std::string> output;   // standard error, else output
   std::optional<int64_t> rc;         // negative: a signal
   bool unreachable = false;
-  bool whole_run = false;  // ansible-playbook itself broke off
+  bool whole_run = false;  // ansible-playbook itself aborted
 };
 
-// "" in `code` and `hint` when the cause is not a known one.
+// The explanation of a failure. `code` and `hint` are empty if the cause is unknown.
 struct Explanation {
   std::string line;  // the one line of the evidence that says why
   std::string code;
@@ -33,15 +32,14 @@ struct Explanation {
 
 class Hints {
  public:
-  // Strict: an unknown key, a wrong type or an entry that fits everything is an Error with its
-  // place.
+  // Refuses unknown keys, wrong types and entries that match everything. The Error names the entry.
   static Result<Hints> parse(std::string_view text, std::string_view file_name);
   static Result<Hints> read(const fs::path& file);
-  // The table as it was when this program was built.
+  // Returns the table that was compiled into the program.
   static Result<Hints> built_in();
 
-  // `node` (where it happened), `service` and `target` (the node that the work was for; empty: the
-  // same) are put into the hint.
+  // Uses the first entry that matches. Its hint is filled in with `node` (where the task failed),
+  // `service` and `target` (the node that the task was for; `node` if empty).
   Explanation explain(const Evidence& evidence, std::string_view node, std::string_view service,
                       std::string_view target = "") const;
   std::vector<std::string> codes() const;
@@ -60,16 +58,16 @@ class Hints {
   std::vector<Entry> entries_;
 };
 
-// The line that says why, when no table is at hand: the module's own message, unless that says
-// nothing ("non-zero return code"); then the last line of its output; then the return code.
+// Returns the reason without using a table: the module's message unless it is generic ("non-zero
+// return code"), otherwise the last line of output, otherwise the return code.
 std::string plain_line(const Evidence& evidence);
 
-// Lines of a text of others: without control characters and empty lines, at most `max_lines` (the
-// last ones) of at most 2000 bytes.
+// Splits untrusted text into non-empty lines without control characters. Returns the last
+// `max_lines`, each cut to 2000 bytes.
 std::vector<std::string> evidence_lines(std::string_view text, size_t max_lines = 100);
 
-// The evidence in the output of a run that broke off: from the last line on that begins with
-// "ERROR!" or "[ERROR]:", else its end.
+// Extracts evidence from the output of an aborted run: everything from the last line that begins
+// with "ERROR!" or "[ERROR]:", or else the last lines.
 Evidence output_evidence(std::string_view tail, int code, int signal);
 
 }  // namespace clusterctl::ansible

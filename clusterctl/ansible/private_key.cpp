@@ -21,7 +21,7 @@ bool has_passphrase(std::string_view text) {
   const size_t begin = text.find(kBegin);
   if (begin == std::string_view::npos) return false;
   constexpr std::string_view kNoCipher{"openssh-key-v1\0\0\0\0\x04none", 23};
-  // Its lines as one, up to the line that ends it.
+  // Join the first lines of the body, stopping at the END line.
   std::string body(text.substr(begin + kBegin.size(), 200));
   body.resize(std::min(body.find('-'), body.size()));
   std::erase_if(body, [](unsigned char c) { return std::isspace(c) != 0; });
@@ -45,7 +45,7 @@ Status check_private_key(const fs::path& path) {
     const bool is_public = text->rfind("ssh-", 0) == 0 || text->rfind("ecdsa-", 0) == 0 ||
                            text->find("PUBLIC KEY") != std::string::npos;
     return is_public ? bad(path, "is a public key", "name the file without .pub")
-                     : bad(path, "is no private key", "make one with ssh-keygen -t ed25519");
+                     : bad(path, "is not a private key", "make one with ssh-keygen -t ed25519");
   }
   struct stat info{};
   if (::stat(path.c_str(), &info) == 0 && (info.st_mode & 077) != 0) {
@@ -69,7 +69,7 @@ Result<std::string> public_key_of(const fs::path& path) {
   if (!answer) return fail(answer.error());
   const auto parts = split(trim(answer->text), ' ', true);
   if (!answer->status.ok() || parts.size() < 2)
-    return bad(path, "tells no public key: " + one_line(trim(answer->text)),
+    return bad(path, "yields no public key: " + one_line(trim(answer->text)),
                "make a new one with ssh-keygen -t ed25519");
   return parts[0] + " " + parts[1];
 }

@@ -1,5 +1,4 @@
-// Is the configured SSH key one that Ansible can use without asking anybody? For the daemon's
-// start. Any thread.
+// Startup checks that Ansible can use the configured SSH key without a prompt. Any thread.
 #pragma once
 
 #include "base/error.h"
@@ -7,10 +6,10 @@
 
 namespace clusterctl::ansible {
 
-// An Error that says what is wrong: not there, not readable, public instead of private, no key at
-// all, readable by others, with passphrase.
+// Fails if the file is missing, unreadable, not a private key, readable by others or protected by a
+// passphrase. The Error says which.
 Status check_private_key(const fs::path& path);
-// "ssh-ed25519 AAAA…" that belongs to it, without a comment; asks ssh-keygen.
+// Runs ssh-keygen and returns the public key, "ssh-ed25519 AAAA…", without a comment.
 Result<std::string> public_key_of(const fs::path& path);
 
 }  // namespace clusterctl::ansible

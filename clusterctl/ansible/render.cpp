@@ -20,7 +20,7 @@ Json unsafe_text(std::string_view text) {
 Status check_name(std::string_view what, std::string_view name) {
   if (is_name(name)) return {};
   return fail(Code::kInvalid, "bad_name",
-              fmt::format("{} \"{}\" cannot stand in an inventory", what,
+              fmt::format("{} \"{}\" is not allowed in an inventory", what,
                           truncate_utf8(one_line(name), 80)),
               "lower-case letters, digits, dots and dashes, at most 63");
 }
@@ -29,7 +29,7 @@ Status check_words(std::string_view what, const std::vector<std::string>& words)
   for (const std::string& word : words) {
     if (!is_word(word)) {
       return fail(Code::kInvalid, "bad_name",
-                  fmt::format("the {} \"{}\" cannot stand in an inventory", what,
+                  fmt::format("the {} \"{}\" is not allowed in an inventory", what,
                               truncate_utf8(one_line(word), 80)));
     }
   }
@@ -58,7 +58,7 @@ Status check(const RunInput& input) {
   for (const Host& host : input.hosts) {
     if (auto ok = check_host(host, input); !ok) return ok;
     if (!names.insert(host.name).second)
-      return fail(Code::kInternal, "twice", fmt::format("{} stands twice in one run", host.name));
+      return fail(Code::kInternal, "twice", fmt::format("{} appears twice in one run", host.name));
   }
   for (const auto* list : {&input.vars.managers, &input.vars.leaving}) {
     for (const std::string& name : *list) {
@@ -70,7 +70,7 @@ Status check(const RunInput& input) {
     // delegate_to an unknown name would be an implicit host with inherited settings, and no error.
     if (!names.count(*name))
       return fail(Code::kInternal, "unknown_peer",
-                  fmt::format("{} is no host of this run", one_line(*name)));
+                  fmt::format("{} is not a host of this run", one_line(*name)));
   }
   for (const auto& [what, words] : std::map<std::string, std::vector<std::string>>{
            {"run id", {input.run_id}},
@@ -82,16 +82,17 @@ Status check(const RunInput& input) {
     if (auto ok = check_words(what, words); !ok) return ok;
   }
   if (!input.vars.endpoint.empty() && !is_addr(input.vars.endpoint)) {
-    return fail(Code::kInvalid, "bad_address",
-                fmt::format("the cluster's address \"{}\" is none", one_line(input.vars.endpoint)));
+    return fail(
+        Code::kInvalid, "bad_address",
+        fmt::format("the cluster's address \"{}\" is not valid", one_line(input.vars.endpoint)));
   }
   return check_var_names(input.request_vars, "the request");
 }
 
 constexpr std::string_view kInterpreter = "ansible_python_interpreter";
 
-// The variables that operators gave: those of the job win. The Python it names is that of the nodes
-// it works on; managers that go along have their own.
+// Merges the job's variables over the host's. The job's interpreter applies only to its targets,
+// not to peers.
 Json given_vars(const Host& host, const Json& request_vars) {
   Json out = host.vars.is_null() ? Json::object() : host.vars;
   if (!request_vars.is_object()) return out;

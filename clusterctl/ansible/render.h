@@ -1,5 +1,5 @@
-// Writes what a run gives to Ansible: the inventory and the known host keys
-// (docs/run-contract.md). Pure text making: the run room puts it on disk. Any thread.
+// Renders the inventory and the known_hosts file of a playbook run (docs/run-contract.md).
+// It only builds the texts; the room `run` writes them to disk. Pure; any thread.
 #pragma once
 
 #include <map>
@@ -17,15 +17,15 @@ namespace clusterctl::ansible {
 struct Host {
   std::string id, name, addr;
   fleet::Ssh ssh;
-  bool target = false;  // else a commissioned manager as data and delegate
+  bool target = false;  // false for a manager that is included only as data and as a delegate
   std::string host_group;
   std::vector<std::string> capabilities;  // effective
   fleet::Role role = fleet::Role::kWorker;
   fleet::Availability availability = fleet::Availability::kActive;
-  std::optional<bool> in_service;  // of a handover: may services that move come here?
+  std::optional<bool> in_service;  // in a handover: whether movable services may come here
   std::vector<std::string> services;
   std::map<std::string, std::string> recorded;  // service -> member id
-  std::string interpreter;     // path of its Python, used unless `vars` name one; empty: not known
+  std::string interpreter;     // the path of its Python, if known; `vars` override it
   Json vars = Json::object();  // merged operator variables, secrets resolved
 };
 
@@ -36,10 +36,10 @@ struct RunInput {
   fleet::RunVars vars;
   std::vector<std::string> fence_runs;
   std::string members;  // member_lines() of the fleet
-  std::string order;    // the same for a job and those that go on from it
+  std::string order;    // an id shared by a job and the jobs that continue it
   std::string pki_dir;
-  // Variables of the job. They stand at each host and win over the host's own; never with `-e`,
-  // which would also reach what a playbook does on the control host.
+  // The job's variables. They are set on each host and override its own. They are never passed with
+  // `-e`, which would also affect tasks on the control host.
   Json request_vars = Json::object();
   // Daemon settings
   std::string default_user;                // when a node names none
@@ -53,30 +53,30 @@ struct RunFiles {
   std::string inventory;    // JSON
   std::string known_hosts;  // lines "<node id> ssh-ed25519 AAAA…"
 };
-// A line "service id node" for each member id that is recorded, whatever node it belongs to: a
-// machine that was copied from the disk of another node is known by them.
+// Returns a line "service id node" for every recorded member id in the fleet. Playbooks use them to
+// detect a machine that was cloned from another node's disk.
 std::string member_lines(const std::map<std::string, fleet::Node>& nodes);
 
-// A value with every text in it marked as data, so that Ansible evaluates no template.
+// Returns the value with every string marked unsafe, so that Ansible evaluates no template.
 Json unsafe_value(const Json& value);
 
 // Refuses (kInvalid) names, addresses, users, jump hosts, keys and variables that could become
 // options, commands or template text.
 Result<RunFiles> render(const RunInput& input);
 
-// "ansible_*" names other than ansible_python_interpreter, names Ansible or the run contract own,
-// and names that are no identifiers: an Error naming the variable. For node, global, group and
-// request variables at every entry.
+// Refuses "ansible_*" names other than ansible_python_interpreter, names that Ansible or the run
+// contract reserve, and non-identifiers. The Error names the variable. Every entry point for node,
+// global, group and request variables must call this.
 Status check_var_names(const Json& vars, std::string_view what);
 
-// Names that a role gives to its own intermediate results -> the role.
+// Maps the name of a role's intermediate variable to that role.
 using WorkingNames = std::map<std::string, std::string>;
 
-// The same for the variables of one job, and more: none may take the place of a role's own results,
-// and its Python is named by an absolute path or by one of Ansible's words for looking for it.
+// Applies check_var_names() to a job's variables. In addition, none may override a role's
+// intermediate variable, and the interpreter must be an absolute path or a discovery mode.
 Status check_job_vars(const Json& vars, const WorkingNames& working, std::string_view what);
 
-// Host keys that ssh learnt during a run, by node id, from the run's known_hosts.
+// Returns the host keys in a run's known_hosts by node id, including those that ssh learnt.
 std::map<std::string, std::string> learnt_host_keys(std::string_view known_hosts);
 
 }  // namespace clusterctl::ansible

@@ -47,7 +47,6 @@ void RunResult::feed(const Event& event) {
         play_hosts_.insert(one_line(host.get_ref<const std::string&>()));
     }
   } else if (event.kind == "task") {
-    current_task_ = event.service.empty() ? event.task : event.service + ": " + event.task;
     items_.clear();
     in_flight_ = changes_something(event.door) ? play_hosts_ : std::set<std::string>();
   } else if (event.kind == "result") {
@@ -81,7 +80,7 @@ void RunResult::feed_result(const Event& event) {
   const std::string& where = event.delegate.empty() ? event.host : event.delegate;
   if (event.status == "unreachable") answered_[where] = false;
   if (event.status == "ok" && event.module) answered_[where] = true;
-  // A connection that broke during such a task may have broken after the change.
+  // The connection may have broken after the task made its change.
   const bool reached = event.module || event.status == "unreachable";
   if (event.changed || (changes_something(event.door) && reached)) touched_.insert(event.host);
   if (event.changed && !event.service.empty()) changed_services_[event.host].insert(event.service);

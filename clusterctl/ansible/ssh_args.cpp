@@ -11,8 +11,7 @@
 namespace clusterctl::ansible {
 namespace {
 
-// An ssh_config value in double quotes where blanks may stand in it; a percent sign would be a
-// token there.
+// Quotes a path for ssh_config, and doubles "%", which would start a token.
 std::string config_path(std::string_view path) {
   std::string out;
   for (char c : path) {

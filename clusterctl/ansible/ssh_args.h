@@ -1,6 +1,6 @@
-// What ssh is told about a host: argument text for Ansible and lines of known_hosts. Everything
-// that came from an operator or a machine is checked once more here (base/names.h), so that no
-// value can become an option or a command. Pure, any thread.
+// Builds and checks the ssh arguments with which Ansible connects to a host. Pure; any thread.
+// Every value from an operator or a machine is validated again here (base/names.h), so that none
+// can become an option or a command.
 #pragma once
 
 #include <map>
@@ -19,12 +19,12 @@ struct Connection {
   const fleet::Ssh* ssh = nullptr;
 };
 
-// Every problem of the connection settings, for `who`.
+// Checks the connection settings and reports the first problem. `who` names the node in it.
 Status check_connection(std::string_view who, std::string_view addr, std::string_view user,
                         const fleet::Ssh& ssh);
-// The value of ansible_ssh_common_args; the settings passed check_connection.
+// Returns the value of ansible_ssh_common_args. The settings must have passed check_connection().
 std::string common_args(const Connection& connection);
-// Text that a POSIX shell, and Python's shlex, read as this one word.
+// Quotes the text so that a POSIX shell and Python's shlex read it as one word.
 std::string shell_word(std::string_view text);
 
 }  // namespace clusterctl::ansible

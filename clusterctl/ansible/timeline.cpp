@@ -8,12 +8,12 @@
 namespace clusterctl::ansible {
 namespace {
 
-constexpr size_t kMaxServices = 64;  // of one host
+constexpr size_t kMaxServices = 64;  // per host
 constexpr size_t kSlowest = 5;
 constexpr size_t kMaxName = 200;
 
-// Reads the few plain fields of a line that a timeline needs and makes no document of the rest: of
-// hundreds of thousands of lines nearly all are results and tasks.
+// Reads only the fields that a timeline needs, without building a document. A run can have hundreds
+// of thousands of lines, nearly all of them results and tasks.
 class PlainFields final : public nlohmann::json_sax<Json> {
  public:
   explicit PlainFields(Event& event) : event_(event) {}
@@ -158,7 +158,7 @@ void RunTimeline::feed_result(const Event& event, const std::optional<Time>& at)
   span->busy_ms += took.count();
   ++span->tasks;
   span->changed += event.changed;
-  // A result may come after the next task was begun, where nodes go on by themselves.
+  // When nodes advance independently, a result may arrive after the next task has started.
   if (current_ && current_->task == truncate_utf8(event.task, kMaxName))
     current_->waiting_for.erase(event.host);
 }

@@ -1,5 +1,5 @@
-// Where the time of a run went, out of its events: per node and service, the slowest tasks, and
-// what is being done right now. Passive and bounded; one thread.
+// The timeline of a run: time per node and service, the slowest tasks, and the current task.
+// It is built from the run's events. Passive, with bounded memory; one thread.
 #pragma once
 
 #include <map>
@@ -14,10 +14,10 @@
 
 namespace clusterctl::ansible {
 
-// What one service meant for one node. `service` is "" for the playbook's own tasks.
+// The work of one service on one node. `service` is "" for the playbook's own tasks.
 struct ServiceSpan {
   std::string service;
-  std::optional<Time> started, ended;  // begin of its first, end of its last task there
+  std::optional<Time> started, ended;  // start of the first task, end of the last
   int64_t busy_ms = 0;                 // sum of its tasks: waiting for other nodes does not count
   int tasks = 0, changed = 0;
   std::string state = "ok";  // "failed", "unreachable"
@@ -30,21 +30,21 @@ struct TaskSpan {
 
 class RunTimeline {
  public:
-  // What is no event is passed over.
+  // Ignores lines that are not events.
   void feed_line(std::string_view line);
   void feed(const Event& event);
 
   const std::map<std::string, std::vector<ServiceSpan>>& hosts() const { return hosts_; }
-  // At most five, the longest first.
+  // Returns at most five tasks, the longest first.
   const std::vector<TaskSpan>& slowest() const { return slowest_; }
   uint64_t events() const { return events_; }
   std::optional<Time> last() const { return last_; }
 
-  // The task that was begun last; nothing before the first and after the final statistics.
+  // The task that started last. There is none before the first task and after the final stats.
   struct Current {
     std::string play, service, task;
     std::optional<Time> since;
-    std::set<std::string> waiting_for;  // hosts of the play without a result of it
+    std::set<std::string> waiting_for;  // hosts of the play that have no result yet
   };
   const std::optional<Current>& current() const { return current_; }
 

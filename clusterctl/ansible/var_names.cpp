@@ -4,6 +4,7 @@
 #include <array>
 
 #include "ansible/render.h"
+#include "base/names.h"
 #include "base/strings.h"
 
 namespace clusterctl::ansible {
@@ -41,22 +42,12 @@ constexpr std::array kKeywords = {
     "lambda",  "nonlocal", "not",      "or",     "pass",  "raise",  "return", "try",
     "while",   "with",     "yield",    "true",   "false", "none"};
 
-// Instead of a path: how Ansible shall look for Python.
+// Ansible's discovery modes, which are accepted instead of a path.
 constexpr std::array kPythonWords = {"auto", "auto_legacy", "auto_silent", "auto_legacy_silent"};
 
 template <typename List>
 bool listed(const List& list, std::string_view name) {
   return std::find(list.begin(), list.end(), name) != list.end();
-}
-
-bool identifier(std::string_view name) {
-  const auto letter = [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_';
-  };
-  return !name.empty() && name.size() <= 128 && letter(name.front()) &&
-         std::all_of(name.begin(), name.end(),
-                     [&](char c) { return letter(c) || (c >= '0' && c <= '9'); }) &&
-         !listed(kKeywords, name);
 }
 
 tl::unexpected<Error> refuse_variable(std::string_view what, std::string_view name,
@@ -67,8 +58,8 @@ tl::unexpected<Error> refuse_variable(std::string_view what, std::string_view na
               std::move(hint));
 }
 
-// Keys inside a value. Ansible does not evaluate them where they stand, but a play that turns a key
-// into a value could; and two of them change the type of what they hold.
+// Checks the keys inside a value. Ansible does not evaluate keys, but a play may turn one into a
+// value, and the "__ansible_" keys change the type of what they hold.
 Status check_keys_within(const Json& value, std::string_view what, std::string_view variable) {
   if (value.is_object()) {
     for (const auto& [key, inner] : value.items()) {
@@ -91,7 +82,7 @@ Status check_keys_within(const Json& value, std::string_view what, std::string_v
   return {};
 }
 
-// One program and nothing that a shell would take for more.
+// Accepts a discovery mode or an absolute path without shell metacharacters.
 bool names_python(const Json& value) {
   if (!value.is_string()) return false;
   const auto& text = value.get_ref<const std::string&>();
@@ -112,8 +103,8 @@ Status check_var_names(const Json& vars, std::string_view what) {
     return fail(Code::kInvalid, "wrong_type",
                 fmt::format("{} must be an object of variables, not {}", what, vars.type_name()));
   for (const auto& [name, value] : vars.items()) {
-    if (!identifier(name))
-      return refuse_variable(what, name, "is no valid name",
+    if (!is_identifier(name) || listed(kKeywords, name))
+      return refuse_variable(what, name, "is not a valid name",
                              "letters, digits and _, not beginning with a digit");
     if (name.rfind("ansible_", 0) == 0 && name != "ansible_python_interpreter") {
       return refuse_variable(what, name, "belongs to Ansible",

@@ -13,8 +13,8 @@ struct Release {
 };
 inline constexpr Release kOldestRelease{2, 14}, kNewestRelease{2, 22};
 
-// A warning if the version, written like "core 2.14.18", is none of these releases. Nothing for a
-// text without a version.
+// Returns a warning if the version ("core 2.14.18") is outside this range. A text without a version
+// gives none.
 std::optional<std::string> release_warning(std::string_view version);
 
 }  // namespace clusterctl::ansible

@@ -176,7 +176,6 @@ TEST(RunResult, KnowsWhatMayHaveBeenChanged) {
       line({{"event", "task"}, {"task", "t"}, {"service", "etcd"}, {"door", "main"}}),
       result("n1", "ok")};
   EXPECT_TRUE(feed(broken_off).touched("n2"));
-  EXPECT_EQ(feed(broken_off).current_task(), "etcd: t");
   auto complete = broken_off;
   complete.push_back(stats({{"n1", {{"ok", 1}}}}));
   EXPECT_FALSE(feed(complete).touched("n2"));

@@ -32,7 +32,7 @@ TEST_F(PrivateKey, EachFaultHasItsOwnMessage) {
   EXPECT_NE(verdict("good.pub").find("public key"), std::string::npos);
   EXPECT_NE(verdict("nothing").find("No such file"), std::string::npos);
   write("text", "hello", 0600);
-  EXPECT_NE(verdict("text").find("no private key"), std::string::npos);
+  EXPECT_NE(verdict("text").find("not a private key"), std::string::npos);
   ::chmod((top / "good").c_str(), 0644);
   EXPECT_NE(verdict("good").find("by others"), std::string::npos);
 }
