@@ -16,7 +16,7 @@ bool word(char c) {
   return digit(c) || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '-' || c == '_';
 }
 
-// Every place where `what` stands as a word of its own becomes `by`.
+// Replaces `what` with `by` wherever it is a whole word.
 void replace_word(std::string& text, const std::string& what, std::string_view by) {
   if (what.empty()) return;
   for (size_t at = 0; (at = text.find(what, at)) != std::string::npos;) {
@@ -27,8 +27,7 @@ void replace_word(std::string& text, const std::string& what, std::string_view b
   }
 }
 
-// IPv4 addresses, and numbers after "pid" or "process": they differ from node to node and mean the
-// same.
+// Masks IPv4 addresses and process ids, which differ between otherwise equal failures.
 std::string without_numbers(std::string_view text) {
   std::string out;
   for (size_t i = 0; i < text.size();) {
@@ -49,7 +48,7 @@ std::string without_numbers(std::string_view text) {
   return out;
 }
 
-// What two failures must have in common.
+// Two failures are equal if their keys are.
 std::string key_of(const NodeOutcome& n, const fleet::Snapshot* fleet) {
   std::string message = n.message;
   if (fleet) {
@@ -103,7 +102,7 @@ std::string cause_summary(const std::vector<CauseGroup>& groups) {
   others -= same + 1;
   std::string more;
   if (same) more = "same on " + nodes(same, "other ");
-  if (others) more += (more.empty() ? "" : "; ") + nodes(others, "") + " failed otherwise";
+  if (others) more += (more.empty() ? "" : "; ") + nodes(others, "") + " failed for other reasons";
   return groups[0].line + (more.empty() ? "" : " (" + more + ")");
 }
 

@@ -17,14 +17,14 @@ bool wanted(const Job& job, const NodeOutcome& n, const Selection& what) {
   return (what.failed && has_failed(n)) || (what.untouched && untouched);
 }
 
-// What the run of a stage left behind it for this node. A run that broke off says nothing.
+// An interrupted or cancelled run proves nothing for any node.
 bool has_passed(const StageStatus& stage, const NodeOutcome& node) {
   if (stage.state != StageState::kSucceeded && stage.state != StageState::kFailed) return false;
   return contains(stage.nodes, node.node) && node.stage != stage.def.name;
 }
 
-// A manager that has the stage behind it is a member by now: the others join through it.
-void go_along(const Job& job, plan::Stage& stage, const std::string& node) {
+// A manager that has passed the stage is a member by now, so the others join through it.
+void add_as_peer(const Job& job, plan::Stage& stage, const std::string& node) {
   const auto role = job.work.roles.find(node);
   if (role == job.work.roles.end() || role->second != fleet::Role::kManager) return;
   stage.peers.push_back(node);
@@ -52,15 +52,15 @@ Status check_continuable(const Job& job) {
         fmt::format("job {} was continued by job {}", job.id, job.continuation.continued_by),
         fmt::format("clusterctl job inspect {}", job.continuation.continued_by));
   }
-  if (!left) {  // it broke off while it only looked once more
+  if (!left) {  // The job stopped during its final observation.
     return fail(Code::kConflict, "succeeded",
-                fmt::format("job {} was done with all of its nodes: nothing is left to do", job.id),
-                "clusterctl manager ls --refresh looks at the members again");
+                fmt::format("job {} finished all of its nodes: nothing is left to do", job.id),
+                "clusterctl manager ls --refresh observes the members again");
   }
   if (job.continuation.secrets_gone) {
     return fail(Code::kConflict, "secrets_gone",
                 fmt::format("the secret variables of job {} are no longer kept", job.id),
-                "give the command again, with them");
+                "run the original command again with its secret variables");
   }
   return {};
 }
@@ -84,8 +84,8 @@ std::vector<const NodeOutcome*> nodes_to_continue(const Job& job, const Selectio
 
 std::set<std::string> passed_stages(const Job& job, const NodeOutcome& node) {
   if (!node.cleanup.empty() && node.cleanup != "kept") return {};
-  // Work in batches puts a node's availability back when it breaks off, and converging again
-  // changes nothing that is right: a node that was not done begins anew.
+  // An unfinished node of rolling work starts from the beginning: its availability was restored
+  // when the job stopped, and converging twice does no harm.
   const auto begins_anew = [](const StageStatus& s) {
     return s.def.batch > 0 || !s.def.availability.empty();
   };
@@ -105,9 +105,9 @@ std::set<std::string> passed_stages(const Job& job, const NodeOutcome& node) {
       owed = true;
     }
   }
-  // What a commission left half-done is built upon, not cleaned away, unless the job itself had to
-  // clean first and did not come to its end with that.
-  if (plan::kind_of(job.kind).joins && node.touched && !owed) out.insert("cleanup");
+  // A resume builds on a half-done commission, unless the job had not finished its own cleanup.
+  if (plan::kind_of(job.kind).joins && node.touched && !owed)
+    out.insert(plan::stage_name::kCleanup);
   return out;
 }
 
@@ -120,7 +120,7 @@ void leave_out_passed(Job& job) {
       const bool out =
           passed != job.continuation.passed.end() && contains(passed->second, stage.def.name);
       if (!out) left.push_back(node);
-      if (out) go_along(job, stage.def, node);
+      if (out) add_as_peer(job, stage.def, node);
     }
     if (left.empty() && !stage.def.nodes.empty()) stage.state = StageState::kSkipped;
     stage.def.nodes = std::move(left);

@@ -1,8 +1,6 @@
-// Going on with a job that ended badly: which of its nodes, and from which stage. Pure; any thread.
-//
-// `resume` goes on where the job broke off: nodes that were done are left out, stages that a node
-// has behind it are left out for that node. `retry` begins anew with the nodes that failed or were
-// not touched.
+// Chooses the nodes and stages with which a failed job is resumed or retried.
+// `resume` leaves out finished nodes, and for each other node the stages that it has passed.
+// `retry` starts from the beginning with the failed or untouched nodes. Pure; any thread.
 #pragma once
 
 #include <chrono>
@@ -16,32 +14,30 @@
 
 namespace clusterctl::job {
 
-// So long the secret variables of a job that ended badly are kept; without them it cannot be gone
-// on with.
+// The secret variables of a failed job are kept this long. Without them it cannot be continued.
 constexpr std::chrono::hours kSecretsKept{24 * 7};
 
 struct Selection {
-  bool resume = false;  // everything that is not done, from where it was
+  bool resume = false;  // all unfinished nodes, each from the stage where it stopped
   bool failed = false;  // retry: nodes that failed, or on which the job was stopped
   bool untouched = false;
-  plan::Limits limits = {};  // instead of those of the old job
+  plan::Limits limits = {};  // These replace the limits of the old job.
 };
 
-// kConflict: not_ended, succeeded, continued, secrets_gone.
+// Fails with kConflict: not_ended, succeeded, continued or secrets_gone.
 Status check_continuable(const Job& job);
 bool continuable(const Job& job);
-// Until when; nullopt: no limit of time.
+// Returns the time at which the job's secrets expire, or nullopt if there is no such limit.
 std::optional<Time> continuable_until(const Job& job);
 
-// The outcomes that are gone on with, in the job's order.
+// Returns the selected nodes in the job's order.
 std::vector<const NodeOutcome*> nodes_to_continue(const Job& job, const Selection& what);
 
-// The planned stages that `node` has behind it, so that a resumed job leaves them out. Nothing for
-// a node that was cleaned, or on which the cleanup failed: it begins anew.
+// Returns the stages that `node` has passed. A node whose cleanup ran, well or not, has none.
 std::set<std::string> passed_stages(const Job& job, const NodeOutcome& node);
 
-// Takes the nodes out of planned stages that they have behind them; stages without nodes become
-// skipped. Observations stay: they guard the quorum.
+// Removes each node from the stages that it has passed, and skips stages that become empty.
+// Observations stay because they guard the quorum.
 void leave_out_passed(Job& job);
 
 }  // namespace clusterctl::job

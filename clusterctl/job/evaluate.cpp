@@ -23,7 +23,8 @@ class Evaluation {
     if (run.exit && run.exit->events_lost && !result_.complete()) {
       out_.state = StageState::kFailed;
       out_.error =
-          "what the playbook did is not known: its events could not be stored, the disk was full";
+          "the playbook's result is unknown: its events could not be stored because the disk was "
+          "full";
       out_.hint = "free space in the state directory";
     } else if (run.phase == run::Phase::kInterrupted) {
       out_.state = StageState::kInterrupted;
@@ -49,7 +50,7 @@ class Evaluation {
   }
 
  private:
-  // The run as a whole ended badly: how, and the line of its output that says why.
+  // Records a failure of the whole run, with the line of its output that explains it.
   void broke_off(const run::RunState& run, const std::string& output, std::string_view what) {
     std::string how = "without an exit code";
     if (run.exit) {
@@ -73,7 +74,7 @@ class Evaluation {
   }
 
   Failure failure(const std::string& id, const ansible::Cause& cause) const {
-    const bool there = !cause.delegate.empty();  // it is that host that needs a look
+    const bool there = !cause.delegate.empty();  // The hint must then name the delegate.
     const auto why =
         explain(cause.evidence, there ? cause.delegate : cause.host, cause.service, cause.host);
     std::string message = why.line.empty() ? cause.message : why.line;
@@ -99,7 +100,7 @@ class Evaluation {
     NodeChange change = observe(id, name);
     const auto cause = result_.cause(name);
     if (stage_.def.name == plan::stage_name::kCheck && has_findings(name)) {
-      require_no_problems(id, name);  // the task that fails for them says less
+      require_no_problems(id, name);  // The findings say more than the failed task.
     } else if (cause) {
       out_.failures.push_back(failure(id, *cause));
     } else if (out_.state != StageState::kSucceeded) {
@@ -128,17 +129,17 @@ class Evaluation {
     return code == "python_missing" || code == "python_too_old";
   }
 
-  // Facts and presence of a host, whatever became of it.
+  // Collects a host's facts and presence, even if it failed.
   NodeChange observe(const std::string& id, const std::string& name) {
     NodeChange change;
     change.id = id;
-    // Asked through a manager: it says nothing about whether the host itself answers.
+    // The run talked to a manager, so it does not show whether this host answers.
     if (stage_.def.availability.count(id)) return change;
     const auto counts = result_.hosts().find(name);
     const auto cause = result_.cause(name);
     const auto answered = result_.answered(name);
     if ((cause && cause->unreachable) || answered == false) {
-      // Who does not let us in is there; whether it is the node, nobody knows.
+      // A machine that refuses our login is up, but it may not be this node.
       const bool refused =
           cause && cause->unreachable &&
           answers_and_refuses(explain(cause->evidence, cause->host, cause->service).code);
@@ -170,7 +171,7 @@ class Evaluation {
         const Json* fact = result_.fact(name, std::string(kServicePrefix) + service);
         out_.failures.push_back(
             {id, service, "verify",
-             fact ? "its verify fact has a wrong form" : "verify reported nothing"});
+             fact ? "its verify fact is malformed" : "verify reported nothing"});
         return;
       }
       if (!seen->second.healthy) {
@@ -180,7 +181,7 @@ class Evaluation {
     }
   }
 
-  // The service's own word has known causes as well.
+  // The message of an unhealthy service may match a known cause too.
   Failure unhealthy(const std::string& id, const std::string& name, const std::string& service,
                     const std::string& message) const {
     ansible::Evidence evidence;

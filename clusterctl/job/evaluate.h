@@ -1,6 +1,5 @@
-// What a finished run says about each of its targets. Pure: the run's own word (exit code, events)
-// in, outcome out. A playbook's success is necessary, never sufficient: exit 0 with lost events,
-// with a target missing, or without the facts a stage asks for is a failure.
+// Decides from a finished run whether each of its targets succeeded.
+// Exit code 0 is not enough: lost events, a missing target or missing facts are failures. Pure.
 #pragma once
 
 #include <optional>
@@ -18,7 +17,7 @@ namespace clusterctl::job {
 struct Failure {
   std::string node;  // id
   std::string service, task, message;
-  std::string hint = "";  // what to do about a known cause
+  std::string hint = "";  // advice for a known cause
   std::string code = "";  // its word in hints.yml, or the code of the check's finding
 };
 
@@ -26,12 +25,12 @@ struct StageOutcome {
   StageState state = StageState::kSucceeded;
   std::vector<Failure> failures;         // per target
   std::vector<Problem> problems;         // findings of `check`, with node names
-  std::vector<NodeChange> observations;  // facts, presence: true whatever became of the stage
-  std::string error;                     // about the run as a whole, when no target explains it
-  std::string code, hint;                // of that error
+  std::vector<NodeChange> observations;  // facts and presence, valid even if the stage failed
+  std::string error;                     // a failure of the whole run that no target explains
+  std::string code, hint;                // These belong to `error`.
 };
 
-// `output`: the end of the run's output, for runs that broke off. `hints` may be null.
+// `output` is the end of the run's output, which explains a run that crashed. `hints` may be null.
 StageOutcome evaluate(const StageStatus& stage, const fleet::Snapshot& fleet,
                       const ansible::RunResult& result, const run::RunState& run,
                       const std::string& output, Time now, const ansible::Hints* hints = nullptr);

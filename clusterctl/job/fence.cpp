@@ -17,8 +17,7 @@ void add_broken_runs(const Job& job, std::set<std::string>& runs) {
   }
 }
 
-// Stages whose playbook does not begin with the fence on its targets (availability.yml has it on
-// the manager that is asked).
+// Returns true if the playbook does not fence its targets. availability.yml fences the manager.
 bool without_fence(const plan::Stage& stage) {
   return stage.name == plan::stage_name::kObserve || stage.name == plan::stage_name::kShow ||
          stage.name == plan::stage_name::kForget || !stage.availability.empty();

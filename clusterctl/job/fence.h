@@ -1,6 +1,6 @@
-// The fence: before a run does anything on a node, it ends what broken runs left there (the remote
-// half of a killed task goes on). A node's record names the runs that need one until a run that had
-// the fence has ended well there. Any thread.
+// Tracks interrupted runs, so that the next run on a node first kills their leftover processes.
+// That step is called the fence. It is needed because the remote half of a killed task keeps
+// running. A node's record names such runs until a fenced run has succeeded there. Any thread.
 #pragma once
 
 #include <string>
@@ -12,13 +12,13 @@
 
 namespace clusterctl::job {
 
-// Runs whose processes may still be on the targets of this stage: those that the nodes' records
-// name, and broken ones of this job and of the one it continues. Newest first.
+// Returns the runs whose processes may still be on the stage's targets, newest first. They come
+// from the nodes' records, from this job and from the job that it continues.
 std::vector<std::string> fence_runs(const Context& context, const Job& job,
                                     const StageStatus& stage);
 
-// Notes on the observations of an ended stage which nodes need a fence for its run, and which had
-// theirs. `complete`: the run came to its final statistics.
+// Records in `outcome` which nodes now need a fence for this run, and which were fenced by it.
+// `complete` says that the run reached its final statistics.
 void note_fences(const StageStatus& stage, bool complete, StageOutcome& outcome);
 
 }  // namespace clusterctl::job

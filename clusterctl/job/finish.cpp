@@ -18,10 +18,10 @@ namespace {
 
 using plan::Kind;
 
-// What cannot be put back may be either; the same words say and find it.
+// Stored conditions are recognised by this prefix, so it must not be reworded.
 constexpr std::string_view kUnsureAvailability = "its availability may be ";
 
-// Nodes begin and end with their batch; those of a replacement each by its own half.
+// Returns true if nodes start and finish with their batch, or with their half of a replacement.
 bool is_rolling(const Job& job) {
   const auto& events = plan::kind_of(job.kind).events;
   return !job.work.parts.empty() || (events && events->by_batch);
@@ -37,12 +37,12 @@ class Finish {
     int bad = 0;
     for (NodeOutcome& n : job_.nodes) settle(n);
     const std::vector<UndoEntry> before = job_.undo_steps;
-    close_ledger(job_);
+    close_undo_steps(job_);
     for (const NodeOutcome& n : job_.nodes) {
       bad += n.state != OutcomeState::kSucceeded;
       if (!fleet_.nodes.count(n.node)) continue;
       changes.push_back(change_of(n));
-      add_ledger_marks(n, changes.back());
+      mark_failed_undo(n, changes.back());
       note_what_stayed(before, n, changes.back());
     }
     conclude(bad);
@@ -57,7 +57,7 @@ class Finish {
     if (!kind.events) return observed(n);
     if (!is_rolling(job_)) return done ? success(n, kind) : failure(n, kind);
     if (done && fleet_.nodes.at(n.node).status.lifecycle != plan::busy_state(kind))
-      return unchanged(n);  // its batch has said so
+      return unchanged(n);  // The end of its batch has recorded the success.
     if (done) return success(n, kind);
     return kind.events->by_batch ? rolling_failure(n, kind) : failure(n, kind);
   }
@@ -69,7 +69,7 @@ class Finish {
     return change;
   }
 
-  // A node without a verdict when the job ends: done if the job ran through, otherwise not reached.
+  // Decides the outcome of a node that has none yet when the job ends.
   void settle(NodeOutcome& n) const {
     const bool open = n.state == OutcomeState::kPending || n.state == OutcomeState::kRunning;
     if (open && job_.reason.empty()) {
@@ -92,7 +92,7 @@ class Finish {
 
   NodeChange success(const NodeOutcome& n, const Kind& kind) const {
     NodeChange change = unchanged(n);
-    // What somebody has taken into maintenance stays there, also when it was updated meanwhile.
+    // A node that an operator took into maintenance stays there after an update.
     const bool stays = kind.events->by_batch && fleet_.nodes.at(n.node).status.maintenance;
     if (!stays) change.event = kind.events->success;
     change.reach(fleet::Milestone::kWorkSucceeded);
@@ -102,11 +102,11 @@ class Finish {
     } else {
       change.applied = std::optional<fleet::Applied>();
       change.clear_services = true;
-      // A drain was about what it has carried: commissioned again, it shall get work.
+      // A drain ends with the membership: the node should get work after its next commission.
       change.wants_active = true;
       change.maintenance = std::optional<fleet::Maintenance>();
       change.reach(fleet::Milestone::kMaintenanceEnded);
-      // Removed through a survivor, never seen again: it must not be trusted when it comes back.
+      // The node was removed without being reached, so it must not be trusted if it returns.
       if (job_.request.force && !cleaned_itself(n.node)) {
         std::erase(change.clear_conditions, fleet::condition::kNotCleaned);
         change.set_condition(fleet::condition::kNotCleaned,
@@ -116,8 +116,7 @@ class Finish {
     return change;
   }
 
-  // The variables were changed after the node was converged: what it was converged with is known no
-  // more, so that it counts as drifted.
+  // Makes the node count as drifted if its variables changed after it was converged.
   void forget_if_changed(const std::string& id, fleet::Applied& applied) const {
     const auto with = job_.rendered.find(id);
     if (with == job_.rendered.end() ||
@@ -140,7 +139,7 @@ class Finish {
     if (!is_rolling(job_) || n.begun)
       change.event = n.touched ? kind.events->failure : kind.events->untouched;
     const bool clean = !n.touched || n.cleanup == "cleaned";
-    // Who was not reached, or was put in order after a cancel, has not failed.
+    // A node has not failed if the job never got to it, or cleaned it after a cancel.
     if (n.state == OutcomeState::kFailed || !clean)
       change.set_condition(fleet::condition::kFailed, n.message, job_.id, now_);
     if (!clean) change.set_condition(kind.events->mark, mark_reason(n), job_.id, now_);
@@ -154,33 +153,33 @@ class Finish {
     return change;
   }
 
-  // Still a member, whatever happened: nothing is cleaned.
+  // The node is still a member, so it is not cleaned.
   NodeChange rolling_failure(const NodeOutcome& n, const Kind& kind) const {
     NodeChange change = unchanged(n);
     if (n.begun)
       change.event = n.touched || n.was_out ? kind.events->failure : kind.events->untouched;
-    const bool bad = n.state == OutcomeState::kFailed || n.touched;  // else it was not reached
+    const bool bad = n.state == OutcomeState::kFailed || n.touched;
     if (bad) change.set_condition(fleet::condition::kFailed, n.message, job_.id, now_);
     if (bad && job_.reason == "interrupted")
       change.set_condition(fleet::condition::kInterrupted, job_.error, job_.id, now_);
-    // Another group is recorded only when it is true.
+    // The node keeps its old group, since it did not reach the new one.
     change.undo_spec = true;
-    // In between two roles it may carry what belongs to either.
+    // A node that is between two roles may carry parts of both.
     if (n.touched && job_.work.undo_stages.count(n.node) && n.cleanup != "put back")
       change.set_condition(fleet::condition::kDirty,
                            n.cleanup.rfind("failed: ", 0) == 0
                                ? "could not be put back: " + n.cleanup.substr(8)
-                               : "left between what it was and what was wanted",
+                               : "left halfway between its old and its new role",
                            job_.id, now_);
     return change;
   }
 
-  // drain, pause, activate: what is wanted and what was applied follow what was really done.
+  // After drain, pause and activate, both spec and `applied` follow what really happened.
   NodeChange scheduled(const NodeOutcome& n) const {
     NodeChange change = unchanged(n);
     const auto wanted = job_.work.changes.find(n.node);
     if (wanted == job_.work.changes.end()) return change;
-    const bool kept = n.cleanup == "kept";  // its scheduler has it, and it is wanted still
+    const bool kept = n.cleanup == "kept";  // The change stays, in the spec too.
     if (n.state == OutcomeState::kSucceeded || kept)
       change.applied_availability = wanted->second.availability;
     if (n.state != OutcomeState::kSucceeded) {
@@ -194,7 +193,7 @@ class Finish {
     return change;
   }
 
-  void add_ledger_marks(const NodeOutcome& n, NodeChange& change) const {
+  void mark_failed_undo(const NodeOutcome& n, NodeChange& change) const {
     for (const UndoEntry& e : job_.undo_steps) {
       if (e.node != n.node || e.state != UndoState::kFailed) continue;
       const std::string way =
@@ -204,7 +203,7 @@ class Finish {
                             e.from == "active" ? "activate" : e.from, n.name);
       change.set_condition(
           fleet::condition::kNeedsVerification,
-          fmt::format("{}{} still and could not be put back to {}: {}",
+          fmt::format("{}{} and could not be restored to {}: {}",
                       e.what == "availability" ? std::string(kUnsureAvailability)
                                                : fmt::format("its {} may be ", e.what),
                       e.to, e.from, way),
@@ -212,7 +211,7 @@ class Finish {
     }
   }
 
-  // What was made and could not be put back is what the scheduler has.
+  // Records an availability as applied if it was set and could not be undone.
   void note_what_stayed(const std::vector<UndoEntry>& before, const NodeOutcome& n,
                         NodeChange& change) const {
     for (size_t i = 0; i < before.size(); ++i) {
@@ -226,7 +225,8 @@ class Finish {
 
   static std::string mark_reason(const NodeOutcome& n) {
     if (n.cleanup.empty()) return "not cleaned after: " + n.message;
-    return n.cleanup == "kept" ? "left as it failed, on request" : "cleanup " + n.cleanup;
+    return n.cleanup == "kept" ? "not cleaned because of --keep-on-failure"
+                               : "cleanup " + n.cleanup;
   }
 
   NodeChange observed(const NodeOutcome& n) const {
@@ -235,7 +235,7 @@ class Finish {
     if (!plan::kind_of(job_.kind).judges || !commissioned) return change;
     if (n.state == OutcomeState::kSucceeded) {
       change.reach(fleet::Milestone::kVerified);
-      // One that failed in an update stays out of service until an update has ended well.
+      // A node that failed an update stays out of service until an update succeeds.
       if (fleet_.nodes.at(n.node).status.lifecycle != fleet::Lifecycle::kMaintenance) {
         change.reach(fleet::Milestone::kProvenInService);
       }
@@ -258,10 +258,11 @@ class Finish {
     } else {
       job_.state = State::kSucceeded;
     }
-    if (is_rolling(job_) && job_.state != State::kSucceeded) job_.error += " (" + tally(job_) + ")";
+    if (is_rolling(job_) && job_.state != State::kSucceeded)
+      job_.error += " (" + outcome_counts(job_) + ")";
   }
 
-  // One line for all of its nodes, and what to do about the first reason.
+  // Sets one error line for all nodes, and the hint for the first cause.
   void say_why() {
     const auto groups = group_causes(job_, &fleet_);
     if (job_.error.empty()) job_.error = cause_summary(groups);
@@ -271,7 +272,7 @@ class Finish {
   }
 
   Job& job_;
-  const plan::Plan plan_;  // of the job; made once, since it is as large as the job
+  const plan::Plan plan_;  // It is built once because it is as large as the job.
   const fleet::Snapshot& fleet_;
   const catalog::Catalog& catalog_;
   Time now_;
@@ -303,7 +304,8 @@ void note_replaced(const Job& job, const fleet::Snapshot& fleet, std::vector<Nod
     change = changes.end() - 1;
   }
   change->successor = heir.id;
-  change->set_condition(fleet::condition::kReplaced, heir.name + " has its place", job.id, Time{});
+  change->set_condition(fleet::condition::kReplaced, heir.name + " has taken its place", job.id,
+                        Time{});
 }
 
 std::vector<NodeChange> finish_job(Job& job, const fleet::Snapshot& fleet,

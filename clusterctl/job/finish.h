@@ -1,4 +1,5 @@
-// What the end of a job means for its nodes. Pure; any thread.
+// Computes a job's final state and the resulting changes to its nodes.
+// Pure; any thread.
 #pragma once
 
 #include <vector>
@@ -10,15 +11,15 @@
 
 namespace clusterctl::job {
 
-// What becomes of nodes of `job` for which this kind of work has reached its aim.
+// Returns the changes for nodes that have succeeded before the end of the job.
 std::vector<NodeChange> nodes_done(Job& job, const std::vector<const NodeOutcome*>& nodes,
                                    const fleet::Snapshot& fleet, const catalog::Catalog& catalog);
 
-// When the new node of a replacement is done, the old one has given up its place, whatever becomes
-// of it: it does not do so a second time, and work that breaks off now is gone on with from there.
+// Marks the old node of a replacement as Replaced as soon as the new one has succeeded. It can then
+// not be replaced twice, and a resume starts from this point.
 void note_replaced(const Job& job, const fleet::Snapshot& fleet, std::vector<NodeChange>& changes);
 
-// Sets the job's final state and proposes what becomes of its nodes.
+// Sets the job's final state and returns the changes to its nodes.
 std::vector<NodeChange> finish_job(Job& job, const fleet::Snapshot& fleet,
                                    const catalog::Catalog& catalog, Time now);
 

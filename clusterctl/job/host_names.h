@@ -1,5 +1,5 @@
-// The warning about machines that a job renames, once `check` has seen what they are called. Pure;
-// any thread.
+// Warns about machines whose host name a job will change.
+// Pure; any thread.
 #pragma once
 
 #include "catalog/catalog.h"
@@ -8,8 +8,8 @@
 
 namespace clusterctl::job {
 
-// After the stage `check`: replaces the warning of the plan, which knows only machines that had
-// been looked at before. `fleet` holds what the check has found.
+// Replaces the plan's warning after the stage `check`, since the plan only knew the host names from
+// earlier checks. `fleet` must hold the results of this check.
 void renew_rename_warning(Job& job, const StageStatus& stage, const fleet::Snapshot& fleet,
                           const catalog::Catalog& catalog);
 

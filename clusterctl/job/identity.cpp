@@ -2,7 +2,7 @@
 
 #include "fleet/recognize.h"
 #include "job/locks.h"
-#include "job/majority.h"
+#include "job/quorum_guard.h"
 #include "plan/kinds.h"
 
 namespace clusterctl::job {
@@ -10,7 +10,7 @@ namespace clusterctl::job {
 std::optional<Problem> leave_out_doubtful(Job& job, const StageStatus& stage,
                                           const fleet::Snapshot& fleet) {
   const plan::Kind& kind = plan::kind_of(job.kind);
-  if (kind.looks || urgent(job) || only_looks(stage.def) || stage.undoes()) return std::nullopt;
+  if (kind.looks || urgent(job) || is_read_only(stage.def) || stage.undoes()) return std::nullopt;
   std::optional<Problem> stop;
   for (const std::string& id : stage.def.nodes) {
     NodeOutcome* n = job.outcome(id);

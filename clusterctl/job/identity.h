@@ -1,5 +1,5 @@
-// Nodes of a running job whose identity came into doubt: by what its own check has seen, or by what
-// a monitor has reported meanwhile. Pure, any thread.
+// Keeps a running job from changing nodes whose identity has come into doubt.
+// The doubt comes from the job's own check or from a monitor. Pure; any thread.
 #pragma once
 
 #include <optional>
@@ -9,8 +9,8 @@
 
 namespace clusterctl::job {
 
-// Before a stage that changes something: marks those of its nodes as failed, so that it leaves them
-// out. The reason why the whole job has to stop, when a manager of a commission is among them.
+// Marks such nodes as failed before a stage changes them. If one of them is a manager that is being
+// commissioned, returns the reason to stop the whole job.
 std::optional<Problem> leave_out_doubtful(Job& job, const StageStatus& stage,
                                           const fleet::Snapshot& fleet);
 

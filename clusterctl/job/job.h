@@ -1,5 +1,5 @@
-// The job record: one piece of work on nodes, its stages and its outcome per node. Plain values;
-// JSON in job_json.h. A job holds everything a restarted daemon needs to go on with it.
+// The job record: one piece of work, its stages and its outcome for each node.
+// It holds all that a restarted daemon needs to continue. Plain values; JSON is in job_json.h.
 #pragma once
 
 #include <cstdint>
@@ -46,28 +46,28 @@ struct StageStatus {
   std::string run;                 // run id; empty: not prepared yet
   std::vector<std::string> nodes;  // ids of the targets the run was really given
   StageState state = StageState::kPending;
-  bool added_to_undo =
-      false;  // added after the planned ones: puts failed nodes in order, cannot be cancelled
-  std::vector<std::string> fences;  // broken runs whose processes this run ends first
+  // The stage was added after the planned ones to repair failed nodes.
+  bool added_to_undo = false;
+  std::vector<std::string> fences;  // interrupted runs whose processes this run kills first
   std::optional<Time> started, ended;
 
-  // It puts things in order: neither a cancel, a pause nor a time limit stops it.
+  // A stage that undoes changes is not stopped by a cancel, a pause or a timeout.
   bool undoes() const { return added_to_undo || def.restores; }
 };
 
 enum class OutcomeState { kPending, kRunning, kSucceeded, kFailed, kCancelled, kUntouched };
 std::string_view to_word(OutcomeState s);
 
-// What became of one node in this job.
+// The result of the job for one node.
 struct NodeOutcome {
   std::string node;  // id
   std::string name;
   OutcomeState state = OutcomeState::kPending;
-  bool touched = false;     // a converging or cleaning task was begun there
-  bool begun = false;       // rolling work: its batch has begun, the node is in Maintenance for it
-  uint64_t generation = 0;  // of the node when the job ended: a resume builds on what it was then
-  bool was_out = false;     // it was in Maintenance before: untouched, it is no better than that
-  std::string stage;        // where it failed
+  bool touched = false;     // A converging or cleaning task has started on the node.
+  bool begun = false;       // Its batch has started, so the node is in Maintenance.
+  uint64_t generation = 0;  // the node's generation at the end; a resume compares it
+  bool was_out = false;     // The node was in Maintenance before this job.
+  std::string stage;        // the stage in which it failed
   std::string service;
   std::string task;
   std::string message;  // the module's own message, one line
@@ -75,45 +75,43 @@ struct NodeOutcome {
   std::string code;     // known cause: its word in hints.yml, or the code of the check's finding
   std::string cleanup;  // after a failure: "", "cleaned", "failed: <message>", "kept"
 };
-// Stopped halfway is no better than failed.
+// A node that was cancelled halfway counts as failed.
 inline bool has_failed(const NodeOutcome& n) {
   return n.state == OutcomeState::kFailed || n.state == OutcomeState::kCancelled;
 }
 
-// A pause that was asked for, and what became of it. A job stops at the next gate between stages.
+// The state of a pause. A job pauses before its next stage or batch.
 struct Pause {
   bool requested = false;
-  std::optional<Time> since;         // the job stands still since then
-  std::chrono::milliseconds sum{0};  // of earlier pauses: not counted as time of the job
+  std::optional<Time> since;         // start of the current pause
+  std::chrono::milliseconds sum{0};  // length of earlier pauses, which timeouts ignore
 };
 
-// A time limit that was passed: the job is ended for it, at a task, then at once.
+// An exceeded time limit. The run is asked to stop at its next task, and is killed later.
 struct Overrun {
-  std::string reason;      // "timeout", "silence_timeout"; empty: none, or it was cancelled before
+  std::string reason;      // "timeout", "silence_timeout", "nodes_gone"; empty after a cancel
   std::string error;       // one line
-  std::optional<Time> at;  // empty: none was passed
+  std::optional<Time> at;  // empty while no limit is exceeded
 };
 
-// How a job that ended badly is gone on with (job/continue.h).
+// The links between a failed job and the jobs that resume or retry it (job/continue.h).
 struct Continuation {
-  std::string continues;        // the job this one goes on from
-  std::string continued_by;     // the last job that went on from this one
-  std::set<std::string> taken;  // ids of the nodes with which jobs have gone on from this one
-  std::map<std::string, std::vector<std::string>>
-      passed;                  // node id -> planned stages that it has behind it
-  bool keeps_secrets = false;  // values of its secret variables are still stored
-  bool secrets_gone = false;   // they were, and are no longer: it cannot be gone on with
+  std::string continues;        // the job that this one continues
+  std::string continued_by;     // the latest job that continues this one
+  std::set<std::string> taken;  // ids of the nodes that later jobs have taken over
+  std::map<std::string, std::vector<std::string>> passed;  // node id -> stages that it has passed
+  bool keeps_secrets = false;  // The values of its secret variables are still stored.
+  bool secrets_gone = false;   // They have expired, so the job cannot be continued.
   std::string order;           // the first job of the chain; empty: this one
 };
 
-// One change of a node's state in the scheduler, written down before the run that makes it. What is
-// open when the job does not reach its aim for that node is put back by a closing stage.
+// The state of one change that may have to be undone (job/undo.h).
 enum class UndoState {
-  kRecorded,  // the run that makes the change may have begun
-  kDone,      // made; open as long as the job may still fail
-  kUndone,    // put back
-  kKept,      // left as it is: it was the aim, or the evidence is kept
-  kFailed     // could not be put back
+  kRecorded,  // The run that makes the change may have started.
+  kDone,      // The change is made, and the job may still fail.
+  kUndone,    // The old value is restored.
+  kKept,      // The change stays: it was the aim, or keep_on_failure is set.
+  kFailed     // The old value could not be restored.
 };
 constexpr bool is_open(UndoState s) {
   return s == UndoState::kRecorded || s == UndoState::kDone;
@@ -123,22 +121,22 @@ std::string_view to_word(UndoState s);
 struct UndoEntry {
   std::string node;      // id
   std::string what;      // "availability", "handover"
-  std::string from, to;  // words of that matter
+  std::string from, to;  // the old and the new value
   UndoState state = UndoState::kRecorded;
 };
 
-// A step of a plan that was applied (docs/apply.md).
+// The place of a job in an applied fleet plan (docs/apply.md).
 struct Chain {
   std::string plan;      // its id
   std::string after;     // the job that has to succeed first; empty: none
-  bool removes = false;  // nodes that end well leave the fleet with it
+  bool removes = false;  // Nodes that succeed are removed from the fleet.
 };
 
 struct Job {
   std::string id;
-  std::string kind;       // "commission", "decommission", "check", "verify", …
+  std::string kind;       // a row of plan/kinds.cpp
   std::string title;      // "commission 3 nodes as service-master"; never a variable's value
-  std::string initiator;  // who asked: "uid:0", "token"
+  std::string initiator;  // the caller: "uid:0", "token"
   State state = State::kQueued;
   bool cancel_requested = false;
   bool cancel_now = false;
@@ -146,8 +144,7 @@ struct Job {
   Overrun overrun;
   Continuation continuation;
   Chain chain;
-  std::string reason;  // stable word of the failure: "quorum_lost", "node_failed", "check_failed",
-                       // "interrupted" …
+  std::string reason;  // stable code of the failure, e.g. "quorum_lost"
   std::string error;   // one line: node, service, task, the module's message
   std::string hint;
   plan::Request request;  // as accepted; secrets as references
@@ -157,8 +154,8 @@ struct Job {
   // The spec values that work.changes replaced, by node id.
   std::map<std::string, plan::SpecChange> undo_specs;
   std::vector<UndoEntry> undo_steps;  // oldest first (undo.h)
-  // Fingerprint of what each node was converged with (plan/drift.h), by node id: the variables may
-  // be changed while the job runs.
+  // The fingerprint (plan/drift.h) of the variables that each node was converged with, by node id.
+  // Variables may change while the job runs.
   std::map<std::string, std::string> rendered;
   std::vector<Problem> problems;  // findings of the check stage, per node
   std::vector<Problem> warnings;
@@ -168,7 +165,7 @@ struct Job {
 
   NodeOutcome* outcome(std::string_view node_id);
   const NodeOutcome* outcome(std::string_view node_id) const;
-  // The kind of work that this node goes through.
+  // Returns the kind of work that this node goes through.
   const std::string& part_of(const std::string& node_id) const;
   // Replaces the job's stages and work by those of the plan. All stages are then pending.
   void take_plan(const plan::Plan& plan);

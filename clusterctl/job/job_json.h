@@ -1,5 +1,5 @@
-// Job records as JSON: the REST view (docs/rest.md) and the full one for the store. Pure, any
-// thread.
+// Converts jobs to JSON for the REST API, and to and from the record in the store.
+// Pure; any thread.
 #pragma once
 
 #include <optional>
@@ -11,7 +11,7 @@
 
 namespace clusterctl::job {
 
-// `waiting`: what a queued job waits for. Node ids become names where the fleet still knows them.
+// `waiting` says why a queued job waits. Nodes are shown by name if the name is still known.
 Json to_json(const Job& job, const fleet::Snapshot& fleet,
              const std::optional<Conflict>& waiting = std::nullopt);
 

@@ -1,5 +1,4 @@
-// The full record of a job, as the store keeps it. Reading is strict: a record that does not decode
-// is damage, not a default.
+// Encodes and decodes the stored record of a job. A record that does not decode is damaged.
 #include <array>
 
 #include "base/time.h"
@@ -69,8 +68,7 @@ std::map<std::string, plan::SpecChange> changes_from(const Json& j) {
   return out;
 }
 
-// Nodes of one group have the same services: kept once per distinct list, so that large jobs stay
-// small.
+// Stores each distinct list of services once, so that large jobs stay small.
 Json services_json(const std::map<std::string, std::vector<std::string>>& services) {
   std::map<std::vector<std::string>, std::vector<std::string>> groups;
   for (const auto& [id, list] : services) groups[list].push_back(id);
@@ -249,13 +247,13 @@ void control_from(const Json& j, Job& job) {
       c.value("order", "")};
 }
 
-Json ledger_json(const std::vector<UndoEntry>& ledger) {
+Json undo_steps_json(const std::vector<UndoEntry>& ledger) {
   Json out = Json::array();
   for (const UndoEntry& e : ledger) out.push_back({e.node, e.what, e.from, e.to, to_word(e.state)});
   return out;
 }
 
-std::vector<UndoEntry> ledger_from(const Json& j) {
+std::vector<UndoEntry> undo_steps_from(const Json& j) {
   std::vector<UndoEntry> out;
   for (const Json& e : j)
     out.push_back({e.at(0), e.at(1), e.at(2), e.at(3), from_word(e.at(4), UndoState::kFailed)});
@@ -284,7 +282,7 @@ Job decode(const Json& j) {
   for (const NodeOutcome& n : job.nodes) job.work.roles.emplace(n.node, fleet::Role::kWorker);
   job.work.changes = changes_from(j.at("changes"));
   job.undo_specs = changes_from(j.at("undo"));
-  job.undo_steps = ledger_from(j.value("ledger", Json::array()));
+  job.undo_steps = undo_steps_from(j.value("ledger", Json::array()));
   job.rendered = j.value("rendered", std::map<std::string, std::string>());
   if (!j.at("cleanup").is_null()) job.work.undo_cleanup = def_from(j.at("cleanup"));
   const Json put_back = j.value("put_back", Json::object());
@@ -320,7 +318,7 @@ Json to_record(const Job& job) {
          {"request", plan::to_json(job.request)},
          {"changes", changes_json(job.work.changes)},
          {"undo", changes_json(job.undo_specs)},
-         {"ledger", ledger_json(job.undo_steps)},
+         {"ledger", undo_steps_json(job.undo_steps)},
          {"rendered", job.rendered},
          {"cleanup", job.work.undo_cleanup ? def_json(*job.work.undo_cleanup) : Json()},
          {"problems", problem_rows(job.problems)},

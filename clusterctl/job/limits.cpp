@@ -10,8 +10,7 @@
 namespace clusterctl::job {
 namespace {
 
-// The nodes without which the run of a stage can do nothing: its targets, or the manager through
-// which it works.
+// Returns the nodes that the run needs: its targets, or the manager through which it works.
 std::vector<const fleet::Node*> partners(const StageStatus& stage, const fleet::Snapshot& fleet) {
   const bool through_manager =
       !stage.def.availability.empty() || stage.def.name == plan::stage_name::kForget;
@@ -73,7 +72,7 @@ std::optional<Overrun> overrun(const Job& job, Time now, std::optional<Time> las
   const bool undoing = std::any_of(job.stages.begin(), job.stages.end(),
                                    [](const StageStatus& s) { return s.added_to_undo; });
   if (undoing) return std::nullopt;
-  // Who has asked for the end gets it, with the same patience.
+  // A cancelled job is stopped at the same limit, but it ends as cancelled.
   const auto word = [&](std::string reason) { return job.cancel_requested ? "" : reason; };
   const StageStatus* stage = limited_stage(job);
   const std::string where = stage ? " in stage " + stage->def.name : "";
@@ -88,7 +87,7 @@ std::optional<Overrun> overrun(const Job& job, Time now, std::optional<Time> las
   if (!limit || !stage || !stage->started) return std::nullopt;
   if (now - std::max(*stage->started, last_output.value_or(Time{})) < *limit) return std::nullopt;
   return Overrun{word("silence_timeout"),
-                 fmt::format("no sign of life for {}{}: stopped by its silence timeout",
+                 fmt::format("no output for {}{}: stopped by its silence timeout",
                              format_duration(*limit), where),
                  now};
 }

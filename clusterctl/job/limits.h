@@ -1,5 +1,5 @@
-// When a running job is ended for taking too long: by its own limits (`timeout`, `silence_timeout`;
-// off unless asked for), and when its nodes are gone. Pure: the time is an argument. Any thread.
+// Decides when a running job has timed out or has lost all of its nodes.
+// `timeout` and `silence_timeout` apply only if the request sets them. Pure; any thread.
 #pragma once
 
 #include <optional>
@@ -10,29 +10,28 @@
 
 namespace clusterctl::job {
 
-// Between the request to end at the next task and the end at once.
+// A run that was asked to stop at its next task is killed after this time.
 constexpr std::chrono::seconds kOverrunGrace{30};
 
-// The stage that a limit can end: begun, not ended, not closing. nullptr: none.
+// Returns the current stage if a timeout may stop it, or nullptr.
 const StageStatus* limited_stage(const Job& job);
 
-// The limit that a running job has passed by now, if any. `last_output`: when its present run last
-// gave a sign of life. Pauses do not count. Stages that put nodes in order are never ended for it.
-// One that somebody has cancelled before is ended for it as well, and stays cancelled: no reason.
+// Returns the limit that the job has exceeded, if any. `last_output` is when its run last wrote
+// something. Pauses do not count, and undo stages never time out. A job that was cancelled earlier
+// is stopped too, but gets no reason and so ends as cancelled.
 std::optional<Overrun> overrun(const Job& job, Time now, std::optional<Time> last_output);
 
-// A run is of no use any more when for so long nobody it works with has answered, and it was
-// silent.
+// A run is stopped when it has been silent and none of its nodes has answered for this long.
 constexpr std::chrono::minutes kGoneWait{10};
 
-// The stage whose run has been begun and has not ended; nullptr: none.
+// Returns the stage whose run is in progress, or nullptr.
 const StageStatus* running_stage(const Job& job);
 
-// Nobody whom the run of `stage` works with has answered for kGoneWait. Never true of a reboot,
-// which has a limit of its own.
+// Returns true if no node that the run needs has answered for kGoneWait. It is never true for a
+// reboot, which has its own limit.
 bool is_deserted(const StageStatus& stage, const fleet::Snapshot& fleet, Time now);
 
-// Ends a job for that, with the nodes named; also one that somebody has cancelled before.
+// Returns the reason to stop such a job, even if it has been cancelled already.
 std::optional<Overrun> deserted(const Job& job, const fleet::Snapshot& fleet, Time now,
                                 std::optional<Time> last_output);
 

@@ -10,11 +10,11 @@
 namespace clusterctl::job {
 namespace {
 
-// The nodes that runs of this job touch or read without being its targets.
+// Returns the nodes that the job uses although they are not its targets.
 std::set<std::string> helpers(const Job& job) {
   std::set<std::string> out;
   for (const StageStatus& stage : job.stages) {
-    // What is removed for good is told to one survivor; the other managers are only data.
+    // Removing a dead machine contacts one survivor. The other managers are only data.
     if (!urgent(job)) out.insert(stage.def.peers.begin(), stage.def.peers.end());
     out.insert(stage.def.nodes.begin(), stage.def.nodes.end());
   }
@@ -22,14 +22,14 @@ std::set<std::string> helpers(const Job& job) {
   return out;
 }
 
-// What a job does with a node, and which two of these do not go together.
+// These are the ways in which a job uses a node, and the pairs that exclude each other.
 enum Use { kHelps, kLooks, kSchedules, kChanges, kUses };
 constexpr bool kClash[kUses][kUses] = {
     // helps  looks  schedules  changes
     {false, false, false, true},  // helps: a run reads it or delegates to it
     {false, false, true, true},   // looks: check, verify
-    {false, true, true, true},  // schedules: its availability does not hinder what goes through it
-    {true, true, true, true},   // changes
+    {false, true, true, true},    // schedules: a drained node can still be a delegate
+    {true, true, true, true},     // changes
 };
 
 Use use_of_target(const Job& job) {
@@ -37,7 +37,7 @@ Use use_of_target(const Job& job) {
   return plan::kind_of(job.kind).sets ? kSchedules : kChanges;
 }
 
-// Who holds what. The first to claim a lock is the one that is named.
+// Maps each lock to the first job that claimed it.
 class Table {
  public:
   void claim(const Job& job) {
@@ -49,7 +49,7 @@ class Table {
 
   std::optional<Conflict> check(const Job& job) const {
     const Use use = use_of_target(job);
-    // The removal of what is gone for good waits for nobody who only looks or goes through it.
+    // Removing a dead machine does not wait for jobs that only read it or delegate to it.
     const Use least = urgent(job) ? kSchedules : kHelps;
     for (const NodeOutcome& n : job.nodes) {
       if (const Job* h = holder(n.node, use, least)) return Conflict{h->id, n.node, "node"};
@@ -106,7 +106,7 @@ std::vector<std::optional<Conflict>> conflicts(const std::vector<const Job*>& jo
     const auto before = std::find_if(jobs.begin(), jobs.end(), [&](const Job* j) {
       return !jobs[i]->chain.after.empty() && j->id == jobs[i]->chain.after;
     });
-    if (before != jobs.end()) {  // it holds nothing yet: others may go first
+    if (before != jobs.end()) {  // It claims no locks yet, so other jobs may go first.
       out[i] = Conflict{(*before)->id, "", "plan"};
       continue;
     }

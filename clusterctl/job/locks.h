@@ -1,6 +1,6 @@
-// Which jobs may run side by side. Locks are derived from the jobs that have not ended, never
-// stored: exclusive on targets, shared on the managers a run delegates to and on the targets of
-// work that only looks. Pure; any thread.
+// Decides which jobs may run at the same time.
+// Locks are derived from the unfinished jobs and are never stored. They are exclusive on targets,
+// and shared on delegates and on the targets of read-only work. Pure; any thread.
 #pragma once
 
 #include <optional>
@@ -11,28 +11,26 @@
 
 namespace clusterctl::job {
 
-// What a job waits for.
+// The reason why a job waits.
 struct Conflict {
-  std::string job;     // the holder; empty: no job in particular
-  std::string node;    // id of the node that both want; empty: none
-  std::string reason;  // "node"; "managers": both disrupt managers; "parallel_runs": all places
-                       // taken; "plan": it is the step after that job
+  std::string job;     // the job that holds the lock, if there is one
+  std::string node;    // id of the node that both jobs need, if there is one
+  std::string reason;  // "node", "managers" (both jobs disrupt managers), "parallel_runs" (no free
+                       // slot) or "plan" (that job is the previous step)
 };
 
-// Work that only looks.
 bool read_only(const Job& job);
 
-// True for kinds that change or restart cluster members and of which only one may touch managers at
-// a time.
+// Returns true if the job changes or restarts a manager. Only one such job runs at a time.
 bool disrupts_managers(const Job& job);
 
-// The removal of machines that are off for good. It contacts nothing but survivors, so it waits
-// only for work that goes on at the same nodes or on managers: not for jobs that are queued, not
-// for jobs that merely know the dead machine as a manager, and not for a free place.
+// Returns true for the removal of machines that are permanently off. Such a job contacts only
+// survivors, so it waits only for running work on the same nodes or on managers. It does not wait
+// for queued jobs, for jobs that list the dead machine as a peer, or for a free slot.
 bool urgent(const Job& job);
 
-// For each of `jobs` (all that have not ended, oldest first) what stands in its way: jobs that run
-// or are paused, and waiting ones that came earlier (fairness). Nothing for those that have begun.
+// Returns for each queued job the running, paused or earlier queued job that blocks it. `jobs`
+// holds all unfinished jobs, oldest first.
 std::vector<std::optional<Conflict>> conflicts(const std::vector<const Job*>& jobs);
 
 }  // namespace clusterctl::job

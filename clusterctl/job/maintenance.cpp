@@ -15,8 +15,8 @@ bool began_it(const Job& job, const fleet::Node& node) {
   return node.status.maintenance && node.status.maintenance->job == job.id;
 }
 
-// Verified after its reboot: what broke off then was only the way back, which is gone to its end.
-bool seen_in_order(const Job& job, const NodeOutcome& n) {
+// Returns true if the node was verified after its reboot. Its return is then completed.
+bool was_verified(const Job& job, const NodeOutcome& n) {
   return std::any_of(job.stages.begin(), job.stages.end(), [&](const StageStatus& s) {
     const bool ran = s.state == StageState::kSucceeded || s.state == StageState::kFailed;
     return s.def.name == plan::stage_name::kVerify && ran && n.stage != plan::stage_name::kVerify &&
@@ -30,14 +30,14 @@ void over(NodeChange& change) {
 }
 
 void add_marks(const Job& job, const NodeOutcome& n, NodeChange& change, Time now) {
-  // Who was not reached, or was put back after a cancel, has not failed.
+  // A node has not failed if the job never got to it, or restored it after a cancel.
   if (n.state != OutcomeState::kFailed && !n.touched) return;
   change.set_condition(fleet::condition::kFailed, n.message, job.id, now);
   if (job.reason == "interrupted")
     change.set_condition(fleet::condition::kInterrupted, job.error, job.id, now);
 }
 
-// It never left, or was put back: as it was before the job.
+// Gives the node the state that it had before the job.
 void back_to_before(const Job& job, const NodeOutcome& n, const fleet::Node& node,
                     NodeChange& change) {
   if (!n.begun) return;
@@ -59,12 +59,12 @@ void returned(const fleet::Node& node, NodeChange& change) {
 
 void rebooted(const Job& job, const NodeOutcome& n, const fleet::Node& node, NodeChange& change) {
   const auto& stay = node.status.maintenance;
-  if (stay && !plan::is_for_reboot(*stay)) {  // somebody works there: it stays
+  if (stay && !plan::is_for_reboot(*stay)) {  // An operator's maintenance continues.
     change.reach(fleet::Milestone::kVerified);
     return;
   }
-  if (!stay && node.status.lifecycle != fleet::Lifecycle::kMaintenance) return;  // said before
-  if (n.was_out && began_it(job, node)) {  // it was out for another reason, and still is
+  if (!stay && node.status.lifecycle != fleet::Lifecycle::kMaintenance) return;  // already back
+  if (n.was_out && began_it(job, node)) {  // It stays out of service for its earlier reason.
     change.applied_availability = plan::availability_before(node);
     over(change);
     return;
@@ -74,7 +74,7 @@ void rebooted(const Job& job, const NodeOutcome& n, const fleet::Node& node, Nod
 
 void not_rebooted(const Job& job, const NodeOutcome& n, const fleet::Node& node,
                   NodeChange& change) {
-  if (!keeps_out(job, n)) return back_to_before(job, n, node, change);
+  if (!stays_in_maintenance(job, n)) return back_to_before(job, n, node, change);
   change.event = Event::kMaintenanceFailed;
   const bool theirs = node.status.maintenance && !plan::is_for_reboot(*node.status.maintenance);
   if (!theirs) change.applied_availability = fleet::Availability::kDrain;
@@ -97,8 +97,8 @@ fleet::Maintenance begin_maintenance(const Job& job, const fleet::Node& node, Ti
   } else if (!enters) {
     return out;  // a reboot in the middle of a maintenance
   }
-  // Entering again changes what is said now, and keeps the rest. What a failed reboot has left,
-  // somebody takes over as his own.
+  // Entering again changes only the fields that the request sets. Entering after a failed reboot
+  // takes that record over.
   const bool again = node.status.maintenance && out.kind == job.kind;
   if (enters) out.kind = job.kind;
   if (!again || !job.request.reason.empty()) out.reason = job.request.reason;
@@ -109,13 +109,13 @@ fleet::Maintenance begin_maintenance(const Job& job, const fleet::Node& node, Ti
   return out;
 }
 
-bool stands_aside(const Job& job, const fleet::Node& node) {
+bool has_handed_over(const Job& job, const fleet::Node& node) {
   return node.status.maintenance && !began_it(job, node);
 }
 
-bool keeps_out(const Job& job, const NodeOutcome& n) {
+bool stays_in_maintenance(const Job& job, const NodeOutcome& n) {
   return plan::kind_of(job.kind).stay == Stay::kReboot && n.touched &&
-         n.state != OutcomeState::kSucceeded && !seen_in_order(job, n);
+         n.state != OutcomeState::kSucceeded && !was_verified(job, n);
 }
 
 NodeChange maintenance_change(const Job& job, const NodeOutcome& n, const fleet::Node& node,

@@ -1,5 +1,5 @@
-// Stays out of service: maintenance-enter, maintenance-exit, reboot. What the beginning and the end
-// of such a job mean for a node's record. Pure; any thread.
+// Computes the changes to a node's record when a maintenance or a reboot starts and ends.
+// Pure; any thread.
 #pragma once
 
 #include "fleet/snapshot.h"
@@ -10,19 +10,18 @@ namespace clusterctl::job {
 
 bool is_maintenance(const Job& job);
 
-// The record of the stay, as the batch of this node begins: what was there before is kept, so that
-// the way back leads to what the node had before the first of them.
+// Returns the maintenance record for the start of the node's batch. An existing record keeps its
+// old availability, so that the node finally gets back the one that it had at first.
 fleet::Maintenance begin_maintenance(const Job& job, const fleet::Node& node, Time now);
 
-// What of the node's side of a handover holds: true when its services were sent away by an earlier
-// job than this one.
-bool stands_aside(const Job& job, const fleet::Node& node);
+// Returns true if an earlier job has handed the node's services over to other nodes.
+bool has_handed_over(const Job& job, const fleet::Node& node);
 
-// A node that may have been rebooted and was not seen in order afterwards stays out of service,
-// with its record: nothing is put back.
-bool keeps_out(const Job& job, const NodeOutcome& n);
+// Returns true if the node may have rebooted and was not verified afterwards. It then stays in
+// maintenance, and nothing is undone.
+bool stays_in_maintenance(const Job& job, const NodeOutcome& n);
 
-// What becomes of a node of such a job; only for outcomes that are final.
+// Returns the change for a node whose outcome is final.
 NodeChange maintenance_change(const Job& job, const NodeOutcome& n, const fleet::Node& node,
                               Time now);
 

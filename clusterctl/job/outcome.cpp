@@ -19,21 +19,21 @@ void mark_failed(NodeOutcome& n, const StageStatus& stage, const Failure& failur
   n.code = failure.code;
 }
 
-StageStatus closing_stage(plan::Stage def) {
+StageStatus as_undo_stage(plan::Stage def) {
   StageStatus out;
   out.added_to_undo = true;
   out.def = std::move(def);
   return out;
 }
 
-// A node whose role or services were being changed becomes again what it was.
-std::vector<StageStatus> put_back_stages(const Job& job, const std::vector<std::string>& broken) {
+// Returns the stages that restore the old role and services of these nodes.
+std::vector<StageStatus> role_undo_stages(const Job& job, const std::vector<std::string>& broken) {
   std::vector<StageStatus> out;
   if (job.request.keep_on_failure) return out;
   for (const std::string& id : broken) {
     const auto back = job.work.undo_stages.find(id);
     if (back == job.work.undo_stages.end()) continue;
-    for (const plan::Stage& def : back->second) out.push_back(closing_stage(def));
+    for (const plan::Stage& def : back->second) out.push_back(as_undo_stage(def));
   }
   return out;
 }
@@ -43,10 +43,10 @@ std::vector<StageStatus> put_back_stages(const Job& job, const std::vector<std::
 void record_outcome(Job& job, const StageStatus& stage, const StageOutcome& outcome,
                     const std::vector<std::string>& touched) {
   job.problems.insert(job.problems.end(), outcome.problems.begin(), outcome.problems.end());
-  // It looks only: an unreachable member is an observation, not a failure of the job.
+  // An unreachable member is a result of an observation, not a failure of the job.
   if (stage.def.name == plan::stage_name::kObserve) return;
   const bool undoing = stage.added_to_undo;
-  if (undoing && stage.def.restores) return;  // the ledger tells what became of it
+  if (undoing && stage.def.restores) return;  // Job::undo_steps holds its result.
   const bool cancelled = outcome.state == StageState::kCancelled;
   for (const std::string& id : touched) {
     if (NodeOutcome* n = job.outcome(id)) n->touched = true;
@@ -62,7 +62,7 @@ void record_outcome(Job& job, const StageStatus& stage, const StageOutcome& outc
       n->cleanup = "failed: " + failure.message;
     } else if (n && !has_failed(*n)) {
       mark_failed(*n, stage, failure, cancelled);
-    } else if (!n) {  // a delegate failed: what it should have done for the job's nodes is not done
+    } else if (!n) {  // A delegate failed, so its work for the job's nodes was not done.
       const auto& about = stage.def.about;
       for (NodeOutcome& node : job.nodes) {
         if ((about.empty() || contains(about, node.node)) && !has_failed(node))
@@ -79,14 +79,13 @@ bool stops_job(Job& job, const StageStatus& stage, const StageOutcome& outcome) 
     return true;
   };
   if (outcome.state == StageState::kInterrupted) return stop("interrupted", outcome.error);
-  // Of what puts nodes in order it says nothing about the job, which had its reason before.
+  // A cancelled undo stage does not replace the reason for which the job has stopped.
   if (outcome.state == StageState::kCancelled && !stage.undoes())
     return stop("cancelled", "cancelled on request");
   if (stage.def.name == plan::stage_name::kObserve && !outcome.error.empty())
     return stop("observe_failed", outcome.error);
   if (stage.def.name != plan::stage_name::kCheck || !plan::kind_of(job.kind).joins) return false;
-  // Losing a manager before the first change would make another plan: nothing was changed yet, so
-  // say so and stop.
+  // The plan no longer holds without one of its managers, so stop before anything is changed.
   for (const NodeOutcome& n : job.nodes) {
     const auto role = job.work.roles.find(n.node);
     if (n.state == OutcomeState::kFailed && role != job.work.roles.end() &&
@@ -98,7 +97,7 @@ bool stops_job(Job& job, const StageStatus& stage, const StageOutcome& outcome) 
   return false;
 }
 
-std::vector<StageStatus> closing_stages(const Job& job, const fleet::Snapshot& fleet) {
+std::vector<StageStatus> undo_stages_for_failed(const Job& job, const fleet::Snapshot& fleet) {
   const bool had = std::any_of(job.stages.begin(), job.stages.end(), [](const StageStatus& s) {
     return s.added_to_undo && !s.def.restores;
   });
@@ -111,19 +110,19 @@ std::vector<StageStatus> closing_stages(const Job& job, const fleet::Snapshot& f
     broken.push_back(n.node);
     lost_manager = lost_manager || job.work.roles.at(n.node) == fleet::Role::kManager;
   }
-  if (auto back = put_back_stages(job, broken); !back.empty()) return back;
+  if (auto back = role_undo_stages(job, broken); !back.empty()) return back;
   const auto cleanup = plan::cleanup_for(job.as_plan(), fleet, broken);
   if (!cleanup) return {};
-  std::vector<StageStatus> out{closing_stage(*cleanup)};
+  std::vector<StageStatus> out{as_undo_stage(*cleanup)};
   if (!lost_manager || cleanup->peers.empty()) return out;
-  // The members that stay count without those that left.
+  // Observe the remaining members, whose number has changed.
   plan::Stage observe = *cleanup;
   observe.name = plan::stage_name::kObserve;
   observe.playbook = "observe.yml";
   observe.nodes = cleanup->peers;
   observe.peers.clear();
   observe.vars.leaving.clear();
-  out.push_back(closing_stage(std::move(observe)));
+  out.push_back(as_undo_stage(std::move(observe)));
   return out;
 }
 

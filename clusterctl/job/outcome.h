@@ -1,5 +1,5 @@
-// What a stage's outcome means for its job: for each node, whether the job goes on, and what has to
-// be put in order at its end. Pure; any thread.
+// Records a stage's outcome in its job, and decides whether the job continues or cleans up.
+// Pure; any thread.
 #pragma once
 
 #include <string>
@@ -11,17 +11,16 @@
 
 namespace clusterctl::job {
 
-// Records a stage's failures in the job's per-node outcomes. `touched` tells which targets were
-// begun.
+// Records the stage's failures for each node. `touched` lists the targets that may have changed.
 void record_outcome(Job& job, const StageStatus& stage, const StageOutcome& outcome,
                     const std::vector<std::string>& touched);
 
-// True when the job must not go on to its next planned stage; sets reason and error. Other failures
-// concern their own node only.
+// Returns true, and sets the job's reason and error, if no further planned stage may run. Other
+// failures affect only their own node.
 bool stops_job(Job& job, const StageStatus& stage, const StageOutcome& outcome);
 
-// Stages to add after the last planned one: cleanup of failed nodes, then an observation when
-// members were removed.
-std::vector<StageStatus> closing_stages(const Job& job, const fleet::Snapshot& fleet);
+// Returns the stages that repair failed nodes after the last planned one. They restore old roles,
+// or they clean up and then observe the members that remain.
+std::vector<StageStatus> undo_stages_for_failed(const Job& job, const fleet::Snapshot& fleet);
 
 }  // namespace clusterctl::job

@@ -1,5 +1,5 @@
-// The machine of the controller, recognised by what it says of itself: its address may be one that
-// the controller does not know as its own (a second name, a translated address). Pure; any thread.
+// Refuses to commission the controller's own machine, which it recognises by the checked facts.
+// The planner misses it if the node has a second name or a translated address. Pure; any thread.
 #pragma once
 
 #include "fleet/snapshot.h"
@@ -8,8 +8,7 @@
 
 namespace clusterctl::job {
 
-// After `check`, the last stage that changes nothing: nodes that turned out to be the controller's
-// own machine have failed, unless that was meant.
+// Adds a failure for such a node to the outcome of `check`, unless the request allows it.
 void refuse_own_host(const Job& job, const StageStatus& stage, const fleet::Snapshot& fleet,
                      StageOutcome& outcome);
 

@@ -16,8 +16,7 @@
 namespace clusterctl::job {
 namespace {
 
-// Nodes the batch works on, in the order of work: not those that an observation in it only looks
-// at.
+// Returns the nodes that the batch changes, in the order of work.
 std::vector<std::string> nodes_of(const Job& job, int batch) {
   std::set<std::string> named;
   for (const StageStatus& s : job.stages) {
@@ -31,7 +30,7 @@ std::vector<std::string> nodes_of(const Job& job, int batch) {
   return out;
 }
 
-// Takes nodes into maintenance: all of them at the same time, and they stay there.
+// Returns true if the job leaves all of its nodes in maintenance at the same time.
 bool enters(const Job& job) {
   return plan::kind_of(job.kind).stay == plan::Stay::kEnter;
 }
@@ -67,11 +66,11 @@ void split(Job& job, int batch, const std::set<std::string>& first,
   job.stages = std::move(out);
 }
 
-std::string way_on(const Job& job, const NodeOutcome& first) {
+std::string hint_to_continue(const Job& job, const NodeOutcome& first) {
   if (is_maintenance(job) && !first.hint.empty()) return first.hint;
-  if (!job.request.version.empty())  // no command of `node` does that
-    return fmt::format("`clusterctl job resume {}` goes on when the cause is gone", job.id);
-  return fmt::format("`clusterctl node {}` with the same nodes goes on when the cause is gone",
+  if (!job.request.version.empty())  // No `node` command upgrades a service.
+    return fmt::format("`clusterctl job resume {}` continues once the cause is fixed", job.id);
+  return fmt::format("`clusterctl node {}` with the same nodes continues once the cause is fixed",
                      plan::command_words(job.kind));
 }
 
@@ -85,7 +84,7 @@ std::optional<Stop> too_many_failures(const Job& job) {
               : first->stage == plan::stage_name::kCheck ? "check_failed"
                                                          : "node_failed",
               cause_line(*first) + (changed ? "" : "; nothing was changed"),
-              changed ? way_on(job, *first) : ""};
+              changed ? hint_to_continue(job, *first) : ""};
 }
 
 }  // namespace
@@ -129,7 +128,7 @@ std::optional<Stop> pass_gate(Job& job, const StageStatus& stage, const fleet::S
   const plan::Budget budget =
       plan::budget_for(fleet, catalog, job.request.max_unavailable, nodes, waiting);
   if (budget.fits()) return std::nullopt;
-  if (enters(job)) {  // all of them, or none
+  if (enters(job)) {  // Either all nodes enter maintenance or none does.
     const Problem problem = plan::over_budget(budget, fleet);
     return Stop{"budget", problem.message, problem.hint};
   }
@@ -145,8 +144,8 @@ std::optional<Stop> pass_gate(Job& job, const StageStatus& stage, const fleet::S
                     failed == job.nodes.end() ? "" : cause_line(*failed) + "; ", away,
                     budget.workers, away == 1 ? "is" : "are", one.name, away == 1 ? "" : ", …",
                     budget.wanted),
-        fmt::format("bring them back, then `clusterctl job retry {} --untouched`; or give the "
-                    "command anew with a larger --max-unavailable",
+        fmt::format("bring them back, then `clusterctl job retry {} --untouched`; or run the "
+                    "command again with a larger --max-unavailable",
                     job.id)};
   }
   std::vector<std::string> costing;  // in the order of work
@@ -160,7 +159,7 @@ std::optional<Stop> pass_gate(Job& job, const StageStatus& stage, const fleet::S
   return std::nullopt;
 }
 
-// The nodes that a stage changes, reached or not.
+// Returns the nodes that a stage changes, even without connecting to them.
 std::vector<std::string> worked_on(const StageStatus& stage) {
   std::vector<std::string> out = stage.nodes;
   out.insert(out.end(), stage.def.about.begin(), stage.def.about.end());
@@ -171,7 +170,7 @@ std::vector<NodeChange> begin_nodes(Job& job, const StageStatus& stage,
                                     const fleet::Snapshot& fleet, Time now) {
   std::vector<NodeChange> out;
   if (stage.def.batch == 0 || stage.def.name == plan::stage_name::kObserve) return out;
-  // What fits into the budget now is taken now, not piece by piece.
+  // Take the whole batch now, while it fits the budget.
   const auto nodes =
       asks_budget(job, stage.def.batch) ? nodes_of(job, stage.def.batch) : worked_on(stage);
   for (const std::string& id : nodes) {
@@ -185,7 +184,7 @@ std::vector<NodeChange> begin_nodes(Job& job, const StageStatus& stage,
     if (const auto& events = plan::kind_of(job.part_of(id)).events)
       out.back().event = events->start;
     if (is_maintenance(job)) out.back().maintenance = begin_maintenance(job, node->second, now);
-    // It has another end now; whether that has passed as well is looked at anew.
+    // The old deadline is replaced; the controller checks the new one.
     if (enters(job)) out.back().reach(fleet::Milestone::kMaintenanceEnded);
   }
   return out;
@@ -204,7 +203,7 @@ Status check_room(const Proposal& proposal, const fleet::Snapshot& fleet,
 
 namespace {
 
-// The last thing that is done with a node that another one replaces.
+// Returns true for the last stage of a node that is being replaced.
 bool is_removal(const Job& job, const StageStatus& s) {
   if (s.def.name == plan::stage_name::kForget) return true;
   return s.def.name == plan::stage_name::kCleanup && !s.nodes.empty() &&
@@ -242,7 +241,7 @@ std::vector<NodeChange> finish_batches(Job& job, const fleet::Snapshot& fleet,
   return out;
 }
 
-std::string tally(const Job& job) {
+std::string outcome_counts(const Job& job) {
   size_t done = 0, failed = 0;
   for (const NodeOutcome& n : job.nodes) {
     done += n.state == OutcomeState::kSucceeded;

@@ -1,5 +1,5 @@
-// Rolling work, batch by batch: what has to hold before a batch begins, and what becomes of its
-// nodes when it is over. Pure; any thread.
+// Starts and finishes the batches of a rolling job, within the budget of unavailable workers.
+// Pure; any thread.
 #pragma once
 
 #include <optional>
@@ -14,45 +14,43 @@
 
 namespace clusterctl::job {
 
-// The first stage of its batch, and nothing of it has begun.
+// Returns true if `stage` is the first of its batch and has not started.
 bool opens_batch(const Job& job, const StageStatus& stage);
 
-// Only looks at a batch that has converged, to give it back to service: a cancel that is not "at
-// once" lets it, because that is the shortest way to a true state.
+// Returns true if `stage` only verifies a converged batch. A cancel without `--now` lets it run,
+// because that is the quickest way to a known state.
 bool completes_batch(const Job& job, const StageStatus& stage);
 
-// Why the batch that `stage` opens must not begin: so many nodes have failed, or the budget of
-// workers that may be down is spent. Where only a part of the batch fits, the rest becomes a batch
-// of its own after it. Changes `job.stages`.
+// The reason why a batch must not start.
 struct Stop {
   std::string reason, error, hint;
 };
-// `waiting`: Surroundings::waiting_drains().
+// Stops the job if too many nodes have failed or the budget is used up. If only part of the batch
+// fits, this splits it in `job.stages`. `waiting` comes from Surroundings::waiting_drains().
 std::optional<Stop> pass_gate(Job& job, const StageStatus& stage, const fleet::Snapshot& fleet,
                               const catalog::Catalog& catalog,
                               const std::set<std::string>& waiting);
 
-// A vendor's tool changes the nodes of the batch with one command, in an order of its own.
+// Returns true if a vendor's tool changes the whole batch with one command, in its own order.
 bool ordered_by_tool(const Job& job, int batch);
 
-// True when the nodes of the batch leave service only as far as the budget goes.
+// Returns true if the budget applies to this batch.
 bool asks_budget(const Job& job, int batch);
 
-// The same question about the nodes that `proposal` takes out of service, asked in the commit that
-// does so: kConflict "budget".
+// Checks the budget again inside the commit that takes nodes out of service (kConflict "budget").
 Status check_room(const Proposal& proposal, const fleet::Snapshot& fleet,
                   const catalog::Catalog& catalog, const std::set<std::string>& waiting);
 
-// Nodes that the start of `stage` takes into Maintenance, all of its batch where the budget is
-// asked about them; marks them as begun.
+// Marks the stage's nodes as begun and returns the changes that take them into Maintenance. If the
+// budget applies, it takes the whole batch at once.
 std::vector<NodeChange> begin_nodes(Job& job, const StageStatus& stage,
                                     const fleet::Snapshot& fleet, Time now);
 
-// Nodes whose batch is over and went well: back in service, as the verify stage saw them.
+// Returns the changes for the nodes whose batch has just succeeded.
 std::vector<NodeChange> finish_batches(Job& job, const fleet::Snapshot& fleet,
                                        const catalog::Catalog& catalog);
 
-// "3 done, 1 failed, 2 untouched"
-std::string tally(const Job& job);
+// Returns a text like "3 done, 1 failed, 2 untouched".
+std::string outcome_counts(const Job& job);
 
 }  // namespace clusterctl::job

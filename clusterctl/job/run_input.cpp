@@ -12,8 +12,7 @@
 namespace clusterctl::job {
 namespace {
 
-// The host group a node has for this run: wanted for targets of work that changes it, applied
-// otherwise.
+// Returns the node's host group for this run: the job's if `wanted`, or else the applied one.
 std::string group_of(const fleet::Node& node, const Job& job, bool wanted) {
   const auto change = job.work.changes.find(node.id);
   if (wanted && change != job.work.changes.end()) return change->second.host_group;
@@ -21,7 +20,7 @@ std::string group_of(const fleet::Node& node, const Job& job, bool wanted) {
   return node.spec.host_group;
 }
 
-// The same for the role. What was wanted of a node at the start tells it; else what the plan said.
+// Returns the role that belongs to that group, or else the one from the plan.
 fleet::Role role_for(const fleet::Node& node, const Job& job, const catalog::Catalog& catalog,
                      bool wanted) {
   const auto change = job.work.changes.find(node.id);
@@ -35,7 +34,7 @@ fleet::Role role_for(const fleet::Node& node, const Job& job, const catalog::Cat
   return plan::role_of(catalog, node).value_or(fleet::Role::kWorker);
 }
 
-// The capabilities that belong to that group.
+// Returns the capabilities that belong to that group.
 std::vector<std::string> capabilities_of(const fleet::Node& node, const Job& job,
                                          const catalog::Catalog& catalog, bool wanted) {
   const auto change = job.work.changes.find(node.id);

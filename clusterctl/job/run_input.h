@@ -1,5 +1,5 @@
-// What one stage gives to Ansible, put together from the plan, the fleet as it is now, and resolved
-// secrets. Any thread.
+// Builds the input of a stage's playbook run from the plan, the current fleet and the secrets.
+// Any thread.
 #pragma once
 
 #include "ansible/render.h"
@@ -9,11 +9,10 @@
 
 namespace clusterctl::job {
 
-// `targets`: ids of the nodes this run works on, out of stage.def.nodes.
 Result<ansible::RunInput> make_run_input(const Context& context, const Job& job,
                                          const StageStatus& stage, const std::string& run_id);
 
-// Before a stage that converges: writes down in the job with which variables.
+// Records in the job the variables with which a converging stage is about to run.
 void note_rendered(Job& job, const StageStatus& stage, const fleet::Snapshot& fleet,
                    const catalog::Catalog& catalog);
 

@@ -9,29 +9,28 @@
 #include "fleet/conditions.h"
 #include "job/evaluate.h"
 #include "job/fence.h"
-#include "job/further.h"
+#include "job/hardware_fit.h"
 #include "job/host_names.h"
 #include "job/identity.h"
-#include "job/machines.h"
-#include "job/majority.h"
+#include "job/next_batches.h"
 #include "job/outcome.h"
 #include "job/own_host.h"
+#include "job/quorum_guard.h"
 #include "job/rolling.h"
 #include "job/run_input.h"
 #include "job/undo.h"
-#include "job/wanted_version.h"
+#include "job/version_check.h"
 #include "plan/kinds.h"
 #include "run/output_log.h"
 
 namespace clusterctl::job {
 namespace {
 
-// Which nodes a playbook has changed cannot be told: it went through tasks, and not one event of
-// them came, or some could not be kept.
-bool says_too_little(const ansible::RunResult& result, const run::RunState& state) {
+// Returns true if tasks ran but their events are missing, so that any node may have changed.
+bool lacks_events(const ansible::RunResult& result, const run::RunState& state) {
   if (result.complete() || !state.exit) return false;
   if (state.exit->events_lost) return true;
-  constexpr int kFailedHosts = 2, kFailedPlay = 8, kBits = 16;  // of ansible-playbook's exit code
+  constexpr int kFailedHosts = 2, kFailedPlay = 8, kBits = 16;  // bits of the exit code
   const int code = state.exit->code;
   const bool ran = state.exit->signal == 0 && code < kBits &&
                    (code == 0 || (code & (kFailedHosts | kFailedPlay)) != 0);
@@ -41,17 +40,17 @@ bool says_too_little(const ansible::RunResult& result, const run::RunState& stat
 }  // namespace
 
 void Stepper::run(std::stop_token stop) {
-  go_on(stop);
-  if (refused_ && break_off(stop)) go_on(stop);
+  run_stages(stop);
+  if (refused_ && break_off(stop)) run_stages(stop);
 }
 
-void Stepper::go_on(std::stop_token stop) {
+void Stepper::run_stages(std::stop_token stop) {
   for (;;) {
     if (!advance_batches()) return;
     const auto next = std::find_if(job_.stages.begin(), job_.stages.end(),
                                    [](const StageStatus& s) { return !is_final(s.state); });
     if (next == job_.stages.end() && job_.reason.empty() && !job_.work.later.empty()) {
-      if (auto ok = plan_further(job_, *c_.surroundings.fleet(), c_.catalog); !ok) {
+      if (auto ok = plan_next_batches(job_, *c_.surroundings.fleet(), c_.catalog); !ok) {
         give_up(ok.error().reason, ok.error().message);
         job_.hint = ok.error().hint;
       }
@@ -62,7 +61,7 @@ void Stepper::go_on(std::stop_token stop) {
         job_.stages.push_back(std::move(*undo));
         continue;
       }
-      const auto more = closing_stages(job_, *c_.surroundings.fleet());
+      const auto more = undo_stages_for_failed(job_, *c_.surroundings.fleet());
       if (more.empty()) return finish();
       job_.stages.insert(job_.stages.end(), more.begin(), more.end());
       continue;
@@ -71,15 +70,15 @@ void Stepper::go_on(std::stop_token stop) {
   }
 }
 
-// Between batches: those that are over put their nodes back into service, and the next one has to
-// pass the gate. False: a step could not be stored.
+// Finishes ended batches and checks whether the next one may start. Returns false if a step could
+// not be stored.
 bool Stepper::advance_batches() {
   auto done = finish_batches(job_, *c_.surroundings.fleet(), c_.catalog);
-  if (!done.empty() && !propose(std::move(done), "job.stage", tally(job_))) return false;
+  if (!done.empty() && !propose(std::move(done), "job.stage", outcome_counts(job_))) return false;
   const auto next = std::find_if(job_.stages.begin(), job_.stages.end(),
                                  [](const StageStatus& s) { return !is_final(s.state); });
   if (next == job_.stages.end() || !opens_batch(job_, *next)) return true;
-  // Who wants it to stop here is not told that it could not have gone on.
+  // A cancel or a pause comes first, so that the job does not fail at the gate instead.
   if (cancel_reaches(*next) || (!next->undoes() && pause_wanted())) return true;
   if (auto stop = pass_gate(job_, *next, *c_.surroundings.fleet(), c_.catalog,
                             c_.surroundings.waiting_drains())) {
@@ -94,37 +93,37 @@ Stepper::Next Stepper::step(StageStatus& stage, std::stop_token stop) {
     if (stop.stop_requested()) return Next::kDetached;
     if (cancel_reaches(stage)) {
       give_up_cancelled();
-      return Next::kGoOn;
+      return Next::kContinue;
     }
-    // Rolling work is paused between batches: no node is left as it is in the middle of one.
+    // Rolling work pauses only between batches, so that no node is left half done.
     const bool gate = stage.def.batch == 0 || opens_batch(job_, stage);
     if (!stage.undoes() && gate && pause_wanted()) return pause(stage);
-    if (looks_first(stage)) return Next::kGoOn;
+    if (observes_first(stage)) return Next::kContinue;
     if (auto stop = leave_out_doubtful(job_, stage, *c_.surroundings.fleet())) {
       give_up(stop->code, stop->message);
       job_.hint = stop->hint;
-      return Next::kGoOn;
+      return Next::kContinue;
     }
     plan::renew_way(stage.def, *c_.surroundings.fleet(), c_.catalog, job_.request, own_nodes());
     choose_targets(stage);
     if (stage.nodes.empty()) {
       stage.state = StageState::kSkipped;
-      return Next::kGoOn;
+      return Next::kContinue;
     }
     if (const auto refused = take_out(stage)) return *refused;
     if (prepare(stage) == Next::kDetached) return Next::kDetached;
-    if (is_final(stage.state)) return Next::kGoOn;
+    if (is_final(stage.state)) return Next::kContinue;
   }
   const run::RunState state = c_.runs.look(stage.run);
-  // A run whose folder is gone may have begun, whatever the record says (it may be one that was
-  // restored). It is not begun again, and `follow` tells that it was interrupted.
+  // A run whose folder is gone may have started, since the record may come from a backup. It is not
+  // started again, and `follow` reports it as interrupted.
   if (stage.state != StageState::kRunning && state.phase == run::Phase::kPrepared) {
-    if (looks_first(stage)) return Next::kGoOn;  // prepared by an earlier daemon
+    if (observes_first(stage)) return Next::kContinue;  // prepared by an earlier daemon
     if (stage.def.name == plan::stage_name::kObserve) looked_ = c_.clock.now();
     if (auto started = c_.runs.start(stage.run); !started) {
       stage.state = StageState::kFailed;
       give_up("run_failed", started.error().line());
-      return Next::kGoOn;
+      return Next::kContinue;
     }
   }
   if (stage.state == StageState::kPrepared) {
@@ -172,7 +171,7 @@ Stepper::Next Stepper::prepare(StageStatus& stage) {
   if (!prepared) {
     stage.state = StageState::kFailed;
     give_up("run_failed", prepared.error().line());
-    return Next::kGoOn;
+    return Next::kContinue;
   }
   stage.state = StageState::kPrepared;
   const auto run_on = [&](const std::string& id) {
@@ -182,11 +181,11 @@ Stepper::Next Stepper::prepare(StageStatus& stage) {
   for (const std::string& id : stage.nodes) run_on(id);
   for (const std::string& id : stage.def.about) run_on(id);
   record_changes(job_, stage, *c_.surroundings.fleet());
-  return propose({}) ? Next::kGoOn : Next::kDetached;
+  return propose({}) ? Next::kContinue : Next::kDetached;
 }
 
-// The nodes of a batch leave service before anything is done there, in a commit of its own that
-// fails when others have used up the budget since the gate. Nothing: they have left.
+// Takes the batch out of service in a commit of its own, which fails if another job has used up the
+// budget since the gate. Returns nullopt on success.
 std::optional<Stepper::Next> Stepper::take_out(const StageStatus& stage) {
   Proposal out{job_, {}, "", "", asks_budget(job_, stage.def.batch)};
   out.nodes = begin_nodes(out.job, stage, *c_.surroundings.fleet(), c_.clock.now());
@@ -197,10 +196,10 @@ std::optional<Stepper::Next> Stepper::take_out(const StageStatus& stage) {
     return std::nullopt;
   }
   if (done.error().reason != "budget") return Next::kDetached;
-  if (opens_batch(job_, stage)) return Next::kGoOn;  // the gate decides on what is true now
+  if (opens_batch(job_, stage)) return Next::kContinue;  // The gate decides again.
   give_up("budget", done.error().message);
   job_.hint = done.error().hint;
-  return Next::kGoOn;
+  return Next::kContinue;
 }
 
 Stepper::Next Stepper::follow(StageStatus& stage, std::stop_token stop) {
@@ -211,11 +210,10 @@ Stepper::Next Stepper::follow(StageStatus& stage, std::stop_token stop) {
     return Next::kDetached;
   if (!conclude(stage, state, result)) return Next::kDetached;
   if (!job_.reason.empty() && !stage.added_to_undo) skip_planned();
-  return Next::kGoOn;
+  return Next::kContinue;
 }
 
-// False: it could not be stored. Nothing of the run is removed then: what was seen on the nodes is
-// read again.
+// Returns false if the result could not be stored. The run's files then stay, to be read again.
 bool Stepper::conclude(StageStatus& stage, const run::RunState& state,
                        const ansible::RunResult& result) {
   const Time now = c_.clock.now();
@@ -232,7 +230,7 @@ bool Stepper::conclude(StageStatus& stage, const run::RunState& state,
   std::vector<std::string> touched;
   if (!leaves_nodes_alone(stage.def)) {
     const bool unknown = outcome.state == StageState::kInterrupted || result.bad_lines() > 0 ||
-                         says_too_little(result, state);
+                         lacks_events(result, state);
     for (const std::string& id : stage.nodes) {
       const auto node = fleet->nodes.find(id);
       if (unknown || (node != fleet->nodes.end() && result.touched(node->second.name)))
@@ -282,9 +280,9 @@ void Stepper::choose_targets(StageStatus& stage) const {
   }
 }
 
-// What was seen may speak against what is left to do.
+// Stops the job if the quorum that was just observed forbids the remaining work.
 void Stepper::check_quorum(const StageStatus& stage) {
-  const auto ok = still_allowed(job_, stage, *c_.surroundings.fleet(), c_.catalog);
+  const auto ok = check_observed_quorum(job_, stage, *c_.surroundings.fleet(), c_.catalog);
   if (ok) return;
   const bool changed = std::any_of(job_.nodes.begin(), job_.nodes.end(),
                                    [](const NodeOutcome& n) { return n.touched; });
@@ -292,16 +290,16 @@ void Stepper::check_quorum(const StageStatus& stage) {
   job_.hint = ok.error().hint;
 }
 
-// True: an observation has to come before `stage`, which is no longer valid then.
-bool Stepper::looks_first(const StageStatus& stage) {
-  auto look =
-      look_before(job_, stage, *c_.surroundings.fleet(), c_.catalog, looked_, c_.clock.now());
+// Returns true if it inserted an observation before `stage`, which invalidates that reference.
+bool Stepper::observes_first(const StageStatus& stage) {
+  auto look = observation_before(job_, stage, *c_.surroundings.fleet(), c_.catalog, looked_,
+                                 c_.clock.now());
   if (!look) return false;
   job_.stages.insert(job_.stages.begin() + (&stage - job_.stages.data()), std::move(*look));
   return true;
 }
 
-// The check has recognised a machine that still owes a cleanup, and none is planned for it.
+// Stops the job if the check recognised a machine that needs a cleanup and none is planned.
 void Stepper::check_returned(const StageStatus& stage) {
   if (stage.def.name != plan::stage_name::kCheck) return;
   const auto fleet = c_.surroundings.fleet();
@@ -319,13 +317,12 @@ void Stepper::check_returned(const StageStatus& stage) {
     if (!owed || cleaned || passed != job_.continuation.passed.end()) continue;
     give_up("not_cleaned",
             fmt::format("{}: {}; nothing was changed", node->second.name, owed->reason));
-    job_.hint = "the same command again cleans it first";
+    job_.hint = "run the same command again; it will clean the node first";
     return;
   }
 }
 
-// What puts nodes in order is not reached by it, nor is what completes a batch, unless it shall be
-// at once.
+// A cancel never stops an undo stage. It stops the verify of a batch only with `--now`.
 bool Stepper::cancel_reaches(const StageStatus& stage) {
   if (stage.undoes() || !cancel_wanted()) return false;
   return job_.cancel_now || !completes_batch(job_, stage);
@@ -340,7 +337,7 @@ bool Stepper::cancel_wanted() {
   return job_.cancel_requested;
 }
 
-// Not in a job that is at its end: what remains only says so.
+// A job that is already stopping does not pause.
 bool Stepper::pause_wanted() const {
   const auto now = c_.surroundings.current(job_.id);
   return job_.reason.empty() && now && now->pause.requested;
@@ -354,7 +351,7 @@ bool Stepper::propose(std::vector<NodeChange> nodes, std::string event, std::str
 Status Stepper::store(const Proposal& proposal) {
   auto done = c_.surroundings.propose(proposal);
   if (done || done.error().reason == "budget") return done;
-  // A full disk is told once, by the store's writer.
+  // The store's writer logs a full disk once.
   const bool told = done.error().code == Code::kUnavailable;
   log::write(told ? log::Level::kDebug : log::Level::kError,
              fmt::format("job {}: its step cannot be stored: {}", job_.id, done.error().line()));

@@ -1,6 +1,6 @@
-// Steps one job through its stages: prepare, start, follow, evaluate, decide. Every step is durable
-// before the next one begins, so that a stepper in a restarted daemon goes on exactly there. One
-// stepper per job; run() blocks in a thread of its own.
+// Drives one job through its stages: it prepares, starts, follows and evaluates each run.
+// Every step is stored before the next one starts, so a restarted daemon continues at that point.
+// Each job has one stepper, whose run() blocks in a thread of its own.
 #pragma once
 
 #include <optional>
@@ -16,16 +16,15 @@ namespace clusterctl::job {
 
 class Stepper {
  public:
-  // `job` is running (already committed as such), new or found at start-up.
+  // `job` must already be stored as running.
   Stepper(Context context, Job job) : c_(context), job_(std::move(job)) {}
 
-  // Returns when the job has ended or is paused, or when `stop` is requested (the playbook run then
-  // goes on without us).
+  // Returns when the job ends or pauses, or when `stop` is requested. A stop does not end the run.
   void run(std::stop_token stop);
 
  private:
-  enum class Next { kGoOn, kDetached };
-  void go_on(std::stop_token stop);
+  enum class Next { kContinue, kDetached };
+  void run_stages(std::stop_token stop);
   bool break_off(std::stop_token stop);
   Next step(StageStatus& stage, std::stop_token stop);
   Next pause(const StageStatus& stage);
@@ -37,7 +36,7 @@ class Stepper {
   std::set<std::string> own_nodes() const;
   void choose_targets(StageStatus& stage) const;
   void check_quorum(const StageStatus& stage);
-  bool looks_first(const StageStatus& stage);
+  bool observes_first(const StageStatus& stage);
   void check_returned(const StageStatus& stage);
   void skip_planned();
   void give_up(std::string reason, std::string error);
@@ -53,8 +52,8 @@ class Stepper {
 
   Context c_;
   Job job_;
-  std::optional<Time> looked_;    // when this stepper began its last observation
-  std::optional<Error> refused_;  // why the store will never take the last step
+  std::optional<Time> looked_;    // start of this stepper's last observation
+  std::optional<Error> refused_;  // the store's permanent refusal of the last step
 };
 
 }  // namespace clusterctl::job

@@ -1,4 +1,4 @@
-// How a stepper brings its job to an end: planned, given up, or broken off.
+// Ends a stepper's job, whether it ran through, gave up or was interrupted.
 #include <fmt/format.h>
 
 #include <utility>
@@ -12,7 +12,7 @@ void Stepper::skip_planned() {
   job_.work.later.clear();
   for (StageStatus& s : job_.stages) {
     if (is_final(s.state)) continue;
-    // What an earlier daemon has prepared and not begun is given up like what was only planned.
+    // A run that an earlier daemon prepared but did not start is skipped too.
     if (!s.run.empty() &&
         (s.state != StageState::kPrepared || c_.runs.look(s.run).phase != run::Phase::kPrepared))
       continue;
@@ -48,21 +48,21 @@ void Stepper::give_up(std::string reason, std::string error) {
 
 void Stepper::finish() {
   const bool broke_off = job_.reason == "interrupted" || !job_.overrun.reason.empty();
-  // With the same limit it would end there again.
+  // A resume with the same limit would time out again.
   const std::string_view more = job_.overrun.reason == "timeout" ? " --timeout DUR"
                                 : job_.overrun.reason == "silence_timeout"
                                     ? " --silence-timeout DUR"
                                     : "";
   if (broke_off && job_.hint.empty())
-    job_.hint = fmt::format("clusterctl job resume {}{} goes on from where it stopped{}", job_.id,
+    job_.hint = fmt::format("clusterctl job resume {}{} continues from where it stopped{}", job_.id,
                             more, more.empty() ? "" : ", with a longer limit");
   auto changes = finish_job(job_, *c_.surroundings.fleet(), c_.catalog, c_.clock.now());
   propose(std::move(changes), "job.ended",
           job_.error.empty() ? std::string(to_word(job_.state)) : job_.error);
 }
 
-// The store will never take the last step, so trying again would go on for ever. The job ends as
-// interrupted, from what was stored last. True: it is to be finished.
+// Interrupts the job from its last stored state, because the store will never accept its next step.
+// Returns true if the caller has to finish the job.
 bool Stepper::break_off(std::stop_token stop) {
   const std::string why = std::exchange(refused_, std::nullopt)->message;
   const auto stored = c_.surroundings.current(job_.id);
@@ -73,7 +73,7 @@ bool Stepper::break_off(std::stop_token stop) {
     if (stage.run.empty() || is_final(stage.state)) continue;
     (void)c_.runs.cancel(stage.run, true);
     const auto state = c_.runs.follow(stage.run, stop, [](std::string_view) {});
-    if (state.phase == run::Phase::kRunning) return false;  // the next daemon goes on here
+    if (state.phase == run::Phase::kRunning) return false;  // The next daemon continues here.
     if (!conclude(stage, {run::Phase::kInterrupted, std::nullopt}, {})) return false;
   }
   return true;

@@ -1,5 +1,5 @@
-// What the job room asks of the controller: read the fleet, propose changes, resolve secrets. Jobs
-// never write the store themselves.
+// The interface through which a job reads the fleet, proposes changes and resolves secrets.
+// The controller implements it. Jobs never write to the store themselves.
 #pragma once
 
 #include <functional>
@@ -27,24 +27,25 @@ namespace clusterctl::job {
 // Changes to one node's record. Absent fields stay as they are.
 struct NodeChange {
   std::string id;
-  std::optional<fleet::Event> event;  // through the lifecycle table
+  std::optional<fleet::Event> event;  // It moves the node through the lifecycle table.
   std::vector<fleet::Condition> set_conditions;
   std::vector<std::string> clear_conditions;
+  // For `applied` and `maintenance`, an empty inner value removes the record.
   std::optional<std::optional<fleet::Applied>> applied;
-  std::optional<fleet::Availability> applied_availability;       // of what was applied, this alone
-  std::optional<std::optional<fleet::Maintenance>> maintenance;  // begun, or over
-  std::optional<std::string> successor;                  // id of the node that has its place now
+  std::optional<fleet::Availability> applied_availability;
+  std::optional<std::optional<fleet::Maintenance>> maintenance;
+  std::optional<std::string> successor;                  // id of the node that replaces it
   std::map<std::string, fleet::ServiceStatus> services;  // added or replaced
-  bool clear_services = false;                           // first
+  bool clear_services = false;                           // This happens before `services` are set.
   std::optional<fleet::Hardware> hardware;
   std::optional<std::string> interpreter;  // path of its Python; "" forgets it
   std::optional<fleet::Presence> presence;
   std::optional<Time> last_seen;
-  std::optional<std::string> host_key;     // pins it when none is pinned
-  bool undo_spec = false;                  // what the job wanted of the node is not wanted any more
-  bool wants_active = false;               // a drain or pause is not wanted any more
+  std::optional<std::string> host_key;     // It is pinned unless a key is pinned already.
+  bool undo_spec = false;                  // The spec values that the job set are taken back.
+  bool wants_active = false;               // The desired availability becomes `active`.
   std::optional<std::string> needs_fence;  // a run that may have left processes there
-  std::vector<std::string> fenced;         // runs of which nothing is left there
+  std::vector<std::string> fenced;         // runs whose leftover processes were killed
 
   void set_condition(std::string_view type, std::string reason, std::string job, Time now) {
     set_conditions.push_back({std::string(type), std::move(reason), std::move(job), now});
@@ -56,15 +57,14 @@ struct NodeChange {
   }
 };
 
-// A job's next durable step: its record and what it does to nodes, committed together or not at
-// all.
+// A job's next step. Its record and its changes to nodes are committed together or not at all.
 struct Proposal {
   Job job;
   std::vector<NodeChange> nodes;
   std::string event;    // "job.started", "job.stage", "job.ended" or empty
-  std::string message;  // of the event
-  // Its nodes leave service: committed only if the budget has room for them at that moment, else
-  // kConflict "budget". So what is asked and what is taken are one step, whoever else asks.
+  std::string message;  // the event's text
+  // The nodes leave service. The commit itself checks the budget and may fail with kConflict
+  // "budget", so two jobs cannot both take the last free place.
   bool takes_out = false;
 };
 
@@ -78,9 +78,9 @@ class Surroundings {
   virtual ~Surroundings() = default;
   virtual std::shared_ptr<const fleet::Snapshot> fleet() const = 0;
   virtual Status propose(const Proposal& proposal) = 0;
-  // The job as stored now: a cancel may have been asked for meanwhile.
+  // Returns the stored job, which shows whether a cancel or a pause has been requested.
   virtual std::shared_ptr<const Job> current(const std::string& job_id) const = 0;
-  // Nodes (ids) that jobs which have not begun want to be drained.
+  // Returns the ids of the nodes that queued jobs will drain.
   virtual std::set<std::string> waiting_drains() const = 0;
   // Replaces {"secret": "<name>"} by the value.
   virtual Result<Resolved> resolve(const Json& vars) const = 0;
@@ -88,7 +88,7 @@ class Surroundings {
 
 // Settings of the daemon that runs need.
 struct RunDefaults {
-  std::string user;         // when a node names none
+  std::string user;         // login for nodes that name none
   std::string private_key;  // path or empty
   std::string pki_dir;
   std::shared_ptr<const ansible::Hints> hints = nullptr;  // known causes of failures; may be null

@@ -46,7 +46,7 @@ Json current_json(const StageStatus& stage, const ansible::RunTimeline::Current&
           {"waiting_for", names}};
 }
 
-// When the file was written last.
+// Returns the file's modification time.
 std::optional<Time> written(const fs::path& file) {
   struct stat info{};
   if (::stat(file.c_str(), &info) != 0) return std::nullopt;
@@ -133,7 +133,7 @@ Json Timelines::of(const Job& job) {
            {"current", Json()},
            {"complete", true},
            {"stages", Json::array()}};
-  const auto until = std::chrono::steady_clock::now() + kPatience;
+  const auto until = std::chrono::steady_clock::now() + kReadTime;
   MutexLock lock(mutex_);
   for (const StageStatus& s : job.stages) {
     if (s.run.empty()) continue;

@@ -1,6 +1,5 @@
-// What a job did and does, second by second: stages with durations, a timeline per node, the
-// present task, and for how long nothing was heard. Made on demand out of the run directories,
-// nothing of it is stored. Any thread.
+// Builds a job's timeline: the durations of stages and services, and the current task.
+// It is read from the run directories on demand and is never stored. Any thread.
 #pragma once
 
 #include <chrono>
@@ -18,24 +17,24 @@
 
 namespace clusterctl::job {
 
-// The timelines of the runs that were asked for lately; each call reads only what is new. Reading
-// stops after a while, and the next call goes on from there.
+// Caches the timelines of recently requested runs, so that each call reads only new events. A call
+// stops reading after kReadTime, and the next one continues there.
 class Timelines {
  public:
   using RunDirs = std::function<fs::path(const std::string& run)>;
-  static constexpr std::chrono::milliseconds kPatience{600};
+  static constexpr std::chrono::milliseconds kReadTime{600};
 
   Timelines(RunDirs dirs, const Clock& clock) : dirs_(std::move(dirs)), clock_(clock) {}
 
-  // docs/rest.md, Timeline.
+  // Returns the `Timeline` of api/openapi.json.
   Json of(const Job& job);
 
  private:
   struct Entry {
     ansible::RunTimeline timeline;
-    uint64_t offset = 0;  // of the first byte that was not read
+    uint64_t offset = 0;  // position of the first unread byte
     uint64_t used = 0;
-    bool complete = false;  // everything that was there has been read
+    bool complete = false;  // The file was read to its end.
   };
 
   Entry& read(const std::string& run, std::chrono::steady_clock::time_point until) REQUIRES(mutex_);

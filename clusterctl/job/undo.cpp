@@ -23,7 +23,7 @@ UndoEntry* open_entry(Job& job, const std::string& node, std::string_view what) 
 
 bool missed_its_aim(const Job& job, const std::string& node) {
   const NodeOutcome* n = job.outcome(node);
-  if (!n || n->state == OutcomeState::kSucceeded || keeps_out(job, *n)) return false;
+  if (!n || n->state == OutcomeState::kSucceeded || stays_in_maintenance(job, *n)) return false;
   return has_failed(*n) || !job.reason.empty();
 }
 
@@ -32,7 +32,7 @@ bool is_aim(const Job& job, const std::string& node) {
   const NodeOutcome* n = job.outcome(node);
   const plan::Kind& kind = plan::kind_of(job.kind);
   return kind.sets || kind.stay == plan::Stay::kEnter || kind.stay == plan::Stay::kExit ||
-         (n && keeps_out(job, *n));
+         (n && stays_in_maintenance(job, *n));
 }
 
 struct Made {
@@ -44,20 +44,20 @@ std::string side(bool in_service) {
   return in_service ? "in service" : "aside";
 }
 
-// What the run of `stage` makes of this node.
+// Returns the change that `stage` makes to this node.
 std::optional<Made> made_by(const Job& job, const StageStatus& stage, const fleet::Node& node) {
   if (stage.def.in_service)
-    return Made{kHandover, side(!stands_aside(job, node)), side(*stage.def.in_service)};
+    return Made{kHandover, side(!has_handed_over(job, node)), side(*stage.def.in_service)};
   const auto to = stage.def.availability.find(node.id);
   if (to == stage.def.availability.end()) return std::nullopt;
   return Made{kAvailability, std::string(fleet::word(plan::last_availability(node))),
               std::string(fleet::word(to->second))};
 }
 
-// Earlier tries to put back the same thing.
+// Earlier attempts to undo the same kind of change.
 struct Tries {
   int count = 0;
-  bool hung = false;  // it was told to end
+  bool hung = false;  // One of them had to be cancelled.
   const StageStatus* last = nullptr;
   std::set<std::string> refused;  // managers through which it did not work
 };
@@ -83,7 +83,7 @@ std::optional<StageStatus> handover_back(const Job& job, const fleet::Snapshot& 
       back[e.from == side(true)].insert(e.node);
   }
   const Tries before = tries(job, fleet, true);
-  // It is the node itself that is asked: nobody else can say it instead.
+  // A handover runs on the node itself, so there is no other node to retry it through.
   const bool refused = before.last && before.last->state == StageState::kFailed;
   if (back.empty() || refused || before.hung || before.count >= kMaxTries) return std::nullopt;
   StageStatus out;
@@ -104,7 +104,7 @@ void record_changes(Job& job, const StageStatus& stage, const fleet::Snapshot& f
     const auto made = made_by(job, stage, node->second);
     if (!made) continue;
     if (UndoEntry* e = open_entry(job, id, made->what)) {
-      e->to = made->to;  // a further step of the same way: it is the beginning that counts
+      e->to = made->to;  // An undo returns to the value before the first change.
       e->state = UndoState::kRecorded;
     } else if (made->from != made->to) {
       job.undo_steps.push_back(
@@ -140,14 +140,14 @@ std::optional<StageStatus> undo_stage(const Job& job, const fleet::Snapshot& fle
   out.added_to_undo = true;
   out.def = plan::availability_stage(fleet, catalog, "undo", back, before.refused);
   out.def.restores = true;
-  out.def.vars.drain_deadline = 0;  // a drain that is put back had been waited for once
+  out.def.vars.drain_deadline = 0;  // Restoring an earlier drain does not wait again.
   const bool same_way =
       before.last && before.last->state == StageState::kFailed && out.def.vars.peer.empty();
   if (same_way || out.def.nodes.empty()) return std::nullopt;
   return out;
 }
 
-void close_ledger(Job& job) {
+void close_undo_steps(Job& job) {
   for (UndoEntry& e : job.undo_steps) {
     if (!is_open(e.state)) continue;
     if (!missed_its_aim(job, e.node)) {
@@ -166,7 +166,7 @@ fleet::Availability availability_during(const Job& job, const StageStatus& stage
     const auto to = fleet::from_word<fleet::Availability>(e.to);
     if (e.node == node.id && e.what == kAvailability && is_open(e.state) && to) return *to;
   }
-  // What is wanted may be the aim of a job that waits behind this one.
+  // The spec may already hold the value of a job that is queued behind this one.
   if (!plan::kind_of(job.part_of(node.id)).joins) return plan::last_availability(node);
   const auto change = job.work.changes.find(node.id);
   return change == job.work.changes.end() ? node.spec.availability : change->second.availability;

@@ -1,7 +1,6 @@
-// The undo ledger: what a job changed of its nodes' state in the scheduler, and how it comes back.
-// An entry is durable before the run that makes the change starts, so that whatever happens to the
-// run, the daemon or the machine, the next stepper knows what may have been changed and replays the
-// inverse as a closing stage. Pure; any thread.
+// Records a job's drains and handovers, and undoes them if the job fails.
+// Each entry is stored before the run that makes the change starts. So even after a crash the next
+// stepper knows what may have changed. Pure; any thread.
 #pragma once
 
 #include <optional>
@@ -13,22 +12,22 @@
 
 namespace clusterctl::job {
 
-// Before `stage` starts: one entry for each of its targets whose state it changes.
+// Adds an entry for each target that `stage` is about to change.
 void record_changes(Job& job, const StageStatus& stage, const fleet::Snapshot& fleet);
 
-// After `stage`: what it made is done, what it put back is undone.
+// Marks the entries as done or undone after `stage` has ended.
 void settle_changes(Job& job, const StageStatus& stage, const StageOutcome& outcome);
 
-// The closing stage that puts back what is open on nodes that did not reach the job's aim; nullopt
-// when nothing is open, the evidence is kept, or nobody is left to do it through. After a
-// broken-off try it is given again, after a failed one through another manager.
+// Returns the stage that undoes the open entries of nodes that did not succeed. There is none if
+// nothing is open, keep_on_failure is set, or no manager is left to ask. An interrupted attempt is
+// repeated, and a failed one is retried through another manager.
 std::optional<StageStatus> undo_stage(const Job& job, const fleet::Snapshot& fleet,
                                       const catalog::Catalog& catalog);
 
-// When the job ends: what is still open was the aim, is kept, or could not be put back.
-void close_ledger(Job& job);
+// Marks each entry that is still open at the end of the job as kept or failed.
+void close_undo_steps(Job& job);
 
-// What the scheduler has for this node while `stage` runs, as the playbooks have to know it: else
+// Returns the availability that the node really has during `stage`. Playbooks need it, or else
 // converging a drained node would put it back to work.
 fleet::Availability availability_during(const Job& job, const StageStatus& stage,
                                         const fleet::Node& node);

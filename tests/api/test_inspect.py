@@ -22,7 +22,7 @@ def test_identical_failures_are_told_once_and_counted(many):
     many.double.orders(site=told + ["fail-host:w9:swarm:something else"])
     job = many.commission(*workers, state="failed")
     assert job["error"] == ("w1: docker: main docker: E: Unable to locate package dockr (process 10 of w1) "
-                            "(same on 7 other nodes; 1 node failed otherwise)")
+                            "(same on 7 other nodes; 1 node failed for other reasons)")
     assert "no repository" in job["hint"]
     first, second = job["causes"]
     assert first["count"] == 8 and first["nodes"] == workers[:8] and first["code"] == "package_not_found"
@@ -49,7 +49,7 @@ def test_the_first_manager_is_the_reason_not_those_that_waited_for_it(daemon):
     daemon.send("PATCH", "/v1/globals", {"vars": {"service_vip": "192.0.2.100"}}).ok()
     daemon.double.orders(site="fail-host:m1:etcd:listen tcp 0.0.0.0:2379: bind: address already in use")
     job = daemon.commission("m1", "m2", "m3", state="failed")
-    assert job["error"].startswith("m1: etcd: main etcd: listen tcp 0.0.0.0:2379") and "2 nodes failed otherwise" in job["error"]
+    assert job["error"].startswith("m1: etcd: main etcd: listen tcp 0.0.0.0:2379") and "2 nodes failed for other reasons" in job["error"]
     assert "ss -ltnp" in job["hint"]
     assert [cause["code"] for cause in job["causes"]] == ["port_in_use", "not_attempted"]
 

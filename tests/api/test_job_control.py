@@ -383,7 +383,7 @@ def test_silence_is_told_from_slowness(fleet):
     fleet.wait(fleet.submit("decommission", nodes=["m1"])["id"], "succeeded")
     fleet.double.orders(site="slow:20")
     job = fleet.commission("m1", state="failed", silence_timeout=2)
-    assert job["reason"] == "silence_timeout" and "no sign of life for 2s in stage site" in job["error"]
+    assert job["reason"] == "silence_timeout" and "no output for 2s in stage site" in job["error"]
 
 
 def test_a_job_that_ran_out_of_time_goes_on_with_more(fleet):

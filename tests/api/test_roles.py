@@ -261,7 +261,7 @@ def test_replace_a_live_manager(spare):
     # Its place is taken: a second one would be one more.
     spare.add("n8")
     again = unchanged(spare, lambda: spare.cli("node", "replace", "m2", "--with", "n8", "--yes"))
-    assert again.returncode == 65 and "m2 has left, and n9 has its place" in again.stderr
+    assert again.returncode == 65 and "m2 has left, and n9 has taken its place" in again.stderr
     assert conditions(spare, "m2") == {"Replaced"} and "m2:" not in spare.cli("status").stdout
     spare.restart()
     assert spare.cli("node", "replace", "m2", "--with", "n8", "--yes").returncode == 65
@@ -285,7 +285,7 @@ def test_a_replaced_node_stays_out_until_it_is_named(spare):
     for text in (exported, spare.cli("inventory", "export").stdout):
         path.write_text(text)
         said = spare.cli("plan", "-f", str(path))
-        assert said.returncode == 0 and "nothing to do" in said.stdout and "n9 has its place" in said.stdout, said
+        assert said.returncode == 0 and "nothing to do" in said.stdout and "n9 has taken its place" in said.stdout, said
     refused = unchanged(spare, lambda: spare.cli("node", "commission", "--host-group", "service-master", "--yes"))
     assert refused.returncode == 65 and "no accepted node that is not commissioned" in refused.stderr, refused
     spare.commission("m2")

@@ -133,7 +133,7 @@ def test_a_tool_that_upgrades_the_managers_itself(workers):
 def test_a_tool_that_stops_half_way(workers):
     with_own_catalog(workers, lambda services: services["docker"].update(upgrade="cluster-then-workers", disrupts="service"))
     done = upgrade(workers, "docker", "--version", "24.0.7")  # it changes only the first manager
-    assert done.returncode == 1 and "docker is 20.10.24 there, not 24.0.7" in done.stderr
+    assert done.returncode == 1 and "docker has version 20.10.24, not 24.0.7" in done.stderr
     job = workers.job("last")
     assert {n["name"]: n["state"] for n in job["nodes"]} == {
         "m1": "succeeded", "m2": "failed", "m3": "failed", "w1": "untouched", "w2": "untouched", "w3": "untouched", "w4": "untouched"}

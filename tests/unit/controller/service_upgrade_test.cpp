@@ -96,7 +96,7 @@ TEST_F(ServiceUpgradeTest, AVersionThatDidNotComeIsAFailure) {
   runs_.scripts["verify"].versions["docker"] = "20.10.24";
   const auto job = run(upgrade());
   EXPECT_EQ(job.state, job::State::kFailed);
-  EXPECT_THAT(job.error, testing::HasSubstr("docker is 20.10.24 there, not 24.0"));
+  EXPECT_THAT(job.error, testing::HasSubstr("docker has version 20.10.24, not 24.0"));
   EXPECT_EQ(wanted("m1"), Versions{});
 }
 

@@ -34,8 +34,9 @@ TEST(Causes, IdenticalFailuresAreOneGroup) {
   ASSERT_EQ(groups.size(), 2u);
   EXPECT_EQ(groups[0].nodes, (std::vector<std::string>{"n1", "n2", "n4"}));
   EXPECT_EQ(groups[0].hint, "mend n1");
-  EXPECT_EQ(cause_summary(groups),
-            "n1: docker: Install: no space (same on 2 other nodes; 1 node failed otherwise)");
+  EXPECT_EQ(
+      cause_summary(groups),
+      "n1: docker: Install: no space (same on 2 other nodes; 1 node failed for other reasons)");
 }
 
 TEST(Causes, OneFailureIsJustItself) {
@@ -81,7 +82,8 @@ TEST(Causes, FollowUpsComeLast) {
                           failed("n2", "not attempted: first manager m1 failed", "not_attempted"),
                           failed("m1", "no space")});
   const auto groups = group_causes(job, nullptr);
-  EXPECT_EQ(cause_summary(groups), "m1: docker: Install: no space (2 nodes failed otherwise)");
+  EXPECT_EQ(cause_summary(groups),
+            "m1: docker: Install: no space (2 nodes failed for other reasons)");
 }
 
 }  // namespace

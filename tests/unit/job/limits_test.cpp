@@ -52,8 +52,7 @@ TEST(Limits, SilenceCountsFromTheLastSignOfThePresentRun) {
   const auto passed = overrun(job, at(1001), at(911));
   ASSERT_TRUE(passed);
   EXPECT_EQ(passed->reason, "silence_timeout");
-  EXPECT_EQ(passed->error,
-            "no sign of life for 1m30s in stage site: stopped by its silence timeout");
+  EXPECT_EQ(passed->error, "no output for 1m30s in stage site: stopped by its silence timeout");
   job.stages[0].run.clear();
   job.stages[0].state = StageState::kPending;
   EXPECT_FALSE(overrun(job, at(1001), at(911))) << "between stages there is nobody to be silent";

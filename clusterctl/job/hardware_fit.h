@@ -1,5 +1,5 @@
-// Refuses machines that `check` found unfit for the place they were given: a blade whose own disk
-// would hold images, one with less memory than its services need. Pure; any thread.
+// Refuses machines whose hardware, as `check` found it, does not fit their services.
+// Examples are too little memory, or images on a blade's own disk. Pure; any thread.
 #pragma once
 
 #include "catalog/catalog.h"
@@ -9,7 +9,7 @@
 
 namespace clusterctl::job {
 
-// After `check`, the last stage before anything is changed: such nodes have failed.
+// Adds a failure for each such node to the outcome of `check`, before anything is changed.
 void refuse_machines(const Job& job, const StageStatus& stage, const fleet::Snapshot& fleet,
                      const catalog::Catalog& catalog, StageOutcome& outcome);
 

@@ -1,4 +1,4 @@
-#include "job/wanted_version.h"
+#include "job/version_check.h"
 
 #include <gtest/gtest.h>
 
@@ -31,7 +31,7 @@ TEST(WantedVersion, AnotherVersionIsAFailure) {
   ASSERT_EQ(older.size(), 1U) << "not for the peer";
   EXPECT_EQ(older[0].node, "n1");
   EXPECT_EQ(older[0].service, "docker");
-  EXPECT_EQ(older[0].message, "docker is 20.10.24+dfsg1 there, not 24.0");
+  EXPECT_EQ(older[0].message, "docker has version 20.10.24+dfsg1, not 24.0");
   EXPECT_EQ(failures("25.0.1", "24.0").size(), 1U);
 }
 

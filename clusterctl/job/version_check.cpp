@@ -1,4 +1,4 @@
-#include "job/wanted_version.h"
+#include "job/version_check.h"
 
 #include <fmt/format.h>
 
@@ -21,8 +21,8 @@ void refuse_other_version(const Job& job, const StageStatus& stage, StageOutcome
     const std::string& version = it->second.version;
     if (!is_older(version, wanted) && !is_older(wanted, version)) continue;
     outcome.failures.push_back({seen.id, service, "verify",
-                                fmt::format("{} is {} there, not {}", service, version, wanted),
-                                "look whether the version is offered where the node takes it from",
+                                fmt::format("{} has version {}, not {}", service, version, wanted),
+                                "check that the node's repository or registry offers this version",
                                 ""});
     if (outcome.state == StageState::kSucceeded) outcome.state = StageState::kFailed;
   }

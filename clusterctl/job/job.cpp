@@ -1,6 +1,6 @@
-#include <array>
-
 #include "job/job.h"
+
+#include <array>
 
 namespace clusterctl::job {
 namespace {
@@ -35,7 +35,7 @@ std::string_view to_word(OutcomeState s) {
 }
 
 NodeOutcome* Job::outcome(std::string_view node_id) {
-  // Thousands of nodes are mostly asked for in their order: the search begins behind the last one.
+  // Callers mostly ask for nodes in order, so the search starts after the last hit.
   thread_local size_t next = 0;
   for (size_t i = 0; i < nodes.size(); ++i) {
     const size_t at = (next + i) % nodes.size();

@@ -1,4 +1,4 @@
-#include "job/further.h"
+#include "job/next_batches.h"
 
 #include <algorithm>
 #include <iterator>
@@ -8,7 +8,7 @@
 namespace clusterctl::job {
 namespace {
 
-// As many nodes as fill the batches that are planned at once, by the largest batch so far.
+// Estimates from the largest batch so far how many nodes fill kBatchesAtOnce batches.
 size_t nodes_of_a_piece(const Job& job) {
   size_t largest = 1;
   for (const StageStatus& s : job.stages) {
@@ -18,11 +18,9 @@ size_t nodes_of_a_piece(const Job& job) {
   return largest * plan::kBatchesAtOnce;
 }
 
-// Drops the managers with which a stage was planned. After its end nobody asks for them, and
-// thousands of such stages are stored with the job.
-void forget_surroundings(plan::Stage& def) {
-  if (def.name == plan::stage_name::kObserve)
-    return;  // the next observation is made like the last one
+// Drops the managers from an ended stage, since a job may store thousands of such stages.
+void drop_peers(plan::Stage& def) {
+  if (def.name == plan::stage_name::kObserve) return;  // It is the next one's template.
   for (const std::string& peer : def.peers) def.services.erase(peer);
   def.peers.clear();
   def.vars.managers.clear();
@@ -58,7 +56,7 @@ Result<plan::Plan> plan_possible(Job& job, const fleet::Snapshot& fleet,
 
 }  // namespace
 
-Status plan_further(Job& job, const fleet::Snapshot& fleet, const catalog::Catalog& catalog) {
+Status plan_next_batches(Job& job, const fleet::Snapshot& fleet, const catalog::Catalog& catalog) {
   const size_t taken = std::min(job.work.later.size(), nodes_of_a_piece(job));
   std::vector<std::string> names;
   for (size_t i = 0; i < taken; ++i) {
@@ -74,11 +72,10 @@ Status plan_further(Job& job, const fleet::Snapshot& fleet, const catalog::Catal
   int last = 0;
   for (StageStatus& s : job.stages) {
     last = std::max(last, s.def.batch);
-    if (s.def.batch > 0 && is_final(s.state)) forget_surroundings(s.def);
+    if (s.def.batch > 0 && is_final(s.state)) drop_peers(s.def);
   }
   for (plan::Stage& def : plan->stages) {
-    if (def.name == plan::stage_name::kCheck)
-      continue;  // all of them were checked at the beginning
+    if (def.name == plan::stage_name::kCheck) continue;  // All nodes were checked at the start.
     def.batch = last + std::max(1, def.batch);
     job.stages.emplace_back().def = std::move(def);
   }

@@ -1,4 +1,4 @@
-#include "job/majority.h"
+#include "job/quorum_guard.h"
 
 #include <algorithm>
 
@@ -7,14 +7,14 @@
 namespace clusterctl::job {
 namespace {
 
-// What the rules for majorities are asked about: work on the nodes, and nodes that leave service.
+// The quorum rules apply to stages that change nodes or take them out of service.
 bool is_a_change(const Job& job, const plan::Stage& stage) {
   const bool leaves = plan::kind_of(job.kind).stay == plan::Stay::kEnter &&
                       stage.name != plan::stage_name::kObserve;
   return leaves || !leaves_nodes_alone(stage);
 }
 
-// Somebody who votes stops for it, joins or leaves.
+// Returns true if a voting member stops, joins or leaves in this stage.
 bool concerns_members(const Job& job, const plan::Stage& stage, const fleet::Snapshot& fleet,
                       const catalog::Catalog& catalog) {
   const auto views = plan::observe_members(fleet, catalog);
@@ -30,27 +30,28 @@ bool concerns_members(const Job& job, const plan::Stage& stage, const fleet::Sna
 
 }  // namespace
 
-bool only_looks(const plan::Stage& stage) {
+bool is_read_only(const plan::Stage& stage) {
   return stage.name == plan::stage_name::kCheck || stage.name == plan::stage_name::kObserve ||
          stage.name == plan::stage_name::kVerify || stage.name == plan::stage_name::kShow;
 }
 
 bool leaves_nodes_alone(const plan::Stage& stage) {
-  return only_looks(stage) || !stage.availability.empty() || stage.in_service.has_value();
+  return is_read_only(stage) || !stage.availability.empty() || stage.in_service.has_value();
 }
 
-std::optional<StageStatus> look_before(const Job& job, const StageStatus& stage,
-                                       const fleet::Snapshot& fleet,
-                                       const catalog::Catalog& catalog, std::optional<Time> looked,
-                                       Time now) {
-  if (stage.undoes() || only_looks(stage.def)) return std::nullopt;
+std::optional<StageStatus> observation_before(const Job& job, const StageStatus& stage,
+                                              const fleet::Snapshot& fleet,
+                                              const catalog::Catalog& catalog,
+                                              std::optional<Time> looked, Time now) {
+  if (stage.undoes() || is_read_only(stage.def)) return std::nullopt;
   const StageStatus* last = nullptr;
   for (const StageStatus& s : job.stages) {
     if (&s == &stage) break;
     if (s.def.name == plan::stage_name::kObserve) last = &s;
   }
-  if (!last || last->state == StageState::kSkipped) return std::nullopt;  // nobody can be asked
-  const bool just_now = last + 1 == &stage || (looked && now - *looked <= kObservationHolds);
+  if (!last || last->state == StageState::kSkipped)
+    return std::nullopt;  // No manager can be asked.
+  const bool just_now = last + 1 == &stage || (looked && now - *looked <= kObservationLifetime);
   if (looked && just_now) return std::nullopt;
   if (!concerns_members(job, stage.def, fleet, catalog)) return std::nullopt;
   StageStatus out;
@@ -59,14 +60,14 @@ std::optional<StageStatus> look_before(const Job& job, const StageStatus& stage,
   return out;
 }
 
-Status still_allowed(const Job& job, const StageStatus& seen, const fleet::Snapshot& fleet,
-                     const catalog::Catalog& catalog) {
+Status check_observed_quorum(const Job& job, const StageStatus& seen, const fleet::Snapshot& fleet,
+                             const catalog::Catalog& catalog) {
   if (seen.def.name != plan::stage_name::kObserve || seen.added_to_undo) return {};
   const bool changes_follow = std::any_of(
       job.stages.begin(), job.stages.end(),
       [&](const StageStatus& s) { return !is_final(s.state) && is_a_change(job, s.def); });
   if (!changes_follow) return {};
-  plan::Plan plan = job.as_plan();  // of rolling work: what is still to be done of it
+  plan::Plan plan = job.as_plan();  // Only the unfinished nodes of rolling work count.
   std::erase_if(plan.targets, [&](const std::string& id) {
     const NodeOutcome* n = job.outcome(id);
     return seen.def.batch > 0 && n && n->state != OutcomeState::kPending &&

@@ -1,0 +1,16 @@
+// Plans the next batches of a long rolling job on the current state of the fleet.
+// Pure; any thread.
+#pragma once
+
+#include "base/error.h"
+#include "catalog/catalog.h"
+#include "fleet/snapshot.h"
+#include "job/job.h"
+
+namespace clusterctl::job {
+
+// Moves nodes from `job.work.later` into new batches. A node that can no longer be planned fails
+// while the others continue. An Error means that no node can continue.
+Status plan_next_batches(Job& job, const fleet::Snapshot& fleet, const catalog::Catalog& catalog);
+
+}  // namespace clusterctl::job
