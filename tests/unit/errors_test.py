@@ -64,16 +64,16 @@ def codes_of_sources():
 
 def codes_of_page(text):
     """{code: statuses}; the tables without a status say what their codes are by their title."""
-    found, kind = collections.defaultdict(set), None
+    found, listed, kind = collections.defaultdict(set), collections.defaultdict(set), None
     for line in text.splitlines():
         if line.startswith("## "):
             kind = REASON if "job ended" in line else WARNING if line.startswith("## Warnings") else None
-        row = re.match(r"\| `(\w+)` \| ([\d, ]+) \| \S", line)
-        if row and kind is None:
-            assert row[1] not in found, row[1] + " stands twice"
-            found[row[1]] = set(row[2].split(", "))
-        elif kind and (row := re.match(r"\| `(\w+)` \| \S", line)):
-            found[row[1]].add(kind)
+        row = re.match(r"\| (`\w+`(?:, `\w+`)*) \| ([^|]+) \|", line)
+        for code in re.findall(r"\w+", row[1]) if row else []:
+            assert code not in listed[kind], code + " is listed twice"
+            listed[kind].add(code)
+            assert kind or re.fullmatch(r"\d{3}(, \d{3})*", row[2]), code + " has no status"
+            found[code] |= {kind} if kind else set(row[2].split(", "))
     return found
 
 
