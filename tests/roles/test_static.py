@@ -1,5 +1,6 @@
 """What can be said of the roles and playbooks without a node. Fast; part of every run of the tests."""
 
+import functools
 import os
 import pathlib
 import re
@@ -219,3 +220,47 @@ def test_the_examples_are_right_without_their_marks(tmp_path):
     # The files of group_vars/ and host_vars/ are read.
     assert all("service_vip" in host for host in children["service-master"]["hosts"].values())
     assert children["service-worker"]["hosts"]["node4"]["docker_log_max_size"] == "100m"
+
+
+PLUGIN_FOLDERS = {"modules": "library", "module_utils": "module_utils", "filter": "filter_plugins", "action": "action_plugins"}
+
+
+def reference_to(plugin):
+    """Returns a pattern that matches a use of the plugin, and the suffix of the files to search."""
+    if plugin.parent.name == "module_utils":
+        return r"module_utils(\.| import .*)%s\b" % plugin.stem, ".py"
+    if plugin.parent.name.startswith("filter"):
+        names = re.findall(r'"(\w+)":', plugin.read_text().partition("class FilterModule")[2])
+        return r"\|\s*(%s)\b" % "|".join(names or [plugin.stem + r"_\w+"]), ".yml"
+    return r"(?m)^[ -]*({0}:|to: {0}$)".format(plugin.stem), ".yml"
+
+
+@functools.lru_cache(maxsize=None)
+def users_of(plugin):
+    """Returns the roles that use the plugin, directly or through shared plugins, and "playbooks" if a playbook does."""
+    pattern, suffix = reference_to(plugin)
+    users = set()
+    for path in [*TOP.glob("playbooks/**/*" + suffix), *TOP.glob("roles/**/*" + suffix)]:
+        if re.search(pattern, path.read_text()):
+            top, folder = path.relative_to(TOP).parts[:2]
+            users |= {folder} if top == "roles" else users_of(path) if folder == "plugins" else {top}
+    return users
+
+
+@pytest.mark.parametrize("kind", PLUGIN_FOLDERS)
+def test_only_shared_plugins_are_outside_the_roles(kind):
+    plugins = sorted(TOP.glob("playbooks/plugins/%s/*.py" % kind))
+    assert plugins
+    for plugin in plugins:
+        users = users_of(plugin)
+        assert "playbooks" in users or len(users) > 1, "only %s uses %s: move it into that role" % (sorted(users), plugin.name)
+
+
+@pytest.mark.parametrize("folder", PLUGIN_FOLDERS.values())
+def test_plugins_used_outside_their_role_are_on_the_search_path(folder):
+    """Ansible finds a role's plugins by itself only after loading the role, and a run may leave that role out."""
+    searched = re.search(r"(?m)^%s = (.*)" % folder, (TOP / "ansible.cfg").read_text())[1].split(":")
+    assert all((TOP / path).is_dir() for path in searched)
+    for plugin in TOP.glob("roles/*/%s/*.py" % folder):
+        others = users_of(plugin) - {plugin.parents[1].name}
+        assert not others or str(plugin.parent.relative_to(TOP)) in searched, "%s use %s: add its folder to ansible.cfg" % (sorted(others), plugin)

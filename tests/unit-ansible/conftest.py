@@ -10,6 +10,7 @@ from python_file import load
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 PLUGINS = TOP / "playbooks" / "plugins"
+ROLE_FOLDERS = {"filter": "filter_plugins", "modules": "library"}
 
 
 # Modules import their shared code as ansible.module_utils.<name>, where Ansible packs it.
@@ -23,7 +24,12 @@ def top():
 
 @pytest.fixture(scope="session")
 def plugin():
-    return lambda kind, name: load(PLUGINS / kind / (name + ".py"), "%s_%s" % (kind, name))
+    """Loads a plugin by its kind and name, whether it is shared or belongs to a role."""
+    def find(kind, name):
+        path, = [*PLUGINS.glob("%s/%s.py" % (kind, name)), *TOP.glob("roles/*/%s/%s.py" % (ROLE_FOLDERS[kind], name))]
+        return load(path, "%s_%s" % (kind, name))
+
+    return find
 
 
 @pytest.fixture(scope="session")

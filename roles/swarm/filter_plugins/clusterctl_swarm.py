@@ -10,7 +10,7 @@ from importlib import util
 
 
 def _filters(name="clusterctl"):
-    path = os.path.join(os.path.dirname(os.path.abspath(__file__)), name + ".py")
+    path = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../playbooks/plugins/filter", name + ".py")
     spec = util.spec_from_file_location(name + "_filters", path)
     module = util.module_from_spec(spec)
     spec.loader.exec_module(module)

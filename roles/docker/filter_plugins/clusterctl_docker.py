@@ -15,7 +15,7 @@ PACKAGED_START = "dockerd -H fd:// --containerd=/run/containerd/containerd.sock"
 
 
 def _filters():
-    path = os.path.join(os.path.dirname(os.path.abspath(__file__)), "clusterctl.py")
+    path = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../playbooks/plugins/filter", "clusterctl.py")
     spec = util.spec_from_file_location("clusterctl_filters", path)
     module = util.module_from_spec(spec)
     spec.loader.exec_module(module)
