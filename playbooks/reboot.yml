@@ -20,5 +20,5 @@
 
     - name: Reboot
       ansible.builtin.include_role:
-        name: base
+        name: "{{ clusterctl_machine_role }}"
         tasks_from: reboot

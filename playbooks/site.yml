@@ -24,7 +24,7 @@
 
     - name: Install packages
       ansible.builtin.include_role:
-        name: base
+        name: "{{ clusterctl_machine_role }}"
         tasks_from: packages
 
     # The controller cannot know what the packages brought.

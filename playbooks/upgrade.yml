@@ -20,7 +20,7 @@
 
     - name: Install packages
       ansible.builtin.include_role:
-        name: base
+        name: "{{ clusterctl_machine_role }}"
         tasks_from: packages
 
     - name: Upgrade

@@ -264,3 +264,13 @@ def test_plugins_used_outside_their_role_are_on_the_search_path(folder):
     for plugin in TOP.glob("roles/*/%s/*.py" % folder):
         others = users_of(plugin) - {plugin.parents[1].name}
         assert not others or str(plugin.parent.relative_to(TOP)) in searched, "%s use %s: add its folder to ansible.cfg" % (sorted(others), plugin)
+
+
+def test_no_playbook_names_a_service():
+    names = re.compile(r"\b(%s)(?![a-z])" % "|".join(role.name for role in ROLES))
+    for path in [*(TOP / "playbooks" / (name + ".yml") for name in PLAYBOOKS), *TOP.glob("playbooks/tasks/*.yml")]:
+        assert not names.findall(str(read(path))), path
+
+
+def test_every_service_has_a_role_and_every_role_is_a_service():
+    assert sorted(read(TOP / "playbooks" / "catalog.yml")["services"]) == [role.name for role in ROLES]

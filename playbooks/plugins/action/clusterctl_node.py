@@ -48,6 +48,7 @@ def missing_variables(variables, catalog):
     value("clusterctl_run_id", lambda: "")
     value("clusterctl_cluster_name", lambda: "default")
     value("clusterctl_availability", lambda: "active")
+    value("clusterctl_machine_role", lambda: "base")  # has the doors `packages` and `reboot`, whatever services the catalog lists
     value("clusterctl_recorded", dict)
     value("clusterctl_lost", list)
     value("clusterctl_leaving", list)
