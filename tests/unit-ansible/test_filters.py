@@ -162,6 +162,18 @@ def test_packages(filters, tmp_path):
     assert ask(docker_packages=["mine"]) == ["mine"]
 
 
+def test_a_missing_package_list_is_an_error(filters, plugin):
+    with pytest.raises(filters.AnsibleFilterError, match="etcd has no package list for the OS family Suse: add roles/etcd/vars/Suse.yml"):
+        filters.clusterctl_packages(["etcd"], "Suse", {})
+    problems = plugin("filter", "clusterctl_base").base_family_problems
+    assert [(p["service"], p["code"]) for p in problems(["etcd", "ucarp"], "Suse")] == [("etcd", "os_unsupported"), ("ucarp", "os_unsupported")]
+    assert problems(["etcd"], "Debian") == problems(["etcd"], "") == []
+
+
+def test_a_role_without_packages_needs_no_package_list(filters):
+    assert filters.clusterctl_packages(["swarm", "role_without_vars"], "Suse", {}) == []
+
+
 def test_the_command_docker_has_the_version_of_the_engine(filters):
     assert filters.clusterctl_packages(["docker"], "Debian", {"docker_version": "26.1"}) == ["docker.io=26.1", "docker-cli?=26.1"]
 

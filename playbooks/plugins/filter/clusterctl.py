@@ -7,6 +7,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import glob
 import ipaddress
 import os
 import re
@@ -305,6 +306,19 @@ def packages_of(service, family, edition="", roles=None):
     return chosen["packages"], pinned if isinstance(pinned, list) else [pinned]
 
 
+def unsupported_family(service, family, roles=None):
+    """Returns {message, hint} if the role lists packages for other OS families but has no vars file for this one, else None.
+
+    A role that lists no packages needs no such file. An unknown operating system has no family; the role base reports that.
+    """
+    folder = os.path.join(roles or os.path.join(TOP, "roles"), service, "vars")
+    families = {os.path.basename(path)[:-len(".yml")] for path in glob.glob(os.path.join(glob.escape(folder), "[A-Z]*.yml"))}
+    if not family or family in families or not any(packages_of(service, other, roles=roles)[0] for other in families):
+        return None
+    return {"message": "the role %s has no package list for the OS family %s" % (service, family),
+            "hint": "add roles/%s/vars/%s.yml with %s_packages, which may be empty" % (service, family, service)}
+
+
 def clusterctl_packages(services, family, variables, roles=None):
     """The packages of all `services` for apt or dnf, versions pinned where the operator did.
 
@@ -315,6 +329,9 @@ def clusterctl_packages(services, family, variables, roles=None):
     for service in services:
         known, pinned = packages_of(service, family, variables.get(service + "_edition"), roles)
         if known is None:
+            problem = unsupported_family(service, family, roles)
+            if problem:
+                raise AnsibleFilterError("%(message)s: %(hint)s" % problem)
             continue
         names = variables.get(service + "_packages")
         names = known if names is None else names

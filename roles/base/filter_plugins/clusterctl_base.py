@@ -91,6 +91,13 @@ def base_problems(variables, min_free_mb, max_skew, control_interface=""):
     return found
 
 
+def base_family_problems(services, family):
+    """Returns a problem for each service whose role has no package list for the OS family."""
+    filters = _filters()
+    found = {service: filters.unsupported_family(service, family) for service in services}
+    return [dict(problem, service=service, code="os_unsupported") for service, problem in found.items() if problem]
+
+
 def package_advice(package, service, variable):
     if package["version"] and variable and package["offered"]:
         return "set %s to a version that is there" % variable
@@ -131,5 +138,5 @@ class FilterModule(object):
     def filters(self):
         return {
             "base_hosts": base_hosts, "base_is_address": is_address, "base_own_lines": base_own_lines, "base_problems": base_problems,
-            "base_package_problems": base_package_problems, "base_verdict": base_verdict,
+            "base_family_problems": base_family_problems, "base_package_problems": base_package_problems, "base_verdict": base_verdict,
         }

@@ -16,7 +16,7 @@
   when: clusterctl_node.family != ''
   vars:
     base_unknown: "{{ ['docker'] if base_engine_source and (docker_source is changed or docker_source is failed) else [] }}"
-    base_judged: "{{ base_selected | difference(base_unknown) }}"
+    base_judged: "{{ base_supported | difference(base_unknown) }}"
 
 - name: Add what speaks against this node
   ansible.builtin.set_fact:
@@ -24,5 +24,6 @@
   vars:
     base_found: >-
       {{ hostvars[inventory_hostname] | base_problems(base_min_free_mb, base_max_clock_skew, control_interface)
-      + base_offered.missing | default([]) | base_package_problems(base_selected, hostvars[inventory_hostname]) }}
+      + base_unsupported
+      + base_offered.missing | default([]) | base_package_problems(base_supported, hostvars[inventory_hostname]) }}
   when: base_found | length > 0

@@ -15,3 +15,7 @@ base_blocks:
 # The services whose packages are installed, and whether the operator says where those of the engine are.
 base_selected: "{{ clusterctl_services | clusterctl_select(clusterctl_only_services | default([])) }}"
 base_engine_source: "{{ 'docker' in base_selected and (docker_repository | default('', true) or docker_packages_dir | default('', true)) | length > 0 }}"
+
+# The problems of services that have no package list for the node's OS family, and the remaining services.
+base_unsupported: "{{ base_selected | base_family_problems(clusterctl_node.family) }}"
+base_supported: "{{ base_selected | reject('in', base_unsupported | map(attribute='service') | list) | list }}"
