@@ -191,8 +191,8 @@ def test_editions_of_the_engine(filters, family, edition, packages):
     assert filters.clusterctl_version_package(family, "docker", edition=edition) == packages[0].split("=")[0]
 
 
-def test_no_proxy(filters):
-    given = filters.clusterctl_no_proxy("intranet, .corp", ["10.0.0.5", "192.0.2.1", "name", ""], "10.0.0.0/24", ["n1", "n1"])
+def test_no_proxy(plugin):
+    given = plugin("filter", "clusterctl_docker").clusterctl_no_proxy("intranet, .corp", ["10.0.0.5", "192.0.2.1", "name", ""], "10.0.0.0/24", ["n1", "n1"])
     assert given.split(",") == ["intranet", ".corp", "localhost", "127.0.0.1", "::1", "10.0.0.0/24", "192.0.2.1", "name", "n1"]
 
 

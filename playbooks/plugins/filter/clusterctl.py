@@ -371,22 +371,6 @@ def clusterctl_founder(hostvars, host):
     return first
 
 
-def clusterctl_no_proxy(given, addresses, subnet="", names=()):
-    """The operator's exclusions, loopback, the control subnet, then what lies outside it: one text, nothing twice."""
-    entries = [part.strip() for part in (given.split(",") if isinstance(given, str) else list(given or []))]
-    entries += ["localhost", "127.0.0.1", "::1", subnet or ""]
-    network = ipaddress.ip_network(subnet, strict=False) if subnet else None
-    for address in addresses:
-        try:
-            inside = network is not None and ipaddress.ip_address(address) in network
-        except ValueError:
-            inside = False
-        if not inside:
-            entries.append(address)
-    entries += list(names)
-    return ",".join(dict.fromkeys(entry for entry in entries if entry))
-
-
 class FilterModule(object):
     def filters(self):
         return {
@@ -406,5 +390,4 @@ class FilterModule(object):
             "clusterctl_packages": clusterctl_packages,
             "clusterctl_version_package": clusterctl_version_package,
             "clusterctl_founder": clusterctl_founder,
-            "clusterctl_no_proxy": clusterctl_no_proxy,
         }

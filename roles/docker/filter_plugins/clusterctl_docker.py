@@ -4,9 +4,9 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import ipaddress
 import os
 import re
-from importlib import util
 
 
 # Options that the unit gives on the command line of the engine. The engine refuses to start when daemon.json has them, too.
@@ -14,12 +14,20 @@ UNIT_FLAGS = {"hosts": ("-H", "--host"), "containerd": ("--containerd",)}
 PACKAGED_START = "dockerd -H fd:// --containerd=/run/containerd/containerd.sock"
 
 
-def _filters():
-    path = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../playbooks/plugins/filter", "clusterctl.py")
-    spec = util.spec_from_file_location("clusterctl_filters", path)
-    module = util.module_from_spec(spec)
-    spec.loader.exec_module(module)
-    return module
+def clusterctl_no_proxy(given, addresses, subnet="", names=()):
+    """The operator's exclusions, loopback, the control subnet, then what lies outside it: one text, nothing twice."""
+    entries = [part.strip() for part in (given.split(",") if isinstance(given, str) else list(given or []))]
+    entries += ["localhost", "127.0.0.1", "::1", subnet or ""]
+    network = ipaddress.ip_network(subnet, strict=False) if subnet else None
+    for address in addresses:
+        try:
+            inside = network is not None and ipaddress.ip_address(address) in network
+        except ValueError:
+            inside = False
+        if not inside:
+            entries.append(address)
+    entries += list(names)
+    return ",".join(dict.fromkeys(entry for entry in entries if entry))
 
 
 def quoted(text):
@@ -43,9 +51,8 @@ def proxy_settings(hostvars, host, env):
         endpoint = ""
     addresses = [node.get("address") or mine.get("ansible_host", ""), endpoint]
     names = [host, mine.get("base_endpoint_alias") or "clusterctl-endpoint"]
-    no_proxy = _filters().clusterctl_no_proxy
-    settings["no_proxy"] = no_proxy(given.get("no_proxy", ""), addresses, node.get("subnet", ""), names)
-    return settings, len(no_proxy(given.get("no_proxy", ""), [], node.get("subnet", "")))
+    settings["no_proxy"] = clusterctl_no_proxy(given.get("no_proxy", ""), addresses, node.get("subnet", ""), names)
+    return settings, len(clusterctl_no_proxy(given.get("no_proxy", ""), [], node.get("subnet", "")))
 
 
 def proxy_lines(settings):
@@ -171,4 +178,5 @@ class FilterModule(object):
             "docker_proxy": docker_proxy, "docker_proxy_accepts": docker_proxy_accepts, "docker_problems": docker_problems,
             "docker_image_store": docker_image_store, "docker_option_problems": docker_option_problems,
             "docker_source_problems": docker_source_problems, "docker_verdict": docker_verdict,
+            "clusterctl_no_proxy": clusterctl_no_proxy,
         }
