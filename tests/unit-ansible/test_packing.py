@@ -29,7 +29,7 @@ def installed(top, tmp_path_factory):
 def test_every_module_finds_what_it_imports(installed, tmp_path):
     modules = sorted(path.stem for folder in ("playbooks/plugins/modules", "roles/*/library") for path in installed.glob(folder + "/*.py"))
     roles = sorted(path.parent.name for path in installed.glob("roles/*/library"))
-    tasks = [{"name": "Only load " + role, "ansible.builtin.import_role": {"name": role}, "when": False} for role in roles]
+    tasks = [{"name": "Only load " + role, "ansible.builtin.import_role": {"name": role}, "when": False, "tags": ["never"]} for role in roles]
     assert len(modules) >= 9
     assert_modules_start(installed, tmp_path, tasks, modules)
 
