@@ -152,7 +152,7 @@ Status read_tcp(const std::string& text, DaemonConfig& out) {
   return {};
 }
 
-// Who has a token is root on every node: it never travels in the clear.
+// A token gives root on every node, so it must never cross the network unencrypted.
 Status read_tls(const Json& document, std::optional<bool> tls, DaemonConfig& out) {
   Status status;
   Section section(document, "tls", {"certificate", "key", "ca"}, status);
@@ -164,21 +164,21 @@ Status read_tls(const Json& document, std::optional<bool> tls, DaemonConfig& out
   if (remote && tls == false) {
     return fail(Code::kInvalid, "not_loopback",
                 fmt::format("listen.tls must not be false with the address {}", out.tcp_host),
-                "without TLS only a loopback address can be listened on");
+                "enable TLS, or listen on a loopback address");
   }
   if (tls && out.tcp_host.empty())
     return fail(Code::kInvalid, "bad_listen", "listen.tls needs listen.tcp");
   out.tcp_tls = tls.value_or(remote);
   if (out.tls_certificate.empty() != out.tls_key.empty()) {
-    return fail(Code::kInvalid, "bad_tls", "tls.certificate and tls.key belong together",
-                "leave both out to have a certificate made");
+    return fail(Code::kInvalid, "bad_tls", "tls.certificate and tls.key must be set together",
+                "omit both to let the daemon create a certificate");
   }
   if (out.tls_certificate.empty() && !out.tls_ca.empty())
     return fail(Code::kInvalid, "bad_tls", "tls.ca needs tls.certificate");
   return {};
 }
 
-// A run could not be found, told or cleaned any more if these were the operator's.
+// The daemon needs these variables to find, identify and clean up runs, so they are reserved.
 constexpr std::array<std::string_view, 6> kOwnVariables{
     "ANSIBLE_CONFIG",     "ANSIBLE_LOCAL_TEMP", "ANSIBLE_SSH_CONTROL_PATH_DIR",
     "CLUSTERCTL_RUN_DIR", "CLUSTERCTL_RUN_ID",  "TMPDIR"};
@@ -189,17 +189,17 @@ Status check_environment(const std::map<std::string, std::string>& env) {
                        std::all_of(name.begin(), name.end(),
                                    [](unsigned char c) { return std::isalnum(c) || c == '_'; });
     if (!valid)
-      return fail(
-          Code::kInvalid, "bad_variable",
-          fmt::format("ansible.env: {} is no name of an environment variable", fleet::shown(name)),
-          "letters, digits and _");
+      return fail(Code::kInvalid, "bad_variable",
+                  fmt::format("ansible.env: {} is not a valid environment variable name",
+                              fleet::shown(name)),
+                  "letters, digits and _");
     if (value.find('\0') != std::string::npos)
       return fail(Code::kInvalid, "bad_variable",
                   fmt::format("ansible.env.{} holds a NUL character", name));
     if (std::find(kOwnVariables.begin(), kOwnVariables.end(), name) != kOwnVariables.end())
       return fail(Code::kInvalid, "own_variable",
                   fmt::format("ansible.env.{} is set by clusterctl for each run", name),
-                  name == "ANSIBLE_CONFIG" ? "name the file as ansible.config" : "leave it out");
+                  name == "ANSIBLE_CONFIG" ? "set ansible.config instead" : "leave it out");
   }
   return {};
 }

@@ -1,6 +1,6 @@
-// The daemon's file, read strictly: an unknown or doubled key, a wrong type, a path that is not
-// there is one clear line and no start. Keys: listen, state_dir, log_level, cluster_name, ansible,
-// ssh, jobs, logs, monitor, compat, join, auth, tls, notifications (docs/configuration.md).
+// Reads the daemon's configuration file.
+// An unknown or duplicate key, a wrong type or a bad path gives a one-line error, and the daemon
+// does not start. packaging/clusterctl.yml shows the keys.
 #pragma once
 
 #include <map>
@@ -15,7 +15,7 @@
 namespace clusterctl {
 
 struct DaemonConfig {
-  fs::path file;  // that was read; empty: none
+  fs::path file;  // the file that was read; empty: none
   fs::path unix_socket = "/run/clusterctl/clusterctl.sock";
   std::string unix_group;  // empty: "clusterctl" if there is such a group, else nobody but root
   std::string tcp_host;    // empty: no TCP
@@ -38,17 +38,17 @@ struct DaemonConfig {
   bool monitor_enabled = true;
   int monitor_interval = 15, monitor_timeout = 5;  // seconds
   int monitor_misses = 3, monitor_parallel = 128;
-  bool compat = false;  // contiv's routes
+  bool compat = false;  // serve contiv's routes
   fs::path token_file;  // empty: <state_dir>/token
   std::vector<std::string> hosts;
   bool open_metrics = false;          // GET /metrics by TCP without a token
-  fs::path tls_certificate, tls_key;  // empty: made by the daemon's own authority
+  fs::path tls_certificate, tls_key;  // empty: issued by the daemon's own CA
   fs::path tls_ca;
-  fs::path join_packages;  // empty: the folder that the package fills, if this is its program
-  std::vector<notify::Receiver> receivers;  // notifications; secrets not read yet
+  fs::path join_packages;  // empty: /var/cache/clusterctl for the packaged program, else none
+  std::vector<notify::Receiver> receivers;  // webhooks; their secrets are not read yet
 };
 
-// A missing file is an Error only when it was named (`required`).
+// A missing file is an error only if it is `required`.
 Result<DaemonConfig> read_daemon_config(const fs::path& file, bool required);
 
 }  // namespace clusterctl

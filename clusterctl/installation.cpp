@@ -33,7 +33,7 @@ fs::path self_path() {
 
 fs::path default_playbooks() {
   std::error_code ec;
-  // One that was built runs from below its sources.
+  // A binary built from source lies somewhere below the source tree.
   for (fs::path up = self_path().parent_path(); up.has_relative_path(); up = up.parent_path()) {
     if (fs::exists(up / "playbooks" / "site.yml", ec)) return up / "playbooks";
   }
@@ -78,11 +78,11 @@ Result<std::string> ansible_version(const DaemonConfig& config) {
     return fail(Code::kUnavailable, "no_ansible", answer.error().message,
                 "install ansible-core, or set ansible.playbook_program");
   const auto lines = split(answer->text, '\n');
-  // Warnings stand before it.
+  // Warnings may precede the version line.
   const auto named = std::find_if(lines.begin(), lines.end(), [](const std::string& line) {
     return line.starts_with("ansible-playbook ");
   });
-  // A program that broke off in Python says why in its last line.
+  // A Python traceback gives the reason in its last line.
   const auto last = std::find_if(lines.rbegin(), lines.rend(),
                                  [](const std::string& line) { return !trim(line).empty(); });
   const std::string first = named != lines.end() ? *named : last == lines.rend() ? "" : *last;
@@ -107,7 +107,7 @@ std::vector<std::string> ansible_warnings(const DaemonConfig& config,
   if (release) out.push_back(*release);
   if (!config.ansible_config.empty() && ::access(config.ansible_config.c_str(), R_OK) != 0) {
     out.push_back(fmt::format(
-        "ansible.config {}: {}; Ansible goes on without it and may not find the roles (name the "
+        "ansible.config {}: {}; Ansible runs without it and may not find the roles (name the "
         "ansible.cfg that came with the playbooks, or leave the setting out)",
         config.ansible_config.string(), std::strerror(errno)));
   }
@@ -129,7 +129,7 @@ bool ansible_looks_for_python(const DaemonConfig& config) {
   return value.empty() || value.starts_with("auto");
 }
 
-std::vector<fs::path> own_files(const DaemonConfig& config) {
+std::vector<fs::path> secret_paths(const DaemonConfig& config) {
   std::vector<fs::path> out{config.state_dir, config.file, config.token_file, config.tls_key,
                             config.ssh_private_key};
   out.emplace_back(backup::kGuardedDir);
@@ -142,18 +142,19 @@ Status check_state_dir(const fs::path& dir) {
   if (::stat(dir.c_str(), &st) != 0 ||
       (st.st_uid == ::geteuid() && (st.st_mode & (S_IWGRP | S_IWOTH)) == 0))
     return {};
-  return fail(Code::kInvalid, "bad_mode",
-              fmt::format("the state directory {} can be written by others", dir.string()),
-              fmt::format("chown {0} {1}; chmod 700 {1}; and look whether somebody did",
-                          ::geteuid(), dir.string()));
+  return fail(
+      Code::kInvalid, "bad_mode",
+      fmt::format("the state directory {} can be written by others", dir.string()),
+      fmt::format("chown {0} {1}; chmod 700 {1}; then check whether anyone changed its contents",
+                  ::geteuid(), dir.string()));
 }
 
 Status check_programs(const DaemonConfig& config) {
   if (!config.ssh_private_key.empty()) {
     if (auto ok = ansible::check_private_key(config.ssh_private_key); !ok) return ok;
   }
-  // A path that was configured and is wrong is a mistake to mend; a missing package only keeps
-  // jobs from succeeding, and the API may still be needed.
+  // A wrong configured path is fatal. A missing package is not: it only makes jobs fail, and the
+  // API may still be needed.
   if (config.ansible_playbook.find('/') != std::string::npos &&
       ::access(config.ansible_playbook.c_str(), X_OK) != 0) {
     return fail(Code::kInvalid, "no_ansible",
@@ -168,7 +169,7 @@ fs::path new_cluster_file(const fs::path& state_dir) {
   return state_dir / "new-cluster.json";
 }
 
-Result<std::string> first_policy(const fs::path& state_dir) {
+Result<std::string> initial_accept_policy(const fs::path& state_dir) {
   const fs::path file = new_cluster_file(state_dir);
   const auto content = read_file(file, 4096);
   if (!content && content.error().code == Code::kNotFound) return std::string("always");
@@ -177,7 +178,7 @@ Result<std::string> first_policy(const fs::path& state_dir) {
   const std::string policy = j ? get_string(*j, "accept_policy").value_or("") : "";
   if (policy == "always" || policy == "manual") return policy;
   return fail(Code::kInvalid, "damaged", fmt::format("{} is damaged", file.string()),
-              "clusterctl cluster init writes it anew");
+              "clusterctl cluster init recreates it");
 }
 
 }  // namespace clusterctl

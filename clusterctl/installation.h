@@ -1,5 +1,5 @@
-// What the daemon finds on its machine: its own program, playbooks, Ansible, what `cluster init`
-// has left; and whether it can be used. Any thread.
+// Finds and checks the daemon's local files: program, playbooks, Ansible and state directory.
+// Any thread.
 #pragma once
 
 #include <memory>
@@ -14,37 +14,39 @@ namespace clusterctl {
 
 fs::path self_path();
 
-// Beside a build tree's binary, else where the package puts them.
+// Returns the playbooks of the source tree that holds the binary, or else the packaged ones.
 fs::path default_playbooks();
 
-// Returns the keeper of the jobs' copies of the playbooks, or null when jobs read the originals.
-// Writes nothing.
+// Returns the object that copies the playbooks for jobs, or null if jobs read the originals. Writes
+// nothing.
 Result<std::shared_ptr<run::PlaybookCopies>> playbook_copies(const DaemonConfig& config);
 
 // Returns the folder with the packages for machines that join. Empty: there is none.
 fs::path offered_packages(const DaemonConfig& config);
 
-// "ansible-core 2.14.18", or an Error that says what to install.
+// Returns Ansible's version, such as "core 2.14.18", or an error that says what to install.
 Result<std::string> ansible_version(const DaemonConfig& config);
 
-// Reasons why runs will fail, or may. `version`: the answer of ansible_version().
+// Returns reasons why playbook runs may fail. `version` is the result of ansible_version().
 std::vector<std::string> ansible_warnings(const DaemonConfig& config,
                                           const Result<std::string>& version);
 
-// False if the operator has named one Python for all nodes, in ansible.cfg or in `ansible.env`.
+// Returns false if ansible.cfg or `ansible.env` sets one Python interpreter for all nodes.
 bool ansible_looks_for_python(const DaemonConfig& config);
 
-// Key of SSH and program of Ansible, as far as they are configured.
+// Checks the SSH key and the path of ansible-playbook, if they are configured.
 Status check_programs(const DaemonConfig& config);
 
-// Files and folders with the daemon's own secrets: no variable brings them to a node.
-std::vector<fs::path> own_files(const DaemonConfig& config);
+// Returns the paths that hold the daemon's secrets. No variable may copy them to a node.
+std::vector<fs::path> secret_paths(const DaemonConfig& config);
 
-// Whoever can write there can have anything run on every node.
+// Checks that only the daemon's user can write to `dir`. Anyone who can write there can run
+// anything on every node.
 Status check_state_dir(const fs::path& dir);
 
-// What `cluster init` wants of a cluster that begins here, if none is here yet.
+// Returns the file in which `cluster init` leaves the settings for a new cluster.
 fs::path new_cluster_file(const fs::path& state_dir);
-Result<std::string> first_policy(const fs::path& state_dir);
+// Returns the accept policy from that file, or "always" if there is no file.
+Result<std::string> initial_accept_policy(const fs::path& state_dir);
 
 }  // namespace clusterctl

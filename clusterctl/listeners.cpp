@@ -19,7 +19,7 @@ bool any_address(const std::string& host) {
   return host == "0.0.0.0" || host == "::";
 }
 
-// Those of one link only come and go with every container, and nobody calls a daemon by them.
+// Link-local addresses come and go with containers, and clients do not use them.
 bool link_local(const std::string& address) {
   return address.starts_with("fe80:") || address.starts_with("169.254.");
 }
@@ -39,15 +39,15 @@ Status Listeners::check(const DaemonConfig& config, Time now) {
 }
 
 std::vector<Problem> Listeners::problems() const {
-  // Without a TLS listener only a clock that is wrong matters.
+  // Without a TLS listener, only a wrong clock is worth reporting.
   auto trouble = keeper_ ? keeper_->trouble() : authority_->trouble(clock_.now());
   if (!trouble || (!keeper_ && trouble->reason == "ends_soon")) return {};
   return {
       {"api_certificate", "the certificate of the API: " + trouble->message, trouble->hint, ""}};
 }
 
-// What clients may call this daemon by: the listener's address, or all of this machine's when it
-// listens on all.
+// Returns the names and addresses under which clients may reach the daemon. A wildcard listener
+// adds all addresses of this machine.
 std::set<std::string> Listeners::names() const {
   std::set<std::string> out{"localhost", "127.0.0.1", "::1"};
   out.insert(config_.hosts.begin(), config_.hosts.end());

@@ -1,5 +1,5 @@
-// The ways into the daemon: listeners, their certificate, and who may use them. Built and stopped
-// by the daemon's main thread.
+// Sets up the daemon's sockets, their TLS certificate and authentication.
+// The daemon's main thread creates and stops it.
 #pragma once
 
 #include <memory>
@@ -24,18 +24,18 @@ class Listeners {
  public:
   Listeners(const DaemonConfig& config, const Clock& clock) : config_(config), clock_(clock) {}
 
-  // Of the operator's certificate and key what can be known without changing anything.
+  // Checks the operator's certificate and key without changing anything.
   static Status check(const DaemonConfig& config, Time now);
-  // Makes or reads authority, certificate and token. Before anything else starts.
+  // Creates or loads the CA, the certificate and the token. Call it before the other members.
   Status prepare();
-  // Gives the trouble with the certificate of the API, for GET /v1/status. Any thread.
+  // Returns the problems with the API's certificate, for GET /v1/status. Any thread.
   std::vector<Problem> problems() const;
-  // Of the authority above the listener's certificate: the operator's, or our own.
+  // Returns the fingerprint of the listener's CA, which is the operator's or the daemon's own.
   const std::string& fingerprint() const { return fingerprint_; }
-  // Returns the key of the TLS listener as curl pins it, or "" without such a listener. Any thread.
+  // Returns the TLS listener's key for curl's --pinnedpubkey, or "" without TLS. Any thread.
   std::string key_pin() const { return keeper_ ? keeper_->key_pin() : ""; }
-  // Opens the sockets and says on standard output which. Router, controller and meters must outlive
-  // stop(); the meters learn of the connections.
+  // Opens the sockets, prints their addresses to standard output and sets `meters.engine`. All
+  // three arguments must stay alive until stop() returns.
   Status open(const http::Router& router, const controller::Controller& controller,
               api::Meters& meters);
   void stop();
@@ -52,7 +52,7 @@ class Listeners {
   std::string fingerprint_;
   std::string token_;
   std::string unix_group_;
-  std::string announcement_;  // of the TCP listener
+  std::string announcement_;  // the "listening on" line for TCP
   std::unique_ptr<api::CertificateKeeper> keeper_;
   std::shared_ptr<const http::TlsServer> tls_;
   std::unique_ptr<api::Auth> auth_;

@@ -18,7 +18,7 @@ struct Subcommand {
   int (*run)(int argc, char** argv);
 };
 
-// Not for people: the daemon starts it for each playbook run.
+// An internal command that the daemon starts for each playbook run.
 int run_shim(int argc, char** argv) {
   if (argc != 3) {
     std::fprintf(stderr, "usage: clusterctl run-shim DIR\n");
@@ -27,8 +27,8 @@ int run_shim(int argc, char** argv) {
   return clusterctl::run::run_shim(argv[2]);
 }
 
-// Whoever opens a file first would get the number of a stream that the caller has closed, and what
-// is meant for people would go into that file. Is standard output among them?
+// Opens /dev/null on each closed standard stream. Otherwise the next file opened would get that
+// descriptor and receive our messages. Returns true if standard output was closed.
 bool fill_closed_streams() {
   bool output = false;
   for (const int fd : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {

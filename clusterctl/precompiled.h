@@ -1,6 +1,5 @@
-// What nearly every file reads, compiled once for all rooms (CLUSTERCTL_PRECOMPILE; the presets of
-// whole builds switch it on). No file includes this one: each includes what it uses, and the preset
-// `dev` shows when one does not.
+// The precompiled header that all rooms share when CLUSTERCTL_PRECOMPILE is on.
+// Do not include it. Each file includes what it uses, which the `dev` preset checks.
 #pragma once
 
 #include <fmt/format.h>

@@ -40,19 +40,19 @@
 namespace clusterctl {
 namespace {
 
-// 0 to 1, another one at each call.
-std::function<double()> make_chance() {
+// Returns a function that yields a new random number in [0, 1) on each call.
+std::function<double()> make_random_source() {
   return [engine = std::mt19937(std::random_device{}())]() mutable {
     return std::uniform_real_distribution<double>()(engine);
   };
 }
 
-// Everything the daemon consists of, in the order it is built; destroyed backwards.
+// Owns the parts of the daemon. They are declared in construction order and destroyed in reverse.
 class Daemon {
  public:
   explicit Daemon(DaemonConfig config) : config_(std::move(config)), ids_(clock_) {}
 
-  // Everything of the configuration that can be known without changing anything.
+  // Checks the configuration as far as possible without changing anything.
   Status check() {
     if (auto ok = open_catalog(); !ok) return ok;
     if (auto variables = read_variables(); !variables) return fail(variables.error());
@@ -74,7 +74,7 @@ class Daemon {
     if (auto ok = start_controller(); !ok) return ok;
     if (auto ok = start_notifier(); !ok) return ok;
     if (auto ok = start_monitor(); !ok) return ok;
-    // Jobs of the last daemon come first: nobody has to know the version to go on with them.
+    // This comes late so that it does not delay resuming jobs, which does not need the version.
     auto version = ansible_version(config_);
     for (const auto& warning : ansible_warnings(config_, version)) log::warn("{}", warning);
     about_ = {CLUSTERCTL_VERSION, version.value_or("not found"), config_.playbooks.string(),
@@ -88,7 +88,7 @@ class Daemon {
     prober_thread_.reset();
     if (log_keeper_) log_keeper_->stop();
     if (controller_) controller_->stop();
-    // Only now: nothing appends events any more, so nothing calls the wake function.
+    // The notifier stops last: no more events are appended, so nothing calls its wake function.
     if (notify_events_ != 0) controller_->events().unsubscribe(notify_events_);
     notify_events_ = 0;
     notify_thread_.reset();
@@ -146,19 +146,19 @@ class Daemon {
 
   Result<controller::RoleVariables> read_variables() const {
     auto out = controller::read_role_variables(config_.playbooks.parent_path() / "roles");
-    // Some are of no role: the rules of placement go by them.
+    // Some variables belong to no role, such as those that the placement rules read.
     if (out) {
       for (std::string& name : fleet::rule_variables()) out->known.insert(std::move(name));
       // The packages of any service can be replaced (plugins/filter/clusterctl.py).
       for (const catalog::Service& s : catalog_->services())
         out->known.insert(s.name + "_packages");
       out->known.insert("ansible_python_interpreter");
-      controller::guard_own_files(own_files(config_), out->types);
+      controller::guard_own_files(secret_paths(config_), out->types);
     }
     return out;
   }
 
-  // Those beside the playbooks, which the operator may have added to, else our own.
+  // Prefers hints.yml beside the playbooks, which the operator may extend, to the built-in hints.
   Result<ansible::Hints> read_hints() const {
     const fs::path file = config_.playbooks / "hints.yml";
     std::error_code ec;
@@ -189,7 +189,7 @@ class Daemon {
     out.cluster_name = config_.cluster_name;
     out.trial = trial_;
     out.restored = ::access(backup::restored_marker(config_.state_dir).c_str(), F_OK) == 0;
-    auto policy = first_policy(config_.state_dir);
+    auto policy = initial_accept_policy(config_.state_dir);
     if (!policy) return fail(policy.error());
     out.accept_policy = std::move(*policy);
     out.max_parallel_runs = config_.max_parallel_runs;
@@ -241,7 +241,7 @@ class Daemon {
     options.timeout = std::chrono::seconds(config_.monitor_timeout);
     options.misses = config_.monitor_misses;
     options.parallel = static_cast<size_t>(config_.monitor_parallel);
-    options.chance = make_chance();
+    options.chance = make_random_source();
     auto dialer = monitor::make_socket_dialer();
     if (!dialer) return fail(dialer.error());
     dialer_ = std::move(*dialer);
@@ -254,7 +254,7 @@ class Daemon {
   Status start_notifier() {
     if (config_.receivers.empty()) return {};
     notify::Options options;
-    options.chance = make_chance();
+    options.chance = make_random_source();
     notify::TransportOptions transport;
     transport.user_agent = std::string("clusterctl/") + CLUSTERCTL_VERSION;
     notifications_ = std::make_unique<controller::Notifications>(*controller_);
@@ -281,7 +281,7 @@ class Daemon {
   Status open_listeners() {
     api::add_routes(router_, *controller_, about_, notifier_.get(), &meters_);
     if (config_.compat) add_compat_routes();
-    if (auto ok = router_.mistakes(); !ok) return ok;
+    if (auto ok = router_.setup_status(); !ok) return ok;
     return listeners_->open(router_, *controller_, meters_);
   }
 
@@ -305,12 +305,12 @@ class Daemon {
   std::unique_ptr<notify::Ledger> ledger_;
   std::unique_ptr<notify::Notifier> notifier_;
   std::unique_ptr<notify::NotifyThread> notify_thread_;
-  uint64_t notify_events_ = 0;  // the notifier's place among the followers of events
+  uint64_t notify_events_ = 0;  // the notifier's event subscription
   http::Router router_;
   std::unique_ptr<Listeners> listeners_;
 };
 
-int complain(const Error& error) {
+int print_error(const Error& error) {
   std::fprintf(stderr, "error: %s\n", one_line(error.message).c_str());
   if (!error.hint.empty()) std::fprintf(stderr, "hint: %s\n", one_line(error.hint).c_str());
   return exit_code(error.code);
@@ -320,23 +320,23 @@ int complain(const Error& error) {
 
 int serve(int argc, char** argv) {
   auto arguments = read_serve_arguments(argc, argv);
-  if (!arguments) return complain(arguments.error());
+  if (!arguments) return print_error(arguments.error());
   if (arguments->help) {
     std::fputs(kServeUsage, stdout);
     return kExitOk;
   }
   auto config = read_daemon_config(arguments->config, arguments->config_given);
-  if (!config) return complain(config.error());
+  if (!config) return print_error(config.error());
   if (!arguments->state_dir.empty()) {
     std::error_code ec;
     config->state_dir = fs::absolute(arguments->state_dir, ec);
   }
   if (arguments->check) {
-    if (auto right = Daemon(*config).check(); !right) return complain(right.error());
+    if (auto right = Daemon(*config).check(); !right) return print_error(right.error());
     for (const auto& warning : ansible_warnings(*config, ansible_version(*config))) {
       std::fprintf(stderr, "warning: %s\n", warning.c_str());
     }
-    std::printf("%s is right\n", arguments->config.c_str());
+    std::printf("%s is valid\n", arguments->config.c_str());
     return kExitOk;
   }
   const auto level = config->log_level;
@@ -345,7 +345,7 @@ int serve(int argc, char** argv) {
                  : level == "error" ? log::Level::kError
                                     : log::Level::kInfo);
 
-  // Before any thread exists, so that all of them leave these signals to sigwait.
+  // Block the signals before any thread starts, so that only sigwait receives them.
   sigset_t signals;
   sigemptyset(&signals);
   sigaddset(&signals, SIGTERM);
@@ -358,13 +358,13 @@ int serve(int argc, char** argv) {
   Daemon daemon(std::move(*config));
   if (auto started = daemon.start(); !started) {
     daemon.stop();
-    return complain(started.error());
+    return print_error(started.error());
   }
   tell_service_manager("READY=1");
   int signal = 0;
   ::sigwait(&signals, &signal);
   tell_service_manager("STOPPING=1");
-  log::info("stopping on signal {}; playbook runs go on", signal);
+  log::info("stopping on signal {}; playbook runs continue", signal);
   daemon.stop();
   return kExitOk;
 }

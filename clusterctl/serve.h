@@ -1,5 +1,5 @@
-// `clusterctl serve`: builds the daemon's collaborators, runs until SIGTERM or SIGINT. Playbook
-// runs outlive it.
+// The `clusterctl serve` command, which assembles the daemon and runs it until SIGTERM or SIGINT.
+// Playbook runs continue after it exits.
 #pragma once
 
 namespace clusterctl {

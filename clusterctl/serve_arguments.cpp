@@ -12,7 +12,7 @@ const char* const kServeUsage =
     "usage: clusterctl serve [--config FILE] [--state-dir DIR] [--check-config]\n"
     "  --config FILE     daemon configuration (default /etc/clusterctl/clusterctl.yml)\n"
     "  --state-dir DIR   where state, runs and keys live (default /var/lib/clusterctl)\n"
-    "  --check-config    read the configuration, say whether it is right, and end\n";
+    "  --check-config    check the configuration and exit\n";
 
 Result<ServeArguments> read_serve_arguments(int argc, char** argv) {
   ServeArguments out;

@@ -1,4 +1,5 @@
-// The arguments of `clusterctl serve`. Any thread.
+// Parses the arguments of `clusterctl serve`.
+// Any thread.
 #pragma once
 
 #include "base/error.h"
@@ -6,7 +7,7 @@
 
 namespace clusterctl {
 
-extern const char* const kServeUsage;  // what --help shows
+extern const char* const kServeUsage;  // the text of --help
 
 struct ServeArguments {
   fs::path config = "/etc/clusterctl/clusterctl.yml";
@@ -16,7 +17,7 @@ struct ServeArguments {
   bool help = false;
 };
 
-// Of main()'s arguments those behind "serve". An Error: wrong usage.
+// Parses the arguments of main() that follow "serve". Fails on wrong usage.
 Result<ServeArguments> read_serve_arguments(int argc, char** argv);
 
 }  // namespace clusterctl

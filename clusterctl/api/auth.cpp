@@ -18,7 +18,7 @@ namespace {
 
 constexpr size_t kMinToken = 16;
 
-// Compares in a time that tells nothing of either text, their lengths included.
+// Compares digests in constant time, so timing reveals neither the secret nor its length.
 bool same_secret(std::string_view a, std::string_view b) {
   std::array<unsigned char, SHA256_DIGEST_LENGTH> x, y;
   SHA256(reinterpret_cast<const unsigned char*>(a.data()), a.size(), x.data());
@@ -26,7 +26,7 @@ bool same_secret(std::string_view a, std::string_view b) {
   return CRYPTO_memcmp(x.data(), y.data(), x.size()) == 0;
 }
 
-// "host" of "host:port" and "[v6]:port".
+// Returns the host part of "host:port" or "[v6]:port".
 std::string_view host_of(std::string_view authority) {
   if (!authority.empty() && authority.front() == '[') {
     const size_t end = authority.find(']');
@@ -36,9 +36,8 @@ std::string_view host_of(std::string_view authority) {
 }
 
 tl::unexpected<Error> wrong_token() {
-  return fail(Code::kUnauthenticated, "wrong_token",
-              "the token is not the right one, or was revoked",
-              "the daemon's token file has one; clusterctl cluster token ls lists the others");
+  return fail(Code::kUnauthenticated, "wrong_token", "the token is wrong or was revoked",
+              "use the daemon's token file, or a token that clusterctl cluster token ls lists");
 }
 
 }  // namespace
@@ -68,7 +67,7 @@ Result<http::Identity> Auth::check_unix(const http::Peer& peer) const {
   if (peer.uid == static_cast<uid_t>(-1) || (peer.uid != 0 && peer.uid != geteuid() && !member)) {
     return fail(Code::kForbidden, "not_allowed",
                 fmt::format("user {} may not use this daemon", static_cast<int64_t>(peer.uid)),
-                "root and members of the socket's group may");
+                "run as root or as a member of the socket's group");
   }
   return http::Identity{fmt::format("uid:{}", peer.uid)};
 }
@@ -114,7 +113,7 @@ Result<http::Identity> Auth::check_token(const Request& request) const {
 }
 
 http::StillAllowed Auth::still_allowed(const http::Identity& identity) const {
-  if (!identity.named_token) return {};  // the socket's peer and the daemon's own token stay
+  if (!identity.named_token) return {};  // only named tokens expire or are revoked
   return [this, id = identity.token] {
     const auto token = options_.find_token(id);
     return token && !has_expired(*token);
@@ -152,7 +151,7 @@ bool Auth::known_host(std::string_view authority, const http::Peer& peer) const 
 Result<std::string> load_or_create_token(const fs::path& path) {
   struct stat info{};
   if (lstat(path.c_str(), &info) != 0) {
-    if (errno != ENOENT) return fail(errno_error("cannot look at the token file", path));
+    if (errno != ENOENT) return fail(errno_error("cannot access the token file", path));
     std::string token = random_hex(32);
     if (auto made = create_file(path, token + "\n", 0600); !made) return fail(made.error());
     return token;

@@ -1,11 +1,12 @@
-// Who may use the API. Write access to it is root on every node, so everything is refused that is
-// not clearly allowed. Immutable after construction; any thread.
+// Authenticates requests and decides whether the caller may use the API.
+// Write access equals root on every node, so anything not clearly allowed is refused. Immutable
+// after construction; any thread.
 //
-// Unix socket: the kernel says who connected; root, the daemon's own user and members of one group
-// may do everything. TCP: a bearer token, the daemon's own or a named one, which may be for reading
-// only; the Host header must be a name of this daemon, or the address that the
-// client has reached (a web page
-// that makes its own name point here is refused), and so must Origin.
+// Unix socket: the kernel identifies the caller. Root, the daemon's user and the members of one
+// group may do everything.
+// TCP: the caller needs a bearer token, either the daemon's own or a named one, which may be
+// read-only. Host and Origin must be a name of this daemon or the address that the client connected
+// to, which prevents DNS rebinding.
 #pragma once
 
 #include <functional>
@@ -20,25 +21,25 @@
 namespace clusterctl::api {
 
 struct AuthOptions {
-  std::string token;  // for TCP; empty: nobody gets in by TCP
-  std::vector<std::string>
-      hosts;  // names and addresses, without port, besides localhost, 127.0.0.1 and [::1]
-  std::optional<gid_t> group;  // whose members may use the Unix socket
+  std::string token;  // the daemon's own token, for TCP; empty: there is none
+  // Allowed names and addresses, without port, besides localhost, 127.0.0.1 and [::1].
+  std::vector<std::string> hosts;
+  std::optional<gid_t> group;  // members of this group may use the Unix socket
   // Paths that need no token. Host and Origin are checked there too.
   std::vector<std::string> open_paths = {"/healthz", "/v1/join", "/v1/join/leave",
                                          "/v1/join/install", "/v1/join/package"};
-  // Named tokens by id; called for each request. Without it there are none.
+  // Looks up a named token on each request. If it is null, no named token is accepted.
   std::function<std::optional<access::ApiToken>(const std::string& id)> find_token = nullptr;
-  const Clock* clock = nullptr;  // for tokens that expire; must be there with find_token
+  const Clock* clock = nullptr;  // checks expiry; required if find_token is set
 };
 
 class Auth {
  public:
   explicit Auth(AuthOptions options);
 
-  // kUnauthenticated or kForbidden when the request must not be served.
+  // Returns the caller's identity, or fails with kUnauthenticated or kForbidden.
   Result<http::Identity> check(const Request& request) const;
-  // For an answer that goes on after the request: asks again whether the token is good.
+  // Returns a function with which a stream checks that the caller's token is still valid.
   http::StillAllowed still_allowed(const http::Identity& identity) const;
 
  private:
@@ -54,8 +55,8 @@ class Auth {
   AuthOptions options_;
 };
 
-// The token in the file, which is made with mode 0600 if it does not exist. A file that others can
-// read, or that is not the daemon's or root's, is an Error.
+// Returns the token in the file, creating the file with mode 0600 if it is missing. Fails if others
+// can access the file, or if neither root nor the daemon's user owns it.
 Result<std::string> load_or_create_token(const fs::path& path);
 
 }  // namespace clusterctl::api

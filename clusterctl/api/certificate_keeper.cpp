@@ -6,8 +6,8 @@
 namespace clusterctl::api {
 namespace {
 
-constexpr std::chrono::seconds kEvery{60};
-constexpr std::chrono::seconds kAgain{5};  // while there is trouble, which a corrected clock ends
+constexpr std::chrono::seconds kRefreshInterval{60};
+constexpr std::chrono::seconds kRetryInterval{5};  // after a problem, such as a wrong clock
 
 }  // namespace
 
@@ -17,29 +17,29 @@ Result<std::shared_ptr<const http::TlsServer>> CertificateKeeper::open() {
   auto tls = http::TlsServer::make(identity->chain, identity->key);
   if (!tls) return fail(tls.error());
   tls_ = std::move(*tls);
-  note(identity->trouble);
-  take(std::move(*identity));
+  set_trouble(identity->trouble);
+  set_current(std::move(*identity));
   return std::shared_ptr<const http::TlsServer>(tls_);
 }
 
-void CertificateKeeper::look() {
+void CertificateKeeper::refresh() {
   auto identity = source_(clock_.now());
-  if (!identity) return note(identity.error());
+  if (!identity) return set_trouble(identity.error());
   std::optional<Error> trouble = identity->trouble;
   // A certificate that is not valid now does not replace the one that clients know.
   if (identity->chain != current_.chain && identity->valid_now()) {
     if (auto done = tls_->replace(identity->chain, identity->key)) {
       log::info("new connections get the certificate that is valid until {}",
                 format_time(identity->not_after));
-      take(std::move(*identity));
+      set_current(std::move(*identity));
     } else {
       trouble = done.error();
     }
   }
-  note(std::move(trouble));
+  set_trouble(std::move(trouble));
 }
 
-void CertificateKeeper::take(access::ServerIdentity identity) {
+void CertificateKeeper::set_current(access::ServerIdentity identity) {
   const auto chain = access::read_certificates(identity.chain);
   current_ = std::move(identity);
   const MutexLock lock(report_mutex_);
@@ -51,11 +51,11 @@ std::string CertificateKeeper::key_pin() const {
   return key_pin_;
 }
 
-void CertificateKeeper::note(std::optional<Error> trouble) {
+void CertificateKeeper::set_trouble(std::optional<Error> trouble) {
   const MutexLock lock(report_mutex_);
   const std::string before = trouble_ ? trouble_->line() : "", now = trouble ? trouble->line() : "";
   if (before != now && trouble) log::warn("the certificate of the API: {}", now);
-  if (before != now && !trouble) log::info("the certificate of the API is in order again");
+  if (before != now && !trouble) log::info("the certificate of the API is valid again");
   trouble_ = std::move(trouble);
 }
 
@@ -80,8 +80,9 @@ void CertificateKeeper::loop(const std::stop_token& stop) {
   while (!stop.stop_requested()) {
     const auto known = trouble();
     const bool ends_soon = known && known->reason == "ends_soon";
-    changed_.wait_for(lock, stop, known && !ends_soon ? kAgain : kEvery, [] { return false; });
-    if (!stop.stop_requested()) look();
+    changed_.wait_for(lock, stop, known && !ends_soon ? kRetryInterval : kRefreshInterval,
+                      [] { return false; });
+    if (!stop.stop_requested()) refresh();
   }
 }
 

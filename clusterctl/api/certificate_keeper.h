@@ -1,5 +1,6 @@
-// Keeps the certificate of the TLS listener valid while the daemon runs: asks its source from time
-// to time and gives what is new to new connections. start() and stop() by one thread.
+// Keeps the certificate of the TLS listener up to date while the daemon runs.
+// It polls its source; a new certificate applies to new connections. Call start() and stop() from
+// one thread.
 #pragma once
 
 #include <condition_variable>
@@ -20,33 +21,33 @@ namespace clusterctl::api {
 
 class CertificateKeeper {
  public:
-  // The certificate to use at this time; called by one thread at a time.
+  // Returns the certificate to use at `now`. Called by one thread at a time.
   using Source = std::function<Result<access::ServerIdentity>(Time now)>;
 
   CertificateKeeper(Source source, const Clock& clock)
       : source_(std::move(source)), clock_(clock) {}
   ~CertificateKeeper() { stop(); }
 
-  // Before everything else: the first certificate, or why there is none. One that is not valid now
-  // is shown all the same: this machine's clock may be wrong.
+  // Loads the first certificate; call it before anything else. A certificate that is not valid now
+  // is served anyway, because this machine's clock may be wrong.
   Result<std::shared_ptr<const http::TlsServer>> open();
-  // A thread that looks every minute, and every few seconds while something is wrong.
+  // Starts a thread that refreshes every minute, or every few seconds while there is a problem.
   void start();
   void stop();
-  // One look, in the caller's thread. Not while started. What is wrong is logged, and the old
-  // certificate stays; said again only when it is something else.
-  void look();
+  // Polls the source once; do not call it while the thread runs. On a problem the old certificate
+  // stays in use. The problem is logged once, and again only if it changes.
+  void refresh();
 
   const access::ServerIdentity& current() const { return current_; }
-  // Returns the trouble with the present certificate, if there is any. Any thread.
+  // Returns the current problem with the certificate, if any. Any thread.
   std::optional<Error> trouble() const;
-  // Returns the key of the present certificate as curl pins it. Any thread.
+  // Returns the current public key in the form of curl's --pinnedpubkey. Any thread.
   std::string key_pin() const;
 
  private:
   void loop(const std::stop_token& stop);
-  void take(access::ServerIdentity identity);
-  void note(std::optional<Error> trouble);
+  void set_current(access::ServerIdentity identity);
+  void set_trouble(std::optional<Error> trouble);
 
   const Source source_;
   const Clock& clock_;
@@ -55,7 +56,7 @@ class CertificateKeeper {
   mutable Mutex report_mutex_;
   std::optional<Error> trouble_ GUARDED_BY(report_mutex_);
   std::string key_pin_ GUARDED_BY(report_mutex_);
-  std::mutex mutex_;  // only to wait with
+  std::mutex mutex_;  // only used to wait on changed_
   std::condition_variable_any changed_;
   std::jthread thread_;
 };

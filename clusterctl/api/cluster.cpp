@@ -1,4 +1,4 @@
-// The cluster as a whole.
+// Routes for the cluster as a whole.
 #include "api/resources.h"
 #include "controller/cluster_views.h"
 #include "controller/views.h"

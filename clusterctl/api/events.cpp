@@ -19,17 +19,17 @@ constexpr size_t kPage = 200;
 constexpr size_t kPageBytes = 64 << 10;
 constexpr size_t kCached = 8;
 
-// The events after a number as they are sent, for everybody who stands at that number. One for all
-// followers; belongs to the stream thread.
-class EventNews final : public http::Topic {
+// Renders the events after a sequence number once for all followers at that number. Only the stream
+// thread uses it.
+class EventTopic final : public http::Topic {
  public:
   struct Page {
-    http::SharedText text;  // null: there is none
+    http::SharedText text;  // null: no new events
     uint64_t last = 0;
   };
 
-  explicit EventNews(EventLog& log) : log_(log) {}
-  ~EventNews() override { stop(); }
+  explicit EventTopic(EventLog& log) : log_(log) {}
+  ~EventTopic() override { stop(); }
 
   void start(std::function<void()> wake) override { handle_ = log_.subscribe(std::move(wake)); }
   void stop() override {
@@ -37,21 +37,20 @@ class EventNews final : public http::Topic {
     handle_ = 0;
   }
 
-  // A page that was made before may end earlier than the events do by now: the rest is the next
-  // page.
+  // A cached page may lack the newest events. They follow on the next page.
   Page after(uint64_t since) {
     for (const auto& [number, page] : cached_) {
       if (number == since) return page;
     }
     Page page = make(since);
-    if (!page.text || page.last < since) return page;  // a number that is still to come
+    if (!page.text || page.last < since) return page;  // empty, or `since` is in the future
     if (cached_.size() == kCached) cached_.pop_front();
     cached_.emplace_back(since, page);
     return page;
   }
 
  private:
-  // Who was overtaken gets a gap message instead of a silent hole; its id is where to go on from.
+  // A client that missed discarded events gets a gap message, whose id says where to resume.
   Page make(uint64_t since) const {
     const EventLog::Page page = log_.since(since, kPage);
     Page out{nullptr, since};
@@ -77,21 +76,22 @@ class EventNews final : public http::Topic {
 
 class FleetEvents final : public http::StreamSource {
  public:
-  FleetEvents(std::shared_ptr<EventNews> news, uint64_t since)
-      : news_(std::move(news)), since_(since) {}
+  FleetEvents(std::shared_ptr<EventTopic> topic, uint64_t since)
+      : topic_(std::move(topic)), since_(since) {}
 
   http::StreamStep next() override {
-    EventNews::Page page = news_->after(since_);
+    EventTopic::Page page = topic_->after(since_);
     since_ = page.last;
-    return page.text ? http::StreamStep::data(std::move(page.text)) : http::StreamStep::idle(news_);
+    return page.text ? http::StreamStep::data(std::move(page.text))
+                     : http::StreamStep::idle(topic_);
   }
 
  private:
-  const std::shared_ptr<EventNews> news_;
+  const std::shared_ptr<EventTopic> topic_;
   uint64_t since_;
 };
 
-// The number in Last-Event-ID; nothing if there is none.
+// Returns the number in Last-Event-ID, if there is a valid one.
 std::optional<int64_t> last_event(const Request& r) {
   const std::string_view text = r.headers.get("Last-Event-ID").value_or("");
   int64_t number = 0;
@@ -100,21 +100,21 @@ std::optional<int64_t> last_event(const Request& r) {
   return number;
 }
 
-Result<Response> events(Controller& c, const std::shared_ptr<EventNews>& news, const Request& r) {
+Result<Response> events(Controller& c, const std::shared_ptr<EventTopic>& topic, const Request& r) {
   const auto follow = r.query_bool("follow");
   if (!follow) return fail(follow.error());
-  // A place in the list and a place in the stream are the same number.
+  // The list and the stream use the same numbers as cursors.
   if (r.query.count("since") && r.query.count("after"))
-    return fail(Code::kInvalid, "bad_query", "\"since\" and \"after\" say the same",
+    return fail(Code::kInvalid, "bad_query", "\"since\" and \"after\" cannot be used together",
                 "give one of them");
   int64_t since = 0;
-  // A browser's event source connects again to the same address: the header is newer than it.
+  // A browser's EventSource reconnects with the original URL, so the header takes precedence.
   if (const auto last = last_event(r)) {
     since = *last;
   } else {
     const std::string place = r.query.count("after") ? "after" : "since";
     const auto text = r.query.find(place);
-    // As in every list, an empty place is the beginning.
+    // As in every list, an empty cursor means the beginning.
     if (text != r.query.end() && !text->second.empty()) {
       const auto given = r.query_int(place, 0, 0, INT64_MAX);
       if (!given) return fail(given.error());
@@ -122,7 +122,7 @@ Result<Response> events(Controller& c, const std::shared_ptr<EventNews>& news, c
     }
   }
   if (*follow)
-    return Response::sse(std::make_unique<FleetEvents>(news, static_cast<uint64_t>(since)));
+    return Response::sse(std::make_unique<FleetEvents>(topic, static_cast<uint64_t>(since)));
   const auto asked = http::read_page(r, 1000, 10000);
   if (!asked) return fail(asked.error());
   const auto page = c.events().since(static_cast<uint64_t>(since), asked->limit);
@@ -137,9 +137,9 @@ Result<Response> events(Controller& c, const std::shared_ptr<EventNews>& news, c
 }  // namespace
 
 void add_event_routes(Router& router, Controller& c) {
-  const auto news = std::make_shared<EventNews>(c.events());
+  const auto topic = std::make_shared<EventTopic>(c.events());
   router.get(
-      "/v1/events", [&c, news](const Request& r) { return events(c, news, r); },
+      "/v1/events", [&c, topic](const Request& r) { return events(c, topic, r); },
       http::paged({"since", "follow"}));
 }
 

@@ -8,7 +8,7 @@
 namespace clusterctl::api {
 namespace {
 
-// Whole numbers as such, others with as many digits as tell them apart.
+// Formats integers without a fraction, and other numbers with enough digits to round-trip.
 std::string number_text(double value) {
   if (std::isnan(value)) return "NaN";
   if (std::isinf(value)) return value > 0 ? "+Inf" : "-Inf";

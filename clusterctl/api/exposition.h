@@ -1,4 +1,5 @@
-// Numbers as Prometheus reads them, text format 0.0.4. Plain value, one thread.
+// Writes metrics in the Prometheus text format, version 0.0.4.
+// Not thread-safe.
 #pragma once
 
 #include <string>
@@ -14,7 +15,7 @@ inline constexpr const char* kExpositionType = "text/plain; version=0.0.4; chars
 
 using Labels = std::vector<std::pair<std::string_view, std::string_view>>;
 
-// Families in the order given; each is begun once, with all its samples after it.
+// Begin each metric family once, then add all its samples. The output keeps this order.
 class Exposition {
  public:
   void gauge(std::string_view name, std::string_view help) { begin(name, help, "gauge"); }
@@ -22,7 +23,7 @@ class Exposition {
   void histogram(std::string_view name, std::string_view help) { begin(name, help, "histogram"); }
   void summary(std::string_view name, std::string_view help) { begin(name, help, "summary"); }
 
-  // One sample of the family begun last; `suffix`: "_sum", "_count" of a summary.
+  // Adds a sample to the current family. For a summary, `suffix` is "_sum" or "_count".
   void sample(double value, const Labels& labels = {}, std::string_view suffix = "");
   void sample(const Histogram& histogram, const Labels& labels = {});
 

@@ -1,4 +1,4 @@
-// A job's log as plain text for a reader that knows no events.
+// Streams a job's log as plain text, for clients that cannot read server-sent events.
 #pragma once
 
 #include <memory>
@@ -8,8 +8,8 @@
 
 namespace clusterctl::api {
 
-// From the start, followed until the job ends, then `last_line` of the ended job. `tails` belong to
-// such answers alone. Any thread.
+// Sends the log from its start until the job ends, followed by last_line(job). `tails` caches
+// rendered text, so it must not be shared with streams of another format. Any thread.
 Response follow_text(std::shared_ptr<JobTails> tails, std::string job,
                      std::string (*last_line)(const job::Job&));
 

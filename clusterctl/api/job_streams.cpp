@@ -1,6 +1,5 @@
-// The log and the task events of a job: replayed from the start or a cursor, then followed until
-// the job ends. What is sent are the files of the run directories; a follower that is slow reads
-// later and misses nothing.
+// Routes that stream a job's log and task events, from the start or a cursor until the job ends.
+// The data comes from the files in the run directories, so a slow follower misses nothing.
 #include <fmt/format.h>
 
 #include <charconv>
@@ -15,12 +14,12 @@ namespace {
 
 using controller::Controller;
 
-constexpr size_t kLongestText = 64 << 10;   // of a line of the log in one message
-constexpr size_t kLongestEvent = 16 << 20;  // an event is only understood whole
-constexpr std::string_view kEndId = "end";  // of the last message of an ended job
+constexpr size_t kLongestText = 64 << 10;   // longer log lines are split across messages
+constexpr size_t kLongestEvent = 16 << 20;  // an event can only be parsed whole
+constexpr std::string_view kEndId = "end";  // id of a job's final message
 
-// "<run>:<number>"; number counts bytes or lines, "0" and "" are the beginning. "end": the client
-// has received everything.
+// A position written as "<run>:<number>", where the number counts bytes or lines. "" is the
+// beginning, and "end" means that the client has received everything.
 struct Cursor {
   std::string run;
   uint64_t position = 0;
@@ -36,15 +35,15 @@ struct Cursor {
     const auto [p, ec] = std::from_chars(begin, end, c.position);
     if (colon == 0 || begin == end || ec != std::errc() || p != end) {
       return fail(Code::kInvalid, "bad_cursor",
-                  fmt::format("\"{}\" is no position", one_line(text)),
-                  "it is written <run>:<number>");
+                  fmt::format("\"{}\" is not a valid position", one_line(text)),
+                  "use the form <run>:<number>");
     }
     c.run = text.substr(0, colon);
     return c;
   }
 };
 
-// What is to be sent, and from where.
+// Names the file to send and the position to start from.
 struct StreamRequest {
   std::shared_ptr<JobTails> tails;
   std::string job, file;
@@ -52,7 +51,7 @@ struct StreamRequest {
   bool follow = false;
 };
 
-// Walks over the runs of a job in order. Subclasses say what a file's new content becomes.
+// Walks over the runs of a job in order. Subclasses render the content.
 class RunWalker : public http::StreamSource {
  public:
   explicit RunWalker(StreamRequest request) : r_(std::move(request)) {}
@@ -65,7 +64,7 @@ class RunWalker : public http::StreamSource {
       const job::StageStatus* stage = find_stage(*job);
       if (!stage) {
         if (!r_.follow) return http::StreamStep::end();
-        if (std::string text = standing(*job); !text.empty())
+        if (std::string text = between_stages(*job); !text.empty())
           return http::StreamStep::data(std::move(text));
         if (!job::is_final(job->state)) return http::StreamStep::idle(tail_);
         return http::StreamStep::end(end_text(*job));
@@ -89,15 +88,15 @@ class RunWalker : public http::StreamSource {
 
  protected:
   virtual std::string announce(const job::StageStatus&, const job::Job&) { return ""; }
-  // What is sent when the job stands between two stages.
-  virtual std::string standing(const job::Job&) { return ""; }
-  // What is sent for these lines, which begin after line `before` and end at byte `end`. The same
-  // for everybody, unless own() says that this source leaves lines out.
+  // Returns the text to send while the job is between two stages.
+  virtual std::string between_stages(const job::Job&) { return ""; }
+  // Renders lines that begin after line `before` and end at byte `end`. All followers share the
+  // result, unless skips_lines() is true.
   virtual Chunk render(const job::StageStatus& stage, const std::string& lines, uint64_t before,
                        uint64_t end) = 0;
-  virtual bool own() const { return false; }
+  virtual bool skips_lines() const { return false; }
   virtual size_t longest() const { return kLongestText; }
-  // Where to begin in a run for a cursor: byte, and in skip() whatever else.
+  // Applies a cursor position and returns the byte offset at which to start reading.
   virtual uint64_t skip_to(uint64_t position) = 0;
   virtual std::string end_text(const job::Job&) { return ""; }
 
@@ -105,7 +104,7 @@ class RunWalker : public http::StreamSource {
 
  private:
   std::optional<Chunk> next_chunk(const job::StageStatus& stage, bool finished) {
-    const bool shared = r_.follow && !own();
+    const bool shared = r_.follow && !skips_lines();
     if (const Chunk* known = shared ? tail_->find(run_, at_.offset) : nullptr) return *known;
     const std::string lines = tail_->read(run_, at_.offset, finished, longest());
     if (lines.empty()) return std::nullopt;
@@ -115,7 +114,7 @@ class RunWalker : public http::StreamSource {
     return chunk;
   }
 
-  // The stage being read, or the next one with a run after it.
+  // Returns the stage being read, or the next one that has a run.
   const job::StageStatus* find_stage(const job::Job& job) const {
     bool after = run_.empty() && r_.from.run.empty();
     for (const job::StageStatus& stage : job.stages) {
@@ -137,7 +136,7 @@ class RunWalker : public http::StreamSource {
   const StreamRequest r_;
   std::shared_ptr<JobTail> tail_;
   std::string run_;
-  Chunk at_;  // where the next one begins
+  Chunk at_;  // the current read position
   bool done_ = false, announced_ = false;
 };
 
@@ -145,7 +144,7 @@ http::SharedText shared(std::string text) {
   return text.empty() ? nullptr : std::make_shared<const std::string>(std::move(text));
 }
 
-// The id lets a browser's event source, which connects again after every end, be told to stop.
+// A browser's EventSource always reconnects. This id lets us recognize it and tell it to stop.
 std::string end_message(const job::Job& job) {
   return http::sse_event(kEndId, "end",
                          dump_json({{"state", to_word(job.state)}, {"error", job.error}}));
@@ -163,7 +162,7 @@ class PlainLog final : public RunWalker {
   uint64_t skip_to(uint64_t position) override { return position; }
 };
 
-// The same, followed; the end is a line of text.
+// Follows the plain log and ends with a line of text.
 class FollowedText final : public RunWalker {
  public:
   FollowedText(StreamRequest request, std::string (*last_line)(const job::Job&))
@@ -223,14 +222,14 @@ class TaskEvents final : public RunWalker {
  protected:
   std::string announce(const job::StageStatus& stage, const job::Job& job) override {
     if (!sse_) return "";
-    // The next stage may be there before anybody has looked at the job between the two.
+    // The next stage may start before this stream has seen the pause end.
     const std::string over = paused_ ? state_message(job::State::kRunning) : "";
     paused_ = false;
     return over + stage_message(stage, job);
   }
 
-  // Once when a pause begins, and once when it is over.
-  std::string standing(const job::Job& job) override {
+  // Sends the state once when a pause begins and once when it ends.
+  std::string between_stages(const job::Job& job) override {
     const bool paused = job.state == job::State::kPaused;
     if (!sse_ || paused == paused_) return "";
     paused_ = paused;
@@ -254,7 +253,7 @@ class TaskEvents final : public RunWalker {
     return {shared(std::move(out)), 0, number};
   }
 
-  bool own() const override { return at().line < skip_; }
+  bool skips_lines() const override { return at().line < skip_; }
   size_t longest() const override { return kLongestEvent; }
   uint64_t skip_to(uint64_t position) override {
     skip_ = position;
@@ -279,7 +278,7 @@ Result<StreamRequest> read_request(const Controller& c, const std::shared_ptr<Jo
   const auto follow = r.query_bool("follow");
   if (!follow) return fail(follow.error());
   out.follow = *follow;
-  // A browser's event source connects again to the same address: the header is newer than it.
+  // A browser's EventSource reconnects with the original URL, so the header takes precedence.
   std::string since(r.headers.get("Last-Event-ID").value_or(""));
   if (since.empty()) since = r.query_string("since");
   auto cursor = Cursor::parse(since);

@@ -13,7 +13,7 @@ constexpr std::chrono::milliseconds kPoll{100};
 constexpr size_t kStep = 64 << 10;
 constexpr size_t kChunks = 8;
 
-// Without the character that the end cuts in two.
+// Drops an incomplete UTF-8 character at the end.
 std::string_view whole_characters(std::string_view text) {
   size_t begin = text.size();
   for (int i = 0; i < 4 && begin > 0; ++i) {
@@ -23,7 +23,7 @@ std::string_view whole_characters(std::string_view text) {
     const size_t length = byte >= 0xf0 ? 4 : byte >= 0xe0 ? 3 : 2;
     return begin + length > text.size() && begin > 0 ? text.substr(0, begin) : text;
   }
-  return text;  // no UTF-8
+  return text;  // not UTF-8
 }
 
 }  // namespace

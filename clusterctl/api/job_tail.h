@@ -1,6 +1,6 @@
-// The end of one file of a job's runs, for all who follow it: one look at the file finds out for
-// everybody whether there is more, and what all of them get is read and rendered once. Belongs to
-// the stream thread, JobTails too.
+// Watches a job's log or event file on behalf of all clients that follow it.
+// The file is polled, read and rendered once, however many clients there are. Only the stream
+// thread may use JobTail and JobTails.
 #pragma once
 
 #include <deque>
@@ -14,10 +14,10 @@
 
 namespace clusterctl::api {
 
-// What is sent for the lines that begin at an offset.
+// The rendered form of the lines that begin at one file offset.
 struct Chunk {
-  http::SharedText text;  // null: the lines give nothing to send
-  uint64_t offset = 0;    // where the next one begins
+  http::SharedText text;  // null: these lines produce no output
+  uint64_t offset = 0;    // file offset of the next chunk
   uint64_t line = 0;      // number of its last line
 };
 
@@ -29,11 +29,11 @@ class JobTail final : public http::Topic {
   std::optional<std::chrono::milliseconds> poll() const override;
   bool changed() override;
 
-  // Null when the job is no longer kept.
+  // Returns null if the job is no longer kept.
   std::shared_ptr<const job::Job> job() const;
-  // The bytes of a run's file from an offset: at most about 64 KiB, cut after the last complete
-  // line. A longer line comes whole up to `longest`, beyond that in pieces. Empty: nothing yet, or,
-  // when the run is finished, nothing more.
+  // Reads about 64 KiB at most from a run's file, up to the last complete line. A longer line is
+  // returned whole up to `longest` bytes, and in pieces beyond that. An empty result means no data
+  // yet or, if the run is finished, the end of the file.
   std::string read(const std::string& run, uint64_t offset, bool finished, size_t longest) const;
 
   const Chunk* find(const std::string& run, uint64_t offset) const;
@@ -41,7 +41,7 @@ class JobTail final : public http::Topic {
 
  private:
   struct Seen {
-    uint64_t version = 0;  // of the job
+    uint64_t version = 0;  // the job's resource version
     std::string run;
     uint64_t size = 0;
     bool operator==(const Seen&) const = default;
@@ -53,7 +53,7 @@ class JobTail final : public http::Topic {
   std::deque<std::pair<std::pair<std::string, uint64_t>, Chunk>> chunks_;
 };
 
-// The tails that somebody follows.
+// Hands out one shared JobTail for each job and file that is being followed.
 class JobTails {
  public:
   explicit JobTails(const controller::Controller& controller) : c_(controller) {}

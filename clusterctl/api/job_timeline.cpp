@@ -16,7 +16,7 @@ std::optional<Response> log_expired(const controller::Controller& c, const std::
       Code::kNotFound,
       "log_expired",
       fmt::format("the log of job {} is no longer kept", (*job)->id),
-      "logs.keep_jobs, logs.keep_days and logs.max_bytes of the daemon say how long it is",
+      "the daemon's logs.keep_jobs, logs.keep_days and logs.max_bytes set how long logs are kept",
       {}};
   Response response = http::problem_response(error);
   response.status = 410;

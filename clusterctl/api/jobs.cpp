@@ -28,7 +28,7 @@ Response answer(const job::Job& job, const Controller& c, int status = 200) {
       .with("ETag", http::etag(static_cast<int64_t>(job.resource_version)));
 }
 
-// Of a request that makes a job, or lets one go on.
+// Returns the response to a request that creates or resumes a job.
 Response accepted_answer(const controller::Accepted& accepted, const Controller& c) {
   return http::replayed(
       accepted.repeated,
@@ -125,7 +125,7 @@ Result<Response> continued(Controller& c, const Request& request, const Json& bo
   return accepted_answer(*accepted, c);
 }
 
-// A pause is taken back; of a job that ended badly a new one goes on.
+// Resumes a paused job. For a job that ended unsuccessfully, creates a new job that continues it.
 Result<Response> resume(Controller& c, const Request& request) {
   auto body = http::json_body(request, true);
   if (!body) return fail(body.error());
@@ -159,7 +159,7 @@ void add_job_routes(Router& router, Controller& c) {
   router.get(
       "/v1/jobs", [&c](const Request& r) { return list(c, r); },
       http::paged({"state", "kind", "node"}));
-  router.post_once("/v1/jobs", [&c](const Request& r) { return create_job(c, r); });
+  router.post_idempotent("/v1/jobs", [&c](const Request& r) { return create_job(c, r); });
   router.get("/v1/jobs/{id}", [&c](const Request& r) -> Result<Response> {
     const auto job = c.find_job(r.param("id"));
     if (!job) return fail(job.error());
@@ -167,8 +167,8 @@ void add_job_routes(Router& router, Controller& c) {
   });
   router.post("/v1/jobs/{id}/cancel", [&c](const Request& r) { return cancel(c, r); });
   router.post("/v1/jobs/{id}/pause", [&c](const Request& r) { return pause(c, r); });
-  router.post_once("/v1/jobs/{id}/resume", [&c](const Request& r) { return resume(c, r); });
-  router.post_once("/v1/jobs/{id}/retry", [&c](const Request& r) { return retry(c, r); });
+  router.post_idempotent("/v1/jobs/{id}/resume", [&c](const Request& r) { return resume(c, r); });
+  router.post_idempotent("/v1/jobs/{id}/retry", [&c](const Request& r) { return retry(c, r); });
   add_job_stream_routes(router, c);
   add_job_timeline_routes(router, c);
 }

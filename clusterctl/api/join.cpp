@@ -1,4 +1,4 @@
-// Machines that join and leave, and the tokens by which they may.
+// Routes for machines that join or leave, and for join tokens.
 #include <fmt/format.h>
 
 #include <memory>
@@ -15,11 +15,11 @@ namespace {
 using controller::Controller;
 
 constexpr size_t kMaxAnnouncement = 32 << 10;
-// A machine asks twice to join. Whoever guesses has 130 bits before him.
+// A join takes two requests. An attacker would have to guess 130 bits.
 constexpr int kBurst = 30;
 constexpr std::chrono::milliseconds kInterval{1000};
 
-Status admit_stranger(http::RateLimit& limit, const Request& r) {
+Status check_rate(http::RateLimit& limit, const Request& r) {
   if (r.peer.transport != http::Transport::kTcp ||
       limit.admit(http::address_without_port(r.peer.address)))
     return {};
@@ -27,17 +27,17 @@ Status admit_stranger(http::RateLimit& limit, const Request& r) {
               "wait as long as Retry-After says, and try again");
 }
 
-// The body of a request without a token is bounded before it is read.
-Result<Json> stranger_body(http::RateLimit& limit, const Request& r) {
-  if (auto ok = admit_stranger(limit, r); !ok) return fail(ok.error());
+// Limits the rate and size of an unauthenticated request before parsing its body.
+Result<Json> unauthenticated_body(http::RateLimit& limit, const Request& r) {
+  if (auto ok = check_rate(limit, r); !ok) return fail(ok.error());
   if (r.body.size() > kMaxAnnouncement)
     return fail(Code::kTooLarge, "too_large",
                 fmt::format("the body is larger than {} bytes", kMaxAnnouncement));
   return http::json_body(r);
 }
 
-// What an operator does with it now; empty: nothing.
-std::string next_for(const fleet::Node& node) {
+// Returns the command that the operator should run next, or "" if there is none.
+std::string next_command(const fleet::Node& node) {
   const std::string group = node.spec.host_group.empty() ? " --host-group GROUP" : "";
   if (node.spec.acceptance != fleet::Acceptance::kAccepted)
     return fmt::format("clusterctl node accept {}{}", node.name, group);
@@ -46,7 +46,7 @@ std::string next_for(const fleet::Node& node) {
 }
 
 Result<Response> take_join(Controller& c, http::RateLimit& limit, const Request& r) {
-  const auto body = stranger_body(limit, r);
+  const auto body = unauthenticated_body(limit, r);
   if (!body) return fail(body.error());
   const auto joined = c.join_machine(*body);
   if (!joined) return fail(joined.error());
@@ -61,13 +61,13 @@ Result<Response> take_join(Controller& c, http::RateLimit& limit, const Request&
       {"user", node.spec.ssh.user.empty() ? c.settings().run_defaults.user : node.spec.ssh.user},
       {"public_key", c.settings().ssh_public_key},
       {"cluster", {{"id", fleet->cluster.id}, {"name", fleet->cluster.name}}},
-      {"next", next_for(node)}};
+      {"next", next_command(node)}};
   if (!joined->leave_secret.empty()) out["leave_secret"] = joined->leave_secret;
   return Response::json(out);
 }
 
 Result<Response> take_leave(Controller& c, http::RateLimit& limit, const Request& r) {
-  const auto body = stranger_body(limit, r);
+  const auto body = unauthenticated_body(limit, r);
   if (!body) return fail(body.error());
   const auto left = c.leave_machine(*body);
   if (!left) return fail(left.error());
@@ -88,7 +88,7 @@ void add_join_routes(Router& router, Controller& c, const PackageOffer& packages
              [packages](const Request& r) { return install_script(packages, r); });
   router.get("/v1/join/package",
              [packages, limit](const Request& r) -> Result<Response> {
-               if (auto ok = admit_stranger(*limit, r); !ok) return fail(ok.error());
+               if (auto ok = check_rate(*limit, r); !ok) return fail(ok.error());
                return package_file(packages, r);
              },
              {"system"});

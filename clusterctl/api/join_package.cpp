@@ -63,7 +63,7 @@ Result<Response> install_script(const PackageOffer& offer, const Request& reques
   // The host becomes part of a shell script.
   const std::string host = lower(request.headers.get("Host").value_or(""));
   if (host.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.-_:[]") != std::string::npos) {
-    return fail(Code::kForbidden, "unknown_host", "the header Host is no HOST:PORT",
+    return fail(Code::kForbidden, "unknown_host", "the Host header is not HOST:PORT",
                 "use the address of the join line");
   }
   // The call is the last line, so a script that arrives in part does nothing.

@@ -1,5 +1,5 @@
-// The Debian packages that a controller offers to new machines, and the script that installs one
-// and joins. Any thread.
+// Serves the Debian packages and the install script for machines that join.
+// Any thread.
 #pragma once
 
 #include <functional>
@@ -12,11 +12,11 @@ namespace clusterctl::api {
 
 struct PackageOffer {
   fs::path folder;  // holds clusterctl_<version>+deb<release>_<architecture>.deb
-  // Returns the key of the TLS listener as curl pins it. Empty: there is no such listener.
+  // Returns the TLS listener's key for curl's --pinnedpubkey, or "" without such a listener.
   std::function<std::string()> key_pin;
 };
 
-// Returns the pin for the line that installs, or "" when no package can be offered.
+// Returns the key pin for the install command, or "" if no package can be offered.
 std::string install_pin(const PackageOffer& offer);
 // Answers GET /v1/join/install.
 Result<Response> install_script(const PackageOffer& offer, const Request& request);

@@ -15,8 +15,8 @@ void add_meta_routes(Router& router, Controller& c, About about) {
                            {"ca_fingerprint", about.ca_fingerprint}});
   });
   router.get("/healthz", [](const Request&) -> Result<Response> { return Response::text("ok\n"); });
-  // The router is filled before the listeners open, and those open after recovery: who gets an
-  // answer gets a ready daemon, as long as that can store what it is asked for.
+  // The listeners open only after recovery, so a daemon that answers is ready as long as its store
+  // accepts writes.
   router.get("/readyz", [&c](const Request&) -> Result<Response> {
     if (auto trouble = c.store_trouble()) return fail(std::move(*trouble));
     return Response::text("ready\n");

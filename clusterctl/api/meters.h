@@ -1,4 +1,5 @@
-// What is measured of the daemon itself for /metrics, besides the fleet. Any thread.
+// Measurements of the daemon itself for /metrics: requests, connections and store commits.
+// Any thread.
 #pragma once
 
 #include <chrono>
@@ -13,8 +14,8 @@
 
 namespace clusterctl::api {
 
-// How long requests took, by method, route and class of the answer. What a client can make up (a
-// path, a method) is no label of its own, so there are only so many of them.
+// Request durations by method, route and status class. Paths and methods that a client invents
+// never become labels, so the number of series is bounded.
 class RequestTimes {
  public:
   using Key = std::tuple<std::string, std::string, std::string>;  // GET, /v1/nodes/{n}, 2xx
@@ -28,16 +29,16 @@ class RequestTimes {
 };
 
 struct StoreNumbers {
-  Histogram commits;    // those that succeeded
-  uint64_t failed = 0;  // that the store refused
+  Histogram commits;    // durations of successful commits
+  uint64_t failed = 0;  // number of failed commits
 };
 
 struct EngineNumbers {
-  size_t unix_connections = 0, tcp_connections = 0;  // whose request or answer is on its way
+  size_t unix_connections = 0, tcp_connections = 0;  // streams are not included
   size_t followers = 0, max_followers = 0;
 };
 
-// Filled by one thread before the first request; then `requests` alone changes.
+// One thread fills this in before the first request. After that only `requests` changes.
 struct Meters {
   RequestTimes requests;
   std::function<EngineNumbers()> engine;  // null: not known

@@ -20,8 +20,7 @@ double seconds_of(Time time) {
   return std::chrono::duration<double>(time.time_since_epoch()).count();
 }
 
-// One number for each word that there is, also when it is zero: a rule finds it before the first
-// case.
+// Emits a sample for every value, even at zero, so that alert rules see the series from the start.
 template <typename Enum, typename Get>
 void count_words(Exposition& out, std::string_view label, const fleet::Snapshot& fleet, Get get) {
   std::map<std::string, size_t> counts;
@@ -34,7 +33,7 @@ void node_numbers(Exposition& out, const fleet::Snapshot& fleet) {
   out.gauge("clusterctl_nodes", "Nodes by lifecycle.");
   count_words<fleet::Lifecycle>(out, "lifecycle", fleet,
                                 [](const fleet::Node& n) { return n.status.lifecycle; });
-  out.gauge("clusterctl_nodes_presence", "Nodes by presence, as the monitor saw them last.");
+  out.gauge("clusterctl_nodes_presence", "Nodes by presence, as last seen by the monitor.");
   count_words<fleet::Presence>(out, "presence", fleet,
                                [](const fleet::Node& n) { return n.status.presence; });
   out.gauge("clusterctl_nodes_acceptance", "Nodes by acceptance.");
@@ -48,7 +47,7 @@ void node_numbers(Exposition& out, const fleet::Snapshot& fleet) {
   out.gauge("clusterctl_node_conditions", "Nodes that have a condition, by its type.");
   for (const auto& [type, n] : conditions) out.sample(static_cast<double>(n), {{"type", type}});
   out.gauge("clusterctl_controller_isolated",
-            "1 while most nodes are out of sight at once: presence is known from before.");
+            "1 while most nodes are unreachable at once; presence then keeps its last value.");
   out.sample(fleet.isolated_since ? 1 : 0);
 }
 
@@ -64,14 +63,14 @@ void service_numbers(Exposition& out, const fleet::Snapshot& fleet,
       healthy += seen != node.status.services.end() && seen->second.healthy;
     }
   }
-  std::erase_if(counts, [&](const auto& entry) {  // known to a catalog that was replaced since
+  std::erase_if(counts, [&](const auto& entry) {  // services that have left the catalog
     return !catalog.service(std::string(entry.first));
   });
   out.gauge("clusterctl_service_nodes", "Commissioned nodes that carry a service.");
   for (const auto& [name, n] : counts)
     out.sample(static_cast<double>(n.first), {{"service", name}});
   out.gauge("clusterctl_service_nodes_healthy",
-            "Those of them whose last report on the service was good.");
+            "Commissioned nodes that last reported the service as healthy.");
   for (const auto& [name, n] : counts)
     out.sample(static_cast<double>(n.second), {{"service", name}});
 }
@@ -86,7 +85,7 @@ void quorum_numbers(Exposition& out, const fleet::Snapshot& fleet,
   };
   out.gauge("clusterctl_quorum_members", "Voting members of a service that needs a majority.");
   each([](const fleet::View& v) { return v.count().total; });
-  out.gauge("clusterctl_quorum_members_reachable", "Those of them that answer.");
+  out.gauge("clusterctl_quorum_members_reachable", "Voting members that respond.");
   each([](const fleet::View& v) { return v.count().reachable; });
   out.gauge("clusterctl_quorum_margin",
             "Members that may fail before the majority is lost; below zero: it is lost.");
@@ -120,13 +119,13 @@ void open_job_numbers(Exposition& out, const Controller& c, const State& now) {
   std::map<std::string, size_t> waiting{
       {"node", 0}, {"managers", 0}, {"plan", 0}, {"parallel_runs", 0}};
   for (const auto& [id, conflict] : c.waiting(now)) ++waiting[conflict.reason];
-  out.gauge("clusterctl_jobs_waiting", "Jobs that something stands in the way of, by what it is.");
+  out.gauge("clusterctl_jobs_waiting", "Blocked jobs, by reason.");
   for (const auto& [reason, n] : waiting) out.sample(static_cast<double>(n), {{"reason", reason}});
 
   out.gauge("clusterctl_job_queue_length", "Jobs that have not begun.");
   out.sample(static_cast<double>(queued));
   out.gauge("clusterctl_job_queue_oldest_wait_seconds",
-            "For how long the oldest job that has not begun waits.");
+            "Waiting time of the oldest job that has not begun.");
   const std::chrono::duration<double> wait =
       oldest ? std::max(c.clock().now() - *oldest, std::chrono::milliseconds(0))
              : std::chrono::milliseconds(0);
@@ -145,7 +144,7 @@ void ended_job_numbers(Exposition& out, const Controller& c) {
   for (const auto& [key, n] : numbers.ended_jobs)
     out.sample(static_cast<double>(n), {{"kind", key.first}, {"state", key.second}});
   out.summary("clusterctl_job_duration_seconds",
-              "From the start to the end of the jobs that ended since the daemon started.");
+              "Duration of the jobs that ended since the daemon started.");
   for (const auto& [kind, time] : numbers.job_time) {
     out.sample(time.sum, {{"kind", kind}}, "_sum");
     out.sample(static_cast<double>(time.count), {{"kind", kind}}, "_count");
@@ -156,13 +155,13 @@ void ended_job_numbers(Exposition& out, const Controller& c) {
 }
 
 void store_numbers(Exposition& out, const Controller& c, const Meters& meters) {
-  out.gauge("clusterctl_store_trouble", "1 while the store takes no changes.");
+  out.gauge("clusterctl_store_trouble", "1 while the store rejects writes.");
   out.sample(c.store_trouble() ? 1 : 0);
-  out.counter("clusterctl_fleet_events_total", "Fleet events ever: the number of the last one.");
+  out.counter("clusterctl_fleet_events_total", "Total number of fleet events.");
   out.sample(static_cast<double>(c.events().last()));
   if (!meters.store) return;
   const auto numbers = meters.store();
-  out.histogram("clusterctl_store_commit_duration_seconds", "Time of durable commits.");
+  out.histogram("clusterctl_store_commit_duration_seconds", "Duration of durable commits.");
   out.sample(numbers.commits);
   out.counter("clusterctl_store_commit_failures_total", "Commits that the store refused.");
   out.sample(static_cast<double>(numbers.failed));
@@ -170,24 +169,24 @@ void store_numbers(Exposition& out, const Controller& c, const Meters& meters) {
 
 void http_numbers(Exposition& out, const Meters& meters) {
   out.histogram("clusterctl_http_request_duration_seconds",
-                "Time until the answer was made, by route; route \"none\": refused before one was "
-                "found. Streams count until they begin.");
+                "Response time by route; \"none\" means refused before routing. Streams count "
+                "until they begin.");
   for (const auto& [key, times] : meters.requests.read()) {
     const auto& [method, route, code] = key;
     out.sample(times, {{"method", method}, {"route", route}, {"code", code}});
   }
   if (!meters.engine) return;
   const EngineNumbers engine = meters.engine();
-  out.gauge("clusterctl_http_connections", "Open connections without those of followers.");
+  out.gauge("clusterctl_http_connections", "Open connections, excluding streams.");
   out.sample(static_cast<double>(engine.unix_connections), {{"listener", "unix"}});
   out.sample(static_cast<double>(engine.tcp_connections), {{"listener", "tcp"}});
-  out.gauge("clusterctl_http_followers", "Streams of events and logs that are followed.");
+  out.gauge("clusterctl_http_followers", "Open event and log streams.");
   out.sample(static_cast<double>(engine.followers));
-  out.gauge("clusterctl_http_followers_max", "How many there may be.");
+  out.gauge("clusterctl_http_followers_max", "Maximum number of open streams.");
   out.sample(static_cast<double>(engine.max_followers));
 }
 
-// The URLs of receivers may be secret; their names are the operator's.
+// Receivers are labelled by name, because their URLs may be secret.
 void receiver_numbers(Exposition& out, const notify::Notifier* notifier) {
   const Json receivers =
       notifier ? notifier->view().value("receivers", Json::array()) : Json::array();
@@ -198,14 +197,16 @@ void receiver_numbers(Exposition& out, const notify::Notifier* notifier) {
       out.sample(r.value(key, 0.0), {{"receiver", name}});
     }
   };
-  out.gauge("clusterctl_notifications_pending", "Events that a receiver has not got yet.");
+  out.gauge("clusterctl_notifications_pending", "Events not yet delivered to a receiver.");
   each("pending");
-  out.counter("clusterctl_notifications_delivered_total", "Since the daemon started.");
+  out.counter("clusterctl_notifications_delivered_total",
+              "Notifications delivered since the daemon started.");
   each("delivered");
   out.counter("clusterctl_notifications_failures_total",
-              "Attempts that failed since the daemon started.");
+              "Failed delivery attempts since the daemon started.");
   each("failures");
-  out.counter("clusterctl_notifications_dropped_total", "Given up since the daemon started.");
+  out.counter("clusterctl_notifications_dropped_total",
+              "Notifications dropped since the daemon started.");
   each("dropped");
 }
 
@@ -221,13 +222,14 @@ void process_numbers(Exposition& out, const Controller& c, const About& about) {
   out.counter("process_cpu_seconds_total", "User and system time of the daemon.");
   out.sample(p->cpu_seconds);
   gauge("process_start_time_seconds", "When the daemon started, Unix time.", p->started);
-  gauge("clusterctl_uptime_seconds", "For how long the daemon runs.",
+  gauge("clusterctl_uptime_seconds", "Time since the daemon started.",
         std::max(0.0, seconds_of(c.clock().now()) - p->started));
   gauge("process_resident_memory_bytes", "Resident memory.", static_cast<double>(p->resident));
   gauge("process_virtual_memory_bytes", "Virtual memory.", static_cast<double>(p->virtual_size));
   gauge("process_threads", "Threads.", static_cast<double>(p->threads));
   gauge("process_open_fds", "Open file descriptors.", static_cast<double>(p->open_descriptors));
-  gauge("process_max_fds", "How many there may be.", static_cast<double>(p->max_descriptors));
+  gauge("process_max_fds", "Maximum number of open file descriptors.",
+        static_cast<double>(p->max_descriptors));
 }
 
 }  // namespace

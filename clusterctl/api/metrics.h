@@ -1,6 +1,6 @@
-// GET /metrics: how the fleet and the daemon are, as numbers for Prometheus. Read from the
-// published state; no lock is held while the text is made, and there are no labels by node or job,
-// so that it stays small however large the fleet is. Any thread.
+// Renders GET /metrics, the state of the fleet and the daemon for Prometheus.
+// It reads the published state and holds no lock while rendering. There are no labels per node or
+// job, so the text stays small for any size of fleet. Any thread.
 #pragma once
 
 #include <string>

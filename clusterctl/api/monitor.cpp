@@ -1,5 +1,5 @@
-// What monitors tell, and what the operator says about the machine behind a node.
-#include "api/node_texts.h"
+// Routes for reports from monitors, and for confirming a node's hardware or renaming it.
+#include "api/node_json_cache.h"
 #include "api/resources.h"
 #include "http/body.h"
 

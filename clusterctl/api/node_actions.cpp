@@ -15,16 +15,16 @@ using controller::Controller;
 
 constexpr size_t kMaxReason = 500;
 
-// Why, in the caller's own words: one line.
+// Reads the caller's reason, which must be one line.
 Result<std::string> read_reason(const Json& body) {
   const auto reason = get_string(body, "reason");
   if (!reason) return fail(reason.error());
   if (reason->size() <= kMaxReason && one_line(*reason) == *reason) return *reason;
-  return fail(Code::kInvalid, "bad_reason", "\"reason\" is not usable",
+  return fail(Code::kInvalid, "bad_reason", "\"reason\" is invalid",
               fmt::format("at most {} bytes on one line", kMaxReason));
 }
 
-// A body with these fields of spec and a reason, made into a patch.
+// Converts a body with the given spec fields and a reason into a patch.
 Result<Response> patch(Controller& c, const Request& r, const std::vector<std::string>& fields,
                        std::string_view what, Json spec) {
   auto body = http::json_body(r, true);

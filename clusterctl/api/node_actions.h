@@ -1,5 +1,5 @@
-// What is done to one node's record beside PATCH: accept, reject, forget its host key; and its
-// history. Called by add_node_routes.
+// Routes that accept or reject a node, forget its host key and show its history.
+// add_node_routes() registers them.
 #pragma once
 
 #include "api/http_types.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "api/node_actions.h"
-#include "api/node_texts.h"
+#include "api/node_json_cache.h"
 #include "api/resources.h"
 #include "base/strings.h"
 #include "fleet/node_json.h"
@@ -28,7 +28,7 @@ Json view(const fleet::Node& node, const catalog::Catalog& catalog) {
   return fleet::to_json(node, role_of(node, catalog));
 }
 
-// Empty, or a word of the enum.
+// Accepts an empty value or a word of the enum.
 template <typename Enum>
 Status known_word(const std::string& word, std::string_view what) {
   if (word.empty() || fleet::from_word<Enum>(word)) return {};
@@ -39,7 +39,7 @@ Status known_word(const std::string& word, std::string_view what) {
 
 // The filters of a list, read once.
 struct Filter {
-  bool any = false;  // there is one
+  bool any = false;  // at least one filter is set
   std::string lifecycle, host_group, presence, capability;
   fleet::Selector selector;
 
@@ -71,7 +71,7 @@ struct Filter {
   }
 };
 
-Result<Response> list(const Controller& c, NodeTexts& texts, const Request& request) {
+Result<Response> list(const Controller& c, NodeJsonCache& texts, const Request& request) {
   const auto filter = Filter::read(request);
   if (!filter) return fail(filter.error());
   const auto page = http::read_page(request, 10000, 10000);
@@ -93,7 +93,7 @@ Result<Response> list(const Controller& c, NodeTexts& texts, const Request& requ
   return Response::json(texts.list(nodes, next));
 }
 
-// The node as `body` has made or changed it, with warnings about the variables it has set.
+// Returns the created or changed node, with warnings about the variables that `body` set.
 Response changed_answer(const fleet::Node& node, const Controller& c, const Json& body,
                         int status) {
   const Json spec = get_object(body, "spec").value_or(Json::object());
@@ -112,12 +112,12 @@ Response node_answer(const fleet::Node& node, const Controller& c) {
 }
 
 void add_node_routes(Router& router, Controller& c) {
-  const auto texts = std::make_shared<NodeTexts>(
+  const auto texts = std::make_shared<NodeJsonCache>(
       [&c](const fleet::Node& node) { return dump_json(view(node, c.catalog())); });
   router.get(
       "/v1/nodes", [&c, texts](const Request& r) { return list(c, *texts, r); },
       http::paged({"lifecycle", "host_group", "presence", "capability", "selector"}));
-  router.post_once("/v1/nodes", [&c](const Request& r) -> Result<Response> {
+  router.post_idempotent("/v1/nodes", [&c](const Request& r) -> Result<Response> {
     auto body = http::json_body(r);
     if (!body) return fail(body.error());
     const auto key = http::idempotency_key(r);

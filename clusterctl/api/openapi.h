@@ -1,4 +1,5 @@
-// The description of the interface, openapi.json, which is part of the binary. Any thread.
+// Serves openapi.json, the description of the API that is embedded in the binary.
+// Any thread.
 #pragma once
 
 #include <string_view>
@@ -9,7 +10,7 @@ namespace clusterctl::api {
 
 extern const std::string_view kOpenapiText;
 
-// GET /openapi.json
+// Adds GET /openapi.json.
 void add_openapi_route(Router& router);
 
 }  // namespace clusterctl::api

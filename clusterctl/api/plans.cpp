@@ -50,7 +50,7 @@ Result<Response> apply(Controller& c, const Request& request) {
   Json jobs = Json::array();
   for (const std::string& id : applied->jobs) {
     const auto it = now->jobs.find(id);
-    if (it == now->jobs.end()) continue;  // long over
+    if (it == now->jobs.end()) continue;  // the job is no longer kept
     const auto w = waiting.find(id);
     jobs.push_back(job::to_json(*it->second, *now->fleet,
                                 w == waiting.end() ? std::nullopt : std::optional(w->second)));
@@ -96,14 +96,14 @@ Result<Response> plans(const Controller& c, const Request& request) {
 }  // namespace
 
 void add_plan_routes(Router& router, Controller& c) {
-  router.post_once("/v1/plans", [&c](const Request& r) { return create_plan(c, r); });
+  router.post_idempotent("/v1/plans", [&c](const Request& r) { return create_plan(c, r); });
   router.get("/v1/plans", [&c](const Request& r) { return plans(c, r); }, http::paged());
   router.get("/v1/plans/{id}", [&c](const Request& r) -> Result<Response> {
     const auto plan = c.find_plan(r.param("id"));
     if (!plan) return fail(plan.error());
     return Response::json(view(**plan));
   });
-  router.post_once("/v1/plans/{id}/apply", [&c](const Request& r) { return apply(c, r); });
+  router.post_idempotent("/v1/plans/{id}/apply", [&c](const Request& r) { return apply(c, r); });
   router.get("/v1/revisions", [&c](const Request& r) { return revisions(c, r); }, http::paged());
 }
 

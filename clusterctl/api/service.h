@@ -1,5 +1,5 @@
-// From a request to its answer: the URL is taken apart, the caller is checked, the route runs. Any
-// thread.
+// Handles one API request: authenticates the caller, parses the URL, runs the route and logs it.
+// Any thread.
 #pragma once
 
 #include "api/auth.h"
@@ -10,7 +10,7 @@ namespace clusterctl::api {
 
 class Service {
  public:
-  // `times`: where the time of each request is counted, if anywhere.
+  // `times` records the duration of each request and may be null.
   Service(const Router& router, const Auth& auth, RequestTimes* times = nullptr)
       : router_(router), auth_(auth), times_(times) {}
 

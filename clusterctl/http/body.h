@@ -1,4 +1,5 @@
-// What handlers need around a JSON body and its headers. Pure functions, any thread.
+// Helpers for JSON request bodies and for the ETag, If-Match and Idempotency-Key headers.
+// Pure; any thread.
 #pragma once
 
 #include <optional>
@@ -9,22 +10,22 @@
 
 namespace clusterctl::http {
 
-// The body as a JSON object. A body needs Content-Type application/json (kMediaType otherwise). No
-// or blank body: kInvalid `no_body`, or {} when `blank_is_empty`.
+// Parses the body as a JSON object. Fails with kMediaType unless Content-Type is application/json.
+// A missing or blank body fails with kInvalid `no_body`, or gives {} if `blank_is_empty` is set.
 Result<Json> json_body(const Request& request, bool blank_is_empty = false);
-// For routes that take no body: anything but blank is kInvalid `unexpected_body`.
+// Fails with kInvalid `unexpected_body` unless the body is blank.
 Status no_body(const Request& request);
 
-// "\"17\"" for ETag.
+// Returns the version in double quotes, for the ETag header.
 std::string etag(int64_t version);
-// The versions that If-Match allows: nullopt if there is no If-Match
-// (or it is *), else the versions it allows; a malformed one is kInvalid.
+// Returns the versions that If-Match allows, or nullopt if the header is missing or `*`. Fails with
+// kInvalid if it is malformed.
 Result<std::optional<std::vector<int64_t>>> if_match(const Request& request);
 
-// Idempotency-Key, if given: 1 to 128 printable ASCII characters without space, else kInvalid.
-// nullopt: none given.
+// Returns the Idempotency-Key, or nullopt if there is none. Fails with kInvalid unless it is 1 to
+// 128 printable ASCII characters without spaces.
 Result<std::optional<std::string>> idempotency_key(const Request& request);
-// Marks the answer of a request that was done before.
+// Marks the response as a replay of an earlier request if `repeated` is true.
 Response replayed(bool repeated, Response response);
 
 }  // namespace clusterctl::http

@@ -1,5 +1,5 @@
-// The bytes of one connection, whatever carries them: a socket as it is, or TLS over it. Nothing
-// here ever waits. Belongs to one thread at a time; it may be handed on to another.
+// Non-blocking reads and writes on one connection, over a plain socket or TLS.
+// Only one thread may use a stream at a time, but it may hand the stream to another.
 #pragma once
 
 #include <sys/uio.h>
@@ -14,34 +14,34 @@ namespace clusterctl::http {
 
 class ByteStream {
  public:
-  // kBlocked: again when the socket is ready for waits_for(). kGone: the other end has closed, or
-  // something is wrong; nothing but destruction may follow.
+  // After kBlocked, retry when the socket is ready for waits_for(). kGone means that the peer
+  // closed or an error occurred; the stream may then only be destroyed.
   enum class Io { kDone, kBlocked, kGone };
 
   virtual ~ByteStream() = default;
-  // At least one byte into `data` when kDone. Nothing that has arrived stays behind in memory here:
-  // what was not read shows at the socket.
+  // Reads at least one byte on kDone. The stream buffers no input, so unread data still makes the
+  // socket readable.
   virtual Io read(char* data, size_t size, size_t& n) = 0;
-  // As much of the parts as goes now, at least one byte when kDone. After kBlocked the next call
-  // must begin with the same bytes, and have no fewer.
+  // Writes as much as possible, at least one byte on kDone. After kBlocked, the next call must
+  // begin with the same bytes and must not be shorter.
   virtual Io write(const iovec* parts, size_t count, size_t& n) = 0;
-  // Nothing more will be written: tells the other end.
+  // Tells the peer that nothing more will be written.
   virtual void finish() = 0;
 
-  // The socket, away from here; then only destruction may follow.
+  // Gives up ownership of the socket. The stream may then only be destroyed.
   virtual Fd release() = 0;
 
   virtual int fd() const = 0;
-  // EPOLLIN or EPOLLOUT: what the last kBlocked waits for. Under TLS reading may have to wait for
-  // room to write.
+  // Returns the event that the last kBlocked waits for, EPOLLIN or EPOLLOUT. With TLS, a read may
+  // have to wait until the socket is writable.
   virtual uint32_t waits_for() const = 0;
-  // Both ends have agreed on how to speak.
+  // Returns true once the handshake, if there is one, is complete.
   virtual bool established() const { return true; }
-  // All bytes taken from the socket so far.
+  // Returns the number of bytes read from the socket so far.
   virtual uint64_t received() const = 0;
 };
 
-// The socket itself; it must be non-blocking or is treated as if.
+// Returns a stream without TLS. It never blocks, even if the socket is in blocking mode.
 std::unique_ptr<ByteStream> make_plain_stream(Fd fd);
 
 }  // namespace clusterctl::http

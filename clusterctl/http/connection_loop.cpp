@@ -16,7 +16,7 @@ namespace {
 
 constexpr int kAcceptAtOnce = 64;
 constexpr uint64_t kFirstConnection = 1000;  // smaller ids are listeners
-constexpr size_t kMaxSwallowed = 128 << 20;  // of a refused request
+constexpr size_t kMaxDiscarded = 128 << 20;  // bytes discarded after refusing a request
 
 using RealClock = std::chrono::steady_clock;
 
@@ -156,7 +156,7 @@ void ConnectionLoop::on_event(uint64_t id) {
     case State::kWriting:
       return write(id, it->second);
     case State::kLingering:
-      return swallow(id, it->second);
+      return discard(id, it->second);
     case State::kHandling:
       return;
   }
@@ -180,7 +180,7 @@ void ConnectionLoop::accept_all(size_t index) {
       continue;
     }
     if (errno != EMFILE && errno != ENFILE) return;
-    // Else the connection would stay in the queue and wake us for ever.
+    // Accept and close it, or it would stay in the backlog and wake the loop forever.
     log::warn("{}: out of file descriptors, turning a connection away",
               accepting_[index].listener.name());
     spare_.reset();
@@ -195,7 +195,7 @@ void ConnectionLoop::admit(size_t index, Fd fd) {
   const bool room = accepting_[index].connections < options_.max_connections || make_room(index);
   if (!room) {
     const Response response = busy("too many connections");
-    // Under TLS there is nothing that could be said before the handshake.
+    // With TLS, no response can be sent before the handshake.
     if (!tls) send_some(fd.get(), writer_.write(RawRequest(), response, false).bytes);
     return;
   }
@@ -208,7 +208,7 @@ void ConnectionLoop::admit(size_t index, Fd fd) {
   }
   c.peer = peer_of(fd.get(), transport);
   c.listener = index;
-  c.greeting = tls ? Greeting::kAwaited : Greeting::kDone;
+  c.handshake = tls ? Handshake::kAwaited : Handshake::kDone;
   c.io = tls ? tls->accept(std::move(fd)) : make_plain_stream(std::move(fd));
   ++accepting_[index].connections;
   ++counts_[static_cast<size_t>(transport)];
@@ -216,9 +216,8 @@ void ConnectionLoop::admit(size_t index, Fd fd) {
   due_in(id, options_.idle_timeout);
 }
 
-// Drops the oldest connection of a listener that has nothing running. A new one is safe until as
-// many newer ones have come as there is room for, so a flood of half-open connections does not shut
-// others out.
+// Drops the listener's oldest connection that is not being answered. A new connection is safe until
+// max_connections newer ones arrive, so a flood of half-open ones cannot lock others out.
 bool ConnectionLoop::make_room(size_t index) {
   for (const auto& [id, c] : connections_) {
     if (c.listener != index || c.state == State::kHandling || c.state == State::kWriting) continue;
@@ -228,8 +227,8 @@ bool ConnectionLoop::make_room(size_t index) {
   return false;
 }
 
-// The first byte on a TLS listener; false: it was no handshake, or nothing.
-bool ConnectionLoop::greet(uint64_t id, Connection& c) {
+// Peeks at the first byte on a TLS listener. Returns false if there is none or it is plain HTTP.
+bool ConnectionLoop::detect_tls(uint64_t id, Connection& c) {
   char first = 0;
   const ssize_t n = recv(c.io->fd(), &first, 1, MSG_DONTWAIT | MSG_PEEK);
   if (n < 0 && (would_block() || errno == EINTR)) {
@@ -242,27 +241,27 @@ bool ConnectionLoop::greet(uint64_t id, Connection& c) {
   }
   if (first >= 'A' && first <= 'Z') {
     c.io = make_plain_stream(c.io->release());
-    c.greeting = Greeting::kDone;
+    c.handshake = Handshake::kDone;
     refuse(id, c,
            problem_response(Error{Code::kInvalid,
                                   "tls_required",
-                                  "this port speaks TLS, the request came without",
+                                  "this port requires TLS, but the request was plain HTTP",
                                   "use https:// instead of http://",
                                   {}}));
     return false;
   }
-  c.greeting = Greeting::kRunning;
+  c.handshake = Handshake::kRunning;
   due_in(id, options_.request_timeout);
   return true;
 }
 
 void ConnectionLoop::read(uint64_t id, Connection& c) {
-  if (c.greeting == Greeting::kAwaited && !greet(id, c)) return;
+  if (c.handshake == Handshake::kAwaited && !detect_tls(id, c)) return;
   size_t n = 0;
   const ByteStream::Io done = c.io->read(scratch_.data(), scratch_.size(), n);
   if (done == ByteStream::Io::kGone) return drop(id);
-  if (c.greeting == Greeting::kRunning && c.io->established()) {
-    c.greeting = Greeting::kDone;
+  if (c.handshake == Handshake::kRunning && c.io->established()) {
+    c.handshake = Handshake::kDone;
     due_in(id, options_.idle_timeout);
   }
   if (done == ByteStream::Io::kBlocked) return arm(id, c, c.io->waits_for());
@@ -283,7 +282,7 @@ void ConnectionLoop::advance(uint64_t id, Connection& c) {
   }
   if (c.reader.state() == RequestReader::State::kMore) {
     if (c.reader.take_expectation()) {
-      // What does not go now goes before the answer.
+      // Any unsent part is sent before the response.
       bool progress = false;
       c.out.push(std::string("HTTP/1.1 100 Continue\r\n\r\n"));
       if (c.out.send(*c.io, progress) == OutQueue::Sent::kGone) return drop(id);
@@ -298,7 +297,7 @@ void ConnectionLoop::advance(uint64_t id, Connection& c) {
   dispatch_(id, std::move(request), c.peer);
 }
 
-// The answer is out: on to what the client has sent meanwhile, or to waiting for it.
+// After a response, parses a pipelined request or waits for the next one.
 void ConnectionLoop::expect_request(uint64_t id, Connection& c) {
   c.state = State::kReading;
   c.out.clear();
@@ -352,19 +351,19 @@ void ConnectionLoop::linger(uint64_t id, Connection& c) {
   c.out.clear();
   c.io->finish();
   due_in(id, options_.linger);
-  swallow(id, c);
+  discard(id, c);
 }
 
-void ConnectionLoop::swallow(uint64_t id, Connection& c) {
-  // Whatever it is: under TLS it need not even be decrypted.
+void ConnectionLoop::discard(uint64_t id, Connection& c) {
+  // The data is discarded, so it need not be decrypted.
   const ssize_t n = recv(c.io->fd(), scratch_.data(), scratch_.size(), MSG_DONTWAIT);
   if (n == 0 || (n < 0 && !would_block() && errno != EINTR)) return drop(id);
-  if (n > 0) c.swallowed += static_cast<size_t>(n);
-  if (c.swallowed > kMaxSwallowed) return drop(id);
+  if (n > 0) c.discarded += static_cast<size_t>(n);
+  if (c.discarded > kMaxDiscarded) return drop(id);
   arm(id, c, EPOLLIN);
 }
 
-// One event at most until the next call, so that a connection being handled makes no noise.
+// Enables a single event, so that a connection does not wake the loop while a worker handles it.
 void ConnectionLoop::arm(uint64_t id, const Connection& c, uint32_t events) {
   poller_.modify(c.io->fd(), id, events | EPOLLONESHOT);
 }

@@ -1,7 +1,7 @@
-// One thread that owns all connections whose request is still being read or whose answer is still
-// being written, so that slow, silent and half-open clients hold a few bytes and never a worker.
-// Complete requests go to `dispatch`; answers come back by answer(). Public members may be called
-// from any thread; the rest is the thread's.
+// The event loop that accepts connections, reads requests and writes responses on one thread.
+// Slow, silent and half-open clients therefore cost a little memory but never a worker. Complete
+// requests go to `dispatch`, and responses come back through answer(). Public members may be called
+// from any thread.
 #pragma once
 
 #include <array>
@@ -23,13 +23,13 @@
 
 namespace clusterctl::http {
 
-// What a worker has made of a request.
+// A serialized response that a worker hands back to the loop.
 struct Answer {
   uint64_t connection = 0;
-  std::string bytes;  // the whole answer, or its head, or the head of a stream
-  SharedText body;    // after the head
+  std::string bytes;  // the whole response, or only its head if `body` or `stream` is set
+  SharedText body;    // sent after `bytes`
   bool keep_alive = false;
-  // A stream, for which a place in the hub is reserved.
+  // If this is set, a slot in the hub has been reserved for it.
   std::unique_ptr<StreamSource> stream;
   bool chunked = true, heartbeat = false;
   StillAllowed still_allowed = {};
@@ -37,7 +37,7 @@ struct Answer {
 
 class ConnectionLoop {
  public:
-  // Called by the loop's thread; must not wait.
+  // Runs on the loop's thread and must not block.
   using Dispatch = std::function<void(uint64_t connection, RawRequest request, const Peer& peer)>;
 
   ConnectionLoop(const EngineOptions& options, const Application& application, StreamHub& hub,
@@ -49,29 +49,29 @@ class ConnectionLoop {
   Status start(std::vector<Listener> listeners);
   // Closes the listeners, lets running requests finish for a while, then closes everything.
   void stop();
-  // Dropped at once when the loop has been stopped.
+  // Queues a response, or discards it if the loop has stopped.
   void answer(Answer answer);
   void wake();
-  // Open connections of that kind.
+  // Returns the number of open connections on this transport.
   size_t count(Transport transport) const { return counts_[static_cast<size_t>(transport)].load(); }
 
  private:
   enum class State { kReading, kHandling, kWriting, kLingering };
-  // Of TLS: nothing has come yet, the handshake, behind it (or no TLS).
-  enum class Greeting { kAwaited, kRunning, kDone };
+  // The progress of the TLS handshake. A connection without TLS starts at kDone.
+  enum class Handshake { kAwaited, kRunning, kDone };
   struct Connection {
     explicit Connection(const RequestLimits& limits) : reader(limits) {}
     std::unique_ptr<ByteStream> io;
     Peer peer;
     size_t listener = 0;
     State state = State::kReading;
-    Greeting greeting = Greeting::kDone;
+    Handshake handshake = Handshake::kDone;
     RequestReader reader;
-    size_t in_flight = 0;  // bytes of the request that a worker has
-    size_t held = 0;       // what is counted of this connection in held_
+    size_t in_flight = 0;  // size of the request that a worker is handling
+    size_t held = 0;       // this connection's share of held_
     OutQueue out;
     bool close_after = false;
-    size_t swallowed = 0;
+    size_t discarded = 0;
   };
   struct Accepting {
     explicit Accepting(Listener l) : listener(std::move(l)) {}
@@ -88,7 +88,7 @@ class ConnectionLoop {
   void accept_all(size_t index);
   void admit(size_t index, Fd fd);
   bool make_room(size_t index);
-  bool greet(uint64_t id, Connection& c);
+  bool detect_tls(uint64_t id, Connection& c);
   void read(uint64_t id, Connection& c);
   void advance(uint64_t id, Connection& c);
   void expect_request(uint64_t id, Connection& c);
@@ -96,7 +96,7 @@ class ConnectionLoop {
   void finish(uint64_t id, Connection& c, Answer answer);
   void write(uint64_t id, Connection& c);
   void linger(uint64_t id, Connection& c);
-  void swallow(uint64_t id, Connection& c);
+  void discard(uint64_t id, Connection& c);
   void arm(uint64_t id, const Connection& c, uint32_t events);
   void due_in(uint64_t id, std::chrono::milliseconds delay);
   void account(Connection& c);
@@ -113,13 +113,13 @@ class ConnectionLoop {
   bool stopping_ GUARDED_BY(mutex_) = false;
   bool closed_ GUARDED_BY(mutex_) = false;
   std::array<std::atomic<size_t>, 2> counts_{};  // by Transport
-  // Below: only the thread.
+  // Only the loop's thread uses the members below.
   std::vector<Accepting> accepting_;
   std::map<uint64_t, Connection> connections_;  // ids grow: the first is the oldest
   Deadlines deadlines_;
   const ResponseWriter writer_;
   std::array<char, 64 << 10> scratch_;
-  Fd spare_;  // given up for a moment to turn a connection away when descriptors have run out
+  Fd spare_;  // closed briefly to accept and reject a connection when descriptors run out
   uint64_t last_id_ = 0;
   size_t held_ = 0;
   bool draining_ = false;

@@ -1,4 +1,5 @@
-// Which of many things is due next. Not thread-safe: belongs to one loop.
+// A timer queue that holds one deadline for each id.
+// Not thread-safe; each event loop has its own.
 #pragma once
 
 #include <chrono>
@@ -12,7 +13,7 @@
 namespace clusterctl::http {
 
 using Steady = std::chrono::steady_clock::time_point;
-// The monotonic clock; a test gives its own.
+// Reads the monotonic clock. Tests supply their own.
 using SteadyClock = std::function<Steady()>;
 
 class Deadlines {
@@ -28,7 +29,7 @@ class Deadlines {
     order_.erase({it->second, id});
     times_.erase(it);
   }
-  // Removes and returns those whose time has come.
+  // Removes and returns the ids whose deadline has been reached.
   std::vector<uint64_t> take_due(Steady now) {
     std::vector<uint64_t> due;
     while (!order_.empty() && order_.begin()->first <= now) {
@@ -37,7 +38,7 @@ class Deadlines {
     }
     return due;
   }
-  // Time until the next one, rounded up; nullopt: there is none.
+  // Returns the time until the next deadline, rounded up, or nullopt if there is none.
   std::optional<std::chrono::milliseconds> wait(Steady now) const {
     if (order_.empty()) return std::nullopt;
     const auto left = order_.begin()->first - now;

@@ -117,7 +117,7 @@ Answer Engine::serve(Job job) {
   return answer;
 }
 
-// Libraries below a handler may throw; the client learns nothing of it.
+// Libraries that a handler calls may throw. The details go to the log, not to the client.
 Response Engine::call(Request& request) {
   std::string what;
   try {

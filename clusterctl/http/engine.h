@@ -1,9 +1,6 @@
-// The HTTP server: listeners, one thread for connections, one for streams, and workers that run the
-// handler. Nothing above this header needs to know how. Set up and stopped by one thread.
-//
-//   Engine engine(options, [&](Request& r) { return service.handle(r); });
-//   engine.listen_unix(path, "clusterctl"); engine.listen_tcp("127.0.0.1", 9007); engine.start(); …
-//   engine.stop();
+// The HTTP server, which serves an Application on Unix and TCP sockets.
+// It has one thread for connections, one for streams, and a pool of workers that run the
+// application. Set it up, start it and stop it from one thread.
 #pragma once
 
 #include <atomic>
@@ -31,21 +28,20 @@ class Engine {
   Engine(const Engine&) = delete;
   Engine& operator=(const Engine&) = delete;
 
-  // Before start(). Connections queue from here on and are served after start(). The TCP one
-  // returns the port.
+  // Call these before start(); connections queue until then. listen_tcp() returns the bound port.
   Status listen_unix(const fs::path& path, const std::string& group);
   Result<int> listen_tcp(const std::string& host, int port,
                          std::shared_ptr<const TlsServer> tls = nullptr);
 
   Status start();
-  // Refuses new connections, lets running handlers finish, ends streams. The handler's own objects
-  // may be destroyed afterwards.
+  // Refuses new connections, lets running handlers finish and ends all streams. The objects that
+  // the application uses may be destroyed afterwards.
   void stop();
 
   size_t streams() const { return hub_.count(); }
   size_t max_streams() const { return options_.max_streams; }
   size_t connections(Transport transport) const { return loop_.count(transport); }
-  // Looks at the clock again (for tests that move it).
+  // Rechecks the deadlines, for tests that advance the clock.
   void wake();
 
  private:

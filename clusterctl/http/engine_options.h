@@ -1,4 +1,4 @@
-// The limits within which the HTTP engine works. Plain values.
+// The limits and timeouts of the HTTP engine.
 #pragma once
 
 #include <algorithm>
@@ -12,25 +12,26 @@ namespace clusterctl::http {
 struct EngineOptions {
   RequestLimits limits;
   int workers = 8;  // threads that run handlers
-  size_t max_connections =
-      2000;  // for each listener, so that TCP cannot use up the Unix socket's; streams do not count
-  size_t max_streams = 2000;       // together; beyond: 429
-  size_t max_buffered = 64 << 20;  // request bytes held for all connections together; beyond: 503
-  std::chrono::milliseconds request_timeout{
-      30'000};                                     // from the first byte of a request to its last
+  // This limit is per listener, so TCP clients cannot starve the Unix socket. It excludes streams.
+  size_t max_connections = 2000;
+  size_t max_streams = 2000;       // in total; further streams get 429
+  size_t max_buffered = 64 << 20;  // request bytes in total; further requests get 503
+  // The time allowed from the first byte of a request to its last.
+  std::chrono::milliseconds request_timeout{30'000};
   std::chrono::milliseconds idle_timeout{60'000};  // between requests
-  std::chrono::milliseconds write_timeout{
-      30'000};  // a client that takes nothing of its answer for so long is dropped
-  std::chrono::milliseconds linger{
-      5'000};  // how long the rest of a refused request is swallowed, so that the answer arrives
+  // A client that reads nothing of its response for this long is disconnected.
+  std::chrono::milliseconds write_timeout{30'000};
+  // The rest of a refused request is read and discarded for this long, so that the client receives
+  // the response.
+  std::chrono::milliseconds linger{5'000};
   std::chrono::milliseconds heartbeat{15'000};
-  std::chrono::milliseconds drain{
-      2'000};  // stop(): how long running requests may finish (real time)
+  // Running requests get this much real time to finish in stop().
+  std::chrono::milliseconds drain{2'000};
   SteadyClock now = [] { return std::chrono::steady_clock::now(); };
 };
 
-// The numbers of connections and streams for which the process has descriptors, at most the
-// defaults: two listeners, streams, and 256 for everything else.
+// Returns the defaults, lowered to fit the available file descriptors. It reserves 256 and divides
+// the rest equally among two listeners and the streams.
 inline EngineOptions options_for(size_t descriptors) {
   EngineOptions out;
   const size_t each = descriptors > 556 ? (descriptors - 256) / 3 : 100;

@@ -1,4 +1,4 @@
-// Compresses the body of an answer.
+// Compresses response bodies with gzip.
 #pragma once
 
 #include <optional>
@@ -7,8 +7,8 @@
 
 namespace clusterctl::http {
 
-// `text` in the gzip format. Nothing if zlib has no memory for it or the text is 4 GiB or longer:
-// then it is sent as it is.
+// Returns nullopt if zlib runs out of memory or `text` is 4 GiB or longer. The caller then sends it
+// uncompressed.
 std::optional<std::string> gzip(std::string_view text);
 
 }  // namespace clusterctl::http

@@ -46,7 +46,7 @@ Result<sockaddr_un> unix_address(const fs::path& path) {
   return address;
 }
 
-// Makes way for our socket file: removes one that nobody answers on.
+// Removes an existing socket file if nothing is listening on it.
 Status remove_stale(const fs::path& path, const sockaddr_un& address) {
   const std::string name = "unix:" + path.string();
   struct stat info{};
@@ -62,7 +62,7 @@ Status remove_stale(const fs::path& path, const sockaddr_un& address) {
   const auto* target = reinterpret_cast<const sockaddr*>(&address);
   // EAGAIN means that the backlog of a living daemon is full.
   if (connect(probe->get(), target, sizeof address) == 0 || errno == EAGAIN) {
-    return fail(cannot_listen(name, "another daemon answers there", "stop it first"));
+    return fail(cannot_listen(name, "another daemon is listening there", "stop it first"));
   }
   if (errno != ECONNREFUSED && errno != ENOENT) {
     return fail(cannot_listen(name, std::strerror(errno)));

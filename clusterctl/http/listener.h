@@ -1,4 +1,5 @@
-// The sockets the daemon listens on. Start-up code; one thread.
+// Opens listening Unix and TCP sockets and identifies the peers that connect.
+// A Listener is not thread-safe.
 #pragma once
 
 #include <sys/types.h>
@@ -13,15 +14,14 @@
 
 namespace clusterctl::http {
 
-// A listening, non-blocking socket. Removes its socket file when destroyed, if it is still the one
-// it made.
+// A non-blocking listening socket. The destructor removes its socket file unless that was replaced.
 class Listener {
  public:
-  // Mode 0660; the group, unless empty, must exist. The file of a daemon that died is replaced,
-  // that of a living one is an Error.
+  // Creates the socket with mode 0660. `group` must exist or be empty. Replaces a stale socket
+  // file, but fails if another daemon is listening on it.
   static Result<Listener> unix_socket(const fs::path& path, const std::string& group);
-  // `host` is an address or a name, port 0 any free one. A port in use is an Error naming it.
-  // With `tls` its connections speak that.
+  // `host` is an address or a name, and port 0 picks a free port. Fails if the port is in use.
+  // Connections use TLS if `tls` is set.
   static Result<Listener> tcp(const std::string& host, int port,
                               std::shared_ptr<const TlsServer> tls = nullptr);
 
@@ -33,7 +33,7 @@ class Listener {
 
   int fd() const { return fd_.get(); }
   Transport transport() const { return transport_; }
-  // "unix:/run/clusterctl.sock", "127.0.0.1:9007".
+  // Returns, for example, "unix:/run/clusterctl.sock" or "127.0.0.1:9007".
   const std::string& name() const { return name_; }
   int port() const { return port_; }
   const std::shared_ptr<const TlsServer>& tls() const { return tls_; }
@@ -52,7 +52,7 @@ class Listener {
   ino_t inode_ = 0;
 };
 
-// Who is at the other end of an accepted connection.
+// Returns the address and credentials of the peer of an accepted connection.
 Peer peer_of(int fd, Transport transport);
 
 // Returns the id of a Unix group, or nullopt if there is no such group.

@@ -1,7 +1,6 @@
-// HTTP as the rest of the program sees it: plain values for a request and its answer, and a pull
-// interface for endless answers. The engine below (http_engine.h) may change without touching
-// anything that includes only this header. Requests are handled by several worker threads at once;
-// each Request and Response belongs to one of them. StreamSource says itself which thread calls it.
+// The request, response and stream types that handlers work with.
+// They do not depend on the engine. Several workers handle requests at once, and each Request and
+// Response belongs to one of them. StreamSource and Topic state their own threading rules.
 #pragma once
 
 #include <sys/types.h>
@@ -28,7 +27,7 @@ class Headers {
   void add(std::string name, std::string value) {
     fields_.emplace_back(std::move(name), std::move(value));
   }
-  // The first field of that name.
+  // Returns the first field with this name.
   std::optional<std::string_view> get(std::string_view name) const;
   size_t count(std::string_view name) const;
   const std::vector<std::pair<std::string, std::string>>& fields() const { return fields_; }
@@ -46,68 +45,68 @@ struct Peer {
   uid_t uid = static_cast<uid_t>(-1);  // Unix socket only, like gid and pid
   gid_t gid = static_cast<gid_t>(-1);
   pid_t pid = 0;
-  std::vector<gid_t> groups;  // supplementary ones
-  std::string local = {};     // TCP: our own address at this end, "127.0.0.1" or "[::1]"
+  std::vector<gid_t> groups;  // supplementary groups
+  std::string local = {};     // TCP only: the local address, such as "127.0.0.1" or "[::1]"
 };
 
-// Who is asking, set by authentication before any handler runs. `name` is fit for Job.initiator:
-// "uid:1000", "token", "token:ci".
+// The caller, as set by authentication before any handler runs. `name` is "uid:1000", "token" or
+// "token:ci", for example, and is recorded as the initiator of jobs.
 struct Identity {
   std::string name;
-  bool named_token = false;  // one of /v1/tokens, which may not make or revoke others
-  std::string token = {};    // its id
+  bool named_token = false;  // the token is from /v1/tokens and may not manage other tokens
+  std::string token = {};    // id of the named token
 };
 
 struct Request {
-  std::string id;  // of this request, for the log; also sent back as X-Request-Id
-  std::string
-      method;  // as sent; a HEAD is handled by the GET handler and loses its body afterwards
+  std::string id;                             // appears in the log and in X-Request-Id
+  std::string method;                         // as sent, so a GET handler may also see HEAD
   std::string target;                         // as sent: path and query
-  std::vector<std::string> segments;          // of the path, percent-decoded, without NUL and slash
-  std::map<std::string, std::string> params;  // what the {…} of the route matched; never empty
+  std::vector<std::string> segments;          // path segments, decoded, without NUL or slash
+  std::map<std::string, std::string> params;  // values of the route's {…}; no value is empty
   std::map<std::string, std::string> query;   // percent-decoded; only names that the route declares
   Headers headers;
   std::string body;  // whole, within the limit, already de-chunked
   Peer peer;
   Identity identity;
-  std::string route;  // the pattern that the path fits, set by the router; empty: none
+  std::string route;  // the matching pattern, set by the router; empty: none
 
-  // What {name} of the route matched; "" if the route has no such parameter.
+  // Returns the value of {name}, or "" if the route has no such parameter.
   const std::string& param(const std::string& name) const;
-  // Query parameters: absent gives the fallback, a wrong form is kInvalid naming the parameter.
+  // These return a query parameter, or `fallback` if it is missing. A malformed value fails with
+  // kInvalid and names the parameter.
   std::string query_string(const std::string& name, std::string_view fallback = "") const;
   Result<int64_t> query_int(const std::string& name, int64_t fallback, int64_t min,
                             int64_t max) const;
-  Result<bool> query_bool(const std::string& name,
-                          bool fallback = false) const;  // true|false|1|0|"" (= true)
+  // Accepts true, false, 1 and 0. An empty value means true.
+  Result<bool> query_bool(const std::string& name, bool fallback = false) const;
 };
 
-// The path on one line and not too long, without the query: what operators put there is not for the
-// log. Tokens are masked.
+// Returns the path for the log: one line, truncated, with tokens masked. The query is omitted
+// because it may hold private values.
 std::string loggable_path(const Request& request);
 
-// What many streams wait for together: the next event of the fleet, the growth of one file. So news
-// cost one wake-up or one look, however many follow. All members are called by the stream thread.
+// A source of updates that many streams wait for, such as the event log or a growing file. An
+// update costs one wake-up or poll, however many streams wait. Only the stream thread calls it.
 class Topic {
  public:
   virtual ~Topic() = default;
-  // A first stream waits for it. `wake` as in StreamSource::start().
+  // Called when the first stream subscribes. For `wake`, see StreamSource::start().
   virtual void start(std::function<void()> wake) { (void)wake; }
-  // The last one has gone; start() may come again.
+  // Called when the last stream has left. start() may be called again later.
   virtual void stop() {}
-  // How often changed() is to be asked, if at all. It says whether there may be news since it was
-  // asked last; true the first time.
+  // Returns the interval at which to call changed(), or nullopt if the topic needs no polling.
   virtual std::optional<std::chrono::milliseconds> poll() const { return std::nullopt; }
+  // Returns true if there may be new data since the last call, and on the first call.
   virtual bool changed() { return false; }
 };
 
-// One step of a stream.
+// The result of StreamSource::next().
 struct StreamStep {
   enum class Kind { kData, kIdle, kEnd };
   Kind kind = Kind::kIdle;
-  std::string text;              // kData, and last words of kEnd
-  SharedText shared;             // kData: instead of text, when others get the same
-  std::shared_ptr<Topic> topic;  // kIdle: ask again when it has news
+  std::string text;              // kData and kEnd: the text to send
+  SharedText shared;             // kData: replaces `text` if many clients get the same bytes
+  std::shared_ptr<Topic> topic;  // kIdle: call next() again when this topic changes
   std::optional<std::chrono::milliseconds>
       poll_after;  // kIdle: ask again then, even without a wake
 
@@ -129,47 +128,46 @@ struct StreamStep {
   }
 };
 
-// The content of an endless answer. It owns a cursor (event number, file offset) and is pulled only
-// when the client can take more, so a slow client costs no memory: a source that has been overtaken
-// says so in its own words ("gap"). One thread serves all streams of the daemon, therefore:
-//  * next() never waits; a bounded read of a local file (about 64 KiB) is fine. Return about that
-//  much at most.
-//  * All members are called by the stream thread, never at the same time. Destroyed there when the
-//  client is gone, the stream has
-//    ended or the daemon stops; the destructor must not wait for a thread that may be inside
-//    wake().
+// Produces the body of a streamed response. A source keeps its own cursor (an event number or file
+// offset) and is pulled only when the client can take more, so a slow client costs no memory. A
+// source whose data was discarded in the meantime reports the gap itself.
+//
+// One thread serves all streams, so:
+//  * next() must not block. It may read about 64 KiB of a local file, and should return no more.
+//  * The stream thread calls all members. It destroys the source when the client disconnects, the
+//    stream ends or the daemon stops.
+//  * The destructor must not wait for a thread that may be inside wake().
 class StreamSource {
  public:
   virtual ~StreamSource() = default;
-  // Called once before the first next(). `wake` means "next() may have news": callable from any
-  // thread, cheap, never blocks for long, may be called under locks, too often, and after the
-  // stream has gone (then it does nothing).
+  // Called once before the first next(). `wake` signals that next() may have data. It is cheap and
+  // safe to call from any thread, under locks, spuriously, and after the stream has ended.
   virtual void start(std::function<void()> wake) { (void)wake; }
   virtual StreamStep next() = 0;
 };
 
-// Tells whether the client of a stream may still follow it: a token can be revoked, or expire,
-// meanwhile. Called by the stream thread. Empty: nothing can end it.
+// Returns whether the client may still read its stream, since tokens expire or are revoked. The
+// stream thread calls it. If it is null, access never ends.
 using StillAllowed = std::function<bool()>;
 
 struct Response {
   int status = 200;
   std::string content_type;  // empty: no body
   std::string body;
-  SharedText shared;  // instead of body: an answer that many get
+  SharedText shared;  // replaces `body` if many clients get the same bytes
   std::vector<std::pair<std::string, std::string>> headers;
-  std::unique_ptr<StreamSource> stream;  // instead of body
-  bool heartbeat = false;                // the stream is SSE: a comment line every 15 s of silence
-  StillAllowed still_allowed = {};       // of a stream; set after its handler has run
+  std::unique_ptr<StreamSource> stream;  // replaces `body`
+  bool heartbeat = false;                // for SSE: send a comment line after 15 s of silence
+  StillAllowed still_allowed = {};       // for streams; set after the handler has run
 
   static Response json(const Json& value, int status = 200);
-  // Bytes that are JSON already.
+  // Sends text that is already JSON.
   static Response json(SharedText text);
   static Response text(std::string text, int status = 200);
   static Response no_content();
-  // Server-sent events. Steps are built with sse_event().
+  // Streams server-sent events. The source formats them with sse_event().
   static Response sse(std::unique_ptr<StreamSource> source);
-  // Long content that should not be held in memory at once; sent as it is, without heartbeat.
+  // Streams content that is too long to hold in memory, unchanged and without heartbeats.
   static Response streamed(std::string content_type, std::unique_ptr<StreamSource> source);
 
   Response with(std::string name, std::string value) && {
@@ -181,7 +179,7 @@ struct Response {
 // An Error becomes application/problem+json (problem.h).
 using Handler = std::function<Result<Response>(const Request&)>;
 
-// One event of an SSE stream: "id: …\nevent: …\ndata: …\n\n". Empty id or event is left out.
+// Formats one server-sent event: "id: …\nevent: …\ndata: …\n\n". Omits an empty id or event.
 std::string sse_event(std::string_view id, std::string_view event, std::string_view data);
 
 }  // namespace clusterctl::http

@@ -44,7 +44,7 @@ void OutQueue::drop_sent(size_t n) {
       return;
     }
     n -= left;
-    pieces_[first_] = {};  // memory goes as the bytes do
+    pieces_[first_] = {};  // free each piece as soon as it is sent
     ++first_;
     sent_ = 0;
   }

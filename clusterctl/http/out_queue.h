@@ -1,4 +1,5 @@
-// Bytes on their way to one client. Texts that many clients get are shared, not copied. One thread.
+// The queue of bytes waiting to be sent to one client.
+// Text that goes to many clients is shared, not copied. Not thread-safe.
 #pragma once
 
 #include <memory>
@@ -21,7 +22,7 @@ class OutQueue {
   bool empty() const { return pieces_.empty(); }
   void clear();
 
-  // As much as the connection takes now. `progress`: at least one byte has left.
+  // Sends as much as possible without blocking. Sets `progress` if at least one byte was sent.
   Sent send(ByteStream& io, bool& progress);
 
  private:
@@ -33,8 +34,8 @@ class OutQueue {
   void drop_sent(size_t n);
 
   std::vector<Piece> pieces_;
-  size_t first_ = 0;  // the first piece that is not sent
-  size_t sent_ = 0;   // of it
+  size_t first_ = 0;  // index of the first piece that is not fully sent
+  size_t sent_ = 0;   // bytes of that piece already sent
 };
 
 }  // namespace clusterctl::http

@@ -10,13 +10,13 @@
 namespace clusterctl::http {
 namespace {
 
-constexpr size_t kIdLength = 26;  // of a ULID
+constexpr size_t kIdLength = 26;  // ids are ULIDs
 
 tl::unexpected<Error> bad_cursor(const std::string& after) {
-  return fail(
-      Code::kInvalid, "bad_cursor",
-      fmt::format("\"after\" is no place in this list: \"{}\"", truncate_utf8(one_line(after), 80)),
-      "give the \"next\" of the answer before, or leave it out");
+  return fail(Code::kInvalid, "bad_cursor",
+              fmt::format("\"after\" is not a valid cursor for this list: \"{}\"",
+                          truncate_utf8(one_line(after), 80)),
+              "pass \"next\" from the previous response, or omit it");
 }
 
 }  // namespace

@@ -1,7 +1,7 @@
-// How every list is read in pieces: `limit` says how many at most, and when there is more, the
-// answer has `next`, which the next request gives as `after`. A cursor is a place in the order of
-// the list, not a number of entries: nothing is told twice or left out when the list changes
-// meanwhile. Pure, any thread.
+// Cursor-based pagination for lists.
+// `limit` caps the size of a page. If there is more, the response has `next`, which the client
+// passes as `after`. A cursor is a position in the list's order, not a count, so no entry is
+// repeated or skipped when the list changes between requests. Pure; any thread.
 #pragma once
 
 #include <string>
@@ -16,16 +16,17 @@ struct Page {
   std::string after;  // empty: from the beginning
 };
 
-// The query parameters, with those that a list has besides.
+// Returns `others` plus "limit" and "after", as the query parameters of a route.
 std::vector<std::string> paged(std::vector<std::string> others = {});
 
 Result<Page> read_page(const Request& request, int64_t fallback, int64_t max);
-// For lists by id: `after` is one. By number: 0 means from the beginning.
+// Works like read_page(), and also checks that `after` is an id.
 Result<Page> read_page_by_id(const Request& request, int64_t fallback, int64_t max);
+// Parses `after` as a positive number. Returns 0 if it is empty.
 Result<uint64_t> number_cursor(const Page& page);
 
-// The page of a list that is short by nature and was made whole, answer[key]. Its rows are known by
-// `name`; `sorted`: by that, so that the row that `after` names need not be there any more.
+// Returns one page of answer[key], a short list that was built in full. The field `name` identifies
+// a row. If the list is `sorted` by it, the row that `after` names need not exist any more.
 Result<Response> page_of(const Request& request, Json answer, const std::string& key, bool sorted,
                          const std::string& name = "name");
 

@@ -1,5 +1,5 @@
-// Errors on the wire: application/problem+json as docs/rest.md describes it. Pure functions, any
-// thread.
+// Converts errors into application/problem+json responses.
+// Pure; any thread.
 #pragma once
 
 #include <string_view>
@@ -11,14 +11,14 @@ namespace clusterctl::http {
 
 std::string_view status_title(int status);
 
-// {"type", "title", "status", "detail", "code", "hint"?, "problems"?}. For a status of 500 detail
-// and hint are ours, not the Error's: the caller logs the Error.
+// Returns {"type", "title", "status", "detail", "code", "hint"?, "problems"?}. For status 500 the
+// text is generic, so the caller must log the error.
 Json problem_json(const Error& error, int status);
 Response problem_response(const Error& error);
-// For refusals of HTTP itself, which have no Code: 408, 414, 417, 431.
+// Builds the response for protocol errors that have no Code: 408, 414, 417 and 431.
 Response problem_response(int status, std::string_view reason, std::string_view message);
 
-// Warnings in an answer that is none: [{"code", "message", "hint", "node"}].
+// Returns [{"code", "message", "hint", "node"}] for the warnings of a successful response.
 Json warnings_json(const std::vector<Problem>& warnings);
 
 }  // namespace clusterctl::http

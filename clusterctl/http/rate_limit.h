@@ -1,5 +1,5 @@
-// How often somebody who has not shown who he is may ask: a bucket for each address that fills
-// slowly. Bounded in memory; safe from any thread.
+// Limits the rate of unauthenticated requests with a token bucket for each client address.
+// Its memory is bounded. Any thread.
 #pragma once
 
 #include <chrono>
@@ -14,12 +14,12 @@ class RateLimit {
  public:
   using Steady = std::chrono::steady_clock;
 
-  // `burst` requests at once, then one in each `interval`. At most `addresses` are remembered;
-  // beyond that those that asked least lately are forgotten.
+  // Allows `burst` requests at once, then one per `interval`. Tracks at most `addresses` clients;
+  // beyond that it forgets those with the fullest buckets.
   RateLimit(int burst, std::chrono::milliseconds interval, size_t addresses = 4096)
       : burst_(burst), interval_(interval), addresses_(addresses) {}
 
-  // False: too often.
+  // Returns false if the address has exceeded its limit.
   bool admit(const std::string& address, Steady::time_point now = Steady::now()) EXCLUDES(mutex_);
 
  private:
@@ -27,11 +27,11 @@ class RateLimit {
   const std::chrono::milliseconds interval_;
   const size_t addresses_;
   Mutex mutex_;
-  // When the bucket of an address will be full again; gone when it is.
+  // The time at which each address's bucket is full again.
   std::map<std::string, Steady::time_point> full_at_ GUARDED_BY(mutex_);
 };
 
-// "10.0.0.5" of "10.0.0.5:4711", "[::1]" of "[::1]:4711".
+// Returns "10.0.0.5" for "10.0.0.5:4711", and "[::1]" for "[::1]:4711".
 std::string address_without_port(const std::string& peer);
 
 }  // namespace clusterctl::http

@@ -12,7 +12,7 @@ namespace {
 
 constexpr size_t kMaxMethod = 32;
 constexpr size_t kMaxChunkLine = 256;
-constexpr size_t kTargetOfRefusal = 64;  // kept of a request line that is too long
+constexpr size_t kTargetOfRefusal = 64;  // bytes kept of a request line that is too long
 
 bool is_token(std::string_view text) {
   return !text.empty() && std::all_of(text.begin(), text.end(), [](unsigned char c) {
@@ -96,7 +96,7 @@ bool RequestReader::step() {
     case Step::kChunkEnd: {
       if (buffer_.size() - pos_ < 2) return false;
       if (buffer_.compare(pos_, 2, "\r\n") != 0) {
-        return refuse(400, "bad_chunk", "a chunk of the body is longer than it says");
+        return refuse(400, "bad_chunk", "a chunk of the body is longer than its declared size");
       }
       pos_ += 2;
       scan_ = pos_;
@@ -107,8 +107,7 @@ bool RequestReader::step() {
   return false;
 }
 
-// A line without its CRLF; false when it is not complete yet (the caller looks at `limit` for too
-// long ones) or malformed.
+// Reads a line without its CRLF. Returns false if it is incomplete, too long or malformed.
 bool RequestReader::next_line(size_t limit, std::string_view& line) {
   const size_t end = buffer_.find('\n', scan_);
   const size_t length = (end == std::string::npos ? buffer_.size() : end) - pos_;
@@ -133,7 +132,7 @@ bool RequestReader::next_line(size_t limit, std::string_view& line) {
   line = std::string_view(buffer_).substr(pos_, length - 1);
   for (const unsigned char c : line) {
     if ((c < 0x20 && c != '\t') || c == 0x7f) {
-      return refuse(400, "control_character", "a control character stands in the request's head");
+      return refuse(400, "control_character", "the request head contains a control character");
     }
   }
   pos_ = scan_ = end + 1;
@@ -141,7 +140,7 @@ bool RequestReader::next_line(size_t limit, std::string_view& line) {
 }
 
 bool RequestReader::request_line() {
-  // Something that speaks another protocol (TLS) is told at once.
+  // Refuse other protocols, such as TLS, without waiting for a line end.
   if (pos_ < buffer_.size() && buffer_[pos_] != '\r' && !is_token(buffer_.substr(pos_, 1))) {
     return refuse(400, "bad_request_line", "this is not HTTP");
   }
@@ -164,7 +163,7 @@ bool RequestReader::request_line() {
     return refuse(400, "bad_method", "the method is not a word");
   }
   if (version != "HTTP/1.1" && version != "HTTP/1.0") {
-    return refuse(400, "bad_version", "only HTTP/1.1 and HTTP/1.0 are spoken here");
+    return refuse(400, "bad_version", "only HTTP/1.1 and HTTP/1.0 are supported");
   }
   const bool visible = std::all_of(target.begin(), target.end(),
                                    [](unsigned char c) { return c > 0x20 && c < 0x7f; });
@@ -213,7 +212,7 @@ bool RequestReader::head_complete() {
   if (!check_framing() || !check_body_kind()) return false;
   if (const auto value = request_.headers.get("Expect")) {
     if (lower(*value) != "100-continue") {
-      return refuse(417, "bad_expectation", "the only expectation known here is 100-continue");
+      return refuse(417, "bad_expectation", "the only supported Expect value is 100-continue");
     }
     expects_continue_ = request_.minor == 1;
   }
@@ -224,7 +223,7 @@ bool RequestReader::head_complete() {
   return step_ == Step::kBody && missing_ == 0 ? ready() : true;
 }
 
-// How the body is delimited must be beyond doubt; sets the next step.
+// Checks that the length of the body is unambiguous, and sets the next step.
 bool RequestReader::check_framing() {
   const Headers& headers = request_.headers;
   const size_t hosts = headers.count("Host");
@@ -234,13 +233,14 @@ bool RequestReader::check_framing() {
   const size_t lengths = headers.count("Content-Length");
   const size_t encodings = headers.count("Transfer-Encoding");
   if (lengths + encodings > 1) {
-    return refuse(400, "ambiguous_length", "the request says more than once how long its body is");
+    return refuse(400, "ambiguous_length", "the request declares its body length more than once");
   }
   step_ = Step::kBody;
   missing_ = 0;
   if (encodings == 1) {
     if (request_.minor == 0 || lower(*headers.get("Transfer-Encoding")) != "chunked") {
-      return refuse(400, "bad_transfer_encoding", "the only transfer encoding known is chunked");
+      return refuse(400, "bad_transfer_encoding",
+                    "the only supported transfer encoding is chunked");
     }
     step_ = Step::kChunkSize;
   } else if (lengths == 1) {
@@ -260,7 +260,7 @@ bool RequestReader::check_framing() {
 
 bool RequestReader::check_body_kind() {
   if (request_.headers.count("Content-Type") > 1) {
-    return refuse(400, "ambiguous_type", "the request says more than once what its body is");
+    return refuse(400, "ambiguous_type", "the request declares its content type more than once");
   }
   for (const auto& [name, value] : request_.headers.fields()) {
     if (lower(name) == "content-encoding" && lower(value) != "identity") {
@@ -270,7 +270,7 @@ bool RequestReader::check_body_kind() {
   return true;
 }
 
-// Moves what is there of `missing` bytes into the body; false when more must come.
+// Moves up to `missing` buffered bytes into the body. Returns false if more are needed.
 bool RequestReader::take_body(size_t& missing) {
   const size_t piece = std::min(missing, buffer_.size() - pos_);
   request_.body.append(buffer_, pos_, piece);
@@ -293,8 +293,8 @@ bool RequestReader::chunk_size() {
   const std::string significant(digits.substr(zeros));
   const bool huge = significant.size() > 8;
   missing_ = huge || significant.empty() ? 0 : std::stoull(significant, nullptr, 16);
-  // The framing is bounded too: one byte a chunk with a long extension would cost us 256 times the
-  // body.
+  // The framing is limited too: one-byte chunks with long extensions would be 256 times the size of
+  // the body.
   if (huge || request_.body.size() + missing_ > limits_.body || chunk_overhead_ > limits_.body) {
     return refuse(413, "body_too_large",
                   fmt::format("the body is larger than {} bytes", limits_.body));

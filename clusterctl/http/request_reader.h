@@ -1,7 +1,6 @@
-// Reads requests off a connection, a piece at a time, within hard limits and without leniency: what
-// two programs could understand differently is refused. It stands in front of the HTTP library, so
-// nothing reaches the library that has not passed here. Not thread-safe; one per connection. No
-// I/O.
+// A strict, incremental parser for HTTP/1.x requests, with hard size limits.
+// It refuses anything that two programs could interpret differently. It does no I/O and is not
+// thread-safe; each connection has its own.
 #pragma once
 
 #include <cstdint>
@@ -19,7 +18,7 @@ struct RequestLimits {
   size_t body = 1 << 20;  // after de-chunking
 };
 
-// A request that has passed the reader.
+// A request that the reader has parsed and accepted.
 struct RawRequest {
   std::string method;
   std::string target;
@@ -29,7 +28,7 @@ struct RawRequest {
   bool keep_alive = true;
 };
 
-// Why a request was refused: status and the words of its problem document.
+// The status, code and message with which a request is refused.
 struct Rejection {
   int status = 400;
   std::string reason;
@@ -42,30 +41,30 @@ class RequestReader {
 
   explicit RequestReader(const RequestLimits& limits) : limits_(limits) {}
 
-  // Adds received bytes (possibly none) and reads as far as they go. After kReady the rest waits
-  // for take(); after kBad nothing more is accepted, and the connection is to be closed after the
-  // answer.
+  // Adds received bytes, possibly none, and parses as far as it can. After kReady, further bytes
+  // wait for take(). After kBad it accepts nothing more; send the response and close the
+  // connection.
   State feed(std::string_view bytes);
   State state() const { return state_; }
 
-  // The request that is ready. The reader starts over with what followed it; call feed("") to go on
-  // with that.
+  // Returns the completed request and resets the reader. Call feed("") to parse the bytes after it.
   RawRequest take();
-  // Method and version as far as they are known, for the answer to a bad request.
+  // Returns the part of the request parsed so far, for the response to a bad request.
   const RawRequest& partial() const { return request_; }
   const Rejection& rejection() const { return rejection_; }
 
-  // Nothing of the next request has arrived.
+  // Returns true if no byte of the next request has arrived.
   bool idle() const { return step_ == Step::kRequestLine && pos_ == buffer_.size(); }
-  // The head is complete and the client waits for "100 Continue"; true only once per request.
+  // Returns true, once per request, if the client is waiting for "100 Continue".
   bool take_expectation();
-  // Bytes of memory held for this connection.
+  // Returns the number of bytes buffered for this connection.
   size_t held() const { return buffer_.size() + request_.body.size(); }
 
  private:
   enum class Step { kRequestLine, kHeaders, kBody, kChunkSize, kChunkData, kChunkEnd, kTrailers };
 
-  bool step();  // one line or piece; false: needs more, or the state has changed
+  // Parses one line or piece. Returns false if it needs more input or the state has changed.
+  bool step();
   bool next_line(size_t limit, std::string_view& line);
   bool request_line();
   bool header_line();
@@ -82,12 +81,12 @@ class RequestReader {
   State state_ = State::kMore;
   Step step_ = Step::kRequestLine;
   std::string buffer_;
-  size_t pos_ = 0;   // start of what is not yet understood
-  size_t scan_ = 0;  // no line end before here
+  size_t pos_ = 0;   // first unparsed byte
+  size_t scan_ = 0;  // the search for a line end resumes here
   RawRequest request_;
   Rejection rejection_;
   size_t header_bytes_ = 0, header_count_ = 0;
-  size_t missing_ = 0;         // bytes still to come of the body or chunk
+  size_t missing_ = 0;         // remaining bytes of the body or chunk
   size_t chunk_overhead_ = 0;  // bytes of chunk framing seen
   bool skipped_blank_ = false;
   bool expects_continue_ = false;

@@ -1,4 +1,5 @@
-// Writes whole answers, and the heads of streams, as HTTP/1.1 bytes. Any thread.
+// Serializes responses, and the heads of streams, as HTTP/1.1.
+// Any thread.
 #pragma once
 
 #include <chrono>
@@ -11,7 +12,7 @@ namespace clusterctl::http {
 
 class ResponseWriter {
  public:
-  // `idle`: how long a connection is kept between requests; told to clients.
+  // `idle` is the keep-alive timeout that is announced to clients.
   explicit ResponseWriter(std::chrono::milliseconds idle);
 
   // The bytes of an answer are `bytes`, followed by `body` if there is one. `body` is the
@@ -27,8 +28,8 @@ class ResponseWriter {
   const std::chrono::seconds idle_;
 };
 
-// The head of an answer that is a stream: chunked for HTTP/1.1, else ended by closing the
-// connection.
+// Returns the head of a streamed response. The body is chunked for HTTP/1.1; for HTTP/1.0 it ends
+// when the connection closes.
 std::string stream_head(const RawRequest& request, const Response& response);
 
 }  // namespace clusterctl::http

@@ -45,7 +45,7 @@ Status check_key(const Request& request, const Route& route) {
   return fail(
       Code::kInvalid, "idempotency_unsupported",
       fmt::format("{} {} takes no Idempotency-Key: nothing was done", route.method, route.pattern),
-      "send it without; docs/rest.md says of each route what a second request does");
+      "omit the header; docs/rest.md explains which requests are safe to repeat");
 }
 
 Response run(const Handler& handler, const Request& request) {
@@ -84,7 +84,7 @@ void Router::add(std::string method, std::string pattern, Handler handler,
                  std::vector<std::string> query, bool takes_key) {
   Status added = insert(
       {{std::move(method), std::move(pattern), std::move(query), takes_key}, std::move(handler)});
-  if (!added && mistakes_) mistakes_ = std::move(added);
+  if (!added && setup_status_) setup_status_ = std::move(added);
 }
 
 Status Router::insert(Entry entry) {
@@ -147,8 +147,8 @@ Response Router::handle(Request& request) const {
     if (request.method == "OPTIONS") return Response::no_content().with("Allow", node->allow());
     return problem_response(Error{Code::kMethodNotAllowed,
                                   "method_not_allowed",
-                                  fmt::format("this route does not know {}", request.method),
-                                  "it knows " + node->allow(),
+                                  fmt::format("this route does not support {}", request.method),
+                                  "it supports " + node->allow(),
                                   {}})
         .with("Allow", node->allow());
   }

@@ -1,11 +1,12 @@
-// Finds the handler of a request in a trie of path segments. Filled once at start by one thread,
-// then used by all workers at once.
+// Routes each request to its handler by method and path.
+// One thread adds the routes at startup; all workers then use the router concurrently.
 //
-// Unknown path: 404. Known path without that method: 405 with Allow; OPTIONS gets the same Allow
-// with 204. HEAD runs the GET handler. A literal segment wins over a {parameter}. Query parameters
-// that the route does not declare are 400 `unknown_key`. A POST with an
-// Idempotency-Key is 400 `idempotency_unsupported` unless the route honours it: silently ignored it
-// would be a promise that is not kept.
+//  * A literal segment takes precedence over a {parameter}. HEAD runs the GET handler.
+//  * An unknown path gets 404. An unsupported method gets 405 and OPTIONS gets 204, both with
+//    Allow.
+//  * A query parameter that the route does not declare gets 400 `unknown_key`.
+//  * A POST with an Idempotency-Key gets 400 `idempotency_unsupported` unless the route honours the
+//    key. Ignoring it would let the client believe that a retry is safe.
 #pragma once
 
 #include <map>
@@ -20,7 +21,7 @@ namespace clusterctl::http {
 struct Route {
   std::string method;
   std::string pattern;             // "/v1/nodes/{n}"
-  std::vector<std::string> query;  // names of the query parameters it knows
+  std::vector<std::string> query;  // names of the accepted query parameters
   bool takes_key = false;          // it honours an Idempotency-Key
   bool operator==(const Route&) const = default;
 };
@@ -40,8 +41,8 @@ class Router {
   void post(std::string pattern, Handler handler, std::vector<std::string> query = {}) {
     add("POST", std::move(pattern), std::move(handler), std::move(query));
   }
-  // A POST that makes a thing once, however often it comes with the same Idempotency-Key.
-  void post_once(std::string pattern, Handler handler, std::vector<std::string> query = {}) {
+  // Adds a POST route whose handler honours an Idempotency-Key.
+  void post_idempotent(std::string pattern, Handler handler, std::vector<std::string> query = {}) {
     add("POST", std::move(pattern), std::move(handler), std::move(query), true);
   }
   void put(std::string pattern, Handler handler, std::vector<std::string> query = {}) {
@@ -54,15 +55,15 @@ class Router {
     add("DELETE", std::move(pattern), std::move(handler), std::move(query));
   }
 
-  // Runs the handler for request.segments and fills request.params for it. Every Error becomes a
-  // problem document; one that is our own fault (500) is logged.
+  // Fills request.params and runs the handler for request.segments. An error becomes a problem
+  // document, and internal errors (500) are also logged.
   Response handle(Request& request) const;
 
-  // All routes, sorted by pattern and method.
+  // Returns all routes, sorted by pattern and method.
   std::vector<Route> routes() const;
-  // The first mistake made with add(): a route given twice, a malformed pattern, two names for one
-  // parameter.
-  const Status& mistakes() const { return mistakes_; }
+  // Returns the first error from add(): a duplicate route, a malformed pattern, or two names for
+  // one parameter.
+  const Status& setup_status() const { return setup_status_; }
 
  private:
   struct Node;
@@ -74,7 +75,7 @@ class Router {
   Status insert(Entry entry);
 
   std::unique_ptr<Node> root_;
-  Status mistakes_;
+  Status setup_status_;
 };
 
 }  // namespace clusterctl::http

@@ -12,7 +12,7 @@ namespace clusterctl::http {
 namespace {
 
 constexpr int kStepsAtOnce = 16;           // then the other streams have their turn
-constexpr size_t kMaxReceived = 64 << 10;  // what a client may say while it listens
+constexpr size_t kMaxReceived = 64 << 10;  // bytes that a client may send during a stream
 constexpr std::chrono::milliseconds kMinPoll{1};
 constexpr std::string_view kHeartbeat = ": heartbeat\n\n";
 
@@ -30,8 +30,8 @@ void push(OutQueue& out, SharedText text, bool chunked) {
 
 }  // namespace
 
-// What other threads leave for the stream thread. Outlives the hub in the hands of sources' wake
-// functions.
+// Messages from other threads to the stream thread. Wake functions share ownership of it, so it may
+// outlive the hub.
 struct StreamHub::Mailbox {
   Mutex mutex;
   Poller* poller GUARDED_BY(mutex) = nullptr;
@@ -76,15 +76,15 @@ void StreamHub::stop() {
 }
 
 bool StreamHub::reserve() {
-  size_t taken = places_.load();
+  size_t taken = slots_.load();
   while (taken < options_.max_streams) {
-    if (places_.compare_exchange_weak(taken, taken + 1)) return true;
+    if (slots_.compare_exchange_weak(taken, taken + 1)) return true;
   }
   return false;
 }
 
 void StreamHub::release() {
-  places_.fetch_sub(1);
+  slots_.fetch_sub(1);
 }
 
 void StreamHub::adopt(NewStream stream) {
@@ -121,7 +121,7 @@ void StreamHub::run() {
     mailbox_->poller = nullptr;
     rest.swap(mailbox_->fresh);
   }
-  places_.fetch_sub(rest.size());
+  slots_.fetch_sub(rest.size());
   while (!streams_.empty()) close(streams_.begin()->first);
 }
 
@@ -137,7 +137,7 @@ void StreamHub::take_mail() {
   for (const uint64_t id : woken) {
     const auto it = streams_.find(id);
     if (it != streams_.end() && !it->second.blocked) pump(id, it->second);
-    tell(id);
+    pump_subscribers(id);
   }
 }
 
@@ -166,17 +166,17 @@ void StreamHub::on_event(uint64_t id, uint32_t events) {
   }
   const bool was_blocked = stream.blocked;
   if ((events & stream.awaits) != 0) stream.blocked = false;
-  listen(id, stream);
+  update_events(id, stream);
   if (was_blocked && !stream.blocked) pump(id, stream);
 }
 
 void StreamHub::on_due(uint64_t id) {
   const auto it = streams_.find(id);
-  if (it == streams_.end()) return look(id);
+  if (it == streams_.end()) return poll_topic(id);
   Stream& stream = it->second;
   const Steady now = options_.now();
   if (stream.blocked) {
-    // Only now, when something else was due with it, its socket may have filled.
+    // The socket may have filled just now, while another deadline was handled.
     const Steady last = stream.quiet_since + options_.write_timeout;
     return now >= last ? close(id) : deadlines_.set(id, last);
   }
@@ -186,14 +186,14 @@ void StreamHub::on_due(uint64_t id) {
   pump(id, stream);
 }
 
-// Sends and pulls until the client or the source has enough.
+// Sends and pulls until the client blocks or the source has no more data.
 void StreamHub::pump(uint64_t id, Stream& stream) {
   stream.poll_at.reset();
   if (!client_allowed(stream)) return close(id);
   for (int i = 0; i < kStepsAtOnce; ++i) {
     if (!flush(stream)) return close(id);
     if (stream.blocked) {
-      listen(id, stream);
+      update_events(id, stream);
       deadlines_.set(id, stream.quiet_since + options_.write_timeout);
       return;
     }
@@ -213,7 +213,7 @@ void StreamHub::pump(uint64_t id, Stream& stream) {
   deadlines_.set(id, options_.now());
 }
 
-// Asks the source once; false: it has nothing now.
+// Pulls the source once. Returns false if it has nothing now.
 bool StreamHub::step(uint64_t id, Stream& stream) {
   StreamStep step = stream.source->next();
   switch (step.kind) {
@@ -234,48 +234,48 @@ bool StreamHub::step(uint64_t id, Stream& stream) {
   return false;
 }
 
-// True when the topic was not watched until now: what came since the source looked would be missed,
-// so it has to look once more.
+// Returns true if the topic was not watched before. The caller must then pull the source again, or
+// it would miss data that arrived since the last pull.
 bool StreamHub::join(uint64_t id, Stream& stream, std::shared_ptr<Topic> topic) {
-  const auto known = crowd_of_.find(topic.get());
-  if (known != crowd_of_.end() && known->second == stream.crowd) return false;
+  const auto known = subscription_of_.find(topic.get());
+  if (known != subscription_of_.end() && known->second == stream.subscription) return false;
   leave(id, stream);
-  const bool fresh = known == crowd_of_.end();
+  const bool fresh = known == subscription_of_.end();
   const uint64_t number = fresh ? ++last_id_ : known->second;
-  Crowd& crowd = crowds_[number];
-  crowd.members.insert(id);
-  stream.crowd = number;
+  Subscription& subscription = subscriptions_[number];
+  subscription.members.insert(id);
+  stream.subscription = number;
   if (!fresh) return false;
-  crowd.topic = std::move(topic);
-  crowd_of_[crowd.topic.get()] = number;
-  crowd.topic->start([box = mailbox_, number] { box->wake(number); });
-  if (const auto every = crowd.topic->poll()) deadlines_.set(number, options_.now() + *every);
+  subscription.topic = std::move(topic);
+  subscription_of_[subscription.topic.get()] = number;
+  subscription.topic->start([box = mailbox_, number] { box->wake(number); });
+  if (const auto every = subscription.topic->poll())
+    deadlines_.set(number, options_.now() + *every);
   return true;
 }
 
 void StreamHub::leave(uint64_t id, Stream& stream) {
-  const auto it = crowds_.find(std::exchange(stream.crowd, 0));
-  if (it == crowds_.end()) return;
+  const auto it = subscriptions_.find(std::exchange(stream.subscription, 0));
+  if (it == subscriptions_.end()) return;
   it->second.members.erase(id);
   if (!it->second.members.empty()) return;
   it->second.topic->stop();
-  crowd_of_.erase(it->second.topic.get());
+  subscription_of_.erase(it->second.topic.get());
   deadlines_.clear(it->first);
-  crowds_.erase(it);
+  subscriptions_.erase(it);
 }
 
-// Asks a topic that has to be asked.
-void StreamHub::look(uint64_t number) {
-  const auto it = crowds_.find(number);
-  if (it == crowds_.end()) return;
+void StreamHub::poll_topic(uint64_t number) {
+  const auto it = subscriptions_.find(number);
+  if (it == subscriptions_.end()) return;
   const std::shared_ptr<Topic> topic = it->second.topic;
   if (const auto every = topic->poll()) deadlines_.set(number, options_.now() + *every);
-  if (topic->changed()) tell(number);
+  if (topic->changed()) pump_subscribers(number);
 }
 
-void StreamHub::tell(uint64_t number) {
-  const auto it = crowds_.find(number);
-  if (it == crowds_.end()) return;
+void StreamHub::pump_subscribers(uint64_t number) {
+  const auto it = subscriptions_.find(number);
+  if (it == subscriptions_.end()) return;
   const std::vector<uint64_t> members(it->second.members.begin(), it->second.members.end());
   for (const uint64_t id : members) {
     const auto stream = streams_.find(id);
@@ -283,8 +283,7 @@ void StreamHub::tell(uint64_t number) {
   }
 }
 
-// False when the client is gone or may not follow any more. Sets `blocked` when it cannot take more
-// now.
+// Returns false if the client is gone or has lost access. Sets `blocked` if its socket is full.
 bool StreamHub::flush(Stream& stream) {
   if (stream.out.empty()) return true;
   if (!client_allowed(stream)) return false;
@@ -297,13 +296,13 @@ bool StreamHub::flush(Stream& stream) {
   return sent != OutQueue::Sent::kGone;
 }
 
-// What its connection wakes us for. One whose reading waits for room to write would wake us for
-// ever with what it has to read.
-void StreamHub::listen(uint64_t id, const Stream& stream) {
+// Selects the epoll events for a stream. EPOLLIN is off while a read waits to write, because the
+// unread input would wake the loop forever.
+void StreamHub::update_events(uint64_t id, const Stream& stream) {
   uint32_t events = EPOLLRDHUP;
-  if (!stream.deaf) events |= EPOLLIN;
+  if (!stream.read_blocked) events |= EPOLLIN;
   if (stream.blocked) events |= stream.awaits;
-  if (stream.deaf) events |= EPOLLOUT;
+  if (stream.read_blocked) events |= EPOLLOUT;
   poller_.modify(stream.io->fd(), id, events);
 }
 
@@ -314,7 +313,7 @@ void StreamHub::schedule(uint64_t id, const Stream& stream) {
     if (!due || beat < *due) due = beat;
   }
   if (stream.still_allowed) {
-    const Steady next = stream.asked + options_.heartbeat;
+    const Steady next = stream.access_checked + options_.heartbeat;
     if (!due || next < *due) due = next;
   }
   if (due) {
@@ -324,20 +323,20 @@ void StreamHub::schedule(uint64_t id, const Stream& stream) {
   }
 }
 
-// Throws away what a listening client sends; false when it has closed or talks too much.
+// Discards the client's input. Returns false if the client has closed or has sent too much.
 bool StreamHub::client_present(Stream& stream) {
   std::array<char, 4096> scratch;
   while (stream.io->received() <= stream.may_receive) {
     size_t n = 0;
     const ByteStream::Io done = stream.io->read(scratch.data(), scratch.size(), n);
-    stream.deaf = done == ByteStream::Io::kBlocked && stream.io->waits_for() == EPOLLOUT;
+    stream.read_blocked = done == ByteStream::Io::kBlocked && stream.io->waits_for() == EPOLLOUT;
     if (done != ByteStream::Io::kDone) return done == ByteStream::Io::kBlocked;
   }
   return false;
 }
 
 bool StreamHub::client_allowed(Stream& stream) const {
-  stream.asked = options_.now();
+  stream.access_checked = options_.now();
   return !stream.still_allowed || stream.still_allowed();
 }
 

@@ -1,12 +1,12 @@
-// Serves all endless answers of the daemon with one thread: pulls each StreamSource when its client
-// can take more, sends heartbeats, and notices clients that are gone. Knows nothing of requests; it
-// is handed a connection. All public members may be called from any thread.
+// Serves all streamed responses on one thread.
+// It takes over a connection, pulls the StreamSource whenever the client can take more, sends
+// heartbeats and detects disconnects. Public members may be called from any thread.
 //
-// The hub asks before it sends anything, and at each heartbeat, whether the client may still
-// follow. When it may not, the stream breaks off: whoever connects again is told why.
+// Before each send and at each heartbeat it checks that the client still has access. If not, it
+// breaks off the stream, and the client learns the reason when it reconnects.
 //
-// A client holds at most one step of its source, and steps that many get are shared. One that takes
-// nothing is not pulled; after the write timeout it is dropped.
+// At most one step is buffered per client, and identical steps are shared. A client that reads
+// nothing is disconnected after the write timeout.
 #pragma once
 
 #include <atomic>
@@ -27,15 +27,15 @@ namespace clusterctl::http {
 struct StreamOptions {
   size_t max_streams = 2000;
   std::chrono::milliseconds heartbeat{15'000};
-  std::chrono::milliseconds write_timeout{
-      30'000};  // a client that takes nothing for so long is dropped
+  // A client that reads nothing for this long is disconnected.
+  std::chrono::milliseconds write_timeout{30'000};
   SteadyClock now;
 };
 
-// A connection whose answer is a stream. A place for it must have been reserved.
+// A connection that is handed to the hub. The caller must have reserved a slot for it.
 struct NewStream {
   std::unique_ptr<ByteStream> io;
-  OutQueue out;  // what goes first: the head of the answer
+  OutQueue out;  // the response head, which is sent first
   std::unique_ptr<StreamSource> source;
   bool chunked = true;
   bool heartbeat = true;
@@ -53,15 +53,14 @@ class StreamHub {
   // Ends all streams without their last chunk, so that clients see a broken stream and not an end.
   void stop();
 
-  // Takes one of the places; false: all are taken. Given back when the stream ends, or by
-  // release().
+  // Reserves a slot, or returns false if none is free. The end of the stream or release() frees it.
   bool reserve();
   void release();
   void adopt(NewStream stream);
-  // Looks at the clock again (for tests that move it).
+  // Rechecks the deadlines, for tests that advance the clock.
   void wake();
-  // Places taken.
-  size_t count() const { return places_.load(); }
+  // Returns the number of slots in use.
+  size_t count() const { return slots_.load(); }
 
  private:
   struct Stream {
@@ -69,17 +68,17 @@ class StreamHub {
     OutQueue out;
     std::unique_ptr<StreamSource> source;
     StillAllowed still_allowed;
-    Steady asked{};  // last time that was asked
+    Steady access_checked{};  // time of the last call of still_allowed
     bool chunked = true, heartbeat = true, ended = false, blocked = false;
-    uint64_t may_receive = 0;  // bytes in all, while it should only listen
-    uint32_t awaits = 0;       // while blocked: what sending waits for
-    bool deaf = false;         // reading waits for room to write
-    Steady quiet_since{};      // last time something was sent
+    uint64_t may_receive = 0;   // limit on the total bytes received from the client
+    uint32_t awaits = 0;        // while blocked: the epoll event that sending waits for
+    bool read_blocked = false;  // a TLS read waits until the socket is writable
+    Steady quiet_since{};       // last time something was sent
     std::optional<Steady> poll_at;
-    uint64_t crowd = 0;  // 0: none
+    uint64_t subscription = 0;  // key in subscriptions_; 0: none
   };
-  // Streams that wait for the same.
-  struct Crowd {
+  // A topic and the streams that wait for it.
+  struct Subscription {
     std::shared_ptr<Topic> topic;
     std::set<uint64_t> members;
   };
@@ -94,24 +93,24 @@ class StreamHub {
   bool step(uint64_t id, Stream& stream);
   bool join(uint64_t id, Stream& stream, std::shared_ptr<Topic> topic);
   void leave(uint64_t id, Stream& stream);
-  void look(uint64_t crowd);
-  void tell(uint64_t crowd);
+  void poll_topic(uint64_t subscription);
+  void pump_subscribers(uint64_t subscription);
   bool flush(Stream& stream);
-  void listen(uint64_t id, const Stream& stream);
+  void update_events(uint64_t id, const Stream& stream);
   void schedule(uint64_t id, const Stream& stream);
   bool client_present(Stream& stream);
   bool client_allowed(Stream& stream) const;
   void close(uint64_t id);
 
   const StreamOptions options_;
-  std::atomic<size_t> places_{0};
+  std::atomic<size_t> slots_{0};
   Poller poller_;
   const std::shared_ptr<Mailbox> mailbox_;
   std::thread thread_;
-  // Below: only the thread.
+  // Only the hub's thread uses the members below.
   std::map<uint64_t, Stream> streams_;
-  std::map<uint64_t, Crowd> crowds_;  // numbered like streams
-  std::map<const Topic*, uint64_t> crowd_of_;
+  std::map<uint64_t, Subscription> subscriptions_;  // ids are drawn from last_id_ too
+  std::map<const Topic*, uint64_t> subscription_of_;
   Deadlines deadlines_;
   uint64_t last_id_ = 0;
 };

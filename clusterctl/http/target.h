@@ -1,4 +1,5 @@
-// Takes the target of a request apart, strictly. Pure function, any thread.
+// Parses a request's URL strictly into path segments and query parameters.
+// Pure; any thread.
 #pragma once
 
 #include "http/message.h"

@@ -17,11 +17,11 @@
 namespace clusterctl::http {
 namespace {
 
-constexpr size_t kRecord = 16 << 10;  // what one record of TLS carries
-// Bytes taken from the socket in one call. Without it a client that sends records without content
-// as fast as we can read them would keep the thread of all connections for itself.
+constexpr size_t kRecord = 16 << 10;  // maximum payload of a TLS record
+// Limits the bytes read in one call. Otherwise a client that keeps sending empty records could
+// monopolize the connection thread.
 constexpr size_t kBudget = 64 << 10;
-// Forward secrecy and authenticated encryption only; those of TLS 1.3 all are.
+// Only ciphers with forward secrecy and authenticated encryption. All TLS 1.3 ciphers have both.
 constexpr const char* kCiphers12 = "ECDHE+AESGCM:ECDHE+CHACHA20";
 
 std::string reason() {
@@ -126,7 +126,7 @@ long control_wire(BIO*, int command, long, void*) {
   return command == BIO_CTRL_FLUSH ? 1 : 0;
 }
 
-// Made once and never freed: connections of the last moment may still use it.
+// It is never freed, because connections may still use it during shutdown.
 const BIO_METHOD* wire_method() {
   static const BIO_METHOD* const kMethod = [] {
     BIO_METHOD* m = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "wire");
@@ -159,7 +159,7 @@ class TlsStream final : public ByteStream {
     return outcome(SSL_read_ex(ssl_.get(), data, size, &n));
   }
 
-  // One record at a time, gathered from the parts, because each costs a header and a tag.
+  // Gathers the parts into one record, because each record costs a header and a tag.
   Io write(const iovec* parts, size_t count, size_t& n) override {
     if (broken_) return Io::kGone;
     std::array<char, kRecord> record;
@@ -234,8 +234,8 @@ struct TlsServer::Context {
     }
     SSL_CTX_set_options(ssl, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION | SSL_OP_NO_TICKET);
     SSL_CTX_set_session_cache_mode(ssl, SSL_SESS_CACHE_OFF);
-    // An idle connection holds no buffers; a piece of an answer may be sent from another address
-    // when it is tried again, and goes out in parts.
+    // Free the buffers of idle connections, allow partial writes, and allow a retried write to use
+    // a different buffer address.
     SSL_CTX_set_mode(ssl, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ENABLE_PARTIAL_WRITE |
                               SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
     return {};

@@ -1,5 +1,5 @@
-// TLS as the HTTP engine speaks it: 1.2 and 1.3, no renegotiation, no resumption, no client
-// certificates. Any thread.
+// The server side of TLS 1.2 and 1.3 for the HTTP engine.
+// It supports no renegotiation, session resumption or client certificates. Any thread.
 #pragma once
 
 #include <memory>
@@ -13,15 +13,15 @@ namespace clusterctl::http {
 
 class TlsServer {
  public:
-  // PEM: the server's certificate first, then those above it; the key of the first.
+  // Both arguments are PEM. `chain` holds the server's certificate first, then its issuers.
   static Result<std::shared_ptr<TlsServer>> make(const std::string& chain, const std::string& key);
   ~TlsServer();
   TlsServer(const TlsServer&) = delete;
   TlsServer& operator=(const TlsServer&) = delete;
 
-  // For connections from now on. After an Error all is as it was.
+  // Replaces the certificate for new connections. Changes nothing on failure.
   Status replace(const std::string& chain, const std::string& key);
-  // The server's end of a new connection; null when there is no memory for it.
+  // Wraps an accepted socket in TLS. Returns null if memory runs out.
   std::unique_ptr<ByteStream> accept(Fd fd) const;
 
  private:

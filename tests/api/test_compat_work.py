@@ -191,7 +191,7 @@ def test_maintenance_that_failed_shows_as_unallocated(allocated):
     assert allocated.lifecycle("w-2") == "Maintenance"
     assert status(allocated, "w-2") == "Unallocated" and nodes(allocated)["w-2"]["inventory_state"]["prev_status"] == "Maintenance"
     up(allocated, "n", "3", "192.0.2.33")
-    refused(post(allocated, "/commission/nodes", nodes=["n-3", "w-2"], host_group="service-worker"), 409, "requests of their own"[:7])
+    refused(post(allocated, "/commission/nodes", nodes=["n-3", "w-2"], host_group="service-worker"), 409, "separate request")
     allocated.double.orders()
     finish(allocated, post(allocated, "/commission/node/w-2", host_group="service-worker"))
     assert status(allocated, "w-2") == "Allocated"

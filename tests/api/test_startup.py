@@ -44,7 +44,7 @@ def check_with(stopped, script):
     stopped.config["ansible"]["playbook_program"] = str(program)
     stopped.write_config()
     checked = stopped.cli("serve", "--check-config", "--config", str(stopped.config_file))
-    assert checked.returncode == 0 and checked.stdout == "%s is right\n" % stopped.config_file
+    assert checked.returncode == 0 and checked.stdout == "%s is valid\n" % stopped.config_file
     return checked.stderr
 
 

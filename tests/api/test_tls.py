@@ -203,7 +203,7 @@ def test_what_the_command_line_says_when_it_does_not_trust(secure):
     refused(["does not match the pinned", fingerprint(secure)], pin="0" * 64)
     refused(["fingerprint"], code=64, pin="xyz")
     refused(["CA file"], code=64, pin=False, env={"CLUSTERCTL_CA_FILE": "/nonexistent/ca.crt"})
-    refused(["this port speaks TLS", "https://"], code=64, server="http://127.0.0.1:%d" % secure.port)
+    refused(["this port requires TLS", "https://"], code=64, server="http://127.0.0.1:%d" % secure.port)
     refused(["token", "https://"], code=64, server="http://192.0.2.9:%d" % secure.port)
     assert secure.get("/v1/nodes").ok() == {"nodes": []}
 

@@ -5,11 +5,11 @@
 namespace clusterctl::api::compat {
 
 void add_routes(Router& router, controller::Controller& controller, Settings settings) {
-  const auto one = std::make_shared<OneAtATime>();
-  add_work_routes(router, controller, one);
+  const auto gate = std::make_shared<JobGate>();
+  add_work_routes(router, controller, gate);
   add_monitor_route(router, controller);
   add_info_routes(router, controller);
-  add_setting_routes(router, controller, one, std::move(settings));
+  add_setting_routes(router, controller, gate, std::move(settings));
 }
 
 }  // namespace clusterctl::api::compat

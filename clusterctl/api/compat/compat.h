@@ -1,6 +1,7 @@
-// contiv's interface for clients and monitors that exist: its routes, its JSON, its answers (200
-// with an empty body, errors as one line of text). A thin face: every request becomes what /v1
-// would do, and what only /v1 can say is not said here. Off unless configured. docs/compat.md.
+// The API of contiv's cluster manager, for existing clients and monitors.
+// It keeps contiv's routes, JSON and responses: 200 with an empty body, and errors as one line of
+// text. Each request is translated into a /v1 operation; features that only /v1 has are not
+// offered. It is off unless configured (docs/compat.md).
 #pragma once
 
 #include <functional>
@@ -14,12 +15,12 @@
 
 namespace clusterctl::api::compat {
 
-// What GET /config shows, and what POST /config may change: the user, where `set_user` is given.
-// Both functions may be called from any thread.
+// The settings that GET /config shows. POST /config can change only the user, and only if
+// `set_user` is set. Both functions may be called from any thread.
 struct Settings {
   std::function<std::string()> user;
   std::function<Status(const std::string&)> set_user;
-  std::string address;  // of the TCP listener, or the path of the socket
+  std::string address;  // the TCP listener's address, or the socket's path
   fs::path playbooks;
   std::string private_key;
 };
@@ -27,7 +28,7 @@ struct Settings {
 // Called once while the daemon starts; the controller must outlive the router.
 void add_routes(Router& router, controller::Controller& controller, Settings settings);
 
-// "/info/nodes?x" is one of these routes' addresses, whether or not there is such a route.
+// Returns true if the first segment of `target` is contiv's, even if no such route exists.
 bool owns(std::string_view target);
 
 // Returns an application that applies the rules of contiv's routes and then calls `next`:

@@ -13,12 +13,12 @@ constexpr std::array<std::string_view, 8> kFirstSegments{
 constexpr std::string_view kProblem = "application/problem+json";
 constexpr size_t kMaxProblems = 5;
 
-bool is_here(const http::Peer& peer) {
+bool is_local(const http::Peer& peer) {
   return peer.transport == http::Transport::kUnix || peer.address.starts_with("127.") ||
          peer.address.starts_with("[::1]:") || peer.address.starts_with("[::ffff:127.");
 }
 
-// The password of Basic authentication becomes the bearer token; what is no such header stays.
+// Turns the password of Basic authentication into a bearer token. Other headers are unchanged.
 void take_password(Request& request) {
   constexpr std::string_view kScheme = "basic ";
   http::Headers headers;
@@ -35,10 +35,10 @@ void take_password(Request& request) {
 }
 
 std::string text_of(const Json& problem, int status) {
-  // That it has expired is told to who has it, and to nobody else.
+  // Only a caller who presents the token learns that it has expired.
   const bool expired = get_string(problem, "code").value_or("") == "token_expired";
   if (status == 401 && !expired)
-    return "this needs the daemon's token: write it into the address, http://token:TOKEN@HOST:PORT";
+    return "this needs the daemon's token: put it in the URL, as in http://token:TOKEN@HOST:PORT";
   std::string out = get_string(problem, "detail").value_or("");
   const auto more = problem.find("problems");
   if (more != problem.end() && more->is_array() && more->size() > 1) {
@@ -62,7 +62,7 @@ void make_plain(Response& response) {
 }
 
 Response handle_own_route(Request& request, const std::function<Response(Request&)>& next) {
-  if (!is_here(request.peer))
+  if (!is_local(request.peer))
     return Response::text("this route is for this machine only: use /v1 from elsewhere\n", 403);
   take_password(request);
   Response response = next(request);

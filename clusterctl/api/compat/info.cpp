@@ -1,4 +1,4 @@
-// What contiv's clients ask: nodes, variables, jobs, logs.
+// contiv's routes for reading nodes, variables, jobs and logs.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -17,10 +17,10 @@ namespace {
 using controller::Controller;
 using JobPtr = std::shared_ptr<const job::Job>;
 
-constexpr size_t kMaxLogBytes = 1 << 20;  // of "logs"; GET /info/logs has all of it
+constexpr size_t kMaxLogBytes = 1 << 20;  // limits "logs"; GET /info/logs has no limit
 
-// "active": what runs, else what waits; of several the newest, since these clients know one job
-// only. "last": what ended last.
+// "active" is the newest running job, or else the newest waiting one, because these clients expect
+// a single job. "last" is the job that ended last.
 Result<JobPtr> find_job(const Controller& c, const std::string& label) {
   if (label != "active" && label != "last")
     return fail(Code::kInvalid, "bad_label",
@@ -41,7 +41,7 @@ Result<JobPtr> find_job(const Controller& c, const std::string& label) {
               fmt::format("info for \"{}\" job doesn't exist", label));
 }
 
-// The end of a file, at most `bytes` of it, beginning with a whole line; "" when there is none.
+// Returns at most the last `bytes` of a file, starting with a whole line, or "" if it is missing.
 std::string end_of(const fs::path& file, size_t bytes) {
   std::ifstream in(file, std::ios::binary | std::ios::ate);
   if (!in) return "";
@@ -53,11 +53,11 @@ std::string end_of(const fs::path& file, size_t bytes) {
   in.read(out.data(), size - from);
   out.resize(static_cast<size_t>(in.gcount()));
   if (const size_t line = out.find('\n'); from > 0)
-    out.erase(0, line == std::string::npos ? line : line + 1);  // what is left of a broken one
+    out.erase(0, line == std::string::npos ? line : line + 1);  // drop the partial first line
   return out;
 }
 
-// The end of what its runs have printed.
+// Returns the last lines that the job's runs printed.
 std::vector<std::string> log_lines(const Controller& c, const job::Job& job) {
   std::string text;
   for (auto stage = job.stages.rbegin(); stage != job.stages.rend(); ++stage) {
@@ -69,7 +69,7 @@ std::vector<std::string> log_lines(const Controller& c, const job::Job& job) {
   return lines;
 }
 
-// "site: install the engine": the running stage and what it does.
+// Returns the running stage and its task, such as "site: install the engine".
 std::string task_of(const job::Job& job, const Json& timeline) {
   std::string stage;
   for (const job::StageStatus& s : job.stages) {

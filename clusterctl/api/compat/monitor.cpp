@@ -1,4 +1,4 @@
-// What a monitor of contiv's tells: machines with a label and a serial number.
+// contiv's route for monitor events, which identify machines by label and serial number.
 #include <fmt/format.h>
 
 #include "api/compat/request.h"
@@ -13,7 +13,7 @@ namespace {
 
 using controller::Controller;
 
-// One machine as POST /v1/monitor/event takes it.
+// Converts a machine to the format of POST /v1/monitor/event.
 Result<Json> machine(const Json& node) {
   if (!node.is_object())
     return fail(Code::kInvalid, "wrong_type", "monitor_event.nodes must be a list of objects");
@@ -24,7 +24,7 @@ Result<Json> machine(const Json& node) {
   if (!label) return fail(label.error());
   if (!serial) return fail(serial.error());
   if (!addr) return fail(addr.error());
-  // Of the serial number only the characters of names are taken; the label has to be one.
+  // The label must be a valid name. The serial number is reduced to the characters of names.
   if (auto ok = fleet::check_name(fleet::normal_label(*label)); !ok) return fail(ok.error());
   Json out{{"name", node_name(*label, *serial)}, {"serial", *serial}};
   if (!addr->empty()) out["addr"] = *addr;

@@ -12,16 +12,16 @@ const std::vector<std::string> kKeys{"nodes", "addrs",         "host_group", "ex
 
 Result<Json> section(const Json& body, std::string_view key) {
   auto object = get_object(body, key);
-  if (object && says_nothing(*object)) *object = nullptr;
+  if (object && is_empty_value(*object)) *object = nullptr;
   return object;
 }
 
 }  // namespace
 
-bool says_nothing(const Json& value) {
+bool is_empty_value(const Json& value) {
   if (value.is_null() || value == Json("") || value == Json(false)) return true;
   if (value.is_number()) return value == Json(0);
-  return value.is_structured() && std::all_of(value.begin(), value.end(), says_nothing);
+  return value.is_structured() && std::all_of(value.begin(), value.end(), is_empty_value);
 }
 
 Result<Body> read_body(const Request& request) {

@@ -1,4 +1,5 @@
-// The one body that all of contiv's requests have. Pure, any thread.
+// Parses the request body, which has the same form on all of contiv's routes.
+// Pure; any thread.
 #pragma once
 
 #include <string>
@@ -11,15 +12,15 @@ namespace clusterctl::api::compat {
 struct Body {
   std::vector<std::string> nodes, addrs;
   std::string host_group;
-  Json extra_vars = Json::object();  // of the JSON text that it is sent as
-  Json monitor_event, config;        // null when nothing of it was said
+  Json extra_vars = Json::object();  // parsed; clients send it as a string
+  Json monitor_event, config;        // null if missing or empty
 };
 
-// Its clients send every field with every request, empty where it means nothing: that is the same
-// as leaving it out. No body at all is an empty one.
+// Treats empty fields as missing, because contiv's clients send every field with every request. A
+// missing body counts as an empty one.
 Result<Body> read_body(const Request& request);
 
-// null, "", [], {}, false, 0, and what holds only that.
-bool says_nothing(const Json& value);
+// Returns true for null, "", [], {}, false, 0, and containers that hold only such values.
+bool is_empty_value(const Json& value);
 
 }  // namespace clusterctl::api::compat

@@ -1,5 +1,5 @@
-// The parts of contiv's interface, one file each; compat.cpp puts them together. The handlers are
-// called by all workers at once.
+// Registers the groups of contiv's routes: jobs, monitor events, information and settings.
+// Each group has its own file. All workers call the handlers concurrently.
 #pragma once
 
 #include <memory>
@@ -9,25 +9,25 @@
 
 namespace clusterctl::api::compat {
 
-// contiv's jobs come one at a time: between the look whether one is active and the start of another
-// no second request may come.
-struct OneAtATime {
+// contiv runs one job at a time. A request holds this mutex from the check for an active job until
+// its own job is created.
+struct JobGate {
   Mutex mutex;
 };
 
-// 200 without a body.
+// Returns 200 without a body.
 inline Response done() {
   return Response{};
 }
 
-// kConflict when a job of the daemon has not ended.
+// Fails with kConflict if any job has not ended.
 Status check_no_active_job(const controller::Controller& controller);
 
 void add_work_routes(Router& router, controller::Controller& controller,
-                     const std::shared_ptr<OneAtATime>& one);
+                     const std::shared_ptr<JobGate>& gate);
 void add_monitor_route(Router& router, controller::Controller& controller);
 void add_info_routes(Router& router, controller::Controller& controller);
 void add_setting_routes(Router& router, controller::Controller& controller,
-                        const std::shared_ptr<OneAtATime>& one, Settings settings);
+                        const std::shared_ptr<JobGate>& gate, Settings settings);
 
 }  // namespace clusterctl::api::compat

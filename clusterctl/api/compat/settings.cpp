@@ -1,4 +1,4 @@
-// Variables for all nodes, and the daemon's own settings.
+// contiv's routes for global variables and the daemon's settings.
 #include <fmt/format.h>
 
 #include "api/compat/request.h"
@@ -12,7 +12,7 @@ namespace {
 
 using controller::Controller;
 
-// All that is given is all there is; nothing given: no variable is left. So it was there.
+// Replaces all global variables, as contiv does. An empty request removes them all.
 Result<Response> set_globals(Controller& c, const Request& r) {
   const auto body = read_body(r);
   if (!body) return fail(body.error());
@@ -34,11 +34,11 @@ Json config_view(const Settings& s) {
           {"manager", {{"addr", s.address}}}};
 }
 
-// Every value that is named has to be the present one: paths, keys and addresses are the file's.
+// Checks that each given value equals the current one: only the configuration file changes them.
 Status check_fixed(const Json& given, const Json& present, const std::string& place) {
   for (const auto& [key, value] : given.items()) {
     const std::string name = place.empty() ? key : place + "." + key;
-    if (name == "ansible.user" || says_nothing(value)) continue;
+    if (name == "ansible.user" || is_empty_value(value)) continue;
     const auto it = present.find(key);
     if (it != present.end() && it->is_object() && value.is_object()) {
       if (auto ok = check_fixed(value, *it, name); !ok) return ok;
@@ -47,15 +47,16 @@ Status check_fixed(const Json& given, const Json& present, const std::string& pl
     if (it != present.end() && *it == value) continue;
     if (name == "ansible.extra_variables")
       return fail(Code::kInvalid, "not_here", "ansible.extra_variables cannot be set here",
-                  "they are the globals: POST /globals");
-    return fail(Code::kForbidden, "fixed",
-                fmt::format("{} cannot be changed here", truncate_utf8(one_line(name), 80)),
-                "paths, keys and addresses stand in the daemon's file; change it and restart");
+                  "use POST /globals");
+    return fail(
+        Code::kForbidden, "fixed",
+        fmt::format("{} cannot be changed here", truncate_utf8(one_line(name), 80)),
+        "paths, keys and addresses are set in the configuration file; change it and restart");
   }
   return {};
 }
 
-// A key that is nearly one of ours is a mistake of spelling, not another daemon's setting.
+// Rejects unknown keys first, so that a typo is reported as a typo.
 Status check_spelling(const Json& config, const Json& present) {
   if (auto ok = check_keys(config, {"serf", "inventory", "ansible", "manager"}, "config"); !ok)
     return ok;
@@ -66,10 +67,10 @@ Status check_spelling(const Json& config, const Json& present) {
   return check_keys(*ansible, known, "config.ansible");
 }
 
-Result<Response> set_config(Controller& c, OneAtATime& one, const Settings& s, const Request& r) {
+Result<Response> set_config(Controller& c, JobGate& one, const Settings& s, const Request& r) {
   if (!s.set_user)
     return fail(Code::kForbidden, "not_allowed", "the configuration cannot be changed here",
-                "change the daemon's file and restart it");
+                "change the configuration file and restart the daemon");
   const auto body = read_body(r);
   if (!body) return fail(body.error());
   if (body->config.is_null())
@@ -93,7 +94,7 @@ Result<Response> set_config(Controller& c, OneAtATime& one, const Settings& s, c
 
 }  // namespace
 
-void add_setting_routes(Router& router, Controller& c, const std::shared_ptr<OneAtATime>& one,
+void add_setting_routes(Router& router, Controller& c, const std::shared_ptr<JobGate>& one,
                         Settings settings) {
   router.post("/globals", [&c](const Request& r) { return set_globals(c, r); });
   const auto s = std::make_shared<const Settings>(std::move(settings));

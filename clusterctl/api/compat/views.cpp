@@ -19,7 +19,7 @@ std::string serial_of(const fleet::Node& node) {
   return node.status.hardware ? node.status.hardware->serial : "";
 }
 
-// Names made of a report are "label-serial".
+// Nodes that a monitor reported are named "label-serial".
 std::string label_of(const fleet::Node& node, const std::string& serial) {
   const std::string tail = node_name("", serial);
   if (serial.empty() || node.name.size() <= tail.size() || !node.name.ends_with(tail))
@@ -27,7 +27,7 @@ std::string label_of(const fleet::Node& node, const std::string& serial) {
   return node.name.substr(0, node.name.size() - tail.size());
 }
 
-// contiv keeps the status before; a node that never had another one was "Incomplete".
+// contiv also shows the previous status, which is "Incomplete" if there was none.
 std::string_view previous_status(const fleet::Node& node, std::string_view now) {
   const std::string_view stored = fleet::word(node.status.lifecycle);
   if (is_broken(node) && now == fleet::word(Lifecycle::kUnallocated))
@@ -36,7 +36,7 @@ std::string_view previous_status(const fleet::Node& node, std::string_view now) 
   return node.status.previous ? fleet::word(*node.status.previous) : "Incomplete";
 }
 
-// The status that work of this kind gives a node while it goes on; "": its own.
+// Returns a node's status during a job of this kind, or "" if the job does not change it.
 std::string_view busy_word(std::string_view kind) {
   const plan::Kind& row = plan::kind_of(kind);
   const auto busy = plan::busy_state(row);

@@ -1,4 +1,5 @@
-// Nodes and jobs as contiv's clients read them. Pure, any thread.
+// Renders nodes and jobs in the JSON format that contiv's clients read.
+// Pure; any thread.
 #pragma once
 
 #include <map>
@@ -12,29 +13,29 @@
 
 namespace clusterctl::api::compat {
 
-// The last work on a commissioned node failed. There that is "Unallocated", whether it left the
-// node out of service or as it was: who waits for the end of an update reads failure, not success.
-// It can be updated again, which is what commissioning it means then.
+// Returns true if the last job on a commissioned node failed. Such a node is shown as "Unallocated"
+// even if it is still in service, so that a client waiting for an update sees the failure.
+// Commissioning it then runs an update.
 bool is_broken(const fleet::Node& node);
 
-// What a node is busy with, by id: the status that the jobs that have not ended give those that
-// they still have before them. There it is set before the request is answered.
+// The status, by node id, of nodes that are pending or running in an unfinished job. contiv sets
+// this status before it answers the request, so clients expect it at once.
 using Busy = std::map<std::string, std::string_view>;
 Busy busy_nodes(const std::map<std::string, std::shared_ptr<const job::Job>>& jobs);
 
 std::string_view status_word(const fleet::Node& node, const Busy& busy);
 
-// {"monitoring_state", "inventory_state", "configuration_state"}.
+// Returns {"monitoring_state", "inventory_state", "configuration_state"}.
 Json node_view(const fleet::Node& node, const Busy& busy);
 
-// "Queued", "Running", "Complete", "Errored".
+// Returns "Queued", "Running", "Complete" or "Errored".
 std::string_view job_status(job::State state);
 
-// {"desc", "task", "status", "error", "logs"}; `task`: what is being done now.
+// Returns {"desc", "task", "status", "error", "logs"}. `task` describes the current task.
 Json job_view(const job::Job& job, std::string task, const std::vector<std::string>& logs);
 
-// By which name a machine is known that a monitor reports with this label and serial number:
-// "label-serial", of what a name may hold.
+// Returns the node name for a machine that a monitor reports: "label-serial", limited to the
+// characters that names allow.
 std::string node_name(std::string_view label, std::string_view serial);
 
 }  // namespace clusterctl::api::compat

@@ -17,18 +17,18 @@ using controller::Controller;
 using fleet::Lifecycle;
 using Nodes = std::vector<const fleet::Node*>;
 
-// From which statuses a kind of work may begin, and into which it leads: contiv's table.
-struct Way {
+// A row of contiv's table: the statuses in which a kind of job may start, and the status it sets.
+struct Transition {
   std::string_view kind;
   std::vector<std::string_view> from;
   std::string_view to;
 };
-const std::vector<Way>& ways() {
-  static const std::vector<Way> kWays{
+const std::vector<Transition>& transitions() {
+  static const std::vector<Transition> kTransitions{
       {"commission", {"Unallocated", "Decommissioned", "Provisioning"}, "Provisioning"},
       {"update", {"Allocated", "Maintenance"}, "Maintenance"},
       {"decommission", {"Allocated", "Maintenance", "Cancelled", "Provisioning"}, "Cancelled"}};
-  return kWays;
+  return kTransitions;
 }
 
 Result<Nodes> find_all(const fleet::Snapshot& fleet, std::string_view kind,
@@ -49,8 +49,8 @@ Result<Nodes> find_all(const fleet::Snapshot& fleet, std::string_view kind,
   return out;
 }
 
-// Taking out what is dead has to be meant: there is no way to say so here.
-Status check_there(const Nodes& nodes) {
+// Refuses nodes that have disappeared. Removing one needs a confirmation that this API lacks.
+Status check_present(const Nodes& nodes) {
   std::vector<std::string> gone;
   for (const fleet::Node* n : nodes) {
     if (n->status.presence == fleet::Presence::kDisappeared) gone.push_back(n->name);
@@ -58,20 +58,21 @@ Status check_there(const Nodes& nodes) {
   if (gone.empty()) return {};
   return fail(Code::kConflict, "disappeared",
               fmt::format("one or more nodes are not in discovered state: {}", join(gone, ", ")),
-              "look at their network; a machine that is gone for good: clusterctl node "
+              "check their network; if a machine is gone for good: clusterctl node "
               "decommission NAME --force --i-have-powered-it-off");
 }
 
-Status check_ways(const Nodes& nodes, std::string_view kind) {
-  const auto way =
-      std::find_if(ways().begin(), ways().end(), [&](const Way& w) { return w.kind == kind; });
+Status check_transitions(const Nodes& nodes, std::string_view kind) {
+  const auto transition = std::find_if(transitions().begin(), transitions().end(),
+                                       [&](const Transition& w) { return w.kind == kind; });
   for (const fleet::Node* n : nodes) {
-    if (is_broken(*n)) continue;  // it can be updated and taken out; see below
+    if (is_broken(*n)) continue;  // it may be updated or decommissioned; see job_request()
     const std::string_view from = fleet::word(n->status.lifecycle);
-    if (std::find(way->from.begin(), way->from.end(), from) != way->from.end()) continue;
+    if (std::find(transition->from.begin(), transition->from.end(), from) != transition->from.end())
+      continue;
     return fail(Code::kConflict, "transition",
                 fmt::format("failed to update {}: transition from \"{}\" to \"{}\" is not allowed",
-                            n->name, from, way->to));
+                            n->name, from, transition->to));
   }
   return {};
 }
@@ -87,8 +88,7 @@ bool has_group(const fleet::Node& node, const std::string& group) {
   return node.status.applied && node.status.applied->host_group == group;
 }
 
-// A group that all of them have is no change; one that some of them have would be two kinds of
-// work.
+// Clears `group` if all nodes already have it. Fails if only some do, which would need two jobs.
 Status settle_group(const Nodes& nodes, std::string& group) {
   if (group.empty()) return {};
   const auto has = std::count_if(nodes.begin(), nodes.end(),
@@ -100,26 +100,26 @@ Status settle_group(const Nodes& nodes, std::string& group) {
   }
   return fail(Code::kInvalid, "mixed_groups",
               fmt::format("some of these nodes are {} already", group),
-              "update those that are, and those that are not, in requests of their own");
+              "update the nodes that change their host group in a separate request");
 }
 
-// What POST /v1/jobs takes for it.
+// Returns the equivalent body for POST /v1/jobs.
 Result<Json> job_request(const Controller& c, std::string kind, Body body) {
   const auto fleet = c.fleet();
   const auto nodes = find_all(*fleet, kind, body.nodes);
   if (!nodes) return fail(nodes.error());
-  if (auto ok = check_there(*nodes); !ok) return fail(ok.error());
+  if (auto ok = check_present(*nodes); !ok) return fail(ok.error());
   if (kind != "decommission") {
     if (auto ok = check_group(c.catalog(), body.host_group, kind == "commission"); !ok)
       return fail(ok.error());
   }
-  if (auto ok = check_ways(*nodes, kind); !ok) return fail(ok.error());
+  if (auto ok = check_transitions(*nodes, kind); !ok) return fail(ok.error());
   const auto broken = std::count_if(nodes->begin(), nodes->end(),
                                     [](const fleet::Node* n) { return is_broken(*n); });
   if (kind == "commission" && broken > 0) {
     if (broken < static_cast<std::ptrdiff_t>(nodes->size()))
-      return fail(Code::kConflict, "broken", "the last work on some of these nodes failed",
-                  "commission those in a request of their own: that updates them");
+      return fail(Code::kConflict, "broken", "the last job on some of these nodes failed",
+                  "commission those in a separate request, which updates them");
     kind = "update";
   }
   if (kind == "update") {
@@ -128,19 +128,19 @@ Result<Json> job_request(const Controller& c, std::string kind, Body body) {
   Json out{{"kind", kind}, {"nodes", body.nodes}, {"if_busy", "refuse"}};
   if (!body.host_group.empty() && kind != "decommission") out["host_group"] = body.host_group;
   if (!body.extra_vars.empty()) out["vars"] = std::move(body.extra_vars);
-  // There an update takes the node's services down, of however many managers.
+  // In contiv an update stops the nodes' services, no matter how many managers it affects.
   if (kind == "update") out["allow_outage"] = true;
   return out;
 }
 
-Result<Response> work(Controller& c, OneAtATime& one, const std::string& kind,
+Result<Response> work(Controller& c, JobGate& gate, const std::string& kind,
                       const Request& request) {
   auto body = read_body(request);
   if (!body) return fail(body.error());
-  // A node of the address is the only one; what the body names means nothing then.
+  // A node in the URL overrides the nodes in the body.
   if (const auto it = request.params.find("name"); it != request.params.end())
     body->nodes = {it->second};
-  MutexLock lock(one.mutex);
+  MutexLock lock(gate.mutex);
   if (auto ok = check_no_active_job(c); !ok) return fail(ok.error());
   const auto wanted = job_request(c, kind, std::move(*body));
   if (!wanted) return fail(wanted.error());
@@ -149,7 +149,7 @@ Result<Response> work(Controller& c, OneAtATime& one, const std::string& kind,
   return done().with("Location", "/v1/jobs/" + accepted->job->id);
 }
 
-// Whether a machine answers there that is a node already can be said; to look is not built.
+// Validates the addresses and reports those of known nodes. Discovery itself is not implemented.
 Result<Response> discover(const Controller& c, const Request& request) {
   const auto body = read_body(request);
   if (!body) return fail(body.error());
@@ -173,7 +173,8 @@ Result<Response> discover(const Controller& c, const Request& request) {
         Code::kConflict, "known_addr",
         fmt::format("one or more nodes already exist with these addresses: {}", join(known, ", ")));
   return Response::text(
-      "discovery is not built: clusterctl node add NAME --addr ADDRESS, or POST /monitor/event\n",
+      "discovery is not implemented: use clusterctl node add NAME --addr ADDRESS, or POST "
+      "/monitor/event\n",
       501);
 }
 
@@ -191,10 +192,10 @@ Status check_no_active_job(const Controller& c) {
   return {};
 }
 
-void add_work_routes(Router& router, Controller& c, const std::shared_ptr<OneAtATime>& one) {
-  for (const Way& way : ways()) {
-    const std::string kind(way.kind);
-    const auto handler = [&c, one, kind](const Request& r) { return work(c, *one, kind, r); };
+void add_work_routes(Router& router, Controller& c, const std::shared_ptr<JobGate>& gate) {
+  for (const Transition& transition : transitions()) {
+    const std::string kind(transition.kind);
+    const auto handler = [&c, gate, kind](const Request& r) { return work(c, *gate, kind, r); };
     router.post("/" + kind + "/nodes", handler);
     router.post("/" + kind + "/node/{name}", handler);
   }

@@ -1,13 +1,13 @@
-// What clients of the benches do.
+// The load generator for the API benchmarks.
 //
 //   bench_load get PORT TOKEN PATH CONNECTIONS SECONDS
 //     each connection asks again as soon as it has its answer; prints JSON: requests per second and
-//     milliseconds of the median, the 99th of 100 and the longest.
+//     milliseconds of the median, the 99th percentile and the maximum.
 //   bench_load fanout PORT TOKEN FOLLOWERS ROUNDS SINCE
 //     followers of /v1/events after number SINCE, the newest; in each round a label of the node
 //     "n0" is changed, and the time from sending that request to the arrival of the event is taken
-//     for each follower. Beside it the same bytes written by one thread to as many pairs of
-//     sockets, read in the same way.
+//     for each follower. As a baseline, one thread writes the same bytes to as many socket
+//     pairs, which are read in the same way.
 #include <arpa/inet.h>
 #include <fmt/format.h>
 #include <netinet/in.h>
@@ -127,7 +127,7 @@ int get(int port, const std::string& token, const std::string& path, int connect
   return 0;
 }
 
-// Waits until each of the descriptors has received bytes that end an event, and adds when.
+// Waits until each descriptor has received a complete event, and records the arrival times.
 void collect(int epoll, size_t number, Clock::time_point begin, std::vector<double>& times) {
   std::vector<char> piece(64 << 10);
   std::vector<epoll_event> events(256);

@@ -170,7 +170,7 @@ using controller::ControllerTest;
 TEST_F(ControllerTest, EveryRouteIsInTheDocumentAndBack) {
   Router router;
   add_routes(router, c(), {});
-  EXPECT_TRUE(router.mistakes()) << router.mistakes().error().line();
+  EXPECT_TRUE(router.setup_status()) << router.setup_status().error().line();
   const auto document = parse_json(kOpenapiText, "openapi.json", 64);
   ASSERT_TRUE(document) << document.error().line();
   EXPECT_THAT(compare_with_document(router.routes(), *document), testing::IsEmpty());

@@ -52,7 +52,7 @@ Router sample() {
 
 TEST(Router, FindsHandlersAndParameters) {
   const Router router = sample();
-  ASSERT_TRUE(router.mistakes());
+  ASSERT_TRUE(router.setup_status());
   EXPECT_EQ(Json::parse(ask(router, "GET", "/").body)["handler"], "root");
   EXPECT_EQ(Json::parse(ask(router, "GET", "/v1/nodes").body)["handler"], "list");
   const Json got = Json::parse(ask(router, "PATCH", "/v1/nodes/n1.a%20b").body);
@@ -134,7 +134,7 @@ TEST(Router, MistakesAreNoticed) {
   const auto mistake = [](const auto& change) {
     Router router = sample();
     change(router);
-    return router.mistakes() ? "" : router.mistakes().error().message;
+    return router.setup_status() ? "" : router.setup_status().error().message;
   };
   EXPECT_NE(mistake([](Router& r) { r.get("/v1/nodes", says("x")); }).find("twice"), -1ul);
   EXPECT_NE(mistake([](Router& r) { r.get("/v1/nodes/{id}/x", says("x")); }).find("names"), -1ul);

@@ -1,4 +1,4 @@
-#include "api/node_texts.h"
+#include "api/node_json_cache.h"
 
 #include <gtest/gtest.h>
 
@@ -18,7 +18,7 @@ class NodeTextsTest : public testing::Test {
   std::string all() { return *texts_.all(std::make_shared<const fleet::Snapshot>(fleet_)); }
 
   int rendered_ = 0;
-  NodeTexts texts_{[this](const fleet::Node& node) {
+  NodeJsonCache texts_{[this](const fleet::Node& node) {
     ++rendered_;
     return dump_json({{"name", node.name}, {"seen", node.status.last_seen.has_value()}});
   }};

@@ -1,4 +1,4 @@
-#include "api/node_texts.h"
+#include "api/node_json_cache.h"
 
 #include <algorithm>
 
@@ -6,7 +6,7 @@
 
 namespace clusterctl::api {
 
-http::SharedText NodeTexts::all(const std::shared_ptr<const fleet::Snapshot>& fleet) {
+http::SharedText NodeJsonCache::all(const std::shared_ptr<const fleet::Snapshot>& fleet) {
   const MutexLock lock(mutex_);
   if (fleet == fleet_) return all_;
   std::erase_if(known_, [&](const auto& entry) { return !fleet->nodes.count(entry.first); });
@@ -15,14 +15,14 @@ http::SharedText NodeTexts::all(const std::shared_ptr<const fleet::Snapshot>& fl
   return all_;
 }
 
-http::SharedText NodeTexts::list(const std::vector<const fleet::Node*>& nodes,
-                                 const std::string& next) {
+http::SharedText NodeJsonCache::list(const std::vector<const fleet::Node*>& nodes,
+                                     const std::string& next) {
   const MutexLock lock(mutex_);
   return join(nodes, next);
 }
 
-http::SharedText NodeTexts::join(const std::vector<const fleet::Node*>& nodes,
-                                 const std::string& next) {
+http::SharedText NodeJsonCache::join(const std::vector<const fleet::Node*>& nodes,
+                                     const std::string& next) {
   std::vector<const std::string*> texts;
   texts.reserve(nodes.size());
   size_t size = next.size() + 64;
@@ -41,8 +41,8 @@ http::SharedText NodeTexts::join(const std::vector<const fleet::Node*>& nodes,
   return out;
 }
 
-// Not by version: seeing a node changes what is shown of it and no version.
-const std::string& NodeTexts::text_of(const fleet::Node& node) {
+// Compares nodes, not versions: a probe changes a node's JSON without changing its version.
+const std::string& NodeJsonCache::text_of(const fleet::Node& node) {
   const auto it = known_.find(node.id);
   if (it != known_.end() && it->second.node == node) return it->second.text;
   return known_.insert_or_assign(node.id, Known{node, render_(node)}).first->second.text;

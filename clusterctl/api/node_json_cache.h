@@ -1,5 +1,6 @@
-// Lists of nodes as JSON. Rendering a node costs far more than comparing it, so the text of each is
-// kept as long as the node is the same, and the list of all as long as the fleet is. Any thread.
+// Renders lists of nodes as JSON and caches the text.
+// Rendering a node costs far more than comparing it. A node's text is therefore kept until the node
+// changes, and the full list until the fleet changes. Any thread.
 #pragma once
 
 #include <functional>
@@ -14,15 +15,15 @@
 
 namespace clusterctl::api {
 
-class NodeTexts {
+class NodeJsonCache {
  public:
-  // `render` makes the JSON of one node, of nothing but the node; called by one thread at a time.
+  // Renders one node and must depend on nothing else. Called by one thread at a time.
   using Render = std::function<std::string(const fleet::Node&)>;
-  explicit NodeTexts(Render render) : render_(std::move(render)) {}
+  explicit NodeJsonCache(Render render) : render_(std::move(render)) {}
 
-  // {"nodes": [every node, by name]}
+  // Returns {"nodes": […]} with every node, sorted by name.
   http::SharedText all(const std::shared_ptr<const fleet::Snapshot>& fleet) EXCLUDES(mutex_);
-  // {"nodes": [these, in this order], "next"?: next}
+  // Returns {"nodes": […]} in the given order, with "next" unless `next` is empty.
   http::SharedText list(const std::vector<const fleet::Node*>& nodes, const std::string& next)
       EXCLUDES(mutex_);
 
@@ -39,7 +40,7 @@ class NodeTexts {
   Mutex mutex_;
   std::map<std::string, Known> known_ GUARDED_BY(mutex_);  // by id
   std::shared_ptr<const fleet::Snapshot> fleet_ GUARDED_BY(mutex_);
-  http::SharedText all_ GUARDED_BY(mutex_);  // of fleet_
+  http::SharedText all_ GUARDED_BY(mutex_);  // the full list for fleet_
 };
 
 }  // namespace clusterctl::api
