@@ -272,10 +272,9 @@ class Daemon {
     const std::string address = config_.tcp_host.empty()
                                     ? config_.unix_socket.string()
                                     : fmt::format("{}:{}", config_.tcp_host, config_.tcp_port);
-    const std::string user = config_.ssh_user;
     api::compat::add_routes(
         router_, *controller_,
-        {[user] { return user; }, nullptr, address, config_.playbooks, config_.ssh_private_key});
+        {config_.ssh_user, address, config_.playbooks, config_.ssh_private_key});
   }
 
   Status open_listeners() {

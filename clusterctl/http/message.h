@@ -107,24 +107,17 @@ struct StreamStep {
   std::string text;              // kData and kEnd: the text to send
   SharedText shared;             // kData: replaces `text` if many clients get the same bytes
   std::shared_ptr<Topic> topic;  // kIdle: call next() again when this topic changes
-  std::optional<std::chrono::milliseconds>
-      poll_after;  // kIdle: ask again then, even without a wake
 
   static StreamStep data(std::string text) {
-    return {Kind::kData, std::move(text), nullptr, nullptr, {}};
+    return {Kind::kData, std::move(text), nullptr, nullptr};
   }
-  static StreamStep data(SharedText text) {
-    return {Kind::kData, "", std::move(text), nullptr, {}};
-  }
+  static StreamStep data(SharedText text) { return {Kind::kData, "", std::move(text), nullptr}; }
   static StreamStep idle() { return {}; }
-  static StreamStep idle(std::chrono::milliseconds poll_after) {
-    return {Kind::kIdle, "", nullptr, nullptr, poll_after};
-  }
   static StreamStep idle(std::shared_ptr<Topic> topic) {
-    return {Kind::kIdle, "", nullptr, std::move(topic), {}};
+    return {Kind::kIdle, "", nullptr, std::move(topic)};
   }
   static StreamStep end(std::string text = "") {
-    return {Kind::kEnd, std::move(text), nullptr, nullptr, {}};
+    return {Kind::kEnd, std::move(text), nullptr, nullptr};
   }
 };
 

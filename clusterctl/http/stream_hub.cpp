@@ -13,7 +13,6 @@ namespace {
 
 constexpr int kStepsAtOnce = 16;           // then the other streams have their turn
 constexpr size_t kMaxReceived = 64 << 10;  // bytes that a client may send during a stream
-constexpr std::chrono::milliseconds kMinPoll{1};
 constexpr std::string_view kHeartbeat = ": heartbeat\n\n";
 
 void push(OutQueue& out, std::string text, bool chunked) {
@@ -188,7 +187,6 @@ void StreamHub::on_due(uint64_t id) {
 
 // Sends and pulls until the client blocks or the source has no more data.
 void StreamHub::pump(uint64_t id, Stream& stream) {
-  stream.poll_at.reset();
   if (!client_allowed(stream)) return close(id);
   for (int i = 0; i < kStepsAtOnce; ++i) {
     if (!flush(stream)) return close(id);
@@ -227,8 +225,6 @@ bool StreamHub::step(uint64_t id, Stream& stream) {
       stream.ended = true;
       return true;
     case StreamStep::Kind::kIdle:
-      // Never at once: a source that asks to be polled after 0 ms must not take the whole thread.
-      if (step.poll_after) stream.poll_at = options_.now() + std::max(*step.poll_after, kMinPoll);
       return step.topic && join(id, stream, std::move(step.topic));
   }
   return false;
@@ -307,11 +303,8 @@ void StreamHub::update_events(uint64_t id, const Stream& stream) {
 }
 
 void StreamHub::schedule(uint64_t id, const Stream& stream) {
-  std::optional<Steady> due = stream.poll_at;
-  if (stream.heartbeat) {
-    const Steady beat = stream.quiet_since + options_.heartbeat;
-    if (!due || beat < *due) due = beat;
-  }
+  std::optional<Steady> due;
+  if (stream.heartbeat) due = stream.quiet_since + options_.heartbeat;
   if (stream.still_allowed) {
     const Steady next = stream.access_checked + options_.heartbeat;
     if (!due || next < *due) due = next;

@@ -74,7 +74,6 @@ class StreamHub {
     uint32_t awaits = 0;        // while blocked: the epoll event that sending waits for
     bool read_blocked = false;  // a TLS read waits until the socket is writable
     Steady quiet_since{};       // last time something was sent
-    std::optional<Steady> poll_at;
     uint64_t subscription = 0;  // key in subscriptions_; 0: none
   };
   // A topic and the streams that wait for it.

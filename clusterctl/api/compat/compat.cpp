@@ -5,11 +5,10 @@
 namespace clusterctl::api::compat {
 
 void add_routes(Router& router, controller::Controller& controller, Settings settings) {
-  const auto gate = std::make_shared<JobGate>();
-  add_work_routes(router, controller, gate);
+  add_work_routes(router, controller);
   add_monitor_route(router, controller);
   add_info_routes(router, controller);
-  add_setting_routes(router, controller, gate, std::move(settings));
+  add_setting_routes(router, controller, std::move(settings));
 }
 
 }  // namespace clusterctl::api::compat

@@ -4,7 +4,6 @@
 // offered. It is off unless configured (docs/compat.md).
 #pragma once
 
-#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,11 +14,9 @@
 
 namespace clusterctl::api::compat {
 
-// The settings that GET /config shows. POST /config can change only the user, and only if
-// `set_user` is set. Both functions may be called from any thread.
+// The settings that GET /config shows.
 struct Settings {
-  std::function<std::string()> user;
-  std::function<Status(const std::string&)> set_user;
+  std::string user;
   std::string address;  // the TCP listener's address, or the socket's path
   fs::path playbooks;
   std::string private_key;

@@ -2,10 +2,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <memory>
 
 #include "api/compat/request.h"
 #include "api/compat/routes.h"
 #include "api/compat/views.h"
+#include "base/annotations.h"
 #include "base/strings.h"
 #include "fleet/input_checks.h"
 #include "fleet/words.h"
@@ -133,6 +135,24 @@ Result<Json> job_request(const Controller& c, std::string kind, Body body) {
   return out;
 }
 
+// contiv runs one job at a time. A request holds this mutex from the check for an active job until
+// its own job is created.
+struct JobGate {
+  Mutex mutex;
+};
+
+Status check_no_active_job(const Controller& c) {
+  const auto now = c.state();
+  for (const auto& [id, job] : now->jobs) {
+    if (job::is_final(job->state)) continue;
+    return fail(Code::kConflict, "active_job",
+                fmt::format("there is already an active job: {} ({}, {})", job->title, id,
+                            job_status(job->state)),
+                "try again when it has ended");
+  }
+  return {};
+}
+
 Result<Response> work(Controller& c, JobGate& gate, const std::string& kind,
                       const Request& request) {
   auto body = read_body(request);
@@ -180,19 +200,8 @@ Result<Response> discover(const Controller& c, const Request& request) {
 
 }  // namespace
 
-Status check_no_active_job(const Controller& c) {
-  const auto now = c.state();
-  for (const auto& [id, job] : now->jobs) {
-    if (job::is_final(job->state)) continue;
-    return fail(Code::kConflict, "active_job",
-                fmt::format("there is already an active job: {} ({}, {})", job->title, id,
-                            job_status(job->state)),
-                "try again when it has ended");
-  }
-  return {};
-}
-
-void add_work_routes(Router& router, Controller& c, const std::shared_ptr<JobGate>& gate) {
+void add_work_routes(Router& router, Controller& c) {
+  const auto gate = std::make_shared<JobGate>();
   for (const Transition& transition : transitions()) {
     const std::string kind(transition.kind);
     const auto handler = [&c, gate, kind](const Request& r) { return work(c, *gate, kind, r); };
