@@ -7,7 +7,7 @@
 namespace clusterctl::api {
 namespace {
 
-class NodeTextsTest : public testing::Test {
+class NodeJsonCacheTest : public testing::Test {
  protected:
   static fleet::Node node(const std::string& id, const std::string& name) {
     fleet::Node out;
@@ -25,7 +25,7 @@ class NodeTextsTest : public testing::Test {
   fleet::Snapshot fleet_;
 };
 
-TEST_F(NodeTextsTest, IsSortedByNameAndValidJson) {
+TEST_F(NodeJsonCacheTest, IsSortedByNameAndValidJson) {
   EXPECT_EQ(all(), "{\"nodes\":[]}\n");
   fleet_.nodes["1"] = node("1", "b");
   fleet_.nodes["2"] = node("2", "a");
@@ -38,7 +38,7 @@ TEST_F(NodeTextsTest, IsSortedByNameAndValidJson) {
             "{\"next\":\"b\\\"x\",\"nodes\":[{\"name\":\"b\",\"seen\":false}]}\n");
 }
 
-TEST_F(NodeTextsTest, OnlyWhatChangedIsRenderedAgain) {
+TEST_F(NodeJsonCacheTest, OnlyWhatChangedIsRenderedAgain) {
   for (int i = 0; i < 10; ++i)
     fleet_.nodes[std::to_string(i)] = node(std::to_string(i), "n" + std::to_string(i));
   all();
@@ -54,7 +54,7 @@ TEST_F(NodeTextsTest, OnlyWhatChangedIsRenderedAgain) {
   EXPECT_EQ(rendered_, 12);
 }
 
-TEST_F(NodeTextsTest, TheSameFleetGivesTheSameBytes) {
+TEST_F(NodeJsonCacheTest, TheSameFleetGivesTheSameBytes) {
   const auto fleet = std::make_shared<const fleet::Snapshot>(fleet_);
   EXPECT_EQ(texts_.all(fleet), texts_.all(fleet));
 }
