@@ -54,7 +54,7 @@ def test_ambiguous_requests_are_refused_and_the_daemon_lives(daemon, raw):
     connection.connect()
     connection.sock.sendall(raw)
     first = connection.sock.recv(4096)
-    assert not first or first.startswith(b"HTTP/1.1 4"), first
+    assert first.startswith(b"HTTP/1.1 400 "), first
     connection.close()
     assert daemon.get("/healthz").status == 200
 

@@ -66,7 +66,7 @@ def test_without_a_terminal_changes_need_yes(fleet):
     jobs = fleet.get("/v1/jobs").ok()["jobs"]
     for work in (["node", "commission", "--host-group=service-master"], ["node", "decommission", "m1"]):
         refused = fleet.cli(*work)
-        assert refused.returncode in (64, 65) and "--yes" in refused.stderr, work
+        assert refused.returncode == 64 and "--yes" in refused.stderr, work
     assert fleet.get("/v1/jobs").ok()["jobs"] == jobs
 
 

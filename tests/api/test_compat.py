@@ -24,8 +24,10 @@ def test_off_unless_configured(daemon):
 def test_every_route_of_the_page_exists(contiv):
     for method, path in ROUTES:
         answer = contiv.send(method, path.replace("{name}", "x").replace("{label}", "last"), EMPTY if method == "POST" else {})
-        assert "no such route" not in answer.body and answer.status != 405, (method, path, answer.body)
-        assert answer.status in (200, 400, 403, 404), (method, path, answer.status)
+        assert "no such route" not in answer.body, (method, path, answer.body)
+        # No node or job exists, and the body is empty.
+        usual = 404 if "{" in path else 400 if method == "POST" else 200
+        assert answer.status == {("POST", "/globals"): 200, ("POST", "/config"): 403}.get((method, path), usual), (method, path, answer.body)
 
 
 def test_the_token_is_the_password_of_an_address(contiv):

@@ -19,7 +19,7 @@ def test_commission_and_what_is_seen_of_it(pair):
     pair.double.wait_gate("go")
     active = pair.get("/info/job/active").ok()
     assert set(active) == {"desc", "task", "status", "error", "logs"} and active["status"] == "Running" and active["error"] == ""
-    assert "m-1" in active["desc"] or "1 node" in active["desc"]
+    assert "m-1" in active["desc"]
     assert active["task"].startswith("site") and isinstance(active["logs"], list) and active["logs"]
     assert status(pair, "m-1") == "Provisioning"
     pair.double.open_gate("go")
@@ -185,7 +185,7 @@ def test_a_missing_playbook_fails_the_job_not_the_request(stopped):
 def test_maintenance_that_failed_shows_as_unallocated(allocated):
     allocated.double.orders(site="fail-host:w-2:docker:no space left on device")
     answer = done(post(allocated, "/update/nodes", nodes=["w-2"]))
-    assert status(allocated, "w-2") in ("Maintenance", "Unallocated")
+    assert status(allocated, "w-2") in ("Maintenance", "Unallocated")  # a race: the job may have failed already
     last = finish(allocated, answer, "Errored")
     assert "no space left on device" in last["error"]
     assert allocated.lifecycle("w-2") == "Maintenance"

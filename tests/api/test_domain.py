@@ -40,7 +40,7 @@ def test_a_node_named_twice_is_refused(daemon):
     before = listing(daemon)
     problem = daemon.send("POST", "/v1/jobs", {"kind": "check", "nodes": ["n1", "N1."]}).problem(400, "named_twice")
     assert "N1." in problem["detail"] and problem["problems"][0]["node"] == "n1"
-    assert daemon.cli("node", "commission", "n1", "n1", "--detach").returncode in (64, 65)
+    assert daemon.cli("node", "commission", "n1", "n1", "--detach").returncode == 64
     assert listing(daemon) == before and daemon.double.calls() == []
 
 
@@ -63,7 +63,7 @@ def test_an_import_with_one_wrong_address_adds_nothing_in_between(daemon, tmp_pa
                     "    n3: {ansible_host: 10.0.0.300}\n")
     before = daemon.get("/v1/events").body
     done = daemon.cli("inventory", "import", str(file))
-    assert done.returncode != 0 and "10.0.0.300" in done.stderr
+    assert done.returncode == 65 and "10.0.0.300" in done.stderr
     assert daemon.get("/v1/nodes").ok()["nodes"] == [] and daemon.get("/v1/events").body == before, "no node came and went"
 
 
@@ -207,7 +207,7 @@ def test_labels_of_a_selection(daemon):
     old = daemon.node("n3")["resource_version"]
     assert daemon.cli("node", "label", "n3", "a=1", "--if-match", str(old)).returncode == 0
     assert daemon.cli("node", "label", "n3", "a=2", "--if-match", str(old)).returncode == 65
-    assert daemon.cli("node", "label", "-l", "rack=9", "a=2").returncode != 0
+    assert daemon.cli("node", "label", "-l", "rack=9", "a=2").returncode == 65
     assert daemon.node("n3")["spec"]["labels"]["a"] == "1"
 
 

@@ -109,6 +109,7 @@ class Recorder:
             out += self.document(line)
         for line in case.get("refuse", []):
             done = self.run(line)
+            # The transcript holds the exact exit code; this keeps a success from being recorded as a refusal.
             assert done.returncode in (64, 65, 69, 70, 77, 1, 3), "clusterctl %s was not refused: %s" % (line, done)
             out += self.spoken(line, done)
         return out

@@ -287,7 +287,7 @@ def test_rename(daemon):
     daemon.add("m1", "service-master", addr="192.0.2.9")
     daemon.commission("m1")
     refused = daemon.cli("node", "rename", "m1", "m9")
-    assert refused.returncode == 65 and "commissioned" in refused.stderr or "Allocated" in refused.stderr
+    assert refused.returncode == 65 and "Allocated" in refused.stderr
     assert daemon.cli("node", "rename", "new", "m1").returncode == 65
 
 

@@ -89,7 +89,7 @@ def test_where_the_time_went(many):
     assert timeline["complete"] and timeline["job"] == job["id"]
     assert [(stage["name"], stage["run"]) for stage in timeline["stages"]] == [(stage["name"], stage["run"]) for stage in job["stages"]]
     site = [stage for stage in timeline["stages"] if stage["name"] == "site"][0]
-    assert site["ms"] >= 0 and site["events"] > 0
+    assert site["ms"] > 0 and site["events"] > 0
     assert [node["name"] for node in site["nodes"]] == ["w1", "w2"]
     services = {span["service"]: span for span in site["nodes"][0]["services"]}
     assert {"base", "docker", "swarm"} <= set(services)

@@ -82,7 +82,7 @@ def test_the_examples_leave_a_live_cluster_alone(daemon):
     before = daemon.get("/v1/nodes").body + daemon.get("/v1/globals").body
     for arguments in (["plan", "-f", str(TOP)], ["apply", "-f", str(TOP), "--prune", "--yes"], ["inventory", "import", str(TOP)]):
         done = daemon.cli(*arguments)
-        assert done.returncode in (3, 65) and "has no hosts" in done.stderr, done.stdout + done.stderr
+        assert done.returncode == (3 if arguments[0] == "plan" else 65) and "has no hosts" in done.stderr, done.stdout + done.stderr
     assert daemon.get("/v1/nodes").body + daemon.get("/v1/globals").body == before
 
 

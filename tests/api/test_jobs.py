@@ -36,8 +36,8 @@ def test_commission_of_a_cluster(fleet):
 
 def test_files_of_a_run_are_private_and_hold_no_second_chance(cluster):
     for call in cluster.double.calls():
-        assert call["argv"][1:2] == ["-i"] or "-i" in call["argv"]
-        assert sorted(call["env"])  # exactly what the contract lists
+        assert "-i" in call["argv"]
+        assert {"PATH", "ANSIBLE_CONFIG", "CLUSTERCTL_RUN_DIR", "CLUSTERCTL_RUN_ID"} <= set(call["env"])
         assert set(call["env"]) <= {"PATH", "HOME", "LANG", "TMPDIR", "ANSIBLE_CONFIG", "ANSIBLE_LOCAL_TEMP", "ANSIBLE_SSH_CONTROL_PATH_DIR",
                                     "ANSIBLE_NOCOLOR", "PYTHONUNBUFFERED", "CLUSTERCTL_RUN_DIR", "CLUSTERCTL_RUN_ID", "CLUSTERCTL_DOUBLE_DIR"}
     for path in cluster.state_dir.rglob("inventory.json"):
@@ -54,14 +54,14 @@ def test_a_refusal_lists_every_reason_of_every_node(fleet):
     fleet.add("w2", "service-worker", availability="pause")
     fleet.add("x1", "service-worker", acceptance="rejected")
     problem = fleet.send("POST", "/v1/jobs", {"kind": "commission", "nodes": ["w1", "w2", "x1"]})
-    assert problem.status in (409, 422)
+    assert problem.status == 422
     assert {"w1", "w2", "x1"} <= {p.get("node") for p in problem.json["problems"]}
     assert fleet.double.calls() == []
 
 
 def test_unknown_nodes_are_named(fleet):
     answer = fleet.send("POST", "/v1/jobs", {"kind": "commission", "nodes": ["m1", "nobody"]})
-    assert answer.status in (400, 404, 422) and "nobody" in answer.body
+    assert answer.status == 404 and "nobody" in answer.body
     assert fleet.get("/v1/jobs").ok()["jobs"] == []
 
 
@@ -149,7 +149,7 @@ def test_an_idempotency_key_makes_one_job(fleet):
     request = {"kind": "commission", "nodes": ["m1"]}
     first = fleet.send("POST", "/v1/jobs", request, {"Idempotency-Key": "k-1"}).ok(202)
     again = fleet.send("POST", "/v1/jobs", request, {"Idempotency-Key": "k-1"})
-    assert again.status in (200, 202) and again.json["id"] == first["id"]
+    assert again.status == 202 and again.json["id"] == first["id"]
     fleet.wait(first["id"], "succeeded")
     assert len(fleet.get("/v1/jobs").ok()["jobs"]) == 1
 
@@ -227,7 +227,7 @@ def test_decommission_and_back_again(cluster):
 
 def test_the_last_managers_stay_while_workers_do(cluster):
     problem = cluster.send("POST", "/v1/jobs", {"kind": "decommission", "nodes": ["m1", "m2", "m3"]})
-    assert problem.status in (409, 422) and "w1" in problem.body
+    assert problem.status == 409 and "w1" in problem.body
     cluster.wait(cluster.submit("decommission", nodes=["m1", "m2", "m3", "w1"])["id"], "succeeded")
 
 
@@ -247,7 +247,7 @@ def test_a_dead_node_is_removed_through_a_survivor(cluster):
     cluster.wait(cluster.submit("verify", nodes=["m3"])["id"], "failed")
     assert cluster.node("m3")["status"]["presence"] == "Disappeared"
     seen = len(cluster.double.calls())
-    assert cluster.send("POST", "/v1/jobs", {"kind": "decommission", "nodes": ["m3"], "force": True}).status in (409, 422)
+    assert cluster.send("POST", "/v1/jobs", {"kind": "decommission", "nodes": ["m3"], "force": True}).status == 409
     cluster.wait(cluster.submit("decommission", nodes=["m3"], force=True, powered_off=True)["id"], "succeeded")
     assert all("m3" not in call["targets"] for call in cluster.double.calls()[seen:] if "observe" not in call["playbook"])
     assert cluster.double.calls("forget") and "m3" not in cluster.double.members()

@@ -217,7 +217,7 @@ def test_the_address_of_the_controllers_own_machine_is_refused(manual):
     if not own:
         own = ["localhost.localdomain"]
     problem = join(manual, announcement(new_token(manual)["token"], 1, addr=own[0])).json
-    assert problem["code"] in ("own_host", "bad_addr"), problem
+    assert problem["code"] == "own_host", problem
     assert manual.get("/v1/nodes").ok()["nodes"] == []
 
 

@@ -131,11 +131,11 @@ def test_the_machine_talks_only_to_the_controller_that_its_token_names(stopped, 
     before, listed = tree(machine), nodes(stopped)
     line = ("cluster", "join", "https://127.0.0.1:%d" % stopped.port, "--addr", "192.0.2.11", "--token")
     refused = on(machine, stopped, *line, token.replace(authority, "ab" * 32))
-    assert refused.returncode not in (0, 64, 70) and refused.stderr.count("error: ") == 1 and authority in refused.stderr, refused.stderr
+    assert refused.returncode == 69 and refused.stderr.count("error: ") == 1 and authority in refused.stderr, refused.stderr
     assert tree(machine) == before and nodes(stopped) == listed and "/v1/join " not in stopped.log()
     joined = on(machine, stopped, *line, token)
     assert joined.returncode == 0, joined.stderr
-    assert on(machine, stopped, "cluster", "leave").returncode in (0, 65)
+    assert on(machine, stopped, "cluster", "leave").returncode == 65, "it reaches the controller, which still has the node"
 
 
 def test_a_machine_that_is_member_elsewhere_is_refused(manual, machine):
@@ -281,7 +281,7 @@ def test_a_join_that_cannot_be_written_down_is_taken_back_on_both_sides(manual, 
     in_the_way = machine / "etc/clusterctl/joined.json"
     with Between(manual, lambda between, number: in_the_way.mkdir() if number == 2 else None) as between:
         failed = on(machine, manual, "cluster", "join", between.url, "--token", new_token(manual)["token"], "--addr", "192.0.2.11")
-        assert failed.returncode != 0 and failed.stderr.count("error: ") == 1 and len(between.seen) == 3
+        assert failed.returncode == 64 and failed.stderr.count("error: ") == 1 and len(between.seen) == 3
     in_the_way.rmdir()
     in_the_way.parent.rmdir()
     assert tree(machine) == before and nodes(manual) == listed
@@ -361,7 +361,7 @@ def test_it_does_not_wait_for_ever(manual, machine):
     with Between(manual, lambda between, number: (429, {"Content-Type": "application/problem+json", "Retry-After": "3600"},
                                                   '{"code": "too_many", "detail": "too many requests"}')) as between:
         refused = on(machine, manual, "cluster", "join", between.url, "--token", new_token(manual)["token"], "--addr", "192.0.2.11")
-        assert refused.returncode not in (0, 70) and "too many" in refused.stderr and len(between.seen) == 1
+        assert refused.returncode == 65 and "too many" in refused.stderr and len(between.seen) == 1
     assert tree(machine) == before
 
 

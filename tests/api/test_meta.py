@@ -34,11 +34,14 @@ def test_an_empty_fleet(daemon):
     assert daemon.get("/v1/status").ok()["nodes"]["total"] == 0
 
 
-@pytest.mark.parametrize("path", ["/", "/v1", "/v1/", "/v1/node", "/v2/nodes", "/v1/nodes/none", "/v1/jobs/none", "/v1/jobs/active", "/v1/nodes/a/b/c",
-                                  "/v1/nodes/%00", "/v1/nodes/..%2f..%2fetc"])
+@pytest.mark.parametrize("path", ["/", "/v1", "/v1/", "/v1/node", "/v2/nodes", "/v1/nodes/none", "/v1/jobs/none", "/v1/jobs/active", "/v1/nodes/a/b/c"])
 def test_what_is_not_there_is_404(daemon, path):
-    assert daemon.get(path).status in (400, 404)
-    daemon.get(path).problem(daemon.get(path).status)
+    daemon.get(path).problem(404)
+
+
+@pytest.mark.parametrize("path", ["/v1/nodes/%00", "/v1/nodes/..%2f..%2fetc"])
+def test_an_encoded_nul_or_slash_is_400(daemon, path):
+    daemon.get(path).problem(400, "bad_escape")
 
 
 @pytest.mark.parametrize("method, path", [("DELETE", "/v1/nodes"), ("PUT", "/v1/nodes"), ("POST", "/v1/globals"), ("PATCH", "/v1/jobs"), ("POST", "/v1/version"),
@@ -88,7 +91,7 @@ def test_large_bodies_are_413_and_the_daemon_lives(daemon):
 
 
 def test_a_megabyte_of_url_is_414(daemon):
-    assert daemon.get("/v1/nodes?selector=" + "x" * (1 << 20)).status in (414, 431)
+    assert daemon.get("/v1/nodes?selector=" + "x" * (1 << 20)).status == 414
     assert daemon.get("/healthz").status == 200
 
 

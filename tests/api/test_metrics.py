@@ -65,7 +65,9 @@ def test_the_numbers_follow_the_fleet(cluster):
     now = metrics(cluster)
     assert now("clusterctl_jobs", kind="verify", state="running") == 1 and now("clusterctl_runs_running") == 1
     assert now("clusterctl_job_queue_length") == 1 and now("clusterctl_jobs_waiting", reason="node") == 1
-    assert now("clusterctl_job_queue_oldest_wait_seconds") >= 0
+    oldest = "clusterctl_job_queue_oldest_wait_seconds"
+    assert before(oldest) == 0
+    wait_for(lambda: metrics(cluster)(oldest) > now(oldest), "the wait of the queued job to grow")
     cluster.double.open_gate("go")
     cluster.wait(running["id"], "succeeded")
     cluster.wait(waits["id"], "succeeded")

@@ -85,7 +85,7 @@ def test_patch_of_an_old_version_is_412(daemon):
 @pytest.mark.parametrize("patch", [{"status": {"lifecycle": "Allocated"}}, {"id": "x"}, {"name": "other"}, {"spec": {"addr": "{{x}}"}}, {"spec": []}, {"spec": {"labels": {"a": 1}}}])
 def test_a_refused_patch_changes_nothing(daemon, patch):
     node = daemon.add("n1")
-    assert daemon.send("PATCH", "/v1/nodes/n1", patch).status in (400, 409)
+    assert daemon.send("PATCH", "/v1/nodes/n1", patch).status == 400
     assert daemon.node("n1") == node
 
 

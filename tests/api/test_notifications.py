@@ -175,7 +175,7 @@ def test_a_failing_receiver_is_a_problem_of_the_cluster(stopped, receiver):
     ({"url": "https://u:p@x/"}, "must not hold a user"), ({"secret_file": "/nonexistent"}, "cannot be read")])
 def test_mistakes_in_the_configuration(stopped, receiver, change, expected):
     code, told = configure(stopped, receiver(), **change).fails_to_start()
-    assert expected in told and code in (64, 65, 70)
+    assert expected in told and code == 64
 
 
 def test_a_secret_that_others_can_read_is_refused(stopped, receiver):

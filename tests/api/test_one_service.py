@@ -81,21 +81,21 @@ def test_only_what_stops_the_node_drains_it(cluster):
 
 
 @pytest.mark.parametrize("body, status, words", [
-    ({"services": ["ectd"]}, 422, ["there is no service ectd", "did you mean etcd", "base, docker, registry, etcd, "]),
-    ({"services": ["netplugin"], "nodes": ["m1"]}, 422, ["there is no service netplugin", "base, docker, registry, etcd, "]),
+    ({"services": ["ectd"]}, 400, ["there is no service ectd", "did you mean etcd", "base, docker, registry, etcd, "]),
+    ({"services": ["netplugin"], "nodes": ["m1"]}, 400, ["there is no service netplugin", "base, docker, registry, etcd, "]),
     ({"services": ["etcd"], "nodes": ["w1"]}, 409, ["w1 does not carry etcd", "it carries: base, docker, swarm"]),
-    ({"services": ["etcd"], "nodes": ["m1"], "host_group": "service-worker"}, 422, ["means nothing for update"]),
-    ({"services": ["etcd"], "nodes": ["m1"], "capabilities": ["service-worker"]}, 422, ["means nothing for update"]),
+    ({"services": ["etcd"], "nodes": ["m1"], "host_group": "service-worker"}, 400, ["means nothing for update"]),
+    ({"services": ["etcd"], "nodes": ["m1"], "capabilities": ["service-worker"]}, 400, ["means nothing for update"]),
     ({"services": ["etcd"], "host_group": "service-worker"}, 404, ["no commissioned node carries etcd"]),
-    ({"services": []}, 422, ["is an empty list"]),
-    ({"services": "etcd"}, 422, ["services"]),
-    ({"services": ["a b"]}, 422, ["a b"]),
-    ({"services": ["s%d" % i for i in range(5000)]}, 422, ["too many services"]),
+    ({"services": []}, 400, ["is an empty list"]),
+    ({"services": "etcd"}, 400, ["services"]),
+    ({"services": ["a b"]}, 400, ["a b"]),
+    ({"services": ["s%d" % i for i in range(5000)]}, 400, ["too many services"]),
 ])
 def test_what_makes_no_sense_is_refused_and_changes_nothing(cluster, body, status, words):
     before, calls = cluster.get("/v1/nodes").body, len(cluster.double.calls())
     answer = cluster.send("POST", "/v1/jobs", dict(body, kind="update"))
-    assert answer.status in (status, 400 if status == 422 else status), answer.body
+    assert answer.status == status, answer.body
     assert all(word in answer.body for word in words), answer.body
     assert cluster.get("/v1/nodes").body == before and len(cluster.double.calls()) == calls
     assert len(answer.body) < 20000
@@ -104,7 +104,7 @@ def test_what_makes_no_sense_is_refused_and_changes_nothing(cluster, body, statu
 def test_other_kinds_know_no_services(cluster):
     for kind in ("commission", "decommission", "check", "drain", "promote"):
         answer = cluster.send("POST", "/v1/jobs", {"kind": kind, "nodes": ["w1"], "services": ["docker"]})
-        assert answer.status in (400, 422) and "means nothing for " + kind in answer.body
+        assert answer.status == 400 and "means nothing for " + kind in answer.body
 
 
 def test_a_node_that_failed_is_verified_as_a_whole(cluster):

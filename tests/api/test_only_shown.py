@@ -40,7 +40,7 @@ def test_what_is_only_shown_is_not_done(site):
     before, calls = everything(site), len(site.double.calls())
     for name, arguments in COMMANDS.items():
         done = site.cli(*name.split(), *arguments.format(file=file, failed=site.failed).split(), "--plan")
-        nothing_to_confirm = name == "node confirm-hardware" and done.returncode == 65
-        assert done.returncode == 0 or nothing_to_confirm, (name, done)
+        nothing_to_confirm = name == "node confirm-hardware"
+        assert done.returncode == (65 if nothing_to_confirm else 0), (name, done)
         assert everything(site) == before, name
     assert len(site.double.calls()) == calls

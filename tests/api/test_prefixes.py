@@ -15,13 +15,10 @@ def test_a_node_by_the_beginning_of_its_id(cluster):
                     ["node", "move", free, "192.0.2.77"], ["node", "rename", free, "n2"], ["job", "ls", "--node", worker], ["job", "ls", "--filter", "node=" + worker],
                     ["node", "check", free, "--plan"], ["node", "commission", free, "-g", "service-worker", "--plan"], ["node", "verify", worker, "--plan"],
                     ["node", "drain", worker, "--plan"], ["node", "update", worker, "--plan"], ["node", "promote", worker, "--plan"],
-                    ["node", "replace", worker, "--with", free, "-g", "service-worker", "--plan"], ["node", "reboot", worker, "--plan"],
+                    ["node", "replace", worker, "--with", free, "--plan"], ["node", "reboot", worker, "--plan"],
                     ["node", "maintenance", "enter", worker, "--plan"], ["node", "decommission", worker, "--plan"], ["node", "rm", free, "--plan"]):
         done = cluster.cli(*command)
-        if command[:2] == ["node", "replace"] and done.returncode == 64:
-            done = cluster.cli(*[word for word in command if word not in ("-g", "service-worker")])
-        assert done.returncode in (0, 65) and "there is no node" not in done.stderr, (command, done)
-        assert done.returncode == 0 or "service-worker" in " ".join(command) or command[1] == "replace", (command, done)
+        assert done.returncode == 0, (command, done)
     assert cluster.cli("node", "rm", ids["n1"][:8]).returncode == 0
     assert [n["name"] for n in cluster.get("/v1/nodes").ok()["nodes"]] == ["m1", "m2", "m3", "w1"]
 
@@ -90,5 +87,5 @@ def test_a_plan_by_the_beginning_of_its_id(fleet):
     made = [json.loads(fleet.cli("plan", "--to-revision", "1", "-o", "json").stdout)["id"] for _ in range(2)]
     both = next(n for n in range(26, 0, -1) if made[0][:n] == made[1][:n])
     done = fleet.cli("apply", made[0][:both])
-    assert done.returncode in (64, 65) and "is ambiguous: it fits 2 plans" in done.stderr and made[0] in done.stderr and made[1] in done.stderr, done
+    assert done.returncode == 64 and "is ambiguous: it fits 2 plans" in done.stderr and made[0] in done.stderr and made[1] in done.stderr, done
     assert fleet.get("/v1/plans/" + made[0][:both + 1]).ok()["id"] == made[0]

@@ -358,13 +358,13 @@ def test_a_replacement_survives_a_restart_and_holds_both_nodes(spare):
 
 
 def test_a_cancelled_replacement(spare):
-    spare.double.orders(site="gate:go:etcd")
+    spare.double.orders(site="gate:go")
     job = spare.submit("replace", nodes=["w1"], **{"with": "n9"})
-    wait_for(lambda: spare.lifecycle("n9") == "Provisioning", "the new node's work")
+    spare.double.wait_gate("go")
+    assert spare.lifecycle("n9") == "Provisioning"
     spare.send("POST", "/v1/jobs/%s/cancel" % job["id"], {"now": True}).ok(202)
-    spare.double.open_gate("go")
-    spare.wait(job["id"])
-    assert spare.lifecycle("w1") == "Allocated" or spare.job(job["id"])["state"] == "succeeded"
+    spare.wait(job["id"], "cancelled")
+    assert spare.lifecycle("w1") == "Allocated"
 
 
 # ---- warnings, tombstones, next steps -----------------------------------------------------------

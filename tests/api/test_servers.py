@@ -308,7 +308,7 @@ def test_a_contexts_file_is_read_strictly(stopped, text):
     file.chmod(0o600)
     for command in (["node", "ls"], ["context", "ls"], ["context", "use", "a"]):
         done = alone(stopped, *command)
-        assert done.returncode in (64, 65) and BROKEN[text] in done.stderr and len(done.stderr.splitlines()) <= 2, done
+        assert done.returncode == 64 and BROKEN[text] in done.stderr and len(done.stderr.splitlines()) <= 2, done
     assert file.read_text() == text
     # Who names the server does not need it.
     assert stopped.cli("node", "ls", env={"CLUSTERCTL_SERVER": "unix:/nonexistent.sock"}).returncode == 69

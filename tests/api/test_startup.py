@@ -80,30 +80,31 @@ def test_it_stops_when_told(daemon):
     assert daemon.stop() == 0
 
 
-@pytest.mark.parametrize("change, words", [
-    (lambda c: c.update({"listne": {}}), ["listne", "listen"]),
-    (lambda c: c["ansible"].update({"playbook_dir": "x"}), ["playbook_dir"]),
-    (lambda c: c["listen"].update({"tpc": "x"}), ["tpc", "tcp"]),
-    (lambda c: c["listen"].update({"tcp": "nowhere"}), ["tcp"]),
-    (lambda c: c["listen"].update({"tcp": 5}), ["tcp"]),
-    (lambda c: c.update({"ansible": []}), ["ansible"]),
-    (lambda c: c["ansible"].update({"playbooks": "/nonexistent/playbooks"}), ["/nonexistent/playbooks"]),
-    (lambda c: c["ansible"].update({"playbook_program": "/nonexistent/ansible"}), ["/nonexistent/ansible"]),
-    (lambda c: c["ssh"].update({"user": "-oProxyCommand=id"}), ["user"]),
-    (lambda c: c.update({"cluster_name": "{{ x }}"}), ["cluster_name"]),
-    (lambda c: c["ansible"]["env"].update({"ANSIBLE_CONFIG": "/etc/ansible/ansible.cfg"}), ["ANSIBLE_CONFIG", "ansible.config"]),
-    (lambda c: c["ansible"]["env"].update({"TMPDIR": "/var/tmp"}), ["TMPDIR"]),
-    (lambda c: c["ansible"]["env"].update({"A=B": "x"}), ["A=B"]),
-    (lambda c: c["ssh"].update({"private_key": "/nonexistent/key"}), ["/nonexistent/key"]),
-    (lambda c: c["ssh"].update({"private_key": "keys/id"}), ["ssh.private_key", "absolute", "keys/id"]),
-    (lambda c: c["ansible"].update({"playbook_program": "bin/ansible-playbook"}), ["ansible.playbook_program", "absolute"])])
-def test_mistakes_in_the_configuration(stopped, change, words):
+@pytest.mark.parametrize("change, words, exit_code", [
+    (lambda c: c.update({"listne": {}}), ["listne", "listen"], 64),
+    (lambda c: c["ansible"].update({"playbook_dir": "x"}), ["playbook_dir"], 64),
+    (lambda c: c["listen"].update({"tpc": "x"}), ["tpc", "tcp"], 64),
+    (lambda c: c["listen"].update({"tcp": "nowhere"}), ["tcp"], 64),
+    (lambda c: c["listen"].update({"tcp": 5}), ["tcp"], 64),
+    (lambda c: c.update({"ansible": []}), ["ansible"], 64),
+    (lambda c: c["ansible"].update({"playbooks": "/nonexistent/playbooks"}), ["/nonexistent/playbooks"], 65),
+    (lambda c: c["ansible"].update({"playbook_program": "/nonexistent/ansible"}), ["/nonexistent/ansible"], 64),
+    (lambda c: c["ssh"].update({"user": "-oProxyCommand=id"}), ["user"], 64),
+    (lambda c: c.update({"cluster_name": "{{ x }}"}), ["cluster_name"], 64),
+    (lambda c: c["ansible"]["env"].update({"ANSIBLE_CONFIG": "/etc/ansible/ansible.cfg"}), ["ANSIBLE_CONFIG", "ansible.config"], 64),
+    (lambda c: c["ansible"]["env"].update({"TMPDIR": "/var/tmp"}), ["TMPDIR"], 64),
+    (lambda c: c["ansible"]["env"].update({"A=B": "x"}), ["A=B"], 64),
+    (lambda c: c["ssh"].update({"private_key": "/nonexistent/key"}), ["/nonexistent/key"], 64),
+    (lambda c: c["ssh"].update({"private_key": "keys/id"}), ["ssh.private_key", "absolute", "keys/id"], 64),
+    (lambda c: c["ansible"].update({"playbook_program": "bin/ansible-playbook"}), ["ansible.playbook_program", "absolute"], 64)])
+def test_mistakes_in_the_configuration(stopped, change, words, exit_code):
     change(stopped.config)
-    _, told = stopped.fails_to_start()
+    code, told = stopped.fails_to_start()
+    assert code == exit_code
     for word in words:
         assert word in told
     checked = stopped.cli("serve", "--check-config", "--config", str(stopped.config_file))
-    assert checked.returncode != 0 and all(word in checked.stderr for word in words), "found without starting, too"
+    assert checked.returncode == exit_code and all(word in checked.stderr for word in words), "found without starting, too"
 
 
 def test_a_configuration_that_is_no_yaml_names_the_place(stopped):

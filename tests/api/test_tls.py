@@ -91,38 +91,39 @@ def test_every_address_means_tls_and_every_own_name(stopped):
         assert done.returncode == 0, done.stderr
 
 
-@pytest.mark.parametrize("change, words", [
-    (lambda c: c["listen"].update({"tcp": "0.0.0.0:0", "tls": False}), ["listen.tls", "loopback"]),
-    (lambda c: c["listen"].update({"tls": "yes please"}), ["tls"]),
-    (lambda c: c.update({"listen": {"unix": c["listen"]["unix"], "tls": True}}), ["listen.tcp"]),
-    (lambda c: c.update({"tls": {"certificate": "/nonexistent/crt"}}), ["tls.key"]),
-    (lambda c: c.update({"tls": {"certificate": "/nonexistent/crt", "key": "/nonexistent/key"}}), ["/nonexistent/crt"]),
-    (lambda c: c.update({"tls": {"certificate": "crt", "key": "/k"}}), ["absolute"]),
-    (lambda c: c.update({"tls": {"ca": "/nonexistent/ca"}}), ["tls.certificate"]),
-    (lambda c: c.update({"tls": {"cert": "/x"}}), ["cert", "certificate"])])
-def test_mistakes_in_the_configuration(stopped, change, words):
+@pytest.mark.parametrize("change, words, exit_code", [
+    (lambda c: c["listen"].update({"tcp": "0.0.0.0:0", "tls": False}), ["listen.tls", "loopback"], 64),
+    (lambda c: c["listen"].update({"tls": "yes please"}), ["tls"], 64),
+    (lambda c: c.update({"listen": {"unix": c["listen"]["unix"], "tls": True}}), ["listen.tcp"], 64),
+    (lambda c: c.update({"tls": {"certificate": "/nonexistent/crt"}}), ["tls.key"], 64),
+    (lambda c: c.update({"tls": {"certificate": "/nonexistent/crt", "key": "/nonexistent/key"}}), ["/nonexistent/crt"], 65),
+    (lambda c: c.update({"tls": {"certificate": "crt", "key": "/k"}}), ["absolute"], 64),
+    (lambda c: c.update({"tls": {"ca": "/nonexistent/ca"}}), ["tls.certificate"], 64),
+    (lambda c: c.update({"tls": {"cert": "/x"}}), ["cert", "certificate"], 64)])
+def test_mistakes_in_the_configuration(stopped, change, words, exit_code):
     change(stopped.config)
-    _, told = stopped.fails_to_start()
+    code, told = stopped.fails_to_start()
+    assert code == exit_code
     for word in words:
         assert word in told
     checked = stopped.cli("serve", "--check-config", "--config", str(stopped.config_file))
-    assert checked.returncode != 0 and all(word in checked.stderr for word in words), "found without starting, too"
+    assert checked.returncode == exit_code and all(word in checked.stderr for word in words), "found without starting, too"
 
 
-@pytest.mark.parametrize("harm, words", [
-    (lambda d: (d / "ca.pem").write_text("x"), ["ca.pem", "backup"]),
-    (lambda d: (d / "ca.pem").unlink(), ["ca.pem", "backup"]),
-    (lambda d: (d / "ca.pem").chmod(0o640), ["ca.pem", "chmod 600"]),
-    (lambda d: (d / "server.pem").write_text("x"), ["server.pem", "remove"]),
-    (lambda d: (d / "server.pem").chmod(0o644), ["server.pem", "chmod 600"]),
-    (lambda d: d.chmod(0o777), ["api-pki", "chmod 700"])])
-def test_damaged_and_readable_files_are_refused(secure, harm, words):
+@pytest.mark.parametrize("harm, words, exit_code", [
+    (lambda d: (d / "ca.pem").write_text("x"), ["ca.pem", "backup"], 64),
+    (lambda d: (d / "ca.pem").unlink(), ["ca.pem", "backup"], 65),
+    (lambda d: (d / "ca.pem").chmod(0o640), ["ca.pem", "chmod 600"], 64),
+    (lambda d: (d / "server.pem").write_text("x"), ["server.pem", "remove"], 64),
+    (lambda d: (d / "server.pem").chmod(0o644), ["server.pem", "chmod 600"], 64),
+    (lambda d: d.chmod(0o777), ["api-pki", "chmod 700"], 64)])
+def test_damaged_and_readable_files_are_refused(secure, harm, words, exit_code):
     secure.stop()
     folder = secure.state_dir / "api-pki"
     harm(folder)
     before = {path.name: path.read_bytes() for path in folder.iterdir()}
     code, told = secure.fails_to_start()
-    assert code in (64, 65)
+    assert code == exit_code
     for word in words:
         assert word in told
     assert {path.name: path.read_bytes() for path in folder.iterdir()} == before

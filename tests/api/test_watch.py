@@ -196,7 +196,7 @@ def test_colours_only_where_they_are_wanted(daemon, shown):
 def test_no_terminal_never_asks(fleet):
     for command in (["node", "commission", "-g", "service-master"], ["job", "retry", "last"], ["apply", "--to-revision", "1"]):
         refused = fleet.cli(*command)
-        assert refused.returncode in (64, 65), command
+        assert refused.returncode == 64, command
     assert fleet.get("/v1/jobs").ok()["jobs"] == []
 
 
@@ -217,4 +217,4 @@ def test_who_cannot_write_ends(daemon, arguments):
     process = subprocess.Popen([str(BINARY), *arguments], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, env=environment)
     assert process.stdout.read(1)
     process.stdout.close()
-    assert process.wait(timeout=30) in (0, -signal.SIGPIPE)
+    assert process.wait(timeout=30) in (0, -signal.SIGPIPE)  # a race: it notices the closed pipe while waiting, or by writing to it
