@@ -10,7 +10,7 @@ std::span<const ConditionType> condition_types() {
   using enum Milestone;
   static const std::vector<ConditionType> kTypes{
       {.word = condition::kDirty,
-       .meaning = "A cleanup failed, so parts of the cluster may be left on the machine.",
+       .meaning = "A failed job may have left parts of the cluster on the machine.",
        .severity = Severity::kNeedsOperator,
        .cleared_by = {kWorkSucceeded, kApplied, kCleanedUp}},
       {.word = condition::kDrifted,
@@ -26,7 +26,7 @@ std::span<const ConditionType> condition_types() {
        .meaning = "The node runs on other hardware, which an operator has to confirm.",
        .severity = Severity::kNeedsOperator},
       {.word = condition::kIdentityConflict,
-       .meaning = "Another node answers with the same identity.",
+       .meaning = "Two machines claim its identity or address.",
        .severity = Severity::kNeedsOperator},
       {.word = condition::kInterrupted,
        .meaning = "A job was interrupted while it worked on the node.",
@@ -43,7 +43,7 @@ std::span<const ConditionType> condition_types() {
        .hint = "verify",
        .cleared_by = {kWorkSucceeded, kApplied, kVerified, kProvenInService}},
       {.word = condition::kNotCleaned,
-       .meaning = "The node left the cluster without a cleanup.",
+       .meaning = "The node left the cluster without a successful cleanup.",
        .severity = Severity::kNeedsOperator,
        .cleared_by = {kWorkSucceeded, kApplied}},
       {.word = condition::kPending,

@@ -8,6 +8,7 @@
 #include "base/names.h"
 #include "base/ssh_key.h"
 #include "base/strings.h"
+#include "inventory/spec_variables.h"
 
 namespace clusterctl::inventory {
 namespace {
@@ -40,22 +41,20 @@ const std::set<std::string>& left_out() {
   return names;
 }
 
-const std::set<std::string>& spec_names() {
-  static const std::set<std::string> names{"ansible_host",
-                                           "ansible_ssh_host",
-                                           "ansible_port",
-                                           "ansible_ssh_port",
-                                           "ansible_user",
-                                           "ansible_ssh_user",
-                                           "clusterctl_ssh_host_key",
-                                           "clusterctl_ssh_jump",
-                                           "clusterctl_capabilities",
-                                           "clusterctl_availability",
-                                           "clusterctl_acceptance",
-                                           "clusterctl_allocation",
-                                           "clusterctl_labels",
-                                           "clusterctl_versions"};
-  return names;
+bool is_spec_variable(const std::string& name) {
+  static const std::set<std::string> kNames = [] {
+    std::set<std::string> names{"ansible_host",
+                                "ansible_ssh_host",
+                                "ansible_port",
+                                "ansible_ssh_port",
+                                "ansible_user",
+                                "ansible_ssh_user",
+                                "clusterctl_ssh_host_key",
+                                "clusterctl_ssh_jump"};
+    for (const SpecVariable& row : spec_variables()) names.insert(row.variable());
+    return names;
+  }();
+  return kNames.contains(name);
 }
 
 class SpecMaker {
@@ -77,7 +76,7 @@ class SpecMaker {
          "a host key like \"ssh-ed25519 AAAA…\"");
     text(ssh, "jump", find("clusterctl_ssh_jump"), is_login, "a jump host like user@host:port");
     if (!ssh.empty()) spec_["ssh"] = std::move(ssh);
-    lists();
+    for (const SpecVariable& row : spec_variables()) read(row);
     return std::move(spec_);
   }
 
@@ -128,62 +127,60 @@ class SpecMaker {
     into[field] = t;
   }
 
-  void word(const std::string& field, const std::vector<std::string>& words) {
-    const Json* v = find(("clusterctl_" + field).c_str()).second;
-    if (!v) return;
-    const auto* word = v->get_ptr<const std::string*>();
-    if (word && std::find(words.begin(), words.end(), *word) != words.end()) {
-      spec_[field] = *word;
-    } else {
-      problem("bad_" + field, fmt::format("clusterctl_{}: {} is not one of {}", field, shown(*v),
-                                          join(words, ", ")));
-    }
+  void read(const SpecVariable& row) {
+    const Json* value = find(row.variable().c_str()).second;
+    if (value && check(row, *value)) spec_[row.field] = *value;
   }
 
-  void capabilities() {
-    const Json* v = find("clusterctl_capabilities").second;
-    if (!v) return;
-    const auto list = get_strings(all_, "clusterctl_capabilities");
+  // Reports the problems of a value, and returns whether it may be kept.
+  bool check(const SpecVariable& row, const Json& value) {
+    switch (row.shape) {
+      case SpecVariable::Shape::kChoice:
+        return check_choice(row, value);
+      case SpecVariable::Shape::kWordList:
+        return check_words(row);
+      case SpecVariable::Shape::kTextMap:
+        return check_map(row, value);
+      case SpecVariable::Shape::kText:
+        break;  // The daemon checks it.
+    }
+    return true;
+  }
+
+  bool check_choice(const SpecVariable& row, const Json& value) {
+    if (value.is_string() && contains(row.choices, value.get<std::string>())) return true;
+    problem("bad_" + row.field, fmt::format("{}: {} is not one of {}", row.variable(), shown(value),
+                                            join(row.choices, ", ")));
+    return false;
+  }
+
+  bool check_words(const SpecVariable& row) {
+    const auto list = get_strings(all_, row.variable());
     if (!list) {
-      problem("wrong_type", "clusterctl_capabilities must be a list of names");
-      return;
+      problem("wrong_type", row.variable() + " must be a list of names");
+      return false;
     }
     const auto wrong = std::find_if_not(list->begin(), list->end(), is_word);
-    if (wrong == list->end()) {
-      spec_["capabilities"] = *v;
-    } else {
-      problem(
-          "bad_word",
-          fmt::format("clusterctl_capabilities: {} is not a valid capability", shown(Json(*wrong))),
-          "lower-case letters, digits, '.', '_' and '-'; at most 63 characters");
-    }
+    if (wrong == list->end()) return true;
+    problem("bad_word",
+            fmt::format("{}: {} is not a valid name", row.variable(), shown(Json(*wrong))),
+            "lower-case letters, digits, '.', '_' and '-'; at most 63 characters");
+    return false;
   }
 
-  // Reads a mapping from names to strings.
-  void texts(const std::string& field, bool (*valid_name)(std::string_view)) {
-    const std::string variable = "clusterctl_" + field;
-    const Json* v = find(variable.c_str()).second;
-    if (!v) return;
-    if (!v->is_object() ||
-        !std::all_of(v->begin(), v->end(), [](const Json& item) { return item.is_string(); })) {
-      problem("wrong_type", fmt::format("{} must map names to strings", variable),
+  bool check_map(const SpecVariable& row, const Json& value) {
+    if (!value.is_object() || !std::all_of(value.begin(), value.end(),
+                                           [](const Json& item) { return item.is_string(); })) {
+      problem("wrong_type", row.variable() + " must map names to strings",
               "quote numbers and booleans");
-      return;
+      return false;
     }
-    for (const auto& [name, text] : v->items()) {
-      if (!valid_name(name))
-        problem("bad_word", fmt::format("{}: {} is not a valid name", variable, shown(Json(name))));
+    for (const auto& [name, text] : value.items()) {
+      if (!row.is_valid_key(name))
+        problem("bad_word",
+                fmt::format("{}: {} is not a valid name", row.variable(), shown(Json(name))));
     }
-    spec_[field] = *v;
-  }
-
-  void lists() {
-    capabilities();
-    word("availability", {"active", "pause", "drain"});
-    word("allocation", {"in-service", "spare", "retired"});
-    word("acceptance", {"pending", "accepted", "rejected"});
-    texts("labels", is_label_key);
-    texts("versions", is_word);
+    return true;
   }
 
   void problem(std::string code, std::string message, std::string hint = "") {
@@ -211,7 +208,7 @@ Json plain_vars(const Json& vars, const std::string& what, const std::string& no
   Json out = Json::object();
   for (const auto& [key, value] : vars.items()) {
     const std::string name = truncate_utf8(one_line(key), 80);
-    if (spec_names().contains(key)) continue;
+    if (is_spec_variable(key)) continue;
     if (left_out().contains(key)) {
       const std::string note = fmt::format(
           "{} is left out: the controller decides it (section ssh of its settings)", name);

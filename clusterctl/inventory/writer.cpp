@@ -5,6 +5,7 @@
 #include "base/strings.h"
 #include "inventory/inventory.h"
 #include "inventory/sources.h"
+#include "inventory/spec_variables.h"
 
 namespace clusterctl::inventory {
 namespace {
@@ -142,12 +143,10 @@ Json host_entry(const Json& spec) {
   copy(ssh, "port", "ansible_port", 22);
   copy(ssh, "host_key", "clusterctl_ssh_host_key", "");
   copy(ssh, "jump", "clusterctl_ssh_jump", "");
-  copy(spec, "capabilities", "clusterctl_capabilities", Json::array());
-  copy(spec, "availability", "clusterctl_availability", "active");
-  copy(spec, "allocation", "clusterctl_allocation", "in-service");
-  copy(spec, "acceptance", "clusterctl_acceptance", "accepted");
-  copy(spec, "labels", "clusterctl_labels", Json::object());
-  copy(spec, "versions", "clusterctl_versions", Json::object());
+  for (const SpecVariable& row : spec_variables()) {
+    const Json value = spec.contains(row.field) ? spec[row.field] : Json();
+    if (!value.empty() && value != row.default_text) out[row.variable()] = value;
+  }
   return out;
 }
 

@@ -52,6 +52,14 @@ TEST(ConditionTable, AWordOfANewerVersionIsAProblemToInspect) {
   EXPECT_EQ(condition_type("Drifted").hint, "update");
 }
 
+TEST(ConditionTable, TheManualListsEveryCondition) {
+  const std::string page = read_file(SOURCE_DIR "/docs/states.md").value();
+  for (const ConditionType& type : condition_types()) {
+    const std::string row = "| `" + std::string(type.word) + "` | " + std::string(type.meaning);
+    EXPECT_NE(page.find(row), std::string::npos) << "docs/states.md lacks: " << row;
+  }
+}
+
 TEST(SpecFieldTable, MatchesTheInterfaceDescription) {
   const Json api = Json::parse(read_file(SOURCE_DIR "/clusterctl/api/openapi.json").value());
   std::set<std::string> described;
