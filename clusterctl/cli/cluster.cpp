@@ -5,6 +5,7 @@
 #include "cli/attach.h"
 #include "cli/cluster_commands.h"
 #include "cli/command.h"
+#include "cli/job_kinds.h"
 #include "cli/session.h"
 #include "cli/text.h"
 
@@ -14,8 +15,8 @@ namespace {
 constexpr std::chrono::milliseconds kLookAgain{200};
 
 // The observation that is being made, if there is one already.
-Result<Json> running_observation(Session& session) {
-  auto answer = session.get("/v1/jobs", {{"kind", "observe"}, {"limit", "1"}});
+Result<Json> running_observation(Session& session, const std::string& kind) {
+  auto answer = session.get("/v1/jobs", {{"kind", kind}, {"limit", "1"}});
   if (!answer) return answer;
   const Json& jobs = field(*answer, "jobs");
   return jobs.is_array() && !jobs.empty() ? jobs[0] : Json::object();
@@ -23,8 +24,9 @@ Result<Json> running_observation(Session& session) {
 
 // An observation by all managers, waited for.
 Status observe(Session& session) {
-  auto job = session.call("POST", "/v1/jobs", {{"kind", "observe"}});
-  if (!job && job.error().reason == "duplicate") job = running_observation(session);
+  const std::string kind(job_kind_of_command("manager", "ls")->name);
+  auto job = session.call("POST", "/v1/jobs", {{"kind", kind}});
+  if (!job && job.error().reason == "duplicate") job = running_observation(session, kind);
   if (!job) return fail(job.error());
   const std::string id = text(*job, "id");
   while (!id.empty() && !is_final_state(text(*job, "state"))) {

@@ -5,7 +5,6 @@
 
 namespace clusterctl::cli {
 
-Noun cluster_noun();
 CommandPtr make_cluster_update();
 CommandPtr make_cluster_token();
 CommandPtr make_cluster_init();

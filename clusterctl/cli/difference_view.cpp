@@ -12,6 +12,7 @@ namespace clusterctl::cli {
 namespace {
 
 constexpr size_t kMaxValue = 60;
+constexpr size_t kMaxNodesShown = 40;
 
 bool is_secret(const Json& value) {
   return value.is_object() && value.size() == 1 && value.contains("secret");
@@ -45,10 +46,10 @@ std::string node_text(const Json& node) {
 
 }  // namespace
 
-std::string difference_text(const Json& plan, size_t max_nodes) {
+std::string difference_text(const Json& plan) {
   std::string out;
   const Json& nodes = field(plan, "nodes");
-  const size_t shown = max_nodes == 0 ? nodes.size() : std::min(max_nodes, nodes.size());
+  const size_t shown = std::min(kMaxNodesShown, nodes.size());
   if (!nodes.empty()) out += "nodes:\n";
   for (size_t i = 0; i < shown; ++i) out += node_text(nodes[i]);
   if (shown < nodes.size())

@@ -9,6 +9,6 @@ namespace clusterctl::cli {
 
 // What is added, changed and removed, what the file does not have, and every step. At most
 // `max_nodes` nodes are told; 0: all.
-std::string difference_text(const Json& plan, size_t max_nodes = 40);
+std::string difference_text(const Json& plan);
 
 }  // namespace clusterctl::cli

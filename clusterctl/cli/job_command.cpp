@@ -53,7 +53,7 @@ void JobCommand::use_names(Session& session) {
 }
 
 Result<Json> JobCommand::request() const {
-  Json body{{"kind", kind()}};
+  Json body{{"kind", kind_name()}};
   for (const auto& [field, value] : values_) {
     if (!value.empty()) body[field] = value;
   }

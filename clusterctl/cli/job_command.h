@@ -9,6 +9,7 @@
 
 #include "base/json.h"
 #include "cli/command.h"
+#include "cli/job_kinds.h"
 
 namespace clusterctl::cli {
 
@@ -17,13 +18,14 @@ std::string attached(const std::string& details);
 
 class JobCommand : public Command {
  public:
-  using Command::Command;
+  JobCommand(const JobKind& kind, std::string summary)
+      : Command(kind.command_name(), std::move(summary)), kind_name_(kind.name) {}
   // Shows the plan, or starts the job and stays attached.
   Result<int> run(Session& session) final;
 
  protected:
   // The kind of job (docs/rest.md).
-  virtual std::string kind() const { return name; }
+  virtual std::string kind_name() const { return kind_name_; }
   // Reasons why the command line makes no request, found without asking the daemon.
   virtual Status check() const { return {}; }
   // True when a person has to agree first, and the question, with the nodes of the plan.
@@ -69,6 +71,7 @@ class JobCommand : public Command {
   Result<Json> request() const;
   Result<bool> confirm(Session& session, const Json& body) const;
 
+  std::string kind_name_;
   // By field of the request.
   std::map<std::string, std::string> values_;
   std::map<std::string, std::vector<std::string>> lists_;

@@ -5,6 +5,7 @@
 #include "base/strings.h"
 #include "base/time.h"
 #include "cli/attach.h"
+#include "cli/job_kinds.h"
 #include "cli/session.h"
 #include "cli/text.h"
 
@@ -73,13 +74,13 @@ class JobCancel final : public Command {
 
   // Behind the planned stages: what undoes or cleans.
   static bool putting_in_order(const Json& job) {
+    const JobKind* kind = find_job_kind(text(job, "kind"));
+    if (kind && kind->plans_cleanup) return false;
     for (const Json& stage : field(job, "stages")) {
       const std::string name = text(stage, "name");
       const std::string state = text(stage, "state");
       const bool open = state == "running" || state == "prepared";
-      if (open && (name == "cleanup" || name == "undo" || name == "restore") &&
-          text(job, "kind") != "decommission")
-        return true;
+      if (open && (name == "cleanup" || name == "undo" || name == "restore")) return true;
     }
     return false;
   }

@@ -6,6 +6,8 @@
 #include <array>
 
 #include "base/strings.h"
+#include "cli/job_command.h"
+#include "cli/job_factories.h"
 #include "cli/node_row.h"
 #include "cli/text.h"
 
@@ -14,9 +16,20 @@ namespace {
 
 using Nodes = std::vector<std::string>;
 
-std::string after_any(Session&, const Json&, const Nodes&) {
-  return "clusterctl node ls";
-}
+// The command for a kind that takes only nodes and the shared options. The daemon decides what a
+// request without nodes means.
+class StandardJobCommand final : public JobCommand {
+ public:
+  explicit StandardJobCommand(const JobKind& kind) : JobCommand(kind, std::string(kind.summary)) {
+    details = attached(std::string(kind.details));
+  }
+  void options(Options& o) override {
+    names(o);
+    selector(o);
+    value(o, "host_group", "-g,--host-group", "GROUP", "instead of names: all nodes of this group");
+    common(o);
+  }
+};
 
 // Names the checked nodes that can be commissioned now; the others are in service.
 std::string after_check(Session& session, const Json&, const Nodes& names) {
@@ -59,23 +72,38 @@ std::string after_upgrade(Session&, const Json&, const Nodes&) {
   return "clusterctl service ls shows the versions";
 }
 
+// --help lists the commands in this order. A new simple kind needs only a row with a name, a
+// summary and optional details.
 constexpr std::array kJobKinds{
-    JobKind{"activate", "node activate", after_any},
-    JobKind{"check", "node check", after_check},
-    JobKind{"commission", "node commission", after_commission},
-    JobKind{"decommission", "node decommission", after_decommission},
-    JobKind{"demote", "node demote", after_other_role},
-    JobKind{"drain", "node drain", after_less_work},
-    JobKind{"observe", "manager ls", after_any},
-    JobKind{"pause", "node pause", after_less_work},
-    JobKind{"promote", "node promote", after_other_role},
-    JobKind{"maintenance-enter", "node maintenance", after_any},
-    JobKind{"maintenance-exit", "node maintenance", after_any},
-    JobKind{"reboot", "node reboot", after_any},
-    JobKind{"replace", "node replace", after_replace},
-    JobKind{"service-upgrade", "service upgrade", after_upgrade},
-    JobKind{"update", "node update", after_any},
-    JobKind{"verify", "node verify", after_any},
+    JobKind{.name = "check", .make = make_node_check, .next = after_check},
+    JobKind{.name = "commission",
+            .make = make_node_commission,
+            .next = after_commission,
+            .completes = Live::kNotCommissioned},
+    JobKind{.name = "verify",
+            .summary = "Check that the services on commissioned nodes are healthy",
+            .details = "Without names, verifies every commissioned node."},
+    JobKind{.name = "drain", .make = make_node_drain, .next = after_less_work},
+    JobKind{.name = "pause", .make = make_node_pause, .next = after_less_work},
+    JobKind{.name = "activate", .make = make_node_activate},
+    JobKind{.name = "update", .make = make_node_update},
+    JobKind{.name = "promote", .make = make_node_promote, .next = after_other_role},
+    JobKind{.name = "demote", .make = make_node_demote, .next = after_other_role},
+    JobKind{.name = "replace", .make = make_node_replace, .next = after_replace},
+    JobKind{.name = "decommission",
+            .make = make_node_decommission,
+            .next = after_decommission,
+            .completes = Live::kCommissioned,
+            .plans_cleanup = true},
+    JobKind{.name = "maintenance-enter", .verb = "maintenance", .make = make_node_maintenance},
+    JobKind{.name = "maintenance-exit", .verb = "maintenance"},
+    JobKind{.name = "reboot", .make = make_node_reboot},
+    JobKind{.name = "service-upgrade",
+            .noun = "service",
+            .verb = "upgrade",
+            .make = make_service_upgrade,
+            .next = after_upgrade},
+    JobKind{.name = "observe", .noun = "manager", .verb = "ls"},
 };
 
 }  // namespace
@@ -88,18 +116,42 @@ const std::vector<std::string>& job_kind_names() {
   static const Nodes kNames = [] {
     Nodes out;
     for (const JobKind& kind : kJobKinds) out.emplace_back(kind.name);
+    std::sort(out.begin(), out.end());
     return out;
   }();
   return kNames;
 }
 
+const JobKind* find_job_kind(std::string_view name) {
+  for (const JobKind& kind : kJobKinds) {
+    if (kind.name == name) return &kind;
+  }
+  return nullptr;
+}
+
+const JobKind* job_kind_of_command(std::string_view noun, std::string_view verb) {
+  for (const JobKind& kind : kJobKinds) {
+    if (kind.noun == noun && kind.command_name() == verb) return &kind;
+  }
+  return nullptr;
+}
+
+void add_job_commands(Noun& noun) {
+  for (const JobKind& kind : kJobKinds) {
+    if (kind.noun != noun.name) continue;
+    if (kind.make) {
+      noun.commands.push_back(kind.make(kind));
+    } else if (!kind.summary.empty()) {
+      noun.commands.push_back(std::make_unique<StandardJobCommand>(kind));
+    }
+  }
+}
+
 std::string next_step(Session& session, const Json& job) {
   Nodes names;
   for (const Json& node : field(job, "nodes")) names.push_back(text(node, "name"));
-  const std::string kind = text(job, "kind");
-  const auto it = std::find_if(kJobKinds.begin(), kJobKinds.end(),
-                               [&](const JobKind& k) { return k.name == kind; });
-  return (it == kJobKinds.end() ? after_any : it->next)(session, job, names);
+  const JobKind* kind = find_job_kind(text(job, "kind"));
+  return kind && kind->next ? kind->next(session, job, names) : "clusterctl node ls";
 }
 
 }  // namespace clusterctl::cli

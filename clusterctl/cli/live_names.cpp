@@ -5,6 +5,7 @@
 
 #include "base/strings.h"
 #include "cli/context_file.h"
+#include "cli/job_kinds.h"
 #include "cli/node_row.h"
 #include "cli/text.h"
 
@@ -23,8 +24,6 @@ constexpr Place kPlaces[] = {
     {"node", "replace", "--with", Live::kNodes},
     {"node", "accept", "NAMES", Live::kNodesToAccept},
     {"node", "reject", "NAMES", Live::kNodesToReject},
-    {"node", "commission", "NAMES", Live::kNotCommissioned},
-    {"node", "decommission", "NAMES", Live::kCommissioned},
     {"node", "rm", "NAMES", Live::kNotCommissioned},
     {"node", "", "NAMES", Live::kNodes},
     {"node", "", "NAME", Live::kNodes},
@@ -35,11 +34,7 @@ constexpr Place kPlaces[] = {
     {"global", "", "NAMES", Live::kVariables},
     {"global", "", "VARIABLES", Live::kAssignments},
     {"inventory", "", "--host", Live::kNodes},
-    {"cluster", "token", "TOKEN", Live::kTokens},
-    {"cluster", "token", "TOKENS", Live::kTokens},
-    {"cluster", "token", "NAME", Live::kTokens},
     {"cluster", "token", "NAMES", Live::kTokens},
-    {"", "", "TOKEN", Live::kTokens},
     {"", "", "--context", Live::kContexts},
     {"", "", "--node", Live::kNodes},
     {"", "", "--host-group", Live::kGroups},
@@ -176,6 +171,8 @@ std::vector<Candidate> capabilities(client::RestClient& rest) {
 Live live_of(const std::string& noun, const std::string& command, const std::string& option,
              const std::string& placeholder) {
   if (placeholder.starts_with("FILE") || placeholder == "DIR") return Live::kFiles;
+  if (const JobKind* kind = job_kind_of_command(noun, command); kind && option == "NAMES")
+    return kind->completes;
   const auto fits = [](std::string_view wanted, const std::string& is) {
     return wanted.empty() || wanted == is;
   };

@@ -1,9 +1,12 @@
 #include <fmt/format.h>
 
+#include <map>
+
 #include "base/files.h"
 #include "base/strings.h"
 #include "cli/changes_plan.h"
 #include "cli/each_node.h"
+#include "cli/job_kinds.h"
 #include "cli/node_commands.h"
 #include "cli/session.h"
 #include "cli/several.h"
@@ -40,22 +43,23 @@ class NodeAdd final : public Command {
 
   void options(Options& o) override {
     o.argument("NAME", name_, "name of the node: lower-case letters, digits, dots, dashes");
-    o.value("--addr", "ADDRESS", addr_, "IP address or host name by which it is reached").required =
-        true;
+    o.value("--addr", "ADDRESS", text_fields_["addr"],
+            "IP address or host name by which it is reached")
+        .required = true;
     o.value("--ssh-user", "USER", user_, "user for SSH; default: the daemon's setting");
     o.number("--ssh-port", "PORT", port_, "port of SSH; default 22");
     o.value("--host-key,--ssh-key-pin", "KEY", key_,
             "the machine's SSH host key, \"ssh-ed25519 AAAA…\" or @FILE; default: pinned by the "
             "first check");
     o.value("--jump", "HOST", jump_, "SSH jump host: user@host:port");
-    o.value("-g,--host-group", "GROUP", group_,
+    o.value("-g,--host-group", "GROUP", text_fields_["host_group"],
             "host group: service-master, service-worker, or another of the catalog");
     o.list("--capability,--capabilities", "NAME", capabilities_,
            "what it may carry; default: those of the group", true);
     o.list("--label", "K=V", labels_, "label for selectors");
     o.list("--var", "K=VALUE", vars_, "Ansible host variable; VALUE is JSON or text");
-    o.value("--availability", "WORD", availability_, "active, pause or drain").choices = {
-        "active", "pause", "drain"};
+    o.value("--availability", "WORD", text_fields_["availability"], "active, pause or drain")
+        .choices = {"active", "pause", "drain"};
     o.flag("--plan", plan_, "only show what would change");
   }
 
@@ -82,7 +86,10 @@ class NodeAdd final : public Command {
 
  private:
   Result<Json> make_spec() const {
-    Json spec{{"addr", addr_}};
+    Json spec = Json::object();
+    for (const auto& [key, value] : text_fields_) {
+      if (!value.empty()) spec[key] = value;
+    }
     Json ssh = Json::object();
     if (!user_.empty()) ssh["user"] = user_;
     if (port_) ssh["port"] = *port_;
@@ -93,9 +100,7 @@ class NodeAdd final : public Command {
       ssh["host_key"] = *key;
     }
     if (!ssh.empty()) spec["ssh"] = std::move(ssh);
-    if (!group_.empty()) spec["host_group"] = group_;
     if (!capabilities_.empty()) spec["capabilities"] = capabilities_;
-    if (!availability_.empty()) spec["availability"] = availability_;
     auto labels = parse_labels(labels_, false);
     if (!labels) return labels;
     if (!labels->empty()) spec["labels"] = std::move(*labels);
@@ -105,7 +110,9 @@ class NodeAdd final : public Command {
     return spec;
   }
 
-  std::string name_, addr_, user_, key_, jump_, group_, availability_;
+  std::string name_, user_, key_, jump_;
+  // Options that are copied into the spec unchanged, by field name.
+  std::map<std::string, std::string> text_fields_;
   std::optional<int64_t> port_;
   std::vector<std::string> capabilities_, labels_, vars_;
   bool plan_ = false;
@@ -150,19 +157,7 @@ Noun node_noun() {
   noun.commands.push_back(make_node_inspect());
   noun.commands.push_back(make_node_get());
   noun.commands.push_back(make_node_add());
-  noun.commands.push_back(make_node_check());
-  noun.commands.push_back(make_node_commission());
-  noun.commands.push_back(make_node_verify());
-  noun.commands.push_back(make_node_drain());
-  noun.commands.push_back(make_node_pause());
-  noun.commands.push_back(make_node_activate());
-  noun.commands.push_back(make_node_update());
-  noun.commands.push_back(make_node_promote());
-  noun.commands.push_back(make_node_demote());
-  noun.commands.push_back(make_node_replace());
-  noun.commands.push_back(make_node_decommission());
-  noun.commands.push_back(make_node_maintenance());
-  noun.commands.push_back(make_node_reboot());
+  add_job_commands(noun);
   noun.commands.push_back(make_node_label());
   noun.commands.push_back(make_node_accept());
   noun.commands.push_back(make_node_reject());

@@ -19,18 +19,5 @@ CommandPtr make_node_reject();
 CommandPtr make_node_forget_hostkey();
 CommandPtr make_node_allocate();
 CommandPtr make_node_history();
-CommandPtr make_node_maintenance();  // enter, exit
-CommandPtr make_node_reboot();
-CommandPtr make_node_check();
-CommandPtr make_node_commission();
-CommandPtr make_node_verify();
-CommandPtr make_node_drain();
-CommandPtr make_node_pause();
-CommandPtr make_node_activate();
-CommandPtr make_node_update();
-CommandPtr make_node_promote();
-CommandPtr make_node_demote();
-CommandPtr make_node_replace();
-CommandPtr make_node_decommission();
 
 }  // namespace clusterctl::cli

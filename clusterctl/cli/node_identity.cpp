@@ -21,7 +21,7 @@ Result<int> show(Session& session, const Result<Json>& node, const std::string& 
     if (plan)
       session.next("nothing was done; the same without --plan does it");
     else if (!next.empty())
-      session.next(fmt::format("clusterctl node {} {}", next, text(*node, "name")));
+      session.next(fmt::format("{} {}", next, text(*node, "name")));
   }
   return kExitOk;
 }
@@ -45,7 +45,7 @@ class ConfirmHardware final : public Command {
                              "/v1/nodes/" + client::escape(name_) + "/confirm-hardware" +
                                  (plan_ ? "?dry_run=true" : ""),
                              nullptr),
-                "has its hardware confirmed", "verify", plan_);
+                "has its hardware confirmed", "clusterctl node verify", plan_);
   }
 
  private:
@@ -95,7 +95,7 @@ class Move final : public Command {
     return show(
         session,
         session.call("PATCH", "/v1/nodes/" + client::escape(name_), {{"spec", {{"addr", addr_}}}}),
-        "is reached at " + clean(addr_), "check");
+        "is reached at " + clean(addr_), "clusterctl node check");
   }
 
  private:

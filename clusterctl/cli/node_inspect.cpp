@@ -1,5 +1,8 @@
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <cctype>
+
 #include "base/ssh_key.h"
 #include "base/strings.h"
 #include "cli/node_commands.h"
@@ -11,7 +14,7 @@ namespace clusterctl::cli {
 namespace {
 
 std::string row(std::string_view key, const std::string& value) {
-  return value.empty() ? "" : fmt::format("{:<14}{}\n", fmt::format("{}:", key), value);
+  return value.empty() ? "" : fmt::format("{:<13} {}\n", fmt::format("{}:", key), value);
 }
 
 std::string map_text(const Json& map) {
@@ -67,6 +70,23 @@ std::string certificates_text(const Json& services) {
   return join(out, ", ");
 }
 
+// Returns a row for each text field of the spec that details_of() does not show itself, so that a
+// new field needs no change here. The field "asset_tag" gets the label "Asset tag".
+std::string other_text_fields(const Json& spec) {
+  static const std::vector<std::string> kShown{"addr", "acceptance", "allocation", "host_group",
+                                               "availability"};
+  std::string out;
+  if (!spec.is_object()) return out;
+  for (const auto& [key, value] : spec.items()) {
+    std::string label = clean(key);
+    if (label.empty() || !value.is_string() || contains(kShown, key)) continue;
+    std::replace(label.begin(), label.end(), '_', ' ');
+    label[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(label[0])));
+    out += row(label, text(value));
+  }
+  return out;
+}
+
 std::string details_of(const Json& node, Time now) {
   const Json& spec = field(node, "spec");
   const Json& ssh = field(spec, "ssh");
@@ -84,7 +104,7 @@ std::string details_of(const Json& node, Time now) {
       row("Capabilities", shown_capabilities(node)) +
       row("Availability", shown_availability(node)) + row("Health", shown_health(node, now)) +
       row("Certificates", certificates_text(field(status, "services"))) +
-      row("Requested", requested_text(field(status, "requested"))) +
+      row("Requested", requested_text(field(status, "requested"))) + other_text_fields(spec) +
       row("Labels", map_text(field(spec, "labels"))) +
       row("Versions", map_text(field(spec, "versions"))) +
       row("Variables", map_text(field(spec, "vars"))) +

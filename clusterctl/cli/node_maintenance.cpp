@@ -3,7 +3,7 @@
 
 #include "base/strings.h"
 #include "cli/job_command.h"
-#include "cli/node_commands.h"
+#include "cli/job_factories.h"
 #include "cli/text.h"
 
 namespace clusterctl::cli {
@@ -40,7 +40,8 @@ class OutOfService : public JobCommand {
 
 class Maintenance final : public OutOfService {
  public:
-  Maintenance() : OutOfService("maintenance", "Take nodes out of service for a while, and back") {
+  explicit Maintenance(const JobKind& kind)
+      : OutOfService(kind, "Take nodes out of service for a while, and back") {
     details =
         "enter: nothing new comes to the nodes, what runs there moves away, the virtual address "
         "goes to another\n"
@@ -67,7 +68,7 @@ class Maintenance final : public OutOfService {
   }
 
  private:
-  std::string kind() const override { return "maintenance-" + action_; }
+  std::string kind_name() const override { return name + "-" + action_; }
   Status check() const override {
     if (!names_nothing()) return {};
     return usage(fmt::format("name the nodes to {} maintenance", action_),
@@ -80,8 +81,8 @@ class Maintenance final : public OutOfService {
 
 class Reboot final : public OutOfService {
  public:
-  Reboot()
-      : OutOfService("reboot", "Reboot nodes through maintenance: drained before, verified after") {
+  explicit Reboot(const JobKind& kind)
+      : OutOfService(kind, "Reboot nodes through maintenance: drained before, verified after") {
     details =
         "Managers one by one, each after a look at the majorities; then workers, at most "
         "--max-unavailable at once.\n"
@@ -111,11 +112,11 @@ class Reboot final : public OutOfService {
 
 }  // namespace
 
-CommandPtr make_node_maintenance() {
-  return std::make_unique<Maintenance>();
+CommandPtr make_node_maintenance(const JobKind& kind) {
+  return std::make_unique<Maintenance>(kind);
 }
-CommandPtr make_node_reboot() {
-  return std::make_unique<Reboot>();
+CommandPtr make_node_reboot(const JobKind& kind) {
+  return std::make_unique<Reboot>(kind);
 }
 
 }  // namespace clusterctl::cli

@@ -3,21 +3,21 @@
 
 #include "base/strings.h"
 #include "cli/job_command.h"
-#include "cli/node_commands.h"
+#include "cli/job_factories.h"
 
 namespace clusterctl::cli {
 namespace {
 
 class ChangeRole : public JobCommand {
  public:
-  ChangeRole(const std::string& verb, std::string summary, const std::string& when_it_fails)
-      : JobCommand(verb, std::move(summary)) {
+  ChangeRole(const JobKind& kind, std::string summary, const std::string& when_it_fails)
+      : JobCommand(kind, std::move(summary)) {
     details = attached(
         "One after another, each after a look at the majorities. The node gets the first host "
         "group with that role, or the\n"
         "given one, and the capabilities of the group, or the given ones. It stays in the "
         "cluster and keeps what runs there.\n" +
-        when_it_fails + "\nExample: clusterctl node " + verb + " n4 --plan");
+        when_it_fails + "\nExample: clusterctl node " + name + " n4 --plan");
   }
   void options(Options& o) final {
     names(o);
@@ -40,16 +40,16 @@ class ChangeRole : public JobCommand {
 
 class Promote final : public ChangeRole {
  public:
-  Promote()
-      : ChangeRole("promote", "Make workers managers of the cluster",
+  explicit Promote(const JobKind& kind)
+      : ChangeRole(kind, "Make workers managers of the cluster",
                    "A node that fails is made a worker again, and what it had got is removed.") {}
 };
 
 class Demote final : public ChangeRole {
  public:
-  Demote()
+  explicit Demote(const JobKind& kind)
       : ChangeRole(
-            "demote", "Make managers workers; they stay in the cluster",
+            kind, "Make managers workers; they stay in the cluster",
             "What only managers carry is removed, after its part in the majorities was given "
             "up. A node that fails is made\n"
             "a manager again. The last manager is refused.") {}
@@ -63,11 +63,11 @@ class Demote final : public ChangeRole {
 
 }  // namespace
 
-CommandPtr make_node_promote() {
-  return std::make_unique<Promote>();
+CommandPtr make_node_promote(const JobKind& kind) {
+  return std::make_unique<Promote>(kind);
 }
-CommandPtr make_node_demote() {
-  return std::make_unique<Demote>();
+CommandPtr make_node_demote(const JobKind& kind) {
+  return std::make_unique<Demote>(kind);
 }
 
 }  // namespace clusterctl::cli

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "cli/job_command.h"
-#include "cli/node_commands.h"
+#include "cli/job_factories.h"
 
 namespace clusterctl::cli {
 namespace {
@@ -39,8 +39,8 @@ class Scheduling : public JobCommand {
 
 class Drain final : public Scheduling {
  public:
-  Drain()
-      : Scheduling("drain",
+  explicit Drain(const JobKind& kind)
+      : Scheduling(kind,
                    "Take work off nodes: the scheduler moves it elsewhere, and that is "
                    "waited for") {
     details = attached(
@@ -60,7 +60,8 @@ class Drain final : public Scheduling {
 
 class Pause final : public Scheduling {
  public:
-  Pause() : Scheduling("pause", "Give nodes no new work; what runs there goes on") {
+  explicit Pause(const JobKind& kind)
+      : Scheduling(kind, "Give nodes no new work; what runs there goes on") {
     details =
         attached("clusterctl node activate ends it, clusterctl node drain also moves what runs.");
   }
@@ -72,7 +73,7 @@ class Pause final : public Scheduling {
 
 class Activate final : public Scheduling {
  public:
-  Activate() : Scheduling("activate", "Give nodes work again") {
+  explicit Activate(const JobKind& kind) : Scheduling(kind, "Give nodes work again") {
     details = attached("What runs elsewhere stays there until it is started anew.");
   }
   void options(Options& o) override {
@@ -83,14 +84,14 @@ class Activate final : public Scheduling {
 
 }  // namespace
 
-CommandPtr make_node_drain() {
-  return std::make_unique<Drain>();
+CommandPtr make_node_drain(const JobKind& kind) {
+  return std::make_unique<Drain>(kind);
 }
-CommandPtr make_node_pause() {
-  return std::make_unique<Pause>();
+CommandPtr make_node_pause(const JobKind& kind) {
+  return std::make_unique<Pause>(kind);
 }
-CommandPtr make_node_activate() {
-  return std::make_unique<Activate>();
+CommandPtr make_node_activate(const JobKind& kind) {
+  return std::make_unique<Activate>(kind);
 }
 
 }  // namespace clusterctl::cli

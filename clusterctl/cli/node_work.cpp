@@ -3,7 +3,7 @@
 
 #include "base/strings.h"
 #include "cli/job_command.h"
-#include "cli/node_commands.h"
+#include "cli/job_factories.h"
 #include "cli/text.h"
 
 namespace clusterctl::cli {
@@ -19,7 +19,8 @@ std::string counted(std::string_view verb, const std::vector<std::string>& nodes
 
 class Check final : public JobCommand {
  public:
-  Check() : JobCommand("check", "See whether nodes can be commissioned; changes nothing on them") {
+  explicit Check(const JobKind& kind)
+      : JobCommand(kind, "See whether nodes can be commissioned; changes nothing on them") {
     details = attached("Without names: every accepted node, without spare and retired ones.");
   }
   void options(Options& o) override {
@@ -31,24 +32,10 @@ class Check final : public JobCommand {
   }
 };
 
-class Verify final : public JobCommand {
- public:
-  Verify() : JobCommand("verify", "Look whether the services of commissioned nodes are healthy") {
-    details = attached("Without names: every commissioned node.");
-  }
-  void options(Options& o) override {
-    names(o);
-    selector(o);
-    value(o, "host_group", "-g,--host-group", "GROUP", "instead of names: all nodes of this group");
-    common(o);
-  }
-};
-
 class Commission final : public JobCommand {
  public:
-  Commission()
-      : JobCommand("commission",
-                   "Install the services of their group and capabilities, and verify them") {
+  explicit Commission(const JobKind& kind)
+      : JobCommand(kind, "Install the services of their group and capabilities, and verify them") {
     details = attached(
         "Without names: every accepted node that is not commissioned and whose own host group "
         "is the given one;\n"
@@ -89,8 +76,8 @@ class Commission final : public JobCommand {
 
 class Decommission final : public JobCommand {
  public:
-  Decommission()
-      : JobCommand("decommission", "Take nodes out of the cluster and remove what was installed") {
+  explicit Decommission(const JobKind& kind)
+      : JobCommand(kind, "Take nodes out of the cluster and remove what was installed") {
     details = attached(
         "Always asks, unless --yes is given. A machine that will never answer: --force "
         "--i-have-powered-it-off.");
@@ -117,7 +104,8 @@ class Decommission final : public JobCommand {
 
 class Replace final : public JobCommand {
  public:
-  Replace() : JobCommand("replace", "Put a new node in the place of another one, which leaves") {
+  explicit Replace(const JobKind& kind)
+      : JobCommand(kind, "Put a new node in the place of another one, which leaves") {
     details = attached(
         "The new node gets the other one's host group, capabilities, availability and labels "
         "(its own labels win).\n"
@@ -152,8 +140,8 @@ class Replace final : public JobCommand {
 
 class Update final : public RollingCommand {
  public:
-  Update()
-      : RollingCommand("update",
+  explicit Update(const JobKind& kind)
+      : RollingCommand(kind,
                        "Bring commissioned nodes to what is wanted now, batch by batch, without "
                        "tearing down") {
     details = attached(
@@ -201,23 +189,20 @@ class Update final : public RollingCommand {
 
 }  // namespace
 
-CommandPtr make_node_check() {
-  return std::make_unique<Check>();
+CommandPtr make_node_check(const JobKind& kind) {
+  return std::make_unique<Check>(kind);
 }
-CommandPtr make_node_verify() {
-  return std::make_unique<Verify>();
+CommandPtr make_node_commission(const JobKind& kind) {
+  return std::make_unique<Commission>(kind);
 }
-CommandPtr make_node_commission() {
-  return std::make_unique<Commission>();
+CommandPtr make_node_decommission(const JobKind& kind) {
+  return std::make_unique<Decommission>(kind);
 }
-CommandPtr make_node_decommission() {
-  return std::make_unique<Decommission>();
+CommandPtr make_node_replace(const JobKind& kind) {
+  return std::make_unique<Replace>(kind);
 }
-CommandPtr make_node_replace() {
-  return std::make_unique<Replace>();
-}
-CommandPtr make_node_update() {
-  return std::make_unique<Update>();
+CommandPtr make_node_update(const JobKind& kind) {
+  return std::make_unique<Update>(kind);
 }
 
 }  // namespace clusterctl::cli

@@ -6,6 +6,8 @@
 #include "base/strings.h"
 #include "cli/command.h"
 #include "cli/job_command.h"
+#include "cli/job_factories.h"
+#include "cli/job_kinds.h"
 #include "cli/session.h"
 #include "cli/text.h"
 
@@ -91,8 +93,8 @@ class ServiceLs final : public Command {
 
 class ServiceUpgrade final : public RollingCommand {
  public:
-  ServiceUpgrade()
-      : RollingCommand("upgrade", "Give one service another version, on every node that has it") {
+  explicit ServiceUpgrade(const JobKind& kind)
+      : RollingCommand(kind, "Give one service another version, on every node that has it") {
     details = attached(
         "Managers one by one, each after a look at the majorities; then workers, at most "
         "--max-unavailable at once. Each\n"
@@ -119,7 +121,6 @@ class ServiceUpgrade final : public RollingCommand {
   }
 
  private:
-  std::string kind() const override { return "service-upgrade"; }
   bool asks() const override { return true; }
   std::string question(const std::vector<std::string>& nodes) const override {
     return fmt::format("Upgrade {} on {} ({})?", clean(name_), count(nodes.size(), "node"),
@@ -135,11 +136,15 @@ class ServiceUpgrade final : public RollingCommand {
 
 }  // namespace
 
+CommandPtr make_service_upgrade(const JobKind& kind) {
+  return std::make_unique<ServiceUpgrade>(kind);
+}
+
 Noun service_noun() {
   Noun noun{
       "service", "What runs on the nodes: versions, health, upgrades", {"services"}, {}, nullptr};
   noun.commands.push_back(std::make_unique<ServiceLs>());
-  noun.commands.push_back(std::make_unique<ServiceUpgrade>());
+  add_job_commands(noun);
   return noun;
 }
 

@@ -31,6 +31,10 @@ std::map<std::string, const Command*> commands(const Tree& tree) {
   return out;
 }
 
+std::string command_path(const JobKind& kind) {
+  return std::string(kind.noun) + " " + kind.command_name();
+}
+
 TEST(JobKinds, TheInterfaceDescribesTheKindsOfTheTable) {
   EXPECT_EQ(interface_schemas()["JobKind"]["enum"], Json(plan::kind_names()));
 }
@@ -50,13 +54,12 @@ TEST(JobKinds, EveryKindHasItsCommand) {
   EXPECT_EQ(std::set<std::string>(names.begin(), names.end()), of_daemon);
   const Tree tree = make_tree();
   const auto there = commands(tree);
-  for (const JobKind& kind : job_kinds())
-    EXPECT_TRUE(there.count(std::string(kind.command))) << kind.name;
+  for (const JobKind& kind : job_kinds()) EXPECT_TRUE(there.count(command_path(kind))) << kind.name;
 }
 
 TEST(JobKinds, EveryCommandThatStartsAJobIsInTheTable) {
   std::set<std::string> of_table;
-  for (const JobKind& kind : job_kinds()) of_table.emplace(kind.command);
+  for (const JobKind& kind : job_kinds()) of_table.emplace(command_path(kind));
   int found = 0;
   const Tree tree = make_tree();
   for (const auto& [name, command] : commands(tree)) {

@@ -135,6 +135,26 @@ TEST_F(CliTest, NodeAdd) {
   EXPECT_EQ(out(), "node n4 added with id idn4aaaaaaaa\nnext: clusterctl node check n4\n");
 }
 
+TEST_F(CliTest, NodeInspectShowsUnknownTextFieldsAndConditions) {
+  Json n = node("n1");
+  n["spec"]["purchase_order_id"] = "PO-7";
+  n["spec"]["note"] = "";
+  n["status"]["conditions"] = Json::parse(R"([{"type":"Overheated"}])");
+  rest.on("GET /v1/nodes/n1", n);
+  EXPECT_EQ(run({"node", "inspect", "n1"}), 0);
+  EXPECT_THAT(out(), testing::HasSubstr("\nPurchase order id: PO-7\n"));
+  EXPECT_THAT(out(), testing::HasSubstr("\nHealth:       Overheated\n"));
+  EXPECT_THAT(out(), testing::Not(testing::HasSubstr("Note")));
+}
+
+TEST_F(CliTest, AStandardJobCommandSendsItsKindAndTheSharedOptions) {
+  rest.on("POST /v1/jobs", job());
+  EXPECT_EQ(run({"node", "verify", "n1", "--reason", "audit", "--detach"}), 0);
+  ASSERT_EQ(rest.requests.size(), 1u);
+  EXPECT_EQ(rest.requests[0].body.value_or(Json()),
+            Json::parse(R"({"kind":"verify","nodes":["n1"],"reason":"audit"})"));
+}
+
 TEST_F(CliTest, NodeInspect) {
   Json n = node("n1");
   n["status"]["services"] = Json::parse(
