@@ -29,25 +29,25 @@ struct Globals {
 
 void global_options(Options& o, Globals& g) {
   o.list("--server", "ADDRESS", g.given.servers,
-         "daemon: unix:PATH or https://HOST:PORT; several, also separated by commas, are tried in "
-         "this order (CLUSTERCTL_SERVER)",
+         "daemon address, unix:PATH or https://HOST:PORT; repeat or use commas to try several in "
+         "order (CLUSTERCTL_SERVER)",
          true);
   o.value("--context", "NAME", g.context,
-          "daemon by its name in clusterctl context ls (CLUSTERCTL_CONTEXT)");
+          "saved connection to use; see clusterctl context ls (CLUSTERCTL_CONTEXT)");
   o.value("--token-file", "FILE", g.given.token_file,
-          "file with the token for a TCP server (CLUSTERCTL_TOKEN_FILE)");
+          "file with the API token for a TCP server (CLUSTERCTL_TOKEN_FILE)");
   o.value("--ca-fingerprint", "SHA256", g.given.ca_fingerprint,
-          "authority that an https server must have: cluster info on the controller shows it "
+          "expected fingerprint of the server's CA, as shown by cluster info on the controller "
           "(CLUSTERCTL_CA_FINGERPRINT)");
   o.value("--ca-file", "FILE", g.given.ca_file,
-          "authorities for https servers instead of the system's (CLUSTERCTL_CA_FILE)");
+          "CA certificates to trust instead of the system's (CLUSTERCTL_CA_FILE)");
   o.number("--request-timeout", "SECONDS", g.request_timeout,
-           "how long to wait for an answer; default 60 (CLUSTERCTL_REQUEST_TIMEOUT)");
-  o.value("-o,--output", "FORMAT", g.output, "table, wide, json, yaml or name").choices = {
-      "table", "wide", "json", "yaml", "name"};
-  o.flag("-j,--json", g.json, "the same as -o json");
-  o.flag("-q,--quiet", g.quiet, "names or ids only; no hints");
-  o.flag("--no-color", g.no_color, "no colours (also NO_COLOR)");
+           "how long to wait for a response; default: 60 (CLUSTERCTL_REQUEST_TIMEOUT)");
+  o.value("-o,--output", "FORMAT", g.output, "output format: table, wide, json, yaml or name")
+      .choices = {"table", "wide", "json", "yaml", "name"};
+  o.flag("-j,--json", g.json, "same as -o json");
+  o.flag("-q,--quiet", g.quiet, "print only names or ids, without hints");
+  o.flag("--no-color", g.no_color, "turn colours off (NO_COLOR)");
 }
 
 Result<std::chrono::milliseconds> request_timeout(const Dependencies& d, const Globals& g) {
@@ -116,8 +116,8 @@ class Turns {
     if (wanted > left_) return false;
     left_ -= wanted;
     if (!quiet_)
-      d_.terminal.err(fmt::format("the daemon has too many requests; waiting {} s, as it says\n",
-                                  wanted.count()));
+      d_.terminal.err(fmt::format(
+          "the daemon has too many requests; waiting {} s before retrying\n", wanted.count()));
     const auto end = d_.timer.now() + wanted;
     while (d_.timer.now() < end) {
       if (keep_going && !keep_going()) break;  // the next try notices it
@@ -139,8 +139,8 @@ void explain_node(const Dependencies& d, const client::Settings& to, Error& erro
   const auto member = read_membership(d.root);
   if (!member || !*member) return;
   error.hint = fmt::format(
-      "this machine is node {0} of the controller at {1}: run it there, or name that one with "
-      "--server {1}",
+      "this machine is node {0} of the controller at {1}: run the command there, or add --server "
+      "{1}",
       (*member)->node, (*member)->server);
 }
 
@@ -227,7 +227,7 @@ int run(int argc, char** argv, char** env, const std::string& version) {
     if (valid_utf8(args[i])) continue;
     const auto refused =
         fail(Code::kInvalid, "usage", fmt::format("argument {} is not UTF-8", i + 1),
-             "names and values are text");
+             "names and values must be UTF-8 text");
     print_error(*terminal, refused.value(), 0, false);
     return kExitUsage;
   }

@@ -23,34 +23,34 @@ class FleetPlan : public Command {
  protected:
   void source_options(Options& o) {
     o.value("-f,--file", "FILE|DIR|-", file_,
-            "inventory to make true: a file, a folder with inventory/, host_vars/, group_vars/, or "
-            "- for standard input");
+            "desired inventory: a file, a directory with inventory/, host_vars/ and group_vars/, "
+            "or - for standard input");
     o.value("--reader", "WORD", reader_,
-            "who reads it: own, ansible (ansible-inventory), or auto: what is outside the own "
-            "subset goes to Ansible")
+            "inventory parser: own (built in), ansible (ansible-inventory) or auto (own, falling "
+            "back to ansible); default: auto")
         .choices = {"auto", "own", "ansible"};
     o.number("--to-revision", "N", revision_,
-             "go back to what was wanted at this revision (clusterctl revision ls)");
-    o.flag("--prune", prune_,
-           "remove nodes that the file does not have: decommission, then forget");
-    o.flag("--records-only", records_, "change records, start no work on nodes");
+             "return to the desired state of this revision; see clusterctl revision ls");
+    o.flag("--prune", prune_, "decommission and remove nodes that are not in the inventory");
+    o.flag("--records-only", records_, "update the records without starting any jobs");
     o.value("--max-unavailable", "N|N%", max_unavailable_,
-            "of updates: workers that may be down at once");
-    o.number("--max-failures", "N", max_failures_, "of updates: stop after so many failed nodes");
-    o.flag("--allow-outage", outage_, "accept that a service stops for a while");
-    o.flag("--force", force_, "of a commission: go on where a rule allows it");
+            "for updates: how many workers may be down at once");
+    o.number("--max-failures", "N", max_failures_,
+             "for updates: stop after this many nodes have failed");
+    o.flag("--allow-outage", outage_, "proceed even if a service will be down for a while");
+    o.flag("--force", force_, "when commissioning: proceed even if cluster members are missing");
     o.flag("--controller-host", own_machine_,
-           "of a commission: the machine that the controller runs on is meant");
-    o.value("--timeout", "DUR", timeout_, "stop a job when it takes longer: 90s, 10m, 2h");
-    o.value("--silence-timeout", "DUR", silence_,
-            "stop a job when Ansible gives no sign of life for so long");
+           "allow commissioning the machine that the controller runs on");
+    o.value("--timeout", "DUR", timeout_,
+            "stop a job that runs longer than this, e.g. 90s, 10m, 2h");
+    o.value("--silence-timeout", "DUR", silence_, "stop a job if Ansible is silent for this long");
   }
 
   Status check_sources(bool none_is_fine) const {
     const int given = !file_.empty() + revision_.has_value();
     if (given > 1 || (given == 0 && !none_is_fine)) {
       return fail(Code::kInvalid, "usage",
-                  given > 1 ? "-f and --to-revision exclude each other" : "say what to apply",
+                  given > 1 ? "-f and --to-revision exclude each other" : "specify what to apply",
                   "clusterctl " + name + " -f FILE");
     }
     return {};
@@ -92,17 +92,18 @@ class FleetPlan : public Command {
   // A node that is missing in half an inventory may stand in the other half.
   Status check_prune(const inventory::Inventory& inventory) const {
     if (!prune_ || inventory.left_out.empty()) return {};
-    return fail(Code::kRefused, "left_out",
-                fmt::format("--prune would remove what is missing, and {} was not read",
-                            inventory.left_out.front().file),
-                "move what is no inventory out of the folder, or apply without --prune");
+    return fail(
+        Code::kRefused, "left_out",
+        fmt::format("--prune needs the complete inventory, but {} was not read",
+                    inventory.left_out.front().file),
+        "move files that are not inventories out of the directory, or apply without --prune");
   }
 
   static std::string summary(const Json& plan) {
     const std::vector<std::string> out = texts(field(plan, "left_out"));
     const std::string rest = out.empty() ? "" : "; left as before: " + join(out, ", ");
     return field(plan, "nothing") == true
-               ? fmt::format("nothing to do{}: {} as they shall be{}", out.empty() ? "" : " now",
+               ? fmt::format("nothing to do{}: {} up to date{}", out.empty() ? "" : " now",
                              number(field(plan, "unchanged")) == 1
                                  ? "1 node is"
                                  : fmt::format("{} nodes are", number(field(plan, "unchanged"))),
@@ -117,12 +118,16 @@ class FleetPlan : public Command {
 
 class PlanCommand final : public FleetPlan {
  public:
-  PlanCommand() : FleetPlan("plan", "Show what would be done to make a file true") {
+  PlanCommand() : FleetPlan("plan", "Show what applying an inventory would change") {
     details =
-        "Without -f: what is missing to what the records say. The plan is kept for a day;\n"
-        "clusterctl apply ID does exactly that, unless a node it concerns was changed meanwhile.\n"
-        "Exit codes: 0 nothing to do, 2 there is something to do, 3 it cannot be planned.\n"
-        "Examples: clusterctl plan -f .        clusterctl plan --to-revision 12";
+        "Compares an inventory with the fleet and shows the changes and jobs needed to match\n"
+        "it. Without -f, shows the work needed to match the nodes' stored specs.\n\n"
+        "The plan is kept for a day. clusterctl apply ID runs exactly that plan, unless one of\n"
+        "its nodes has changed in the meantime.\n\n"
+        "Exit codes: 0 nothing to do, 2 changes needed, 3 planning failed.\n\n"
+        "Examples:\n"
+        "  clusterctl plan -f .\n"
+        "  clusterctl plan --to-revision 12";
   }
   void options(Options& o) override { source_options(o); }
 
@@ -160,31 +165,33 @@ class PlanCommand final : public FleetPlan {
 
 class Apply final : public FleetPlan {
  public:
-  Apply() : FleetPlan("apply", "Make a file true: nodes, globals, and the work that follows") {
+  Apply() : FleetPlan("apply", "Make the fleet match an inventory") {
     details =
-        "All records change in one step or none does; then nodes are commissioned, updated and so "
-        "on, one job after\n"
-        "the other, and the command stays attached. Fields that the file does not name stay; "
-        "variables of a node are\n"
-        "exactly those of the file. Nodes that it does not have are listed and left alone unless "
-        "--prune is given.\n"
-        "A second time there is nothing to do. docs/apply.md has the format.\n"
-        "Exit codes: 0 done or nothing to do, 1 a job failed, 65 refused: nothing was changed.\n"
-        "Examples: clusterctl apply -f .       clusterctl inventory export | clusterctl apply -f -";
+        "Updates all node records and global variables in one transaction, then runs the jobs\n"
+        "that follow (commission, update and so on) one at a time and waits for them. Applying\n"
+        "the same inventory again does nothing.\n\n"
+        "Fields that the inventory omits keep their values, but a node's variables are replaced\n"
+        "by those in the inventory. Nodes that are not in the inventory are listed and left\n"
+        "alone unless you pass --prune. See docs/apply.md for the format.\n\n"
+        "Exit codes: 0 done or nothing to do, 1 a job failed, 65 refused and nothing changed.\n\n"
+        "Examples:\n"
+        "  clusterctl apply -f .\n"
+        "  clusterctl inventory export | clusterctl apply -f - --yes";
   }
   void options(Options& o) override {
-    o.argument("PLAN", id_, "id of a plan that clusterctl plan has shown", false);
+    o.argument("PLAN", id_, "id of a plan saved by clusterctl plan", false);
     source_options(o);
-    o.flag("--plan", plan_, "only show what would be done");
-    o.flag("--detach", detach_, "do not wait for the jobs: print their ids");
-    o.flag("-y,--yes", yes_, "do not ask");
+    o.flag("--plan", plan_, "show what would be done without doing it");
+    o.flag("--detach", detach_, "print the job ids and exit without waiting");
+    o.flag("-y,--yes", yes_, "do not ask for confirmation");
   }
 
   Result<int> run(Session& session) override {
     if (id_.empty()) {
       if (auto ok = check_sources(false); !ok) return fail(ok.error());
     } else if (!file_.empty() || revision_) {
-      return fail(Code::kInvalid, "usage", "a plan is applied as it is: leave -f and the like out",
+      return fail(Code::kInvalid, "usage",
+                  "a saved plan cannot be combined with -f or --to-revision",
                   "clusterctl apply " + id_);
     }
     if (!id_.empty()) return apply(session, id_);
@@ -193,7 +200,7 @@ class Apply final : public FleetPlan {
     if (!plan_ && !yes_ && !session.terminal.can_ask()) {
       return fail(Code::kInvalid, "usage",
                   "this needs a confirmation and there is no terminal to ask on",
-                  "give --yes, or look first with clusterctl plan");
+                  "pass --yes, or preview the changes with clusterctl plan");
     }
     if (plan_) (*body)["dry_run"] = true;
     auto plan = session.call("POST", "/v1/plans", std::move(*body));
@@ -248,7 +255,7 @@ class Apply final : public FleetPlan {
       auto code = attach(session, text(jobs[i], "id"));
       if (!code && i + 1 < jobs.size())
         session.note(
-            "the steps after it are not begun; what is done is left out by the next apply");
+            "the remaining steps will not start; the next apply skips what is already done");
       if (!code || *code != kExitOk) return code;
     }
     return kExitOk;
@@ -273,14 +280,15 @@ class Apply final : public FleetPlan {
 
 class RevisionLs final : public Command {
  public:
-  RevisionLs() : Command("ls", "List the changes of what is wanted, the newest first") {
+  RevisionLs() : Command("ls", "List the revisions of the desired state, newest first") {
     details =
-        "Each accepted change of a node's spec or of the globals is one. Values of secrets are not "
-        "kept.\n"
-        "clusterctl plan --to-revision N shows what going back would do, clusterctl apply "
-        "--to-revision N does it.";
+        "Every accepted change to a node's spec or to the global variables creates a revision.\n"
+        "Revisions do not keep secret values. To go back to one, preview it with\n"
+        "clusterctl plan --to-revision N, then run clusterctl apply --to-revision N.";
   }
-  void options(Options& o) override { o.number("--limit", "N", limit_, "at most so many"); }
+  void options(Options& o) override {
+    o.number("--limit", "N", limit_, "show at most this many entries");
+  }
   Result<int> run(Session& session) override {
     auto answer = session.get_some("/v1/revisions", {}, "revisions", limit_);
     if (!answer) return fail(answer.error());
@@ -315,7 +323,7 @@ CommandPtr make_apply() {
   return std::make_unique<Apply>();
 }
 Noun revision_noun() {
-  Noun noun{"revision", "Numbered changes of what is wanted", {}, {}, nullptr};
+  Noun noun{"revision", "Show the history of the desired state", {}, {}, nullptr};
   noun.commands.push_back(std::make_unique<RevisionLs>());
   return noun;
 }

@@ -97,10 +97,10 @@ Result<Json> get_patiently(Session& session, const std::string& path) {
 }
 
 int detached(Session& session, const std::string& id) {
-  session.terminal.err(fmt::format(
-      "\ndetached; the job goes on\n"
-      "hint: clusterctl job wait {} watches it again, clusterctl job cancel {} stops it\n",
-      id, id));
+  session.terminal.err(
+      fmt::format("\ndetached; the job keeps running\nhint: clusterctl job wait {} watches it "
+                  "again, clusterctl job cancel {} stops it\n",
+                  id, id));
   return kExitDetached;
 }
 
@@ -124,7 +124,7 @@ Result<int> follow_job(Session& session, const std::string& id, const std::strin
   if (const std::string waits = waiting_line(job); !waits.empty() && state == "queued")
     view.append("queued: " + waits);
   if (state == "paused" && !resumed)
-    view.append(fmt::format("paused; clusterctl job resume {} lets it go on", id));
+    view.append(fmt::format("paused; clusterctl job resume {} continues it", id));
   Watch watch(session.terminal);
   client::Follow what;
   what.request.path = path + "/events";
@@ -143,7 +143,7 @@ Result<int> follow_job(Session& session, const std::string& id, const std::strin
   view.erase();
   if (!ended) {
     Error error = ended.error();
-    error.hint = fmt::format("the job goes on; clusterctl job wait {} watches it again", id);
+    error.hint = fmt::format("the job keeps running; clusterctl job wait {} watches it again", id);
     return fail(std::move(error));
   }
   if (!*ended) return detached(session, id);
@@ -170,7 +170,7 @@ std::string waiting_line(const Json& job) {
   std::string out = "waiting for job " + holder + " on " + text(waiting, "node");
   if (reason == "plan") out = "waiting for job " + holder + ", the step before it";
   if (reason == "managers") out = "waiting for job " + holder + ", which changes managers";
-  if (reason == "parallel_runs") out = "waiting for a free place (jobs.max_parallel_runs)";
+  if (reason == "parallel_runs") out = "waiting for a free slot (jobs.max_parallel_runs)";
   const std::string since = short_time(field(waiting, "since"));
   return since.empty() ? out : out + " since " + since;
 }
@@ -193,7 +193,7 @@ Result<int> conclude(Session& session, const Json& job) {
   }
   const std::string cause = text(job, "error").empty() ? text(job, "reason") : text(job, "error");
   std::string hint = text(job, "hint");
-  const std::string log = fmt::format("clusterctl job logs {} shows everything", id);
+  const std::string log = fmt::format("clusterctl job logs {} shows the full output", id);
   return fail(Code::kJobFailed, text(job, "reason"),
               fmt::format("job {} {}{}{}", id, state, cause.empty() ? "" : ": ", cause),
               hint.empty() ? log : hint + "; " + log);

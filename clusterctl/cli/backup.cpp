@@ -27,7 +27,7 @@ Status check_local_archive(const Session& session, const std::string& file) {
                 "run it on the controller, without --server");
   }
   if (file == "-" || file.ends_with('/'))
-    return fail(Code::kInvalid, "usage", "a backup is a regular file", "give its name");
+    return fail(Code::kInvalid, "usage", "a backup must be a regular file", "give a file name");
   return {};
 }
 
@@ -57,19 +57,21 @@ class BackupCommand final : public Command {
   BackupCommand() : Command("backup", "Save this controller's state, keys and configuration") {
     needs_server = false;
     details = fmt::format(
-        "Run it as root on the controller. The daemon may be running or stopped, and jobs go on.\n"
-        "FILE is a tar archive with mode 0600. It is not encrypted and gives root on every node.\n"
-        "Example: clusterctl backup {}/$(date +%F).tar",
+        "Run this as root on the controller. The daemon may be running or stopped, and jobs are\n"
+        "not interrupted. FILE is a tar archive with mode 0600. It is not encrypted, and anyone\n"
+        "who can read it can become root on every node.\n\n"
+        "Example:\n"
+        "  clusterctl backup {}/$(date +%F).tar",
         backup::kGuardedDir);
   }
 
   void options(Options& o) override {
     o.argument("FILE", file_, "the archive to write; it must not exist");
     o.value("--config", "FILE", config_,
-            fmt::format("the daemon's configuration; default {}", kDefaultConfig));
+            fmt::format("the daemon's configuration file; default: {}", kDefaultConfig));
     o.value("--state-dir", "DIR", state_dir_,
             "the daemon's state directory; default: the one in the configuration");
-    o.flag("--no-logs", no_logs_, "leave out the logs of jobs");
+    o.flag("--no-logs", no_logs_, "leave out job logs");
   }
 
   Result<int> run(Session& session) override {
@@ -101,28 +103,27 @@ class BackupCommand final : public Command {
 
 class RestoreCommand final : public Command {
  public:
-  RestoreCommand() : Command("restore", "Make this machine the controller that a backup holds") {
+  RestoreCommand() : Command("restore", "Restore a controller from a backup onto this machine") {
     needs_server = false;
     details = fmt::format(
-        "Run it as root, after the old controller has stopped. It replaces no file and starts no "
-        "daemon.\n"
-        "Jobs that were running a playbook end as interrupted, and other unfinished jobs are "
-        "paused.\n"
-        "A --trial copy is safe beside the live controller: its daemon only shows what the backup "
-        "holds.\n"
-        "Example: clusterctl restore {0}/monday.tar --trial {0}/trial",
+        "Run this as root after the old controller has stopped. It never overwrites a file and\n"
+        "does not start the daemon. Jobs that were running a playbook end as interrupted, and\n"
+        "other unfinished jobs are paused.\n\n"
+        "A --trial copy is read-only, so it is safe to run beside the live controller.\n\n"
+        "Example:\n"
+        "  clusterctl restore {0}/monday.tar --trial {0}/trial",
         backup::kGuardedDir);
   }
 
   void options(Options& o) override {
-    o.argument("FILE", file_, "an archive that clusterctl backup wrote");
+    o.argument("FILE", file_, "an archive written by clusterctl backup");
     o.value("--config", "FILE", config_,
-            fmt::format("where the configuration goes, with the keys beside it; default {}",
+            fmt::format("where to write the configuration; the keys go beside it; default: {}",
                         kDefaultConfig));
     o.value("--state-dir", "DIR", state_dir_,
-            fmt::format("where the state goes; it must be empty or missing; default {}",
+            fmt::format("where to write the state; must be empty or not exist; default: {}",
                         backup::kDefaultStateDir));
-    o.value("--trial", "DIR", trial_, "restore a read-only copy into this folder instead");
+    o.value("--trial", "DIR", trial_, "restore a read-only copy into this directory instead");
   }
 
   Result<int> run(Session& session) override {

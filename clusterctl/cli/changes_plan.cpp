@@ -21,7 +21,7 @@ Result<int> show_changes(Session& session, Json changes) {
     session.terminal.out(difference_text(*plan));
     session.line(field(*plan, "nothing") == true ? "nothing would change"
                                                  : "plan: " + clean(text(*plan, "title")));
-    session.next("nothing was done; the same without --plan does it");
+    session.next("nothing was done; run it again without --plan to proceed");
   }
   return kExitOk;
 }

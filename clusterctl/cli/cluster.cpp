@@ -52,15 +52,17 @@ std::string seen_line(const Json& answer) {
 
 class ManagerLs final : public Command {
  public:
-  ManagerLs() : Command("ls", "The managers as the scheduler itself sees them") {
+  ManagerLs() : Command("ls", "List the managers as the scheduler sees them") {
     aliases = {"list"};
     details =
-        "STATUS, ETCD: Leader, Reachable, Unreachable by the last observation, whose time stands "
-        "below; Unknown: a\n"
-        "manager here that the scheduler does not list. VIP: who held the virtual address then.\n"
-        "--refresh asks the managers now, by a job of kind observe.";
+        "Shows the last observation, whose time is printed below the table. With --refresh, an\n"
+        "observe job queries the managers first.\n\n"
+        "Columns:\n"
+        "  STATUS  Leader, Reachable, Unreachable, or Unknown if the scheduler does not list it\n"
+        "  ETCD    the same for etcd\n"
+        "  VIP     marks the manager that held the virtual IP address";
   }
-  void options(Options& o) override { o.flag("--refresh", refresh_, "ask the managers now"); }
+  void options(Options& o) override { o.flag("--refresh", refresh_, "query the managers now"); }
   Result<int> run(Session& session) override {
     if (refresh_) {
       if (auto done = observe(session); !done) return fail(done.error());
@@ -104,7 +106,7 @@ std::string margin(const Json& service) {
 class ClusterInfo final : public Command {
  public:
   ClusterInfo()
-      : Command("info", "Name, nodes, leader, how many may fail, virtual address, endpoints") {}
+      : Command("info", "Show the cluster's name, nodes, leader, fault tolerance and endpoints") {}
   Result<int> run(Session& session) override {
     auto cluster = session.get("/v1/cluster");
     if (!cluster) return fail(cluster.error());
@@ -166,13 +168,13 @@ class ClusterInfo final : public Command {
 }  // namespace
 
 Noun manager_noun() {
-  Noun noun{"manager", "The managers, as the scheduler sees them", {"managers"}, {}, nullptr};
+  Noun noun{"manager", "Show the cluster's managers", {"managers"}, {}, nullptr};
   noun.commands.push_back(std::make_unique<ManagerLs>());
   return noun;
 }
 
 Noun cluster_noun() {
-  Noun noun{"cluster", "The cluster as a whole", {}, {}, nullptr};
+  Noun noun{"cluster", "Set up, join and configure the cluster", {}, {}, nullptr};
   noun.commands.push_back(std::make_unique<ClusterInfo>());
   noun.commands.push_back(make_cluster_update());
   noun.commands.push_back(make_cluster_token());

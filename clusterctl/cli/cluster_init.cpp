@@ -30,47 +30,48 @@ class ClusterInit final : public Command {
   ClusterInit() : Command("init", "Make this machine the controller of a new cluster") {
     needs_server = false;
     details =
-        "Run it as root. Writes what is missing: configuration, SSH key, state directory, systemd "
-        "unit; starts the\n"
-        "daemon, waits until it is ready, and shows the line that a new machine runs to join. What "
-        "is there stays as\n"
-        "it is, so it may be run again. New machines of a new cluster wait for clusterctl node "
-        "accept, unless\n"
-        "--accept-policy always.\n"
-        "--node: this machine becomes a node, too; it is commissioned with --controller-host, "
-        "because the controller\n"
-        "would be working on itself.\n"
-        "Example: clusterctl cluster init --node m1 --host-group service-master --availability "
-        "active";
+        "Run this as root. It creates the configuration, SSH key, state directory and systemd\n"
+        "unit, starts the daemon, waits until it is ready, and prints the command that new\n"
+        "machines run to join. Existing files are kept, so it is safe to run again.\n\n"
+        "In a new cluster, machines that join wait for clusterctl node accept unless you pass\n"
+        "--accept-policy always.\n\n"
+        "With --node, this machine also becomes a node. Commissioning it requires\n"
+        "--controller-host, because the controller then changes its own machine.\n\n"
+        "Example:\n"
+        "  clusterctl cluster init --node m1 --host-group service-master --availability active";
   }
 
   void options(Options& o) override {
     o.value("--listen", "HOST:PORT", listen_,
-            fmt::format("address for joins and clients, with TLS beyond loopback; default {}; "
-                        "none: the socket only",
+            fmt::format("address to listen on (TLS unless loopback), or none for the Unix socket "
+                        "only; default: {}",
                         kDefaultListen));
     o.value("--accept-policy", "WORD", policy_,
-            "always: machines that join are accepted; manual: they wait; default of a new cluster: "
-            "manual")
+            "accept joining machines at once (always) or by node accept (manual); default for a "
+            "new cluster: manual")
         .choices = {"always", "manual"};
     o.value("--cluster-name", "NAME", cluster_, "name of a new cluster; default: default");
-    o.value("--node", "NAME", node_, "make this machine a node of that name");
+    o.value("--node", "NAME", node_, "also add this machine as a node with this name");
     o.value("--addr", "ADDRESS", addr_,
-            "address of this machine for nodes and clients; default: of its default route");
-    o.value("-g,--host-group", "GROUP", group_, "with --node: its host group");
+            "address at which nodes and clients reach this machine; default: that of its default "
+            "route");
+    o.value("-g,--host-group", "GROUP", group_, "with --node: the node's host group");
     o.value("--availability", "WORD", availability_, "with --node: active, pause or drain")
         .choices = {"active", "pause", "drain"};
-    o.value("--config", "FILE", config_, fmt::format("default {}", kDefaultConfig));
-    o.value("--state-dir", "DIR", state_dir_, "default /var/lib/clusterctl");
-    o.value("--socket", "PATH", socket_, "for a new configuration; default /run/clusterctl/…");
-    o.flag("--no-start", no_start_, "do not start the daemon, say how");
-    o.value("--root", "DIR", root_, "with --node: the system below this folder is the node");
+    o.value("--config", "FILE", config_,
+            fmt::format("configuration file; default: {}", kDefaultConfig));
+    o.value("--state-dir", "DIR", state_dir_, "state directory; default: /var/lib/clusterctl");
+    o.value("--socket", "PATH", socket_,
+            "Unix socket for a new configuration; default: /run/clusterctl/clusterctl.sock");
+    o.flag("--no-start", no_start_, "print how to start the daemon instead of starting it");
+    o.value("--root", "DIR", root_,
+            "with --node: treat this directory as the node's root file system");
   }
 
   Result<int> run(Session& session) override {
     if (auto ok = take_system(root_); !ok) return fail(ok.error());
     if (node_.empty() && (!group_.empty() || !availability_.empty()))
-      return fail(Code::kInvalid, "usage", "--host-group and --availability belong to --node",
+      return fail(Code::kInvalid, "usage", "--host-group and --availability require --node",
                   "clusterctl cluster init --help");
     if (auto ok = check_no_member(); !ok) return fail(ok.error());
     if (addr_.empty()) addr_ = primary_address();
@@ -130,8 +131,8 @@ class ClusterInit final : public Command {
                   fmt::format("--node: \"{}\" is not a node name", node_),
                   "lower case letters, digits, dots and hyphens, at most 63");
     if (addr_.empty())
-      return fail(Code::kInvalid, "usage", "no address of this machine is known",
-                  "give the one by which nodes reach it: --addr ADDRESS");
+      return fail(Code::kInvalid, "usage", "cannot determine this machine's address",
+                  "pass the address at which nodes reach it: --addr ADDRESS");
     if (auto facts = read_machine_facts(root_); !facts) return fail(facts.error());
     return {};
   }
@@ -140,7 +141,7 @@ class ClusterInit final : public Command {
   static Status check_running(const ControllerPlace& place) {
     if (has_state(place)) return {};
     return fail(Code::kConflict, "other_state",
-                fmt::format("a daemon runs at unix:{}, and its state is not in {}",
+                fmt::format("a daemon is running at unix:{}, but its state is not in {}",
                             place.socket.string(), place.state_dir.string()),
                 "give the --config and --state-dir that it was started with, or another --socket");
   }
@@ -169,9 +170,10 @@ class ClusterInit final : public Command {
     written.text.clear();
     if (auto ok = check_controller(written); !ok) return ok;
     if (no_start_ || !has_systemd()) {
-      return fail(Code::kUnavailable, "not_started",
-                  no_start_ ? "the daemon does not run yet" : "there is no systemd to start it",
-                  fmt::format("start it: {}; then the same command again", start_command(place)));
+      return fail(
+          Code::kUnavailable, "not_started",
+          no_start_ ? "the daemon is not running yet" : "there is no systemd to start the daemon",
+          fmt::format("start it: {}; then run this command again", start_command(place)));
     }
     std::vector<std::string> done;
     auto started = start_by_systemd(place, done);
@@ -184,7 +186,7 @@ class ClusterInit final : public Command {
       if (session.timer.now() > end)
         return fail(Code::kUnavailable, "not_ready",
                     "the daemon is not ready: " + ready.error().message,
-                    "journalctl -u clusterctl tells why; then the same command again");
+                    "see journalctl -u clusterctl for the cause, then run this command again");
       session.timer.sleep(kReadyAgain);
     }
   }
@@ -201,17 +203,17 @@ class ClusterInit final : public Command {
   Status check_known(const Json& spec) const {
     if (text(spec, "addr") != addr_)
       return fail(Code::kConflict, "name_taken",
-                  fmt::format("{} is a node already, at {}", node_, text(spec, "addr")),
+                  fmt::format("{} is already a node, at {}", node_, text(spec, "addr")),
                   "choose another name");
     const std::string group = text(spec, "host_group"), availability = text(spec, "availability");
     if ((group_.empty() || group_ == group) &&
         (availability_.empty() || availability_ == availability))
       return {};
     return fail(Code::kConflict, "name_taken",
-                fmt::format("{} is a node already, with host group {} and availability {}", node_,
+                fmt::format("{} is already a node, with host group {} and availability {}", node_,
                             group.empty() ? "(none)" : group, availability),
-                "leave --host-group and --availability out; clusterctl node update, node activate, "
-                "node pause and node drain change them");
+                "omit --host-group and --availability; change them with clusterctl node update, "
+                "node activate, node pause or node drain");
   }
 
   Status add_own_node(Session& session, client::RestClient& rest) {
@@ -263,8 +265,8 @@ class ClusterInit final : public Command {
     Error error = added.error();
     if (error.reason == "interrupted") {
       error.code = Code::kConflict;
-      error.message = "stopped by a signal: what was begun on this machine is undone";
-      error.hint = "the same command again goes on";
+      error.message = "stopped by a signal: the changes to this machine were undone";
+      error.hint = "run the same command again to continue";
     }
     if (auto undone = abandon_joining(prepared); !undone) {
       error.message += "; " + undone.error().message;
@@ -294,15 +296,15 @@ class ClusterInit final : public Command {
   static std::string loopback_warning(const ControllerPlace& place) {
     if (place.listen.empty() || !is_loopback_listen(place.listen)) return "";
     return fmt::format(
-        "no other machine reaches {}: set listen.tcp to {} in {} (with TLS by itself), restart the "
-        "daemon, then the same command again",
+        "no other machine reaches {}: set listen.tcp to {} in {} (this turns TLS on), restart the "
+        "daemon, then run this command again",
         place.listen, kDefaultListen, place.config.string());
   }
 
   static std::string acceptance(const std::string& policy) {
     return policy == "manual"
                ? "machines that join wait for clusterctl node accept"
-               : "machines that join are accepted at once (--accept-policy manual: they wait)";
+               : "machines that join are accepted at once (--accept-policy manual makes them wait)";
   }
 
   Result<int> show(Session& session, const ControllerPlace& place, client::RestClient& rest) const {
@@ -339,7 +341,7 @@ class ClusterInit final : public Command {
       session.line("it listens on its socket only: no machine can join (listen.tcp)");
     } else {
       session.line(fmt::format("authority: {}", text(out, "ca_fingerprint")));
-      session.line(fmt::format("on a new machine, as root, once until {}:",
+      session.line(fmt::format("on a new machine, run as root (valid once, until {}):",
                                short_time(field(out, "expires"))));
       if (out.contains("install")) {
         session.line("  " + text(out, "install"));

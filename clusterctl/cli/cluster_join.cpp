@@ -34,18 +34,19 @@ std::pair<std::string, int> host_and_port(const std::string& url) {
 
 class ClusterJoin final : public Command {
  public:
-  ClusterJoin() : Command("join", "Make this machine a node of a controller") {
+  ClusterJoin() : Command("join", "Join this machine to a cluster as a node") {
     needs_server = false;
     details =
-        "Run it as root on the new machine; the controller shows the whole line: clusterctl "
-        "cluster init, or clusterctl\n"
-        "cluster token create --join. The machine announces its name, address, serial, network "
-        "cards and SSH host keys,\n"
-        "and lets the controller's key in as a user of its own with sudo. It is refused, or done "
-        "as a whole: what is\n"
-        "stopped or dies in between is undone, at once or by the next cluster join or leave.\n"
-        "Group and labels are a request: the operator grants them with clusterctl node accept.\n"
-        "Example: clusterctl cluster join https://10.0.0.1:9007 --token CCTJ-1-…";
+        "Run this as root on the new machine. On the controller, clusterctl cluster init and\n"
+        "clusterctl cluster token create --join print the complete command.\n\n"
+        "The machine reports its name, address, serial number, network cards and SSH host keys,\n"
+        "and authorises the controller's SSH key for a dedicated user with sudo rights. A join\n"
+        "is all or nothing. If it is interrupted, its changes are undone, either at once or by\n"
+        "the next cluster join or cluster leave.\n\n"
+        "The host group, capabilities and labels are only a request. An operator grants them\n"
+        "with clusterctl node accept.\n\n"
+        "Example:\n"
+        "  clusterctl cluster join https://10.0.0.1:9007 --token CCTJ-1-…";
   }
 
   void options(Options& o) override {
@@ -55,16 +56,18 @@ class ClusterJoin final : public Command {
         .required = true;
     o.value("--name", "NAME", name_, "name of the node; default: the host name");
     o.value("--addr", "ADDRESS", addr_,
-            "address by which the controller reaches it; default: the one it reaches the "
-            "controller from");
-    o.number("--ssh-port", "PORT", port_, "port of its SSH server; default 22");
+            "address at which the controller reaches this machine; default: the one used to "
+            "connect to the controller");
+    o.number("--ssh-port", "PORT", port_, "this machine's SSH port; default: 22");
     o.value("--user", "NAME", user_,
-            "user by which the controller comes, made if it is missing; default clusterctl");
-    o.value("-g,--host-group", "GROUP", group_, "host group it would like");
-    o.list("--capability,--capabilities", "NAME", capabilities_, "what it would carry", true);
-    o.list("--label", "K=V", labels_, "label it would like");
-    o.flag("--dry-run", dry_run_, "ask the controller and show what would be done; do nothing");
-    o.value("--root", "DIR", root_, "work on the system below this folder: an image");
+            "user that the controller logs in as, created if missing; default: clusterctl");
+    o.value("-g,--host-group", "GROUP", group_, "host group to request");
+    o.list("--capability,--capabilities", "NAME", capabilities_, "capabilities to request", true);
+    o.list("--label", "K=V", labels_, "label to request");
+    o.flag("--dry-run", dry_run_,
+           "check with the controller and show the steps without changing anything");
+    o.value("--root", "DIR", root_,
+            "treat this directory as the root file system, e.g. for an image");
   }
 
   Result<int> run(Session& session) override {
@@ -104,7 +107,8 @@ class ClusterJoin final : public Command {
     if (dry_run_) {
       const auto left = find_leftover(root_);
       if (!left) return fail(left.error());
-      if (*left) session.note("a join that broke off has left something: it would be undone first");
+      if (*left)
+        session.note("an interrupted join left changes behind; they would be undone first");
     } else {
       const auto undone = undo_leftover(root_);
       if (!undone) return fail(undone.error());
@@ -112,8 +116,8 @@ class ClusterJoin final : public Command {
     }
     if (before && !user_.empty() && user_ != before->user)
       return fail(Code::kConflict, "member",
-                  fmt::format("the controller comes to this machine as {}", before->user),
-                  "leave --user out, or clusterctl cluster leave first");
+                  fmt::format("the controller already logs in to this machine as {}", before->user),
+                  "omit --user, or run clusterctl cluster leave first");
     if (user_.empty()) user_ = before ? before->user : "clusterctl";
     return {};
   }
@@ -203,9 +207,8 @@ class ClusterJoin final : public Command {
     if (!endpoint) return fail(endpoint.error());
     endpoint_ = std::move(*endpoint);
     if (!endpoint_.socket.empty())
-      return fail(Code::kInvalid, "usage", "a machine joins by the network",
-                  "the controller's own machine becomes a node by clusterctl cluster init --node "
-                  "NAME");
+      return fail(Code::kInvalid, "usage", "joining needs a network address, not a Unix socket",
+                  "to add the controller's own machine, run clusterctl cluster init --node NAME");
     return {};
   }
 
@@ -221,10 +224,11 @@ class ClusterJoin final : public Command {
       if (!own) return fail(own.error());
       addr = std::move(*own);
       if (addr.starts_with("127.") || addr == "::1")
-        return fail(Code::kInvalid, "usage",
-                    fmt::format("this machine reaches {} by {}, by which nobody else reaches it",
-                                endpoint_.name, addr),
-                    "give its address with --addr");
+        return fail(
+            Code::kInvalid, "usage",
+            fmt::format("this machine connects to {} from {}, which other machines cannot reach",
+                        endpoint_.name, addr),
+            "give its address with --addr");
     }
     Json wish = Json::object();
     if (!group_.empty()) wish["host_group"] = group_;
@@ -246,12 +250,12 @@ class ClusterJoin final : public Command {
   // When nobody knows whether the controller has heard it.
   static Error explained(Error error) {
     constexpr const char* kMayKnow =
-        "the controller may know the machine now: clusterctl node ls there; joining again with a "
-        "new token is safe";
+        "the controller may have registered this machine: check with clusterctl node ls there; "
+        "joining again with a new token is safe";
     if (error.reason == "connection_lost") error.hint = kMayKnow;
     if (error.reason == "interrupted") {
       error.code = Code::kConflict;
-      error.message = "stopped by a signal: what was begun on this machine is undone";
+      error.message = "stopped by a signal: the changes to this machine were undone";
       error.hint = kMayKnow;
     }
     return error;

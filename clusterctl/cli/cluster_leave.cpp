@@ -14,23 +14,22 @@ namespace {
 
 class ClusterLeave final : public Command {
  public:
-  ClusterLeave() : Command("leave", "Take this machine out of the controller it has joined") {
+  ClusterLeave() : Command("leave", "Remove this machine from the cluster it joined") {
     needs_server = false;
     details =
-        "Run it as root on the node. A machine that no operator has accepted yet, or that was "
-        "removed, leaves at once:\n"
-        "the controller's key, the sudo file and the user that the join made are removed. Of one "
-        "that was accepted the\n"
-        "controller only learns that it asks (condition LeaveRequested); the operator takes it "
-        "out: clusterctl node\n"
-        "decommission NAME, clusterctl node rm NAME. Then run leave again.\n"
-        "--local: the controller will never answer again; nobody is asked, and services that it "
-        "installed here go on.\n"
-        "What a join that broke off has left is removed as well.";
+        "Run this as root on the node. It removes the controller's SSH key, the sudoers file,\n"
+        "the user that the join created, and anything left by an interrupted join.\n\n"
+        "A machine that no operator has accepted yet, or that was removed, leaves at once. An\n"
+        "accepted machine only gets the condition LeaveRequested. An operator must then run\n"
+        "clusterctl node decommission NAME and clusterctl node rm NAME. After that, run this\n"
+        "command again.\n\n"
+        "Use --local if the controller is gone for good. The services that it installed on this\n"
+        "machine keep running.";
   }
   void options(Options& o) override {
-    o.flag("--local", local_, "do not ask the controller, only remove its way to this machine");
-    o.value("--root", "DIR", root_, "work on the system below this folder: an image");
+    o.flag("--local", local_, "remove the controller's access without contacting it");
+    o.value("--root", "DIR", root_,
+            "treat this directory as the root file system, e.g. for an image");
   }
   Result<int> run(Session& session) override {
     if (auto ok = take_system(root_); !ok) return fail(ok.error());
@@ -42,9 +41,9 @@ class ClusterLeave final : public Command {
     const auto found = read_membership(root_);
     if (!found) return fail(found.error());
     if (!*found) {
-      session.line(undone->empty()
-                       ? "this machine has joined no controller: nothing to do"
-                       : "the controller may know the machine: clusterctl node ls there");
+      session.line(undone->empty() ? "this machine has not joined a controller: nothing to do"
+                                   : "the controller may have registered this machine: check with "
+                                     "clusterctl node ls there");
       return kExitOk;
     }
     const Membership& m = **found;
@@ -52,13 +51,14 @@ class ClusterLeave final : public Command {
       auto left = ask(session, m);
       if (!left) return fail(left.error());
       if (!*left) {
-        return fail(Code::kConflict, "member",
-                    fmt::format("{} was accepted by an operator, who was told that it wants to "
-                                "leave",
-                                m.node),
-                    fmt::format("on the controller: clusterctl node decommission {0} (if it is "
-                                "commissioned), clusterctl node rm {0}; then here again",
-                                m.node));
+        return fail(
+            Code::kConflict, "member",
+            fmt::format("{} was accepted by an operator, who must remove it; its request to leave "
+                        "was recorded",
+                        m.node),
+            fmt::format("on the controller: clusterctl node decommission {0} (if it is "
+                        "commissioned), clusterctl node rm {0}; then run this command again",
+                        m.node));
       }
     }
     const auto removed =
@@ -69,11 +69,11 @@ class ClusterLeave final : public Command {
     session.line(fmt::format("{} has left {}{}", m.node, m.cluster_name,
                              local_ ? ", which was not told" : ""));
     if (local_) {
-      session.note(fmt::format(
-          "warning: services that {0} has installed on this machine still run; if its controller "
-          "lives, take the node out there: clusterctl node decommission {1} (if it is "
-          "commissioned), clusterctl node rm {1}",
-          m.cluster_name, m.node));
+      session.note(
+          fmt::format("warning: services that {0} installed on this machine still run; if its "
+                      "controller still exists, remove the node there: clusterctl node "
+                      "decommission {1} (if it is commissioned), clusterctl node rm {1}",
+                      m.cluster_name, m.node));
     }
     return kExitOk;
   }

@@ -15,42 +15,43 @@ namespace {
 
 class ClusterToken final : public Command {
  public:
-  ClusterToken() : Command("token", "Tokens for the API: make, list, revoke") {
+  ClusterToken() : Command("token", "Create, list and revoke API tokens and join tokens") {
     aliases = {"tokens"};
     details =
-        "create: a token with a name, for a person or a program that comes over TCP. Its text is "
-        "shown this once; the\n"
-        "daemon keeps only a digest. Jobs, history and log say the name. --read-only: may look, "
-        "not change.\n"
-        "revoke: nobody gets in with it from now on; what was begun goes on. Of a token that was "
-        "found somewhere its\n"
-        "text does as well; the secret in it is not sent.\n"
-        "--join: tokens by which new machines announce themselves (clusterctl cluster join); they "
-        "are good for nothing else.\n"
-        "Examples: clusterctl cluster token create --name ci --expires 30d\n"
-        "          clusterctl cluster token create --join --uses 20 --expires 2h\n"
-        "          clusterctl cluster token create --name dashboard --read-only -q > token\n"
-        "          clusterctl cluster token revoke ci";
+        "An API token lets a person or program use the API over TCP. Its name appears in jobs,\n"
+        "history and logs. A join token (--join) only lets new machines run\n"
+        "clusterctl cluster join.\n\n"
+        "A token is shown only once, when it is created; the daemon stores just a digest.\n\n"
+        "A revoked token stops working at once, but work already started continues. You can\n"
+        "revoke a leaked token by passing the token itself; its secret part is not sent.\n\n"
+        "Examples:\n"
+        "  clusterctl cluster token create --name ci --expires 30d\n"
+        "  clusterctl cluster token create --join --uses 20 --expires 2h\n"
+        "  clusterctl cluster token create --name dashboard --read-only -q > token\n"
+        "  clusterctl cluster token revoke ci";
   }
 
   void options(Options& o) override {
     o.argument("ACTION", action_, "create, ls or revoke").choices = {"create", "ls", "revoke"};
-    o.arguments("NAMES", names_, "revoke: names, ids or texts of the tokens");
-    o.value("--name", "NAME", name_, "create: who or what will use it");
+    o.arguments("NAMES", names_, "for revoke: token names, ids, or the tokens themselves");
+    o.value("--name", "NAME", name_,
+            "for create: name of the person or program that will use the token");
     o.value("--expires", "TIME", expires_,
-            "create: how long it is good for, or until when: 12h, 30d, 2027-01-31T00:00:00Z; "
-            "default: until it is revoked; --join: how long, default 24h");
-    o.flag("--read-only", read_only_, "create: only for looking");
-    o.flag("--join", join_, "tokens by which machines join, instead of tokens for the API");
-    o.number("--uses", "N", uses_, "create --join: how many machines may join by it; default 1");
+            "for create: lifetime or expiry time, e.g. 12h, 30d, 2027-01-31T00:00:00Z; default: "
+            "never (with --join: a lifetime, default 24h)");
+    o.flag("--read-only", read_only_, "for create: the token can read but not change anything");
+    o.flag("--join", join_, "manage join tokens instead of API tokens");
+    o.number("--uses", "N", uses_,
+             "for create --join: how many machines may use the token; default: 1");
   }
 
   Result<int> run(Session& session) override {
     if (join_) return run_join(session);
-    if (uses_) return usage("--uses belongs to create --join");
+    if (uses_) return usage("--uses requires create --join");
     if (action_ == "create") return create(session);
     if (!name_.empty() || !expires_.empty() || read_only_) {
-      return usage(fmt::format("--name, --expires and --read-only do not belong to {}", action_));
+      return usage(
+          fmt::format("--name, --expires and --read-only cannot be used with {}", action_));
     }
     return action_ == "ls" ? list(session) : revoke(session);
   }
@@ -60,7 +61,7 @@ class ClusterToken final : public Command {
     const bool create = action_ == "create";
     if (!name_.empty() || read_only_ || (!create && (!expires_.empty() || uses_)))
       return usage(
-          "--name and --read-only do not belong to --join, --expires and --uses to create");
+          "--name and --read-only cannot be used with --join; --expires and --uses require create");
     if (names_.empty() == (action_ == "revoke"))
       return usage(names_.empty() ? "give the ids of the tokens to revoke"
                                   : fmt::format("{} --join takes no names", action_));
@@ -73,7 +74,7 @@ class ClusterToken final : public Command {
   }
 
   Result<int> create(Session& session) {
-    if (!names_.empty()) return usage("a new token gets its name with --name");
+    if (!names_.empty()) return usage("use --name to name a new token");
     if (name_.empty()) return usage("name the token: --name NAME");
     Json body{{"name", name_}};
     if (!expires_.empty()) body["expires"] = expires_;
@@ -100,7 +101,7 @@ class ClusterToken final : public Command {
   }
 
   Result<int> list(Session& session) {
-    if (!names_.empty()) return usage("ls lists all tokens");
+    if (!names_.empty()) return usage("ls takes no names; it lists all tokens");
     auto answer = session.get("/v1/tokens");
     if (!answer) return fail(answer.error());
     if (session.structured()) {

@@ -7,24 +7,27 @@ namespace {
 
 class ClusterUpdate final : public Command {
  public:
-  ClusterUpdate() : Command("update", "Change the settings of the cluster") {
+  ClusterUpdate() : Command("update", "Change the cluster's settings") {
     details =
-        "drift policy: what follows when a node differs from what was applied to it. never: it is "
-        "only marked;\n"
-        "ask: clusterctl status names it as well; auto: an update or verify job is begun, within "
-        "--max-unavailable.\n"
-        "The name can be changed only while no node is commissioned.\n"
-        "Example: clusterctl cluster update --drift-policy auto --max-unavailable 10%";
+        "The name can be changed only while no node is commissioned.\n\n"
+        "The drift policy decides what happens when a node differs from what was applied to it:\n"
+        "  never  only mark the node\n"
+        "  ask    also report it in clusterctl status\n"
+        "  auto   start an update or verify job, within --max-unavailable\n\n"
+        "Example:\n"
+        "  clusterctl cluster update --drift-policy auto --max-unavailable 10%";
   }
   void options(Options& o) override {
     o.value("--name", "NAME", name_, "name of the cluster");
-    o.value("--accept-policy", "WORD", accept_, "always: new nodes are accepted; manual: they wait")
+    o.value("--accept-policy", "WORD", accept_,
+            "accept new nodes at once (always) or by node accept (manual)")
         .choices = {"always", "manual"};
-    o.value("--max-unavailable", "N|N%", budget_, "workers that may be down at once");
-    o.value("--drift-policy", "WORD", drift_, "never, ask or auto").choices = {"never", "ask",
-                                                                               "auto"};
-    o.flag("--plan", plan_, "only show what the settings would be");
-    o.value("--if-match", "VERSION", version_, "only if the cluster is at this version");
+    o.value("--max-unavailable", "N|N%", budget_, "how many workers may be down at once");
+    o.value("--drift-policy", "WORD", drift_, "when to correct drift: never, ask or auto")
+        .choices = {"never", "ask", "auto"};
+    o.flag("--plan", plan_, "show the resulting settings without saving them");
+    o.value("--if-match", "VERSION", version_,
+            "refuse the change unless the cluster is at this version");
   }
   Result<int> run(Session& session) override {
     Json body = Json::object();
@@ -36,7 +39,7 @@ class ClusterUpdate final : public Command {
     put("max_unavailable", budget_);
     put("drift_policy", drift_);
     if (body.empty()) {
-      return fail(Code::kInvalid, "usage", "give a setting: nothing was changed",
+      return fail(Code::kInvalid, "usage", "no setting given: nothing was changed",
                   "clusterctl cluster update --help");
     }
     std::map<std::string, std::string> headers;
@@ -52,7 +55,7 @@ class ClusterUpdate final : public Command {
     table.add({text(*cluster, "name"), text(*cluster, "accept_policy"),
                text(*cluster, "max_unavailable"), text(*cluster, "drift_policy")});
     if (!session.names_only()) session.terminal.out(session.rendered(table));
-    if (plan_) session.next("nothing was done; the same without --plan does it");
+    if (plan_) session.next("nothing was done; run it again without --plan to proceed");
     return kExitOk;
   }
 

@@ -15,7 +15,7 @@ namespace {
 // A variable of a script that is not set must not mean everything, nor another daemon.
 tl::unexpected<Error> no_value(const std::string& option) {
   return fail(Code::kInvalid, "usage", fmt::format("the value of {} is empty", option),
-              "give one, or leave the option out");
+              "give a value, or omit the option");
 }
 
 }  // namespace

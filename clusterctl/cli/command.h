@@ -80,12 +80,12 @@ struct Noun {
 };
 
 inline constexpr const char* kProgramSummary =
-    "Commissions bare-metal machines with Ansible: nodes, jobs, and what they run.";
+    "Commission and manage clusters of bare-metal machines with Ansible.";
 inline constexpr const char* kProgramDetails =
-    "The daemon is started with: clusterctl serve\n"
-    "Exit codes: 0 done, 1 job failed, 2 and 3 only of plan, 64 usage, 65 refused, 69 daemon not "
-    "reached, 70 internal error,\n"
-    "74 the output could not be written, 77 not authorised, 130 detached (the job goes on).";
+    "Start the daemon with clusterctl serve.\n\n"
+    "Exit codes: 0 success, 1 job failed, 2 and 3 see plan, 64 usage error, 65 request\n"
+    "refused, 69 daemon unreachable, 70 internal error, 74 output could not be written,\n"
+    "77 not authorised, 130 detached (the job keeps running).";
 
 struct Tree {
   std::vector<Noun> nouns;

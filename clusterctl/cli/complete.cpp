@@ -107,7 +107,7 @@ class Line {
     } else if (!noun_ && !command_) {
       for (const Noun& n : with_.tree.nouns) out.push_back({n.name, n.summary});
       for (const CommandPtr& c : with_.tree.commands) out.push_back({c->name, c->summary});
-      out.push_back({"serve", "The daemon"});
+      out.push_back({"serve", "Run the daemon"});
     }
     return out;
   }
@@ -269,7 +269,7 @@ int complete(const std::vector<std::string>& words, const CompleteWith& with, Te
         if (name.starts_with("--") && !line.used(name)) answers.add({name, spec->help});
       }
     }
-    answers.add({"--help", "what there is, and what it does"});
+    answers.add({"--help", "show help"});
   } else {
     for (const Candidate& c : line.commands()) answers.add(c);
     if (const OptionSpec* spec = line.argument()) value(with, line, *spec, "", word, answers);

@@ -76,14 +76,15 @@ complete -c clusterctl -f -a '(__clusterctl_complete)'
 
 class Completion final : public Command {
  public:
-  Completion() : Command("completion", "Completion of commands, options and names for a shell") {
+  Completion() : Command("completion", "Print the completion script for a shell") {
     details =
-        "Names of nodes, jobs, groups and the like are asked from the daemon when Tab is pressed; "
-        "a daemon that does\n"
-        "not answer within a second gives none.\n"
-        "bash: source <(clusterctl completion bash)      fish: clusterctl completion fish | "
-        "source\n"
-        "zsh:  source <(clusterctl completion zsh)";
+        "Completes commands, options, and names of nodes, jobs, groups and more. Names come\n"
+        "from the daemon when you press Tab; none are offered if it does not respond within a\n"
+        "second.\n\n"
+        "Setup:\n"
+        "  bash: source <(clusterctl completion bash)\n"
+        "  zsh:  source <(clusterctl completion zsh)\n"
+        "  fish: clusterctl completion fish | source";
     needs_server = false;
   }
   void options(Options& o) override {

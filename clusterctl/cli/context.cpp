@@ -28,13 +28,12 @@ Json to_json(const std::string& name, const Connection& c, bool current) {
 
 class ContextLs final : public ContextCommand {
  public:
-  ContextLs() : ContextCommand("ls", "List the contexts; * is the one in use without --context") {
+  ContextLs() : ContextCommand("ls", "List the contexts; * marks the current one") {
     aliases = {"list"};
     details =
-        "A server is taken from, in this order: --server or --context, CLUSTERCTL_SERVER, "
-        "CLUSTERCTL_CONTEXT,\n"
-        "the current context, the socket of this machine. The context's token goes to the "
-        "context's servers only.";
+        "The server comes from the first of these that is set: --server or --context,\n"
+        "CLUSTERCTL_SERVER, CLUSTERCTL_CONTEXT, the current context, the local socket. A\n"
+        "context's token is sent only to that context's servers.";
   }
   Result<int> run(Session& session) override {
     auto file = read_contexts(session.contexts_path);
@@ -59,7 +58,7 @@ class ContextLs final : public ContextCommand {
 
 class ContextUse final : public ContextCommand {
  public:
-  ContextUse() : ContextCommand("use", "Make a context the current one") {}
+  ContextUse() : ContextCommand("use", "Switch to a context") {}
   void options(Options& o) override { o.argument("NAME", name_, "name of a context"); }
   Result<int> run(Session& session) override {
     auto file = read_contexts(session.contexts_path);
@@ -83,20 +82,19 @@ class ContextUse final : public ContextCommand {
 
 class ContextSet final : public ContextCommand {
  public:
-  ContextSet() : ContextCommand("set", "Make a context, or change what is given of one") {
+  ContextSet() : ContextCommand("set", "Create or update a context") {
     details =
-        "What it consists of are the options for every command: --server (several, tried in this "
-        "order),\n"
-        "--token-file, --ca-fingerprint, --ca-file. Paths become absolute; the daemon is not "
-        "asked.\n"
-        "Example: clusterctl context set prod --server https://c1:9007 --server https://c2:9007 "
-        "--token-file prod.token --use";
+        "A context saves the global options --server, --token-file, --ca-fingerprint and\n"
+        "--ca-file. Options that you omit keep their values. Several servers are tried in\n"
+        "order. Paths are saved as absolute paths. The daemon is not contacted.\n\n"
+        "Example:\n"
+        "  clusterctl context set prod --server https://c1:9007 --token-file prod.token --use";
   }
   void options(Options& o) override {
     o.argument("NAME", name_, "name of a context");
-    o.list("--unset", "KEY", unset_, "take out token_file, ca_file or ca_fingerprint").choices = {
+    o.list("--unset", "KEY", unset_, "remove token_file, ca_file or ca_fingerprint").choices = {
         "token_file", "ca_file", "ca_fingerprint"};
-    o.flag("--use", use_, "make it the current one");
+    o.flag("--use", use_, "also switch to this context");
   }
   Result<int> run(Session& session) override {
     auto file = read_contexts(session.contexts_path);
@@ -117,7 +115,7 @@ class ContextSet final : public ContextCommand {
     }
     if (auto ok = check_context(name_, c); !ok) return fail(ok.error());
     if (c == before && !use_ && unset_.empty())
-      return fail(Code::kInvalid, "usage", "give what to change: nothing was changed",
+      return fail(Code::kInvalid, "usage", "no new setting given: nothing was changed",
                   "clusterctl context set --help");
     if (use_) file->current = name_;
     if (auto written = write_contexts(session.contexts_path, *file); !written)
@@ -145,7 +143,7 @@ class ContextSet final : public ContextCommand {
 
 class ContextRm final : public ContextCommand {
  public:
-  ContextRm() : ContextCommand("rm", "Forget contexts") {}
+  ContextRm() : ContextCommand("rm", "Remove contexts") {}
   void options(Options& o) override { o.arguments("NAMES", names_, "names of contexts", true); }
   Result<int> run(Session& session) override {
     auto file = read_contexts(session.contexts_path);
@@ -157,7 +155,7 @@ class ContextRm final : public ContextCommand {
       file->contexts.erase(name);
       if (file->current != name) continue;
       file->current.clear();
-      session.note("it was the current one: the socket of this machine is used now");
+      session.note("that was the current context; the local socket is used from now on");
     }
     if (auto written = write_contexts(session.contexts_path, *file); !written)
       return fail(written.error());
@@ -175,7 +173,7 @@ class ContextRm final : public ContextCommand {
 }  // namespace
 
 Noun context_noun() {
-  Noun noun{"context", "Daemons by name, for --context", {"contexts"}, {}, nullptr};
+  Noun noun{"context", "Manage saved connections to daemons", {"contexts"}, {}, nullptr};
   noun.commands.push_back(std::make_unique<ContextLs>());
   noun.commands.push_back(std::make_unique<ContextUse>());
   noun.commands.push_back(std::make_unique<ContextSet>());

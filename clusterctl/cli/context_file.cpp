@@ -49,7 +49,7 @@ Result<Connection> parse_context(const fs::path& path, const std::string& name, 
     if (key == "servers") {
       if (!member.is_array()) return broken(path, where + "servers must be a list");
       for (const Json& server : member) {
-        if (!server.is_string()) return broken(path, where + "servers must be a list of texts");
+        if (!server.is_string()) return broken(path, where + "servers must be a list of strings");
         out.servers.push_back(server.get<std::string>());
       }
       continue;
@@ -60,7 +60,7 @@ Result<Connection> parse_context(const fs::path& path, const std::string& name, 
       return broken(path,
                     where + unknown(key, {"servers", "token_file", "ca_file", "ca_fingerprint"}));
     }
-    if (!member.is_string()) return broken(path, fmt::format("{}{} must be a text", where, key));
+    if (!member.is_string()) return broken(path, fmt::format("{}{} must be a string", where, key));
     out.*(known->target) = member.get<std::string>();
   }
   if (auto ok = check_context(name, out); !ok) return broken(path, where + ok.error().message);
@@ -73,7 +73,8 @@ Status check_mode(const fs::path& path) {
   if (stat(path.c_str(), &info) != 0) return fail(errno_error("cannot read", path));
   if ((info.st_mode & 077) == 0 && (info.st_uid == geteuid() || info.st_uid == 0)) return {};
   return fail(Code::kInvalid, "bad_contexts",
-              fmt::format("{} is not yours alone: it says to whom tokens are sent", path.string()),
+              fmt::format("{} must be private to you, because it decides where tokens are sent",
+                          path.string()),
               fmt::format("chown it to you and chmod 600 {}", path.string()));
 }
 
@@ -97,9 +98,10 @@ Status check_context(const std::string& name, const Connection& connection) {
   };
   if (name.empty() || name.size() > 64 || name[0] == '-' ||
       !std::all_of(name.begin(), name.end(), plain)) {
-    return usage(fmt::format(
-        "\"{}\" is no name of a context: 1 to 64 letters, digits, dots, dashes, underscores",
-        one_line(truncate_utf8(name, 80))));
+    return usage(
+        fmt::format("\"{}\" is not a valid context name: use 1 to 64 letters, digits, dots, dashes "
+                    "or underscores",
+                    one_line(truncate_utf8(name, 80))));
   }
   if (connection.servers.empty()) return usage("a context needs a server: --server ADDRESS");
   for (const std::string& server : connection.servers) {
@@ -142,7 +144,7 @@ Result<ContextFile> read_contexts(const fs::path& path) {
     }
   }
   if (!out.current.empty() && out.contexts.count(out.current) == 0)
-    return broken(path, fmt::format("current is \"{}\", which is no context of this file",
+    return broken(path, fmt::format("current is \"{}\", but this file has no such context",
                                     one_line(out.current)));
   return out;
 }

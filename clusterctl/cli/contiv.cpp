@@ -15,16 +15,17 @@ struct Spelling {
 };
 
 constexpr Spelling kDiscover{
-    "discover", "Find machines by their addresses (not built)", "discovery is not built",
+    "discover", "Not supported (contiv command); use node add", "discovery is not supported",
     "clusterctl node add NAME --addr ADDRESS puts a machine into the inventory"};
 constexpr Spelling kConfigGet{
-    "get", "Where the settings are", "the daemon's settings are not shown here",
-    "they stand in its file, /etc/clusterctl/clusterctl.yml; clusterctl cluster info shows those "
-    "of the cluster"};
+    "get", "Not supported; explains where to find the settings",
+    "this command cannot show the daemon's settings",
+    "read /etc/clusterctl/clusterctl.yml; clusterctl cluster info shows the cluster's settings"};
 constexpr Spelling kConfigSet{
-    "set", "How the settings are changed", "the daemon's settings are not changed here",
-    "change its file, clusterctl serve --check-config, restart it; clusterctl cluster update "
-    "changes those of the cluster, clusterctl global set variables"};
+    "set", "Not supported; explains how to change the settings",
+    "this command cannot change the daemon's settings",
+    "edit the configuration file, run clusterctl serve --check-config and restart the daemon; use "
+    "clusterctl cluster update for cluster settings and clusterctl global set for variables"};
 
 class Refused final : public Command {
  public:
@@ -34,8 +35,8 @@ class Refused final : public Command {
     needs_server = false;
   }
   void options(Options& o) override {
-    o.arguments("ARGUMENTS", given_, "as contiv's command takes them");
-    o.list("-e,--extra-vars", "JSON", vars_, "as contiv's command takes them");
+    o.arguments("ARGUMENTS", given_, "ignored; accepted for compatibility with contiv");
+    o.list("-e,--extra-vars", "JSON", vars_, "ignored; accepted for compatibility with contiv");
   }
   Result<int> run(Session&) override {
     return fail(Code::kInvalid, "usage", spelling_.message, spelling_.instead);
@@ -53,7 +54,8 @@ CommandPtr make_discover() {
 }
 
 Noun config_noun() {
-  Noun noun{"config", "Where settings are shown and changed instead", {}, {}, nullptr};
+  Noun noun{
+      "config", "Not supported (contiv command); explains what to use instead", {}, {}, nullptr};
   noun.commands.push_back(std::make_unique<Refused>(kConfigGet));
   noun.commands.push_back(std::make_unique<Refused>(kConfigSet));
   return noun;

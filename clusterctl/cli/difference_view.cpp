@@ -53,7 +53,7 @@ std::string difference_text(const Json& plan) {
   if (!nodes.empty()) out += "nodes:\n";
   for (size_t i = 0; i < shown; ++i) out += node_text(nodes[i]);
   if (shown < nodes.size())
-    out += fmt::format("  … and {} more (-o json has all)\n", nodes.size() - shown);
+    out += fmt::format("  … and {} more (-o json shows all)\n", nodes.size() - shown);
   const Json& globals = field(plan, "globals");
   if (!globals.empty()) out += "globals:\n";
   for (const Json& change : globals) out += "  ~ " + field_text(change, false) + "\n";
@@ -61,7 +61,7 @@ std::string difference_text(const Json& plan) {
   if (!missing.empty()) {
     const size_t some = std::min<size_t>(missing.size(), 10);
     out += fmt::format(
-        "not in it, left alone (--prune removes): {}{}\n",
+        "not in the inventory, left alone (--prune removes): {}{}\n",
         join({missing.begin(), missing.begin() + static_cast<long>(some)}, ", "),
         some < missing.size() ? fmt::format(" and {} more", missing.size() - some) : "");
   }
@@ -71,7 +71,7 @@ std::string difference_text(const Json& plan) {
     if (field(step, "removes") == true) out += "  then these nodes are removed from the fleet\n";
   }
   if (field(plan, "steps").size() > 1)
-    out += "each step begins when the one before it has succeeded; after a failed one none does\n";
+    out += "each step starts only after the previous one has succeeded\n";
   for (const Json& w : field(plan, "warnings")) {
     const std::string node = text(w, "node"), hint = text(w, "hint");
     out += fmt::format("warning: {}{}{}\n", node.empty() ? "" : node + ": ", text(w, "message"),

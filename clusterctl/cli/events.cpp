@@ -19,21 +19,19 @@ std::string event_line(const Json& e) {
 
 class Events final : public Command {
  public:
-  Events() : Command("events", "What happened in the fleet") {
+  Events() : Command("events", "Show the fleet's events") {
     details =
-        "One line an event: time, type, node, job, message. With -f and -o json: one JSON object a "
-        "line.\n"
+        "Prints one line per event: time, type, node, job and message. With -f and -o json,\n"
+        "prints one JSON object per line.\n\n"
         "Types: node.added, node.updated, node.removed, node.lifecycle, node.condition,\n"
-        "node.maintenance_overdue, node.presence, node.returned, node.identity, node.renamed, "
-        "node.joined,\n"
-        "monitor.isolated, monitor.connected, job.queued, job.started, job.stage, job.paused, "
-        "job.resumed,\n"
-        "job.ended, globals.updated, cluster.updated, token.created, token.revoked, "
-        "daemon.started.";
+        "node.maintenance_overdue, node.presence, node.returned, node.identity, node.renamed,\n"
+        "node.joined, monitor.isolated, monitor.connected, job.queued, job.started, job.stage,\n"
+        "job.paused, job.resumed, job.ended, globals.updated, cluster.updated, token.created,\n"
+        "token.revoked, daemon.started.";
   }
   void options(Options& o) override {
-    o.flag("-f,--follow", follow_, "go on with what happens from now on");
-    o.number("--since", "SEQ", since_, "only events after this number");
+    o.flag("-f,--follow", follow_, "print new events as they happen");
+    o.number("--since", "SEQ", since_, "show only events after this sequence number");
   }
   Result<int> run(Session& session) override {
     if (follow_) return follow(session);

@@ -36,7 +36,7 @@ Result<std::pair<Filter, std::string>> parse_one(const std::vector<Filter>& know
     if (lower(word) == lower(value)) return std::pair{*it, word};
   }
   const std::string near = nearest(value, it->words);
-  return refused(given, fmt::format("{} is one of {}", it->key, join(it->words, ", ")),
+  return refused(given, fmt::format("{} must be one of {}", it->key, join(it->words, ", ")),
                  near.empty() ? "" : fmt::format("did you mean {}?", near));
 }
 
@@ -52,7 +52,8 @@ Result<Filters> Filters::parse(const std::vector<Filter>& known,
     const Filter& f = one->first;
     const std::string what(f.query.empty() ? f.key : f.query);
     if (contains(seen, what))
-      return refused(text, fmt::format("{} is given twice, and all filters must hold", f.key));
+      return refused(text,
+                     fmt::format("{} is given twice; each filter can be used only once", f.key));
     seen.push_back(what);
     if (f.query.empty()) {
       out.here_.push_back(std::move(*one));

@@ -20,12 +20,12 @@ std::string table_of(const Json& vars) {
 
 class GlobalGet final : public Command {
  public:
-  GlobalGet() : Command("get", "Show the variables that all nodes get") {
+  GlobalGet() : Command("get", "Show the global variables") {
     details =
-        "Values are JSON. Secrets are shown as {\"secret\": \"NAME\"}.\n"
-        "Which value wins, from low to high: role default, global, host group, node, job (-e).";
+        "Values are shown as JSON, and secrets as {\"secret\": \"NAME\"}.\n"
+        "Precedence, from lowest to highest: role default, global, host group, node, job (-e).";
   }
-  void options(Options& o) override { o.arguments("NAMES", names_, "only these variables"); }
+  void options(Options& o) override { o.arguments("NAMES", names_, "show only these variables"); }
   Result<int> run(Session& session) override {
     auto answer = session.get("/v1/globals");
     if (!answer) return fail(answer.error());
@@ -57,20 +57,22 @@ class GlobalGet final : public Command {
 
 class GlobalSet final : public Command {
  public:
-  GlobalSet() : Command("set", "Change the variables that all nodes get") {
+  GlobalSet() : Command("set", "Set or remove global variables") {
     details =
-        "Jobs that run keep the values they started with.\n"
-        "Examples: clusterctl global set service_vip=10.0.0.100 old_name-\n"
-        "          clusterctl global set -e @globals.yml --replace";
+        "Running jobs keep the values they started with.\n\n"
+        "Examples:\n"
+        "  clusterctl global set service_vip=10.0.0.100 old_name-\n"
+        "  clusterctl global set -e @globals.yml --replace";
   }
   void options(Options& o) override {
-    o.arguments("VARIABLES", assignments_, "k=v sets (v is JSON or text), k- removes");
+    o.arguments("VARIABLES", assignments_,
+                "k=v sets a variable (v is JSON or text), k- removes it");
     o.list("-e,--extra-vars", "JSON", extra_vars_,
            "a JSON object, or @FILE (JSON, or YAML when it ends in .yml)");
     o.flag("--merge", merge_, "change only the variables given (default)");
-    o.flag("--replace", replace_, "the variables given are all there are");
+    o.flag("--replace", replace_, "also remove all variables that are not given");
     o.flag("--clear", clear_, "remove all variables");
-    o.flag("--plan", plan_, "only show what would change");
+    o.flag("--plan", plan_, "show what would change without changing it");
   }
   Result<int> run(Session& session) override {
     if (merge_ + replace_ + clear_ > 1)
@@ -78,7 +80,7 @@ class GlobalSet final : public Command {
     const bool given = !assignments_.empty() || !extra_vars_.empty();
     if (clear_ && given) return usage("--clear takes no variables");
     if (!clear_ && !given)
-      return usage("give variables: nothing was changed",
+      return usage("no variables given: nothing was changed",
                    "k=v, -e JSON, -e @FILE; --clear removes all");
     auto vars = parse_extra_vars(extra_vars_);
     if (!vars) return fail(vars.error());
@@ -86,7 +88,7 @@ class GlobalSet final : public Command {
     if (!more) return fail(more.error());
     for (const auto& [key, value] : more->items()) (*vars)[key] = value;
     if (vars->empty() && !clear_)
-      return usage("give variables: nothing was changed",
+      return usage("no variables given: nothing was changed",
                    "k=v, -e JSON, -e @FILE; --clear removes all");
     if (plan_) return show_plan(session, std::move(*vars));
     // The daemon merges by name: a variable that is given is the whole new value.
@@ -103,8 +105,8 @@ class GlobalSet final : public Command {
       const auto drifted = static_cast<size_t>(number(field(*answer, "drifted")));
       session.next(drifted == 0
                        ? "clusterctl global get shows all; nodes get them with their next job"
-                       : fmt::format("{} in service {} now from what was applied: clusterctl node "
-                                     "update --plan shows what an update does",
+                       : fmt::format("{} in service now {} from what was applied: clusterctl node "
+                                     "update --plan previews the update",
                                      count(drifted, "node"), drifted == 1 ? "differs" : "differ"));
     }
     return kExitOk;
@@ -132,7 +134,7 @@ class GlobalSet final : public Command {
 }  // namespace
 
 Noun global_noun() {
-  Noun noun{"global", "Ansible variables for all nodes", {"globals"}, {}, nullptr};
+  Noun noun{"global", "Manage the Ansible variables shared by all nodes", {"globals"}, {}, nullptr};
   noun.commands.push_back(std::make_unique<GlobalGet>());
   noun.commands.push_back(std::make_unique<GlobalSet>());
   return noun;

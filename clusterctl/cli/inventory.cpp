@@ -14,29 +14,31 @@ namespace {
 
 class Import final : public Command {
  public:
-  Import() : Command("import", "Take over an Ansible inventory as nodes and globals") {
+  Import() : Command("import", "Import nodes and global variables from an Ansible inventory") {
     details =
-        "FILE is an inventory, or a folder of them; group_vars/ and host_vars/ beside it are read "
-        "too.\n"
-        "  hosts in a host group        nodes of that group\n"
-        "  ansible_host, ansible_port,\n"
-        "  ansible_user                 address and SSH settings of the node\n"
-        "  clusterctl_ssh_host_key      its pinned host key; clusterctl_ssh_jump: its jump host\n"
-        "  clusterctl_capabilities, clusterctl_availability, clusterctl_labels, "
-        "clusterctl_versions\n"
-        "                               these fields of the node\n"
-        "  other host and group vars    variables of the node\n"
-        "  vars of the group all        globals\n"
-        "Nodes that exist are changed where the file says something else; nothing is ever removed. "
-        "All problems\n"
-        "are reported before anything is sent.";
+        "FILE is an inventory or a directory of inventories; group_vars/ and host_vars/ beside\n"
+        "it are read too. Existing nodes are updated where the inventory differs, and nothing\n"
+        "is removed. All problems are reported before anything is changed.\n\n"
+        "Mapping:\n"
+        "  hosts in a host group           nodes of that group\n"
+        "  ansible_host                    the node's address\n"
+        "  ansible_port, ansible_user      its SSH settings\n"
+        "  clusterctl_ssh_host_key         its pinned host key\n"
+        "  clusterctl_ssh_jump             its jump host\n"
+        "  clusterctl_capabilities         its capabilities\n"
+        "  clusterctl_availability         its availability\n"
+        "  clusterctl_labels               its labels\n"
+        "  clusterctl_versions             its service versions\n"
+        "  other host and group variables  its variables\n"
+        "  variables of the group all      global variables";
   }
   void options(Options& o) override {
-    o.argument("FILE", path_, "file, folder, or - for standard input");
+    o.argument("FILE", path_, "file, directory, or - for standard input");
     o.list("-g,--host-group", "NAME", host_groups_,
-           "groups that are host groups; default: those of the daemon's catalog", true);
-    o.flag("--dry-run,--plan", dry_run_, "only report what would be done");
-    o.flag("-y,--yes", yes_, "do not ask when nodes in service get another address");
+           "inventory groups to treat as host groups; default: those in the daemon's catalog",
+           true);
+    o.flag("--dry-run,--plan", dry_run_, "show what would be imported without importing it");
+    o.flag("-y,--yes", yes_, "do not ask before changing the address of a node in service");
   }
 
   Result<int> run(Session& session) override {
@@ -70,8 +72,9 @@ class Import final : public Command {
     for (const Change& c : changes) {
       if (c.served_at.empty()) continue;
       moves = true;
-      session.note(clean(fmt::format("warning: {} is in service at {} and will be looked for at {}",
-                                     c.name, c.served_at, text(c.body, "addr"))));
+      session.note(
+          clean(fmt::format("warning: {} is in service at {} and its address will change to {}",
+                            c.name, c.served_at, text(c.body, "addr"))));
     }
     if (!moves || dry_run_ || yes_) return true;
     if (session.terminal.can_ask()) return session.terminal.confirm("Import these addresses?");
@@ -123,7 +126,7 @@ class Import final : public Command {
     session.line(fmt::format("{}{} created, {} updated, {} unchanged", dry_run_ ? "would be: " : "",
                              counts[0], counts[1], counts[2]));
     session.next(dry_run_
-                     ? "the same without --dry-run does it"
+                     ? "run it again without --dry-run to import"
                      : "clusterctl node check, then clusterctl node commission --host-group=GROUP");
   }
 
@@ -134,10 +137,10 @@ class Import final : public Command {
 
 class Export final : public Command {
  public:
-  Export() : Command("export", "Write nodes and globals as an Ansible inventory") {
+  Export() : Command("export", "Print nodes and global variables as an Ansible inventory") {
     details =
-        "YAML, or JSON with -o json. Secrets stay on the daemon: they are written as {\"secret\": "
-        "\"NAME\"}.";
+        "Prints YAML, or JSON with -o json. Secrets stay on the daemon and are printed as\n"
+        "{\"secret\": \"NAME\"}.";
   }
   Result<int> run(Session& session) override {
     auto nodes = session.get_all("/v1/nodes", {}, "nodes");
@@ -156,12 +159,12 @@ class Dynamic final : public Command {
  public:
   Dynamic() : Command("inventory", "Nodes as an Ansible inventory") {
     details =
-        "--list and --host are what Ansible calls an executable inventory with; the output is "
+        "With --list or --host, this command acts as an Ansible dynamic inventory and prints\n"
         "JSON.";
   }
   void options(Options& o) override {
-    o.flag("--list", list_, "the whole inventory of commissioned nodes");
-    o.value("--host", "NAME", host_, "variables of one host");
+    o.flag("--list", list_, "print the inventory of all commissioned nodes");
+    o.value("--host", "NAME", host_, "print the variables of one host");
   }
   Result<int> run(Session& session) override {
     if (list_ == !host_.empty()) {
@@ -192,7 +195,8 @@ class Dynamic final : public Command {
 }  // namespace
 
 Noun inventory_noun() {
-  Noun noun{"inventory", "Ansible inventories in and out", {}, {}, std::make_unique<Dynamic>()};
+  Noun noun{
+      "inventory", "Import and export Ansible inventories", {}, {}, std::make_unique<Dynamic>()};
   noun.commands.push_back(std::make_unique<Import>());
   noun.commands.push_back(std::make_unique<Export>());
   return noun;

@@ -48,27 +48,27 @@ const std::vector<Filter>& job_filters() {
 
 class JobLs final : public Command {
  public:
-  JobLs() : Command("ls", "List jobs, the newest first") {
+  JobLs() : Command("ls", "List jobs, newest first") {
     aliases = {"list"};
     details =
-        "Columns: ID (prefixes of at least 4 characters, \"last\" and \"active\" are understood), "
-        "KIND,\n"
-        "STATE (queued, running, paused, succeeded, failed, cancelled, interrupted), NODES, "
-        "STARTED, TOOK,\n"
-        "and ERROR with the one line that says why, or for what it waits.\n"
-        "Filters: state, kind, node, by (who asked, as job inspect says it); all that are given "
-        "must hold.\n"
-        "Example: clusterctl job ls --filter state=failed --filter node=n4";
+        "You can filter by state, kind, node and by (the initiator, as job inspect shows it). A\n"
+        "job must match all filters. Other commands accept a job's id, a prefix of at least 4\n"
+        "characters, \"last\" or \"active\".\n\n"
+        "Columns:\n"
+        "  STATE  queued, running, paused, succeeded, failed, cancelled or interrupted\n"
+        "  TOOK   how long the job ran\n"
+        "  ERROR  why the job failed, or what it is waiting for\n\n"
+        "Example:\n"
+        "  clusterctl job ls --filter state=failed --filter node=n4";
   }
   void options(Options& o) override {
-    o.list("--filter", "KEY=VALUE", filters_,
-           "only jobs for which this holds; several are combined")
+    o.list("--filter", "KEY=VALUE", filters_, "show only matching jobs; can be repeated")
         .suggestions = filter_words(job_filters());
-    o.value("--state", "STATE", state_, "the same as --filter state=STATE").choices = kJobStates;
-    o.value("--kind", "KIND", kind_, "the same as --filter kind=KIND").choices = job_kind_names();
-    o.value("--node", "NODE", node_, "the same as --filter node=NODE");
-    o.number("--limit", "N", limit_, "at most so many; default 100");
-    o.flag("-w,--watch", watch_, "show the list again when it has changed, until Ctrl-C");
+    o.value("--state", "STATE", state_, "same as --filter state=STATE").choices = kJobStates;
+    o.value("--kind", "KIND", kind_, "same as --filter kind=KIND").choices = job_kind_names();
+    o.value("--node", "NODE", node_, "same as --filter node=NODE");
+    o.number("--limit", "N", limit_, "show at most this many jobs; default: 100");
+    o.flag("-w,--watch", watch_, "refresh the list when it changes, until Ctrl-C");
   }
   Result<int> run(Session& session) override {
     std::vector<std::string> given = filters_;
@@ -116,19 +116,16 @@ class JobLs final : public Command {
 
 class JobInspect final : public Command {
  public:
-  JobInspect() : Command("inspect", "What a job did, stage by stage and node by node") {
+  JobInspect() : Command("inspect", "Show a job's details by stage and by node") {
     aliases = {"get", "show"};
     details =
-        "\"last\" is the newest job, \"active\" the one that runs. Of a job that runs: what it "
-        "does "
-        "now, for how\n"
-        "long, and since when nothing was heard of it. BUSY is the sum of a node's tasks. A reason "
-        "that\n"
-        "several nodes share is told once. Rows beyond 40 of the timeline: -o wide.";
+        "\"last\" is the newest job and \"active\" is the running one. For a running job, the\n"
+        "output includes the current task, how long it has run, and how long Ansible has been\n"
+        "silent.\n\n"
+        "BUSY is the total time of a node's tasks. A cause of failure that several nodes share\n"
+        "is shown once. The timeline stops after 40 rows unless you pass -o wide.";
   }
-  void options(Options& o) override {
-    o.argument("JOB", id_, "id, prefix of an id, last or active");
-  }
+  void options(Options& o) override { o.argument("JOB", id_, "job id, id prefix, last or active"); }
   Result<int> run(Session& session) override {
     auto job = session.get(path_of(id_));
     if (!job) return fail(job.error());
@@ -164,14 +161,15 @@ class JobInspect final : public Command {
 
 class JobLogs final : public Command {
  public:
-  JobLogs() : Command("logs", "Ansible's output of a job") {
+  JobLogs() : Command("logs", "Print a job's Ansible output") {
     aliases = {"log"};
     details =
-        "With -f until the job ends; the exit code is then the job's. Ctrl-C only stops reading.";
+        "With -f, the exit code tells whether the job succeeded. Ctrl-C stops the output but\n"
+        "not the job.";
   }
   void options(Options& o) override {
-    o.argument("JOB", id_, "id, prefix of an id, last (default) or active", false);
-    o.flag("-f,--follow", follow_, "go on until the job ends");
+    o.argument("JOB", id_, "job id, id prefix, last (default) or active", false);
+    o.flag("-f,--follow", follow_, "keep printing until the job ends");
   }
   Result<int> run(Session& session) override {
     if (id_.empty()) id_ = "last";
@@ -255,11 +253,12 @@ class JobLogs final : public Command {
 
 class JobWait final : public Command {
  public:
-  JobWait() : Command("wait", "Watch a job until it ends; the exit code is the job's") {
-    details = "Ctrl-C only stops watching.";
+  JobWait() : Command("wait", "Show a job's progress until it ends") {
+    details =
+        "The exit code tells whether the job succeeded. Ctrl-C stops watching but not the job.";
   }
   void options(Options& o) override {
-    o.argument("JOB", id_, "id, prefix of an id, last (default) or active", false);
+    o.argument("JOB", id_, "job id, id prefix, last (default) or active", false);
   }
   Result<int> run(Session& session) override { return attach(session, id_.empty() ? "last" : id_); }
 
@@ -270,7 +269,7 @@ class JobWait final : public Command {
 }  // namespace
 
 Noun job_noun() {
-  Noun noun{"job", "The work: what runs, what ran, and how it ended", {"jobs"}, {}, nullptr};
+  Noun noun{"job", "List, inspect and control jobs", {"jobs"}, {}, nullptr};
   noun.commands.push_back(std::make_unique<JobLs>());
   noun.commands.push_back(std::make_unique<JobInspect>());
   noun.commands.push_back(std::make_unique<JobLogs>());

@@ -11,10 +11,12 @@
 namespace clusterctl::cli {
 
 std::string attached(const std::string& details) {
-  return "The command stays attached and shows progress; its exit code is the job's. Ctrl-C only "
-         "stops watching:\n"
-         "the job goes on, and clusterctl job wait watches it again.\n" +
-         details;
+  const std::string note =
+      "The command shows the job's progress, and its exit code tells whether the job\n"
+      "succeeded. Ctrl-C stops watching but not the job; clusterctl job wait watches again.";
+  if (details.empty()) return note;
+  const size_t examples = std::min(details.find("\n\nExample"), details.size());
+  return details.substr(0, examples) + "\n\n" + note + details.substr(examples);
 }
 
 Result<int> JobCommand::run(Session& session) {
@@ -22,7 +24,7 @@ Result<int> JobCommand::run(Session& session) {
   const bool ask = !plan_ && !yes_ && asks();
   if (ask && !session.terminal.can_ask()) {
     return usage("this needs a confirmation and there is no terminal to ask on",
-                 "give --yes, or look first with --plan");
+                 "pass --yes, or preview the job with --plan");
   }
   if (ask) use_names(session);
   auto body = request();
@@ -101,7 +103,7 @@ void JobCommand::names(Options& o, std::string argument, std::string help) {
 
 void JobCommand::selector(Options& o) {
   value(o, "selector", "-l,--selector", "SELECTOR",
-        "nodes with these labels instead of names: k=v,k2!=v2");
+        "select nodes by label instead of by name: k=v,k2!=v2");
 }
 
 void JobCommand::capabilities(Options& o, std::string help) {
@@ -114,53 +116,55 @@ void JobCommand::keep_on_failure(Options& o, std::string help) {
 
 void JobCommand::removal(Options& o) {
   value(o, "level", "--level", "LEVEL",
-        "what is removed: membership, state (default), packages, images")
+        "how much to remove: membership, state (default), packages or images")
       .choices = {"membership", "state", "packages", "images"};
   flag(o, "powered_off", "--i-have-powered-it-off",
-       "the machine is off and stays off: remove it through a survivor");
+       "confirm that the machine is off for good; a surviving member removes it from the cluster");
 }
 
 void JobCommand::max_unavailable(Options& o) {
   value(o, "max_unavailable", "--max-unavailable", "N|N%",
-        "workers that may be down at once, with those that are away already; default: the "
-        "cluster's, at first 1");
+        "how many workers may be down at once, counting those already down; default: the cluster's "
+        "setting (initially 1)");
 }
 
 void JobCommand::deadline(Options& o) {
   value(o, "deadline", "--deadline", "TIME",
-        "how long a drain may take: 90s, 10m, 2h; default: swarm_drain_wait, 10 minutes");
+        "time limit for draining, e.g. 90s, 10m, 2h; default: swarm_drain_wait (10 minutes)");
 }
 
 void JobCommand::force(Options& o) {
-  flag(o, "force", "--force", "go on where a rule allows it: members missing, machine dead");
+  flag(o, "force", "--force",
+       "override the checks that allow it, e.g. for missing members or a dead machine");
 }
 
 void JobCommand::allow_outage(Options& o) {
-  flag(o, "allow_outage", "--allow-outage", "accept that a service stops for a while");
+  flag(o, "allow_outage", "--allow-outage", "proceed even if a service will be down for a while");
 }
 
 void JobCommand::vars(Options& o) {
   o.list("-e,--extra-vars", "JSON", extra_vars_,
-         "Ansible variables of this job, a JSON object or @FILE; they win over all others");
-  o.list("--var", "K=VALUE", vars_, "one such variable; VALUE is JSON or text");
+         "Ansible variables for this job, as a JSON object or @FILE; they override all others");
+  o.list("--var", "K=VALUE", vars_, "one Ansible variable for this job; VALUE is JSON or text");
 }
 
 void JobCommand::reason(Options& o) {
-  value(o, "reason", "--reason", "TEXT", "why; kept with the job and in the history of its nodes");
+  value(o, "reason", "--reason", "TEXT", "reason to record with the job and in the nodes' history");
 }
 
 void JobCommand::limits(Options& o) {
-  value(o, "timeout", "--timeout", "DUR", "stop the job when it takes longer: 90s, 10m, 2h");
+  value(o, "timeout", "--timeout", "DUR",
+        "stop the job if it runs longer than this, e.g. 90s, 10m, 2h");
   value(o, "silence_timeout", "--silence-timeout", "DUR",
-        "stop the job when Ansible gives no sign of life for so long");
+        "stop the job if Ansible is silent for this long");
 }
 
 void JobCommand::ways(Options& o) {
-  o.flag("--plan", plan_, "only show what would be done");
-  o.flag("--detach", detach_, "do not wait: print the job's id");
+  o.flag("--plan", plan_, "show what would be done without doing it");
+  o.flag("--detach", detach_, "print the job id and exit without waiting");
   o.flag("--if-busy-refuse", refuse_busy_,
-         "refuse instead of waiting behind other work on the same nodes");
-  o.flag("-y,--yes", yes_, "do not ask");
+         "fail instead of queueing behind other jobs on the same nodes");
+  o.flag("-y,--yes", yes_, "do not ask for confirmation");
 }
 
 void JobCommand::common(Options& o) {
@@ -198,15 +202,14 @@ tl::unexpected<Error> JobCommand::usage(std::string message, std::string hint) {
 
 void RollingCommand::batches(Options& o) {
   max_unavailable(o);
-  o.number(
-      "--max-failures", "N", max_failures_,
-      "stop before the next batch when so many nodes have failed; default 1. A failed worker is "
-      "unavailable: --max-unavailable has to leave room beside it");
+  o.number("--max-failures", "N", max_failures_,
+           "start no more batches once this many nodes have failed; default: 1; failed workers "
+           "count towards --max-unavailable");
 }
 
 void RollingCommand::draining(Options& o) {
-  o.flag("--no-drain", no_drain_, "do not drain nodes first: what runs there stops with them");
-  o.flag("--drain", drain_always_, "drain every node first, also if nothing seems to change");
+  o.flag("--no-drain", no_drain_, "do not drain nodes first; their workloads stop with them");
+  o.flag("--drain", drain_always_, "drain every node first, even if nothing seems to change");
 }
 
 Status RollingCommand::complete(Json& body) const {

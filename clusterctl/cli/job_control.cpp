@@ -29,15 +29,15 @@ Result<int> say(Session& session, const Json& job, std::string_view what) {
 
 class JobCancel final : public Command {
  public:
-  JobCancel() : Command("cancel", "Stop a job at its next task") {
+  JobCancel() : Command("cancel", "Cancel a job after its current task") {
     details =
-        "What it began is cleaned up; clusterctl job wait shows how that ends. Should the cleanup "
-        "itself hang: --now\n"
-        "once more ends that as well, and the nodes are marked as not cleaned.";
+        "The job cleans up its unfinished work; follow that with clusterctl job wait. If the\n"
+        "cleanup hangs too, a second cancel with --now stops it, and the nodes are marked as\n"
+        "not cleaned.";
   }
   void options(Options& o) override {
-    o.argument("JOB", id_, "id, prefix of an id, or active");
-    o.flag("--now", now_, "do not wait for the running task: end Ansible at once");
+    o.argument("JOB", id_, "job id, id prefix or active");
+    o.flag("--now", now_, "stop Ansible at once instead of waiting for the current task");
   }
   Result<int> run(Session& session) override {
     Json body = Json::object();
@@ -46,7 +46,7 @@ class JobCancel final : public Command {
     if (!job) return fail(job.error());
     const bool ended = is_final_state(text(*job, "state"));
     if (!ended && now_ && putting_in_order(*job))
-      session.note("it is putting nodes in order; --now once more ends that as well");
+      session.note("the job is cleaning up its nodes; --now once more stops that too");
     if (!ended && !now_ && !session.structured()) say_what_it_waits_for(session, text(*job, "id"));
     return say(session, *job, ended ? "is cancelled" : "is being cancelled");
   }
@@ -66,10 +66,9 @@ class JobCancel final : public Command {
                             names.size() > 1 ? fmt::format(" and {} more", names.size() - 1) : "");
     }
     const std::chrono::milliseconds silent(number(field(*timeline, "silence_ms")));
-    session.note(
-        fmt::format("it waits for {}, silent for {}; clusterctl job cancel {} --now does "
-                    "not wait",
-                    what, format_duration(silent), id));
+    session.note(fmt::format(
+        "the job is waiting for {}, silent for {}; clusterctl job cancel {} --now does not wait",
+        what, format_duration(silent), id));
   }
 
   // Behind the planned stages: what undoes or cleans.
@@ -91,19 +90,19 @@ class JobCancel final : public Command {
 
 class JobPause final : public Command {
  public:
-  JobPause() : Command("pause", "Stop a running job before its next stage, or its next batch") {
+  JobPause() : Command("pause", "Pause a job before its next stage or batch") {
     details =
-        "The stage that runs is finished first; an update finishes its batch. A paused job keeps "
-        "its nodes from other work and "
-        "survives restarts;\n"
-        "clusterctl job resume lets it go on, clusterctl job cancel ends it.";
+        "The current stage finishes first; an update finishes its current batch. A paused job\n"
+        "keeps its nodes locked and survives daemon restarts. Continue it with\n"
+        "clusterctl job resume, or end it with clusterctl job cancel.";
   }
-  void options(Options& o) override { o.argument("JOB", id_, "id, prefix of an id, or active"); }
+  void options(Options& o) override { o.argument("JOB", id_, "job id, id prefix or active"); }
   Result<int> run(Session& session) override {
     auto job = session.call("POST", path_of(id_, "pause"), Json::object());
     if (!job) return fail(job.error());
     return say(session, *job,
-               text(*job, "state") == "paused" ? "is paused" : "pauses at its next gate");
+               text(*job, "state") == "paused" ? "is paused"
+                                               : "will pause before its next stage or batch");
   }
 
  private:
@@ -117,11 +116,12 @@ class Continue : public Command {
 
  protected:
   void add_options(Options& o) {
-    o.argument("JOB", id_, "id, prefix of an id, or last");
-    o.flag("--plan", plan_, "only show which nodes and stages it would be");
-    o.flag("--detach", detach_, "do not wait: print the job's id");
-    o.value("--timeout", "DUR", timeout_, "another limit than the old job had: 90s, 10m, 2h");
-    o.value("--silence-timeout", "DUR", silence_, "the same for how long Ansible may be silent");
+    o.argument("JOB", id_, "job id, id prefix or last");
+    o.flag("--plan", plan_, "show the nodes and stages without running them");
+    o.flag("--detach", detach_, "print the job id and exit without waiting");
+    o.value("--timeout", "DUR", timeout_, "override the original job's timeout, e.g. 90s, 10m, 2h");
+    o.value("--silence-timeout", "DUR", silence_,
+            "override the original job's limit on how long Ansible may be silent");
   }
 
   Result<Json> ask(Session& session, std::string_view action, Json body, bool dry_run) {
@@ -151,7 +151,7 @@ class Continue : public Command {
       session.line(
           fmt::format("  {}: {}", text(stage, "name"), join(texts(field(stage, "nodes")), ", ")));
     }
-    session.next("nothing was done; the same without --plan does it");
+    session.next("nothing was done; run it again without --plan to proceed");
     return kExitOk;
   }
 
@@ -168,14 +168,14 @@ class Continue : public Command {
 
 class JobResume final : public Continue {
  public:
-  JobResume() : Continue("resume", "Let a paused job go on, or go on from one that ended badly") {
+  JobResume() : Continue("resume", "Continue a paused, failed, cancelled or interrupted job") {
     details =
-        "A job that failed, was cancelled or interrupted is continued by a new one: the nodes that "
-        "are not done, from the\n"
-        "stage where each of them was, with the same variables. A node that was cleaned begins "
-        "anew. What the old job left\n"
-        "running on the nodes is ended first. Secret variables are kept for 7 days after the end "
-        "for this; job inspect says until when.";
+        "A paused job simply continues. A job that has ended is continued by a new job with the\n"
+        "same variables. Each unfinished node resumes at the stage it had reached, and a node\n"
+        "that was cleaned up starts over. Anything that the old job left running on the nodes\n"
+        "is stopped first.\n\n"
+        "A job's secret variables are kept for 7 days after it ends so that it can be resumed;\n"
+        "clusterctl job inspect shows the deadline.";
   }
   void options(Options& o) override { add_options(o); }
   Result<int> run(Session& session) override {
@@ -188,23 +188,22 @@ class JobResume final : public Continue {
 
 class JobRetry final : public Continue {
  public:
-  JobRetry() : Continue("retry", "Do the work of a job again on the nodes where it failed") {
+  JobRetry() : Continue("retry", "Run a job again on the nodes where it failed") {
     details =
-        "A new job of the same kind, with the same variables. Says first how many nodes match, and "
-        "asks (or --yes).\n"
-        "Without --failed and --untouched: --failed.";
+        "Starts a new job of the same kind with the same variables. It lists the matching nodes\n"
+        "and asks for confirmation unless you pass --yes. The default selection is --failed.";
   }
   void options(Options& o) override {
     add_options(o);
-    o.flag("--failed", failed_, "the nodes that failed, or on which the job was stopped");
-    o.flag("--untouched", untouched_, "the nodes that the job had not come to");
-    o.flag("-y,--yes", yes_, "do not ask");
+    o.flag("--failed", failed_, "select the nodes on which the job failed or was stopped");
+    o.flag("--untouched", untouched_, "select the nodes that the job never reached");
+    o.flag("-y,--yes", yes_, "do not ask for confirmation");
   }
   Result<int> run(Session& session) override {
     if (!plan_ && !yes_ && !session.terminal.can_ask()) {
       return fail(Code::kInvalid, "usage",
                   "this needs a confirmation and there is no terminal to ask on",
-                  "give --yes, or look first with --plan");
+                  "pass --yes, or preview the job with --plan");
     }
     Json body{{"failed", failed_ || !untouched_}, {"untouched", untouched_}};
     auto preview = ask(session, "retry", body, true);

@@ -26,7 +26,8 @@ class StandardJobCommand final : public JobCommand {
   void options(Options& o) override {
     names(o);
     selector(o);
-    value(o, "host_group", "-g,--host-group", "GROUP", "instead of names: all nodes of this group");
+    value(o, "host_group", "-g,--host-group", "GROUP",
+          "select all nodes in this host group instead of naming them");
     common(o);
   }
 };
@@ -40,7 +41,7 @@ std::string after_check(Session& session, const Json&, const Nodes& names) {
     if (!is_commissioned(node) && contains(names, name)) free.push_back(name);
   }
   if (nodes && free.empty())
-    return "clusterctl node verify looks at the services of commissioned nodes";
+    return "clusterctl node verify checks the services of commissioned nodes";
   return "clusterctl node commission " + join(nodes ? free : names, " ");
 }
 
@@ -50,21 +51,21 @@ std::string after_commission(Session&, const Json&, const Nodes&) {
 
 std::string after_decommission(Session&, const Json&, const Nodes& names) {
   const std::string_view them = names.size() == 1 ? "it" : "them";
-  return fmt::format("clusterctl node rm {} forgets {}, clusterctl node commission uses {} again",
+  return fmt::format("clusterctl node rm {} removes {}, clusterctl node commission uses {} again",
                      join(names, " "), them, them);
 }
 
 std::string after_less_work(Session&, const Json&, const Nodes& names) {
-  return "clusterctl node activate " + join(names, " ") + " gives work again";
+  return "clusterctl node activate " + join(names, " ") + " resumes scheduling";
 }
 
 std::string after_other_role(Session&, const Json&, const Nodes&) {
-  return "clusterctl node ls shows the roles, clusterctl status the majorities";
+  return "clusterctl node ls shows the roles, clusterctl status shows the quorum";
 }
 
 std::string after_replace(Session&, const Json& job, const Nodes&) {
   const Nodes asked = texts(field(field(job, "request"), "nodes"));
-  return fmt::format("clusterctl node rm {} forgets the one that left",
+  return fmt::format("clusterctl node rm {} removes the old node",
                      asked.empty() ? "OLD" : asked.front());
 }
 

@@ -123,7 +123,7 @@ std::string node_timeline(const Json& timeline, bool wide) {
     }
   }
   if (table.empty()) return "";
-  const std::string more = left ? fmt::format("… and {} rows more: -o wide\n", left) : "";
+  const std::string more = left ? fmt::format("… and {} more rows: -o wide shows all\n", left) : "";
   return "\n" + table.render() + more;
 }
 

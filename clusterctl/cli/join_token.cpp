@@ -36,7 +36,7 @@ Result<int> create_join_token(Session& session, const std::string& expires,
   }
   session.line(text(*made, "token"));
   if (session.names_only()) return kExitOk;
-  session.note(fmt::format("this is the only time it is shown; for {}, until {}",
+  session.note(fmt::format("this is the only time it is shown; valid for {}, until {}",
                            count(static_cast<size_t>(number(field(*made, "uses"))), "machine"),
                            short_time(field(*made, "expires"))));
   std::string url = url_for_machines(session.rest.server());

@@ -188,7 +188,7 @@ std::vector<Candidate> live_names(Live live, const std::string& word, client::Re
     if (list.live != live) continue;
     auto out = rows(rest, list);
     if (live == Live::kJobs)
-      out.insert(out.begin(), {{"last", "the newest job"}, {"active", "the one that runs"}});
+      out.insert(out.begin(), {{"last", "the newest job"}, {"active", "the running job"}});
     return out;
   }
   switch (live) {

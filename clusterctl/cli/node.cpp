@@ -34,33 +34,33 @@ Result<std::string> host_key(const std::string& given) {
 
 class NodeAdd final : public Command {
  public:
-  NodeAdd() : Command("add", "Put a machine into the inventory") {
+  NodeAdd() : Command("add", "Add a machine to the inventory") {
     details =
-        "Nothing is done on the machine. It must run an OS and answer SSH.\n"
-        "Example: clusterctl node add n4 --addr 10.0.0.14 --host-group service-worker --label "
-        "rack=r3";
+        "This only creates a record and does not change the machine. The machine needs an\n"
+        "installed OS and must be reachable over SSH.\n\n"
+        "Example:\n"
+        "  clusterctl node add n4 --addr 10.0.0.14 --host-group service-worker --label rack=r3";
   }
 
   void options(Options& o) override {
     o.argument("NAME", name_, "name of the node: lower-case letters, digits, dots, dashes");
-    o.value("--addr", "ADDRESS", text_fields_["addr"],
-            "IP address or host name by which it is reached")
+    o.value("--addr", "ADDRESS", text_fields_["addr"], "IP address or host name of the machine")
         .required = true;
-    o.value("--ssh-user", "USER", user_, "user for SSH; default: the daemon's setting");
-    o.number("--ssh-port", "PORT", port_, "port of SSH; default 22");
+    o.value("--ssh-user", "USER", user_, "SSH user; default: the daemon's setting");
+    o.number("--ssh-port", "PORT", port_, "SSH port; default: 22");
     o.value("--host-key,--ssh-key-pin", "KEY", key_,
             "the machine's SSH host key, \"ssh-ed25519 AAAA…\" or @FILE; default: pinned by the "
             "first check");
     o.value("--jump", "HOST", jump_, "SSH jump host: user@host:port");
     o.value("-g,--host-group", "GROUP", text_fields_["host_group"],
-            "host group: service-master, service-worker, or another of the catalog");
+            "host group from the catalog, e.g. service-master or service-worker");
     o.list("--capability,--capabilities", "NAME", capabilities_,
-           "what it may carry; default: those of the group", true);
-    o.list("--label", "K=V", labels_, "label for selectors");
+           "capabilities of the node; default: those of its host group", true);
+    o.list("--label", "K=V", labels_, "label that selectors can match; can be repeated");
     o.list("--var", "K=VALUE", vars_, "Ansible host variable; VALUE is JSON or text");
     o.value("--availability", "WORD", text_fields_["availability"], "active, pause or drain")
         .choices = {"active", "pause", "drain"};
-    o.flag("--plan", plan_, "only show what would change");
+    o.flag("--plan", plan_, "show what would change without changing it");
   }
 
   Result<int> run(Session& session) override {
@@ -120,12 +120,12 @@ class NodeAdd final : public Command {
 
 class NodeRm final : public Command {
  public:
-  NodeRm() : Command("rm", "Forget nodes that are not commissioned") {
-    details = "A commissioned node is refused: clusterctl node decommission first.";
+  NodeRm() : Command("rm", "Remove nodes from the inventory") {
+    details = "A commissioned node cannot be removed. Run clusterctl node decommission first.";
   }
   void options(Options& o) override {
     o.arguments("NAMES", names_, "names or ids of the nodes", true);
-    o.flag("--plan", plan_, "only show what would change");
+    o.flag("--plan", plan_, "show what would change without changing it");
   }
 
   Result<int> run(Session& session) override {
@@ -152,7 +152,7 @@ CommandPtr make_node_rm() {
 }
 
 Noun node_noun() {
-  Noun noun{"node", "The machines: inventory, commission, decommission", {"nodes"}, {}, nullptr};
+  Noun noun{"node", "Add, commission, maintain and remove nodes", {"nodes"}, {}, nullptr};
   noun.commands.push_back(make_node_ls());
   noun.commands.push_back(make_node_inspect());
   noun.commands.push_back(make_node_get());

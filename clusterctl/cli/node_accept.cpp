@@ -42,38 +42,42 @@ Result<std::set<std::string>> read_fingerprints(const std::string& file) {
     while (found.ends_with('=')) found.pop_back();
     if (found.size() != 7 + 43)
       return fail(Code::kInvalid, "bad_fingerprint",
-                  fmt::format("{}:{}: there is no fingerprint of a host key", file, number),
+                  fmt::format("{}:{}: this line has no host key fingerprint", file, number),
                   "SHA256:… as ssh-keygen -lf shows it, or the public key itself");
     out.insert(std::move(found));
   }
   if (!out.empty()) return out;
-  return fail(Code::kInvalid, "bad_fingerprint", fmt::format("{} holds no fingerprint", file),
-              "one a line: SHA256:… as ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub shows it");
+  return fail(
+      Code::kInvalid, "bad_fingerprint", fmt::format("{} holds no fingerprint", file),
+      "write one per line: SHA256:… as ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub shows it");
 }
 
 class NodeAccept final : public Command {
  public:
-  NodeAccept() : Command("accept", "Let nodes that wait for it belong to the fleet") {
+  NodeAccept() : Command("accept", "Accept pending nodes into the fleet") {
     details =
-        "What they get is said at the same time; what a machine asked for when it joined (node "
-        "inspect: Requested)\n"
-        "counts only with --as-requested. --fingerprints FILE lets in, of the nodes that wait, "
-        "those whose SSH host key\n"
-        "is in the file (SHA256:…, as ssh-keygen -l or the machine's own join shows it), and lists "
-        "the others.\n"
-        "Examples: clusterctl node accept n7 --host-group service-worker --label rack=r3\n"
-        "          clusterctl node accept --fingerprints rack3.txt -g service-worker";
+        "You can assign a host group, capabilities and labels at the same time. The settings\n"
+        "that a machine requested when it joined (Requested in node inspect) apply only with\n"
+        "--as-requested.\n\n"
+        "With --fingerprints, only pending nodes whose SSH host key is in the file are\n"
+        "accepted, and the others are listed. Write fingerprints as SHA256:…, the way\n"
+        "ssh-keygen -l and cluster join print them.\n\n"
+        "Examples:\n"
+        "  clusterctl node accept n7 --host-group service-worker --label rack=r3\n"
+        "  clusterctl node accept --fingerprints rack3.txt -g service-worker";
   }
   void options(Options& o) override {
     o.arguments("NAMES", names_, "names or ids of the nodes");
-    o.value("--fingerprints", "FILE", fingerprints_,
-            "only nodes that wait and whose host key is in the file; without NAMES all of them");
-    o.value("-g,--host-group", "GROUP", group_, "host group they get");
-    o.list("--capability,--capabilities", "NAME", capabilities_, "what they may carry", true);
-    o.list("--label", "K=V", labels_, "labels they get");
-    o.flag("--as-requested", as_requested_, "give each what it asked for when it joined");
-    o.value("--reason", "TEXT", reason_, "why; kept in the history of the node");
-    o.flag("--plan", plan_, "only show what would change");
+    o.value(
+        "--fingerprints", "FILE", fingerprints_,
+        "accept only pending nodes whose host key is in this file; without NAMES, all such nodes");
+    o.value("-g,--host-group", "GROUP", group_, "host group to assign");
+    o.list("--capability,--capabilities", "NAME", capabilities_, "capabilities to assign", true);
+    o.list("--label", "K=V", labels_, "label to assign; can be repeated");
+    o.flag("--as-requested", as_requested_,
+           "grant each node the settings it requested when it joined");
+    o.value("--reason", "TEXT", reason_, "reason to record in the node's history");
+    o.flag("--plan", plan_, "show what would change without changing it");
   }
 
   Result<int> run(Session& session) override {
@@ -150,14 +154,14 @@ class NodeAccept final : public Command {
       unused.erase(shown);
       if (text(spec, "acceptance") != "pending") {
         if (!names_.empty())
-          session.note(fmt::format("{} does not wait: it is {}", text(node, "name"),
+          session.note(fmt::format("{} is not pending: it is {}", text(node, "name"),
                                    text(spec, "acceptance")));
         continue;
       }
       if (wanted->count(shown)) {
         out.push_back(std::move(node));
       } else {
-        session.note(fmt::format("{} waits: {} is not in {}", text(node, "name"),
+        session.note(fmt::format("{} stays pending: {} is not in {}", text(node, "name"),
                                  shown.empty() ? "its host key is not known and" : shown,
                                  fingerprints_));
       }
@@ -168,7 +172,7 @@ class NodeAccept final : public Command {
       session.note(fmt::format("no node has {}", fingerprint));
     if (!out.empty()) return out;
     return fail(Code::kNotFound, "no_match",
-                fmt::format("no node that waits has a host key of {}", fingerprints_),
+                fmt::format("no pending node has a host key listed in {}", fingerprints_),
                 "clusterctl node inspect NAME shows the fingerprint of a node");
   }
 

@@ -9,15 +9,15 @@ namespace {
 
 class NodeHistory final : public Command {
  public:
-  NodeHistory() : Command("history", "What happened to a node, the newest first: by whom and why") {
+  NodeHistory() : Command("history", "Show a node's history, newest first") {
     details =
-        "States, conditions, changes of what is wanted, ends of jobs. The last 100 entries of a "
-        "node are kept, at most a\n"
-        "year, and go with it. JOB: clusterctl job inspect JOB.";
+        "Lists changes of state, conditions and spec, and job results, with who caused each and\n"
+        "why. The last 100 entries are kept for up to a year and are deleted with the node. For\n"
+        "the details of a job, run clusterctl job inspect JOB.";
   }
   void options(Options& o) override {
     o.argument("NAME", name_, "name or id of the node");
-    o.number("--limit", "N", limit_, "at most so many");
+    o.number("--limit", "N", limit_, "show at most this many entries");
   }
   Result<int> run(Session& session) override {
     Query query;

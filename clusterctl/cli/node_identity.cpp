@@ -19,7 +19,7 @@ Result<int> show(Session& session, const Result<Json>& node, const std::string& 
   } else {
     session.line(fmt::format("{}node {} {}", plan ? "plan: " : "", text(*node, "name"), done));
     if (plan)
-      session.next("nothing was done; the same without --plan does it");
+      session.next("nothing was done; run it again without --plan to proceed");
     else if (!next.empty())
       session.next(fmt::format("{} {}", next, text(*node, "name")));
   }
@@ -28,16 +28,17 @@ Result<int> show(Session& session, const Result<Json>& node, const std::string& 
 
 class ConfirmHardware final : public Command {
  public:
-  ConfirmHardware() : Command("confirm-hardware", "Say that a node's new hardware is right") {
+  ConfirmHardware()
+      : Command("confirm-hardware", "Confirm that a node's hardware was replaced on purpose") {
     details =
-        "A node whose serial number changed below the same system UUID and network addresses is\n"
-        "marked HardwareReplaced (a service profile moved to another blade). Nothing is changed on "
-        "it\nbefore somebody has confirmed that. If that is not right: clusterctl node "
-        "decommission.";
+        "A node is marked HardwareReplaced when its serial number changes but its system UUID\n"
+        "and network addresses do not, as when a service profile moves to another blade. No job\n"
+        "changes the node until you confirm the new hardware. If the change is not what you\n"
+        "intended, run clusterctl node decommission.";
   }
   void options(Options& o) override {
     o.argument("NAME", name_, "name or id of the node");
-    o.flag("--plan", plan_, "only show what would change");
+    o.flag("--plan", plan_, "show what would change without changing it");
   }
   Result<int> run(Session& session) override {
     return show(session,
@@ -55,11 +56,11 @@ class ConfirmHardware final : public Command {
 
 class Rename final : public Command {
  public:
-  Rename() : Command("rename", "Give a node that is not commissioned another name") {}
+  Rename() : Command("rename", "Rename a node that is not commissioned") {}
   void options(Options& o) override {
     o.argument("NAME", name_, "name or id of the node");
     o.argument("NEW", wanted_, "its new name: lower-case letters, digits, dots, dashes");
-    o.flag("--plan", plan_, "only show what would change");
+    o.flag("--plan", plan_, "show what would change without changing it");
   }
   Result<int> run(Session& session) override {
     return show(session,
@@ -67,7 +68,7 @@ class Rename final : public Command {
                              "/v1/nodes/" + client::escape(name_) + "/rename" +
                                  (plan_ ? "?dry_run=true" : ""),
                              {{"name", wanted_}}),
-                "has this name now", "", plan_);
+                "renamed", "", plan_);
   }
 
  private:
@@ -77,15 +78,16 @@ class Rename final : public Command {
 
 class Move final : public Command {
  public:
-  Move() : Command("move", "Tell a node's new address") {
+  Move() : Command("move", "Change a node's address") {
     details =
-        "The machine is the same and keeps its host key; every later run reaches it there. Members "
-        "of a\ncluster may have recorded the old address: verify says so, update puts it right.";
+        "Use this when the same machine, with the same host key, has a new address. All later\n"
+        "jobs connect to that address. Other cluster members may still have the old one;\n"
+        "clusterctl node verify reports that and clusterctl node update fixes it.";
   }
   void options(Options& o) override {
     o.argument("NAME", name_, "name or id of the node");
-    o.argument("ADDRESS", addr_, "IP address or host name by which it is reached now");
-    o.flag("--plan", plan_, "only show what would change");
+    o.argument("ADDRESS", addr_, "new IP address or host name");
+    o.flag("--plan", plan_, "show what would change without changing it");
   }
   Result<int> run(Session& session) override {
     if (plan_) {

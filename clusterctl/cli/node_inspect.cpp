@@ -151,7 +151,7 @@ Result<int> show(Session& session, const std::vector<std::string>& names) {
 
 class NodeInspect final : public Command {
  public:
-  NodeInspect() : Command("inspect", "Everything about nodes: wanted, seen, services, conditions") {
+  NodeInspect() : Command("inspect", "Show the spec, status, services and conditions of nodes") {
     aliases = {"show"};
     details = "-o json or -o yaml shows every field; docs/rest.md explains them.";
   }
@@ -166,7 +166,7 @@ class NodeInspect final : public Command {
 
 class NodeGet final : public Command {
  public:
-  NodeGet() : Command("get", "The same as ls, or with a name as inspect") {}
+  NodeGet() : Command("get", "Same as ls, or as inspect when given names") {}
   void options(Options& o) override { o.arguments("NAMES", names_, "names or ids of the nodes"); }
   Result<int> run(Session& session) override {
     return names_.empty() ? make_node_ls()->run(session) : show(session, names_);

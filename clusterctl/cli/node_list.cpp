@@ -32,34 +32,34 @@ const std::vector<Filter>& node_filters() {
 
 class NodeLs final : public Command {
  public:
-  NodeLs() : Command("ls", "List the nodes, one line each, sorted by name") {
+  NodeLs() : Command("ls", "List nodes, sorted by name") {
     aliases = {"list"};
     details =
+        "You can filter by status, presence (or state), group, capability, role, availability,\n"
+        "acceptance and name. A node must match all filters.\n\n"
+        "An arrow points from the applied value to the desired one, as in worker→master. Wide\n"
+        "columns are cut to fit the terminal. -o wide shows them in full and adds PRESENCE,\n"
+        "ENGINE (the Docker version), SERVICES with their versions, and LABELS.\n\n"
         "Columns:\n"
-        "  ID            short random id; names and prefixes of ids (4 characters) are understood "
-        "everywhere\n"
-        "  IP            the address by which the node is reached\n"
-        "  STATUS        Unallocated, Provisioning, Allocated (verified), Maintenance, Cancelled, "
-        "Decommissioned\n"
-        "  AVAILABILITY  active, pause (no new work), drain (no work at all)\n"
-        "  ROLE          manager or worker, by group and capabilities; the leader is marked\n"
+        "  ID            random id; commands accept a name or an id prefix (4+ characters)\n"
+        "  IP            the node's address\n"
+        "  STATUS        Unallocated, Provisioning, Allocated (verified), Maintenance,\n"
+        "                Cancelled or Decommissioned\n"
+        "  AVAILABILITY  active, pause (no new workloads) or drain (no workloads)\n"
+        "  ROLE          manager or worker, from group and capabilities; the leader is marked\n"
         "  GROUP         host group\n"
-        "  CAPABILITIES  what the node may carry\n"
-        "  HEALTH        healthy, or what is wrong, and how long ago that was seen\n"
-        "  with -o wide  PRESENCE, ENGINE (docker's version), SERVICES with versions, LABELS\n"
-        "An arrow shows what is applied and what is wanted: worker→master.\n"
-        "Filters: status, presence (state), group, capability, role, availability, acceptance, "
-        "name; all that are\n"
-        "given must hold. A terminal's width cuts the widest columns: -o wide shows them whole.\n"
-        "Example: clusterctl node ls --filter status=Allocated -l rack=r3";
+        "  CAPABILITIES  what the node may run\n"
+        "  HEALTH        healthy or what is wrong, and the age of that report\n\n"
+        "Example:\n"
+        "  clusterctl node ls --filter status=Allocated -l rack=r3";
   }
 
   void options(Options& o) override {
-    o.list("--filter", "KEY=VALUE", filters_,
-           "only nodes for which this holds; several are combined")
+    o.list("--filter", "KEY=VALUE", filters_, "show only matching nodes; can be repeated")
         .suggestions = filter_words(node_filters());
-    o.value("-l,--selector", "SELECTOR", selector_, "only nodes with these labels: k=v,k2!=v2");
-    o.flag("-w,--watch", watch_, "show the list again when it has changed, until Ctrl-C");
+    o.value("-l,--selector", "SELECTOR", selector_,
+            "show only nodes with these labels: k=v,k2!=v2");
+    o.flag("-w,--watch", watch_, "refresh the list when it changes, until Ctrl-C");
   }
 
   Result<int> run(Session& session) override {

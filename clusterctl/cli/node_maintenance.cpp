@@ -17,19 +17,21 @@ class OutOfService : public JobCommand {
   void targets(Options& o) {
     names(o);
     selector(o);
-    value(o, "host_group", "-g,--host-group", "GROUP", "instead of names: all nodes of this group");
+    value(o, "host_group", "-g,--host-group", "GROUP",
+          "select all nodes in this host group instead of naming them");
   }
   void leaving(Options& o) {
-    value(o, "reason", "--reason", "TEXT", "why; everybody sees it");
-    value(o, "owner", "--owner", "NAME", "for whom; default: who gives the command");
+    value(o, "reason", "--reason", "TEXT", "reason for the maintenance, visible to all users");
+    value(o, "owner", "--owner", "NAME", "person responsible for the maintenance; default: you");
     value(o, "max_unavailable", "--max-unavailable", "N|N%",
-          "workers that may be away at once, with those that are away already; default: the "
-          "cluster's");
+          "how many workers may be down at once, counting those already down; default: the "
+          "cluster's setting");
     deadline(o);
     flag(o, "force", "--force",
-         "go on where only work suffers: budget spent, no place for it, a node that is silent");
+         "proceed even if --max-unavailable is exceeded, workloads have nowhere to go, or a node "
+         "does not respond");
     flag(o, "allow_outage", "--allow-outage",
-         "accept that a service of the cluster stops: one manager of one or two");
+         "proceed even if a cluster service stops, as it does with only one or two managers");
   }
   void general(Options& o) {
     limits(o);
@@ -41,29 +43,26 @@ class OutOfService : public JobCommand {
 class Maintenance final : public OutOfService {
  public:
   explicit Maintenance(const JobKind& kind)
-      : OutOfService(kind, "Take nodes out of service for a while, and back") {
+      : OutOfService(kind, "Take nodes out of service temporarily, or bring them back") {
     details =
-        "enter: nothing new comes to the nodes, what runs there moves away, the virtual address "
-        "goes to another\n"
-        "manager. They stay members and stay out, over reboots of theirs and restarts of the "
-        "daemon, until exit.\n"
-        "exit: the nodes are verified, and get exactly the availability they had. A node that is "
-        "not well stays\n"
-        "in Maintenance and says why.\n"
-        "Refused, with the list of what would break, when a majority would stop (--allow-outage) "
-        "or work would\n"
-        "suffer (--force). After --for or --until the node is shown as overdue; nothing else "
-        "happens.\n"
-        "Examples: clusterctl node maintenance enter node3 --reason \"new memory\" --for 2h\n"
-        "          clusterctl node maintenance exit node3";
+        "enter: Drains the nodes and moves the virtual IP address to another manager. The nodes\n"
+        "remain cluster members and stay in maintenance until exit, even across reboots and\n"
+        "daemon restarts. The request is refused, with a list of what would break, if a service\n"
+        "would lose quorum (see --allow-outage) or workloads would suffer (see --force). When\n"
+        "--for or --until expires, the node is only reported as overdue.\n\n"
+        "exit: Verifies the nodes and restores their previous availability. An unhealthy node\n"
+        "stays in Maintenance, and the reason is shown.\n\n"
+        "Examples:\n"
+        "  clusterctl node maintenance enter node3 --reason \"new memory\" --for 2h\n"
+        "  clusterctl node maintenance exit node3";
   }
 
   void options(Options& o) override {
     o.argument("ACTION", action_, "enter or exit").choices = {"enter", "exit"};
     targets(o);
     leaving(o);
-    value(o, "for", "--for", "DUR", "how long it should last: 90m, 2h, 1d");
-    value(o, "until", "--until", "TIME", "when it should be over: 2026-11-30T22:00:00Z");
+    value(o, "for", "--for", "DUR", "expected duration, e.g. 90m, 2h, 1d");
+    value(o, "until", "--until", "TIME", "expected end, e.g. 2026-11-30T22:00:00Z");
     general(o);
   }
 
@@ -81,15 +80,13 @@ class Maintenance final : public OutOfService {
 
 class Reboot final : public OutOfService {
  public:
-  explicit Reboot(const JobKind& kind)
-      : OutOfService(kind, "Reboot nodes through maintenance: drained before, verified after") {
+  explicit Reboot(const JobKind& kind) : OutOfService(kind, "Drain, reboot and verify nodes") {
     details =
-        "Managers one by one, each after a look at the majorities; then workers, at most "
-        "--max-unavailable at once.\n"
-        "A node that is in maintenance already is rebooted and stays there. One that does not come "
-        "back stays in\n"
-        "Maintenance; when it is repaired: clusterctl node maintenance exit NAME.\n"
-        "How long a node may take: variable base_reboot_wait, 15 minutes.";
+        "Reboots managers one at a time, checking quorum before each, then workers, at most\n"
+        "--max-unavailable at once. The variable base_reboot_wait sets how long a node may take\n"
+        "to come back (15 minutes by default).\n\n"
+        "A node that was already in maintenance stays there after the reboot. So does a node\n"
+        "that does not come back; repair it, then run clusterctl node maintenance exit NAME.";
   }
 
   void options(Options& o) override {

@@ -26,8 +26,8 @@ Result<std::vector<NodeTarget>> selected(Session& session, const std::string& se
   for (const Json& node : *nodes)
     out.push_back({text(node, "name"), text(node, "resource_version")});
   if (!out.empty()) return out;
-  return fail(Code::kNotFound, "no_nodes", "no node fits the selector",
-              "clusterctl node ls -l SELECTOR shows which do");
+  return fail(Code::kNotFound, "no_nodes", "no node matches the selector",
+              "clusterctl node ls -l SELECTOR lists the matching nodes");
 }
 
 Json spec_of(const Json& body) {
@@ -36,18 +36,21 @@ Json spec_of(const Json& body) {
 
 class NodeLabel final : public Command {
  public:
-  NodeLabel() : Command("label", "Set and remove labels of nodes") {
+  NodeLabel() : Command("label", "Set or remove node labels") {
     details =
-        "Labels come from operators only: nothing that a machine reports sets one.\n"
-        "Examples: clusterctl node label n4 rack=r3 old-      (sets rack, removes old)\n"
-        "          clusterctl node label -l rack=r3 zone=east  (all nodes of that rack)";
+        "Only operators set labels; a machine cannot label itself.\n\n"
+        "Examples:\n"
+        "  clusterctl node label n4 rack=r3 old-       # sets rack, removes old\n"
+        "  clusterctl node label -l rack=r3 zone=east  # labels every node in that rack";
   }
   void options(Options& o) override {
-    o.arguments("NAMES", words_, "names of nodes, then labels: k=v sets, k- removes", true);
-    o.value("-l,--selector", "SELECTOR", selector_, "nodes with these labels instead of names");
+    o.arguments("NAMES", words_, "node names followed by labels: k=v sets a label, k- removes it",
+                true);
+    o.value("-l,--selector", "SELECTOR", selector_,
+            "select nodes by label instead of by name: k=v,k2!=v2");
     o.value("--if-match", "VERSION", version_,
-            "only if the node is at this resource_version: refused when it has changed since");
-    o.flag("--plan", plan_, "only show what would change");
+            "refuse the change unless the node is at this resource_version");
+    o.flag("--plan", plan_, "show what would change without changing it");
   }
 
   Result<int> run(Session& session) override {
@@ -62,9 +65,10 @@ class NodeLabel final : public Command {
       return usage(names.empty() ? "name the nodes, or select them"
                                  : "names and --selector exclude each other",
                    "clusterctl node label NAME k=v, or -l SELECTOR k=v");
-    if (labels->empty()) return usage("give labels: nothing was changed", "k=v sets, k- removes");
+    if (labels->empty())
+      return usage("no labels given: nothing was changed", "k=v sets, k- removes");
     if (!version_.empty() && names.size() != 1)
-      return usage("--if-match is the version of one node", "name one node");
+      return usage("--if-match works with only one node", "name one node");
     auto targets =
         selector_.empty() ? named_nodes(session, names, version_) : selected(session, selector_);
     if (!targets) return fail(targets.error());
@@ -85,8 +89,8 @@ class NodeWord final : public Command {
       : Command(name, summary), done_(std::move(done)), spec_(std::move(spec)) {}
   void options(Options& o) override {
     o.arguments("NAMES", names_, "names or ids of the nodes", true);
-    o.value("--reason", "TEXT", reason_, "why; kept in the history of the node");
-    o.flag("--plan", plan_, "only show what would change");
+    o.value("--reason", "TEXT", reason_, "reason to record in the node's history");
+    o.flag("--plan", plan_, "show what would change without changing it");
   }
   Result<int> run(Session& session) override {
     const auto targets = named_nodes(session, names_);
@@ -108,18 +112,17 @@ class NodeWord final : public Command {
 
 class NodeAllocate final : public Command {
  public:
-  NodeAllocate() : Command("allocate", "Say which nodes are wanted in service, spare or retired") {
+  NodeAllocate() : Command("allocate", "Mark nodes as in service, spare or retired") {
     details =
-        "Spare and retired nodes are left out by commands that name no nodes, and commission "
-        "refuses them.\n"
-        "A commissioned node is decommissioned first.";
+        "Spare and retired nodes cannot be commissioned, and commands run without node names\n"
+        "skip them. Decommission a node before you mark it as spare or retired.";
   }
   void options(Options& o) override {
     o.arguments("NAMES", names_, "names or ids of the nodes", true);
     OptionSpec& as = o.value("--as", "WORD", word_, "in-service, spare or retired");
     as.choices = {"in-service", "spare", "retired"};
     as.required = true;
-    o.flag("--plan", plan_, "only show what would change");
+    o.flag("--plan", plan_, "show what would change without changing it");
   }
   Result<int> run(Session& session) override {
     const auto targets = named_nodes(session, names_);
@@ -141,13 +144,13 @@ CommandPtr make_node_label() {
 }
 CommandPtr make_node_reject() {
   return std::make_unique<NodeWord>("reject", "rejected", Json{{"acceptance", "rejected"}},
-                                    "Refuse nodes: they cannot be commissioned");
+                                    "Reject nodes so that they cannot be commissioned");
 }
 CommandPtr make_node_forget_hostkey() {
-  auto command = std::make_unique<NodeWord>(
-      "forget-hostkey", "has no pinned host key now", Json{{"ssh", {{"host_key", ""}}}},
-      "Forget the pinned SSH host key of nodes, after their OS was installed anew");
-  command->details = "The next check or job pins the key that the machine shows then.";
+  auto command = std::make_unique<NodeWord>("forget-hostkey", "has no pinned host key now",
+                                            Json{{"ssh", {{"host_key", ""}}}},
+                                            "Forget the pinned SSH host key of reinstalled nodes");
+  command->details = "The next check or other job pins the key that the machine presents.";
   return command;
 }
 CommandPtr make_node_allocate() {

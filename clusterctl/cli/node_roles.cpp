@@ -13,18 +13,17 @@ class ChangeRole : public JobCommand {
   ChangeRole(const JobKind& kind, std::string summary, const std::string& when_it_fails)
       : JobCommand(kind, std::move(summary)) {
     details = attached(
-        "One after another, each after a look at the majorities. The node gets the first host "
-        "group with that role, or the\n"
-        "given one, and the capabilities of the group, or the given ones. It stays in the "
-        "cluster and keeps what runs there.\n" +
-        when_it_fails + "\nExample: clusterctl node " + name + " n4 --plan");
+        "Changes one node at a time, checking quorum before each. By default a node gets the\n"
+        "catalog's first host group with the new role, and that group's capabilities. It stays\n"
+        "in the cluster and keeps its workloads.\n\n" +
+        when_it_fails + "\n\nExample:\n  clusterctl node " + name + " n4 --plan");
   }
   void options(Options& o) final {
     names(o);
     value(o, "host_group", "-g,--host-group", "GROUP",
-          "host group the nodes get; default: the first of the catalog with that role");
-    keep_on_failure(o, "leave a node that failed as it is, to look at it");
-    capabilities(o, "what the named nodes may carry afterwards; default: those of the group");
+          "host group to assign; default: the catalog's first group with the new role");
+    keep_on_failure(o, "leave a failed node as it is, for debugging");
+    capabilities(o, "new capabilities of the named nodes; default: those of the host group");
     force(o);
     allow_outage(o);
     common(o);
@@ -41,18 +40,17 @@ class ChangeRole : public JobCommand {
 class Promote final : public ChangeRole {
  public:
   explicit Promote(const JobKind& kind)
-      : ChangeRole(kind, "Make workers managers of the cluster",
-                   "A node that fails is made a worker again, and what it had got is removed.") {}
+      : ChangeRole(kind, "Promote workers to managers",
+                   "A node that fails becomes a worker again, and its new services are removed.") {}
 };
 
 class Demote final : public ChangeRole {
  public:
   explicit Demote(const JobKind& kind)
-      : ChangeRole(
-            kind, "Make managers workers; they stay in the cluster",
-            "What only managers carry is removed, after its part in the majorities was given "
-            "up. A node that fails is made\n"
-            "a manager again. The last manager is refused.") {}
+      : ChangeRole(kind, "Demote managers to workers",
+                   "The node leaves each quorum before its manager services are removed. A node "
+                   "that fails\n"
+                   "becomes a manager again. The last manager cannot be demoted.") {}
 
  private:
   bool asks() const override { return true; }

@@ -16,8 +16,9 @@ class Scheduling : public JobCommand {
   void targets(Options& o) {
     names(o);
     selector(o);
-    value(o, "host_group", "-g,--host-group", "GROUP", "instead of names: all nodes of this group");
-    keep_on_failure(o, "leave a node that failed as it is, also its availability");
+    value(o, "host_group", "-g,--host-group", "GROUP",
+          "select all nodes in this host group instead of naming them");
+    keep_on_failure(o, "leave a failed node as it is, without restoring its availability");
   }
   void general(Options& o) {
     limits(o);
@@ -32,23 +33,22 @@ class Scheduling : public JobCommand {
                    fmt::format("clusterctl node {} NAME…, or --selector, or --host-group", name));
     }
     if (nodes().empty() || !given("host_group")) return {};
-    return usage("names and --host-group exclude each other here: it only selects nodes",
-                 "clusterctl node update NAME --host-group=GROUP gives another group");
+    return usage(
+        "names and --host-group exclude each other here, because --host-group only selects nodes",
+        "clusterctl node update NAME --host-group=GROUP changes a node's group");
   }
 };
 
 class Drain final : public Scheduling {
  public:
   explicit Drain(const JobKind& kind)
-      : Scheduling(kind,
-                   "Take work off nodes: the scheduler moves it elsewhere, and that is "
-                   "waited for") {
+      : Scheduling(kind, "Move workloads off nodes and wait until they run elsewhere") {
     details = attached(
-        "Done through a manager; ends when nothing of the scheduler runs there and every replica "
-        "that left\n"
-        "runs elsewhere. When the deadline passes first, one line says what blocks, and the "
-        "availability is\n"
-        "put back (unless --keep-on-failure). Containers that the scheduler does not know stay.");
+        "The drain runs through a manager. It ends when the scheduler runs nothing on the nodes\n"
+        "and every moved replica is running elsewhere. Containers that the scheduler does not\n"
+        "manage stay where they are.\n\n"
+        "If the deadline passes first, the job reports what blocks the drain and restores the\n"
+        "previous availability, unless you pass --keep-on-failure.");
   }
   void options(Options& o) override {
     targets(o);
@@ -60,10 +60,10 @@ class Drain final : public Scheduling {
 
 class Pause final : public Scheduling {
  public:
-  explicit Pause(const JobKind& kind)
-      : Scheduling(kind, "Give nodes no new work; what runs there goes on") {
-    details =
-        attached("clusterctl node activate ends it, clusterctl node drain also moves what runs.");
+  explicit Pause(const JobKind& kind) : Scheduling(kind, "Stop scheduling new workloads on nodes") {
+    details = attached(
+        "Running workloads stay on the nodes. Use clusterctl node drain to move them, or\n"
+        "clusterctl node activate to resume scheduling.");
   }
   void options(Options& o) override {
     targets(o);
@@ -73,8 +73,9 @@ class Pause final : public Scheduling {
 
 class Activate final : public Scheduling {
  public:
-  explicit Activate(const JobKind& kind) : Scheduling(kind, "Give nodes work again") {
-    details = attached("What runs elsewhere stays there until it is started anew.");
+  explicit Activate(const JobKind& kind)
+      : Scheduling(kind, "Resume scheduling workloads on nodes") {
+    details = attached("Workloads that moved to other nodes stay there until they are restarted.");
   }
   void options(Options& o) override {
     targets(o);

@@ -20,14 +20,14 @@ std::string counted(std::string_view verb, const std::vector<std::string>& nodes
 class Check final : public JobCommand {
  public:
   explicit Check(const JobKind& kind)
-      : JobCommand(kind, "See whether nodes can be commissioned; changes nothing on them") {
-    details = attached("Without names: every accepted node, without spare and retired ones.");
+      : JobCommand(kind, "Check whether nodes can be commissioned, without changing them") {
+    details = attached("Without names, checks every accepted node that is not spare or retired.");
   }
   void options(Options& o) override {
     names(o);
     selector(o);
     value(o, "host_group", "-g,--host-group", "GROUP",
-          "without names: all nodes of this group; with names: the group they are checked for");
+          "with names: the host group to check them for; without: select all nodes in this group");
     common(o);
   }
 };
@@ -35,28 +35,28 @@ class Check final : public JobCommand {
 class Commission final : public JobCommand {
  public:
   explicit Commission(const JobKind& kind)
-      : JobCommand(kind, "Install the services of their group and capabilities, and verify them") {
+      : JobCommand(kind, "Install and verify services on nodes, adding them to the cluster") {
     details = attached(
-        "Without names: every accepted node that is not commissioned and whose own host group "
-        "is the given one;\n"
-        "the list is shown and must be confirmed (or --yes).\n"
-        "With names and without --host-group: the host group of each node's own record.\n"
-        "Examples: clusterctl node commission --host-group=service-master\n"
-        "          clusterctl node commission n4 -g service-worker -e '{\"docker_version\": "
-        "\"20.10\"}'");
+        "A node's host group and capabilities decide which services it gets. Named nodes keep\n"
+        "the host group in their record unless you pass --host-group.\n\n"
+        "Without names, selects every accepted node in the given host group that is not yet\n"
+        "commissioned. It lists them and asks for confirmation unless you pass --yes.\n\n"
+        "Examples:\n"
+        "  clusterctl node commission --host-group=service-master\n"
+        "  clusterctl node commission n4 -g service-worker -e '{\"docker_version\": \"20.10\"}'");
   }
   void options(Options& o) override {
     names(o);
     selector(o);
     value(o, "host_group", "-g,--host-group", "GROUP",
-          "host group the nodes get: service-master, service-worker, …");
-    capabilities(o, "what the nodes may carry; default: those of the group");
+          "host group of the nodes, e.g. service-master or service-worker");
+    capabilities(o, "capabilities of the nodes; default: those of the host group");
     value(o, "availability", "--availability", "WORD",
-          "availability in the cluster from the first moment: active, pause, drain")
+          "initial availability: active, pause or drain")
         .choices = {"active", "pause", "drain"};
-    keep_on_failure(o, "leave a node that failed as it is, to look at it");
+    keep_on_failure(o, "leave a failed node as it is, for debugging");
     flag(o, "controller_host", "--controller-host",
-         "the machine that the controller runs on is meant as well");
+         "allow commissioning the machine that the controller runs on");
     force(o);
     allow_outage(o);
     common(o);
@@ -65,8 +65,9 @@ class Commission final : public JobCommand {
  private:
   Status check() const override {
     if (!means_nobody({"selector", "host_group"})) return {};
-    return usage("name the nodes, or give a host group to commission all that wait for it",
-                 "clusterctl node commission NAME…, or --host-group=GROUP");
+    return usage(
+        "name the nodes, or give a host group to commission all of its uncommissioned nodes",
+        "clusterctl node commission NAME…, or --host-group=GROUP");
   }
   bool asks() const override { return nodes().empty(); }
   std::string question(const std::vector<std::string>& nodes) const override {
@@ -77,10 +78,10 @@ class Commission final : public JobCommand {
 class Decommission final : public JobCommand {
  public:
   explicit Decommission(const JobKind& kind)
-      : JobCommand(kind, "Take nodes out of the cluster and remove what was installed") {
+      : JobCommand(kind, "Take nodes out of the cluster and remove their services") {
     details = attached(
-        "Always asks, unless --yes is given. A machine that will never answer: --force "
-        "--i-have-powered-it-off.");
+        "Asks for confirmation unless you pass --yes. If a machine is permanently unreachable,\n"
+        "power it off and pass --force --i-have-powered-it-off.");
   }
   void options(Options& o) override {
     names(o);
@@ -104,22 +105,22 @@ class Decommission final : public JobCommand {
 
 class Replace final : public JobCommand {
  public:
-  explicit Replace(const JobKind& kind)
-      : JobCommand(kind, "Put a new node in the place of another one, which leaves") {
+  explicit Replace(const JobKind& kind) : JobCommand(kind, "Replace a node with a new one") {
     details = attached(
-        "The new node gets the other one's host group, capabilities, availability and labels "
-        "(its own labels win).\n"
-        "One that lives leaves when the new one is verified. One that will never answer goes "
-        "first: power it off and give\n"
-        "--force --i-have-powered-it-off. When it fails on the way, clusterctl job resume, or "
-        "the same command again, goes on.\n"
-        "Example: clusterctl node replace n2 --with n7");
+        "The new node inherits the old node's host group, capabilities, availability and\n"
+        "labels; its own labels take precedence. The old node leaves once the new one is\n"
+        "verified.\n\n"
+        "If the old node is permanently unreachable, power it off and pass --force\n"
+        "--i-have-powered-it-off; it is then removed first. If the job fails partway, continue\n"
+        "with clusterctl job resume or run the same command again.\n\n"
+        "Example:\n"
+        "  clusterctl node replace n2 --with n7");
   }
   void options(Options& o) override {
-    names(o, "OLD", "name or id of the node that leaves");
-    value(o, "with", "--with", "NEW", "name or id of the node that takes its place");
-    flag(o, "take_vars", "--take-vars", "the new node gets the other one's variables as well");
-    keep_on_failure(o, "leave the new node as it is when it failed");
+    names(o, "OLD", "name or id of the node to replace");
+    value(o, "with", "--with", "NEW", "name or id of the new node");
+    flag(o, "take_vars", "--take-vars", "also copy the old node's variables");
+    keep_on_failure(o, "leave the new node as it is if it fails");
     removal(o);
     force(o);
     allow_outage(o);
@@ -129,8 +130,7 @@ class Replace final : public JobCommand {
  private:
   Status check() const override {
     if (nodes().size() == 1 && given("with")) return {};
-    return usage("name one node, and the one that takes its place",
-                 "clusterctl node replace OLD --with NEW");
+    return usage("name one node and its replacement", "clusterctl node replace OLD --with NEW");
   }
   bool asks() const override { return true; }
   std::string question(const std::vector<std::string>&) const override {
@@ -141,40 +141,36 @@ class Replace final : public JobCommand {
 class Update final : public RollingCommand {
  public:
   explicit Update(const JobKind& kind)
-      : RollingCommand(kind,
-                       "Bring commissioned nodes to what is wanted now, batch by batch, without "
-                       "tearing down") {
+      : RollingCommand(kind, "Roll out the desired configuration to commissioned nodes") {
     details = attached(
-        "Managers one by one, each after a look at the majorities; then workers, at most "
-        "--max-unavailable at once,\n"
-        "counting those that are away already. A batch is drained (if a service that stops the "
-        "node may change),\n"
-        "converged and verified before the next one begins. Stops before the next batch when a "
-        "node has failed\n"
-        "(--max-failures); the others are untouched. Without names: every commissioned node, "
-        "after asking.\n"
-        "With names, --host-group and --capabilities are what the nodes get: one after another, "
-        "what a node loses is removed,\n"
-        "what it gains is installed, and the group is recorded when that is verified.\n"
-        "With --service the nodes that carry it, and only its part of them: what is recorded of "
-        "the others stays,\n"
-        "so that a node whose other settings differ as well is still shown as Drifted.\n"
-        "Examples: clusterctl node update --plan\n"
-        "          clusterctl node update --service=etcd --var etcd_log_level=debug\n"
-        "          clusterctl node update -g service-worker --max-unavailable 10%\n"
-        "          clusterctl node update n4 --host-group=service-master");
+        "Updates nodes in place. Managers go one at a time, with a quorum check before each.\n"
+        "Workers follow, at most --max-unavailable at once, counting those already down. Each\n"
+        "batch is drained (if a change could stop its workloads), updated and verified before\n"
+        "the next starts. After --max-failures failed nodes, the remaining nodes are left\n"
+        "untouched. Without names, updates every commissioned node after asking for\n"
+        "confirmation.\n\n"
+        "With names, --host-group and --capabilities reassign the nodes one at a time. Services\n"
+        "that a node loses are removed and those it gains are installed. The new group is\n"
+        "recorded once the node is verified.\n\n"
+        "With --service, only that service is updated, on the nodes that run it. A node whose\n"
+        "other settings also differ is still shown as Drifted.\n\n"
+        "Examples:\n"
+        "  clusterctl node update --plan\n"
+        "  clusterctl node update --service=etcd --var etcd_log_level=debug\n"
+        "  clusterctl node update -g service-worker --max-unavailable 10%\n"
+        "  clusterctl node update n4 --host-group=service-master");
   }
   void options(Options& o) override {
     names(o);
     selector(o);
-    capabilities(o, "what the named nodes may carry afterwards; default: those of the group");
+    capabilities(o, "new capabilities of the named nodes; default: those of the host group");
     batches(o);
     list(o, "services", "--service,--services", "NAMES",
-         "only these services of the nodes; the others are neither restarted nor changed");
+         "update only these services; others are neither changed nor restarted");
     draining(o);
     value(o, "host_group", "-g,--host-group", "GROUP",
-          "instead of names: all nodes of this group; with names: the group they get");
-    keep_on_failure(o, "leave a node that failed as it is, also its availability");
+          "with names: the host group to assign; without: select all nodes in this group");
+    keep_on_failure(o, "leave a failed node as it is, without restoring its availability");
     deadline(o);
     allow_outage(o);
     common(o);

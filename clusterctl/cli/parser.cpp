@@ -22,7 +22,7 @@ class Parser {
       : app_(kProgramSummary, "clusterctl"), given_(args.begin(), args.end()) {
     app_.require_subcommand(1);
     app_.get_formatter()->column_width(kHelpColumn);
-    add_options(app_, everywhere, "Everywhere");
+    add_options(app_, everywhere, "Global options");
     app_.footer(kProgramDetails);
     for (Noun& noun : tree.nouns) add_noun(noun);
     for (const CommandPtr& c : tree.commands) add_command(app_, *c);
@@ -122,7 +122,7 @@ class Parser {
         continue;
       const std::string near = nearest(g, spec.choices);
       return fail(Code::kInvalid, "usage",
-                  fmt::format("{}: \"{}\" is none of {}", long_name(spec), one_line(g),
+                  fmt::format("{}: \"{}\" is not one of {}", long_name(spec), one_line(g),
                               join(spec.choices, ", ")),
                   near.empty() ? "" : fmt::format("did you mean {}?", near));
     }

@@ -10,8 +10,8 @@ Result<std::unique_ptr<client::RestClient>> connect_pinned(Session& session,
   const bool tls = endpoint.url.starts_with("https://");
   if (!tls && !endpoint.local) {
     return fail(Code::kInvalid, "usage",
-                fmt::format("{} would carry the token in the clear", endpoint.name),
-                "give the https:// address that `clusterctl cluster init` has shown");
+                fmt::format("{} would send the token in the clear", endpoint.name),
+                "use the https:// address that `clusterctl cluster init` printed");
   }
   client::Settings settings;
   settings.user_agent = "clusterctl/" + session.version;

@@ -50,7 +50,7 @@ std::vector<std::string> Progress::feed_state(const Json& document) {
   const bool paused = text(document, "state") == "paused";
   if (paused == paused_) return {};
   paused_ = paused;
-  return {paused ? "paused; clusterctl job resume lets it go on" : "goes on"};
+  return {paused ? "paused; clusterctl job resume continues it" : "resumed"};
 }
 
 std::vector<std::string> Progress::feed_task(const Json& event) {

@@ -33,14 +33,14 @@ std::string margin_of(const Json& quorum) {
 
 class ServiceLs final : public Command {
  public:
-  ServiceLs() : Command("ls", "The services of the commissioned nodes: versions and health") {
+  ServiceLs() : Command("ls", "List services with their versions and health") {
     aliases = {"list"};
     details =
-        "VERSION: as the nodes last reported it, with the number of nodes while they differ.\n"
-        "MEMBERS: how many of those that form the majority are reachable.\n"
-        "  with -o wide  TOLERATES (members that may still fail), LEADER, AT (where it is "
-        "reached), "
-        "OBSERVED";
+        "Lists the services on commissioned nodes. -o wide adds TOLERATES (how many more\n"
+        "members may fail), LEADER, AT (the service's endpoints) and OBSERVED.\n\n"
+        "Columns:\n"
+        "  VERSION  the last reported version, with node counts if versions differ\n"
+        "  MEMBERS  how many quorum members are reachable";
   }
   Result<int> run(Session& session) override {
     auto services = session.get_all("/v1/services", {}, "services");
@@ -94,27 +94,26 @@ class ServiceLs final : public Command {
 class ServiceUpgrade final : public RollingCommand {
  public:
   explicit ServiceUpgrade(const JobKind& kind)
-      : RollingCommand(kind, "Give one service another version, on every node that has it") {
+      : RollingCommand(kind, "Upgrade a service on every node that runs it") {
     details = attached(
-        "Managers one by one, each after a look at the majorities; then workers, at most "
-        "--max-unavailable at once. Each\n"
-        "batch is verified before the next one begins. A service whose vendor has a tool for it is "
-        "upgraded by that tool.\n"
-        "Other services are neither restarted nor changed. Refused: an older version, and for some "
-        "services one that\n"
-        "leaves out a minor version. A node that fails is wanted to have the old version again; "
-        "clusterctl job resume\n"
-        "goes on. Afterwards the version is the cluster's: nodes that come later get it as well.\n"
-        "Example: clusterctl service upgrade docker --version 24.0 --plan");
+        "Upgrades managers one at a time, checking quorum before each, then workers, at most\n"
+        "--max-unavailable at once. Each batch is verified before the next starts. If the\n"
+        "vendor has an upgrade tool, that tool is used. Other services are neither changed nor\n"
+        "restarted. Nodes commissioned later also get the new version.\n\n"
+        "Downgrades are refused, and some services cannot skip a minor version. If a node\n"
+        "fails, its desired version is reset to the old one; continue with\n"
+        "clusterctl job resume.\n\n"
+        "Example:\n"
+        "  clusterctl service upgrade docker --version 24.0 --plan");
   }
   void options(Options& o) override {
-    o.argument("NAME", name_, "name of the service: clusterctl service ls");
+    o.argument("NAME", name_, "name of the service; see clusterctl service ls");
     value(o, "version", "--version", "VERSION",
-          "the new version, or how it begins: 24.0 means any 24.0.x")
+          "new version or version prefix; 24.0 means any 24.0.x")
         .required = true;
     batches(o);
     draining(o);
-    keep_on_failure(o, "leave a node that failed as it is, also its availability");
+    keep_on_failure(o, "leave a failed node as it is, without restoring its availability");
     deadline(o);
     allow_outage(o);
     common(o);
@@ -141,8 +140,7 @@ CommandPtr make_service_upgrade(const JobKind& kind) {
 }
 
 Noun service_noun() {
-  Noun noun{
-      "service", "What runs on the nodes: versions, health, upgrades", {"services"}, {}, nullptr};
+  Noun noun{"service", "List and upgrade services", {"services"}, {}, nullptr};
   noun.commands.push_back(std::make_unique<ServiceLs>());
   add_job_commands(noun);
   return noun;

@@ -35,7 +35,7 @@ Result<Json> checked_list(Result<Json> answer, const std::string& path, const st
   const bool good = rows.is_array() && std::all_of(rows.begin(), rows.end(),
                                                    [](const Json& row) { return row.is_object(); });
   if (good) return answer;
-  return fail(client::foreign_answer(server, fmt::format("\"{}\" is no list", list->second)));
+  return fail(client::foreign_answer(server, fmt::format("\"{}\" is not a list", list->second)));
 }
 
 std::string problem_line(const Problem& p) {
@@ -55,7 +55,7 @@ Result<std::string> Session::needed(const Json& answer, std::string_view key) co
   const Json& value = field(answer, key);
   if (value.is_string() && !value.get_ref<const std::string&>().empty())
     return cli::text(answer, key);
-  return fail(client::foreign_answer(rest.server(), fmt::format("\"{}\" is no text", key)));
+  return fail(client::foreign_answer(rest.server(), fmt::format("\"{}\" is not a string", key)));
 }
 
 Result<Json> Session::call(const std::string& method, const std::string& path, Json body,

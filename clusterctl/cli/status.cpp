@@ -51,15 +51,13 @@ std::string jobs_table(const Session& session, std::string_view title, const Jso
 class StatusCommand final : public Command {
  public:
   StatusCommand()
-      : Command(
-            "status",
-            "The cluster at a glance: nodes, members and what they tolerate, VIP, jobs, problems") {
+      : Command("status", "Show an overview of nodes, quorum, virtual IP, jobs and problems") {
     details =
-        "MEMBERS, REACHABLE: of each service that needs a majority, when it was last observed.\n"
-        "TOLERATES: so many more members may fail before the service stops.";
+        "The table lists each service that needs a quorum, as last observed. TOLERATES is how\n"
+        "many more members may fail before the service stops.";
   }
   void options(Options& o) override {
-    o.flag("-w,--watch", watch_, "show it again when something has changed, until Ctrl-C");
+    o.flag("-w,--watch", watch_, "refresh the overview when it changes, until Ctrl-C");
   }
   Result<int> run(Session& session) override {
     const auto look = [&] { return shown(session); };
@@ -104,7 +102,7 @@ class StatusCommand final : public Command {
 
 class VersionCommand final : public Command {
  public:
-  VersionCommand() : Command("version", "Versions of this program and of the daemon") {}
+  VersionCommand() : Command("version", "Show the client and daemon versions") {}
   Result<int> run(Session& session) override {
     auto answer = session.get("/v1/version");
     const Json daemon = answer ? *answer : Json();

@@ -18,17 +18,17 @@ Result<std::string> token_name(const std::string& given, TokenKind kind) {
   const bool join = mark == "cctj-";
   if (!join && mark != "ccta-") return word;
   if (join != (kind == TokenKind::kJoin))
-    return fail(Code::kInvalid, "usage",
-                join ? "one of these is the text of a join token"
-                     : "one of these is the text of a token for the API",
-                join ? "revoke it with --join" : "revoke it without --join");
+    return fail(
+        Code::kInvalid, "usage",
+        join ? "one of the arguments is a join token" : "one of the arguments is an API token",
+        join ? "revoke it with --join" : "revoke it without --join");
   if (join) {
     if (const auto parsed = access::parse_join_token(word)) return parsed->id;
   } else if (const auto id = access::api_token_id(word)) {
     return *id;
   }
-  return fail(Code::kInvalid, "usage", "one of these is the text of a token, and not all of it",
-              "give the whole text, or the id: clusterctl cluster token ls [--join]");
+  return fail(Code::kInvalid, "usage", "one of the arguments is an incomplete token",
+              "give the whole token or its id; see clusterctl cluster token ls [--join]");
 }
 
 const Json* find_token(const Json& list, const std::string& word, TokenKind kind) {
@@ -55,7 +55,7 @@ Error no_such_token(Session& session, const std::string& word, TokenKind kind) {
               {}};
   const auto others = session.get_all(path_of(other), {}, "tokens");
   if (!others || !find_token(*others, word, other)) return error;
-  error.message = fmt::format("\"{}\" is {}", shown, join ? "a token for the API" : "a join token");
+  error.message = fmt::format("\"{}\" is {}", shown, join ? "an API token" : "a join token");
   error.hint = fmt::format("clusterctl cluster token revoke {}{}", join ? "" : "--join ", shown);
   return error;
 }

@@ -16,7 +16,7 @@ Result<Json> read_vars_file(const std::string& name) {
   std::error_code ec;
   if (!fs::is_regular_file(path, ec)) {
     return fail(Code::kInvalid, "no_file",
-                fmt::format("--extra-vars: {} is no file", one_line(name)));
+                fmt::format("--extra-vars: {} is not a file", one_line(name)));
   }
   auto content = read_file(path, kMaxFile);
   if (!content) return fail(content.error());

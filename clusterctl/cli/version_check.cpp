@@ -23,7 +23,7 @@ void explain_version(client::RestClient& rest, const std::string& version, Error
   std::string more;
   if (error.reason == "bad_answer" && theirs.empty()) return;  // it says so already
   if (answer && theirs.empty()) {
-    more = rest.server() + " is no clusterctl daemon";
+    more = rest.server() + " is not a clusterctl daemon";
   } else if (!answer) {
     if (answer.error().code != Code::kUnavailable)
       more = fmt::format("is {} a clusterctl daemon?", rest.server());

@@ -42,7 +42,7 @@ class TempFolder {
 };
 
 tl::unexpected<Error> no_folder() {
-  return fail(Code::kInternal, "no_temp", "no temporary folder can be made", "see TMPDIR");
+  return fail(Code::kInternal, "no_temp", "cannot create a temporary directory", "check TMPDIR");
 }
 
 // Ansible before 2.19 passes over .ini files in a folder without a word; the other endings are its
@@ -175,7 +175,7 @@ std::optional<std::string> reason_to_ask(const Result<inventory::Inventory>& own
   if (!own && outside_subset(own.error())) return own.error().message;
   if (!own) return std::nullopt;
   for (const inventory::LeftOut& file : own->left_out) {
-    if (file.for_ansible) return file.file + " is no YAML file";
+    if (file.for_ansible) return file.file + " is not a YAML file";
   }
   return std::nullopt;
 }

@@ -44,7 +44,7 @@ class Picture {
   }
 
   void lost() {
-    if (redraw_) return draw("connection lost, reconnecting; this was last seen");
+    if (redraw_) return draw("connection lost, reconnecting; showing the last known state");
     session_.note("connection lost, reconnecting");
   }
 

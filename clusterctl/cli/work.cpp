@@ -30,7 +30,7 @@ Result<int> show_plan(Session& session, Json body) {
     for (const std::string& node : plan_nodes(*plan)) session.line(node);
   } else {
     session.terminal.out(plan_text(*plan));
-    session.next("nothing was done; the same without --plan does it");
+    session.next("nothing was done; run it again without --plan to proceed");
   }
   return kExitOk;
 }

@@ -66,8 +66,8 @@ std::string config_text(const ControllerPlace& place, const ControllerWish& wish
 Status check_plain(std::string_view what, std::string_view value) {
   const bool plain = value.find_first_of("\"\\\n\r#{}") == std::string_view::npos;
   if (plain) return {};
-  return fail(Code::kInvalid, "usage", fmt::format("{} holds characters that it must not", what),
-              "");
+  return fail(Code::kInvalid, "usage",
+              fmt::format("{} contains characters that are not allowed", what), "");
 }
 
 // An option that an existing configuration contradicts would have no effect: said, not ignored.
@@ -77,7 +77,7 @@ Status check_same(const ControllerWish& wish, std::string_view option, std::stri
   return fail(
       Code::kConflict, "configured",
       fmt::format("{} says {}: {}", wish.config.string(), key, there.empty() ? "nothing" : there),
-      fmt::format("change it there and restart the daemon, or leave {} out", option));
+      fmt::format("change it there and restart the daemon, or omit {}", option));
 }
 
 Result<ControllerPlace> read_place(const ControllerWish& wish) {
@@ -136,15 +136,16 @@ Status check_wish(const ControllerWish& wish) {
 }
 
 tl::unexpected<Error> bad_listen(const std::string& listen, const std::string& why) {
-  return fail(Code::kInvalid, "usage", fmt::format("--listen {}: {}", listen, why),
-              "ADDRESS:PORT with an address of this machine; 0.0.0.0:PORT: all of them");
+  return fail(
+      Code::kInvalid, "usage", fmt::format("--listen {}: {}", listen, why),
+      "use ADDRESS:PORT with an address of this machine, or 0.0.0.0:PORT for all addresses");
 }
 
 // The daemon would only say so in its log.
 Status check_listen(const std::string& listen) {
   if (listen.empty()) return {};
   const size_t colon = listen.rfind(':');
-  if (colon == std::string::npos || colon == 0) return bad_listen(listen, "is no ADDRESS:PORT");
+  if (colon == std::string::npos || colon == 0) return bad_listen(listen, "expected ADDRESS:PORT");
   std::string host = listen.substr(0, colon);
   if (host.size() > 2 && host.front() == '[' && host.back() == ']')
     host = host.substr(1, host.size() - 2);
@@ -159,7 +160,7 @@ Status check_listen(const std::string& listen) {
   addrinfo* found = nullptr;
   const int code = getaddrinfo(host.c_str(), port.c_str(), &hints, &found);
   const std::unique_ptr<addrinfo, decltype(&freeaddrinfo)> list(found, freeaddrinfo);
-  if (code != 0) return bad_listen(listen, fmt::format("{} is no address", host));
+  if (code != 0) return bad_listen(listen, fmt::format("{} is not an IP address", host));
   const Fd fd(::socket(list->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
   if (!fd.valid()) return bad_listen(listen, std::strerror(errno));
   const int on = 1;
@@ -185,7 +186,7 @@ Status make_key(const ControllerPlace& place, std::vector<std::string>& done) {
     error.hint = "install openssh-client";
     return fail(std::move(error));
   }
-  done.push_back("made the SSH key " + place.key.string());
+  done.push_back("created the SSH key " + place.key.string());
   return {};
 }
 
@@ -316,7 +317,7 @@ Status start_by_systemd(const ControllerPlace& place, std::vector<std::string>& 
   if (!getgrnam("clusterctl")) {
     if (auto made = run_program({"groupadd", "--system", "clusterctl"}); !made)
       return fail(made.error());
-    done.push_back("made the group clusterctl");
+    done.push_back("created the group clusterctl");
   }
   if (!has_unit(place)) {
     const fs::path file = fs::path("/etc/systemd/system") / kUnitName;
@@ -327,7 +328,7 @@ Status start_by_systemd(const ControllerPlace& place, std::vector<std::string>& 
   }
   if (auto started = run_program({"systemctl", "enable", "--now", "clusterctl"}); !started) {
     Error error = started.error();
-    error.hint = "journalctl -u clusterctl tells why";
+    error.hint = "see journalctl -u clusterctl for the cause";
     return fail(std::move(error));
   }
   done.push_back("enabled and started clusterctl.service");

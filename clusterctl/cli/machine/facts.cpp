@@ -105,11 +105,12 @@ Result<MachineFacts> read_machine_facts(const fs::path& root) {
     if (auto key = plain_ssh_key(fact(path))) out.host_keys.push_back(std::move(*key));
   }
   if (out.host_keys.empty()) {
-    return fail(Code::kConflict, "no_host_key",
-                fmt::format("there is no SSH host key in {}: the controller could not reach this "
-                            "machine",
-                            (root / "etc/ssh").string()),
-                "install and start an SSH server (openssh-server) first");
+    return fail(
+        Code::kConflict, "no_host_key",
+        fmt::format(
+            "there is no SSH host key in {}, so the controller cannot connect to this machine",
+            (root / "etc/ssh").string()),
+        "install and start an SSH server (openssh-server) first");
   }
   return out;
 }
@@ -131,7 +132,7 @@ Result<std::string> address_towards(const std::string& host, int port) {
     std::array<char, INET6_ADDRSTRLEN> text{};
     if (!fd.valid() || ::connect(fd.get(), a->ai_addr, a->ai_addrlen) != 0 ||
         ::getsockname(fd.get(), reinterpret_cast<sockaddr*>(&own), &size) != 0) {
-      why = errno_error("find a way to", host).message;
+      why = errno_error("find a route to", host).message;
       continue;
     }
     const void* bytes =
@@ -140,10 +141,10 @@ Result<std::string> address_towards(const std::string& host, int port) {
             : static_cast<const void*>(&reinterpret_cast<const sockaddr_in*>(&own)->sin_addr);
     if (inet_ntop(own.ss_family, bytes, text.data(), text.size())) return std::string(text.data());
   }
-  return fail(Code::kUnavailable, "unreachable", fmt::format("no way to {}: {}", host, why),
+  return fail(Code::kUnavailable, "unreachable", fmt::format("no route to {}: {}", host, why),
               code == 0
                   ? "give the address by which the controller reaches this machine with --addr"
-                  : "look whether the name is right; an address does as well");
+                  : "check the host name, or use an IP address");
 }
 
 }  // namespace clusterctl::cli

@@ -57,10 +57,9 @@ Result<std::optional<Joining>> read_joining(const fs::path& root) {
   p.had_keys = flag("had_keys");
   if (j->contains("sudo_before")) p.sudo_before = word("sudo_before");
   if (!out.attempt.empty() && !p.way.user.empty() && !p.way.public_key.empty()) return out;
-  return fail(
-      Code::kInternal, "damaged", fmt::format("{} is damaged", file.string()),
-      "look for a key of clusterctl in authorized_keys and for /etc/sudoers.d/clusterctl-*, "
-      "then remove it");
+  return fail(Code::kInternal, "damaged", fmt::format("{} is damaged", file.string()),
+              "check authorized_keys and /etc/sudoers.d/clusterctl-* for leftovers of clusterctl, "
+              "then remove the damaged file");
 }
 
 }  // namespace
@@ -72,8 +71,8 @@ Result<MachineLock> MachineLock::acquire(const fs::path& root) {
   if (!fd.valid()) return fail(errno_error("open", folder));
   if (::flock(fd.get(), LOCK_EX | LOCK_NB) == 0) return MachineLock(std::move(fd));
   if (errno != EWOULDBLOCK) return fail(errno_error("lock", folder));
-  return fail(Code::kConflict, "locked", "another clusterctl joins or leaves on this machine now",
-              "wait for it, then again");
+  return fail(Code::kConflict, "locked", "another clusterctl is joining or leaving on this machine",
+              "wait for it to finish, then try again");
 }
 
 Result<std::string> begin_joining(const std::string& server, const Preparation& preparation) {
@@ -103,8 +102,8 @@ Status abandon_joining(const Preparation& preparation) {
   auto undone = undo_steps(preparation);
   if (undone) return finish_joining(preparation.way.root);
   Error error = undone.error();
-  error.message = "what was begun could not be undone: " + error.message;
-  error.hint = "put that right; clusterctl cluster leave then removes the rest";
+  error.message = "the changes could not be undone: " + error.message;
+  error.hint = "fix that, then run clusterctl cluster leave to remove the rest";
   return fail(std::move(error));
 }
 
@@ -125,13 +124,13 @@ Result<std::string> undo_leftover(const fs::path& root) {
   Preparation left = (*found)->preparation;
   if (auto undone = undo_steps(left); !undone) {
     Error error = undone.error();
-    error.message = "what a join that broke off has left cannot be undone: " + error.message;
-    error.hint = "put that right, then again";
+    error.message = "the changes of an interrupted join cannot be undone: " + error.message;
+    error.hint = "fix that, then try again";
     return fail(std::move(error));
   }
   if (auto done = finish_joining(root); !done) return fail(done.error());
-  return fmt::format("undone: what a join at {} that broke off had changed (user {})",
-                     (*found)->server, left.way.user);
+  return fmt::format("undone: the changes of an interrupted join to {} (user {})", (*found)->server,
+                     left.way.user);
 }
 
 }  // namespace clusterctl::cli

@@ -108,7 +108,7 @@ Status write_sudo_file(const ManagementWay& way) {
   const fs::path draft = sudo_draft(way);
   if (auto done = write_file_atomic(draft, sudo_text(way.user), 0440); !done) return done;
   auto done = run_tool({"visudo", "-c", "-q", "-f", draft.string()},
-                       "install sudo, or let the controller come as root: --user root");
+                       "install sudo, or let the controller log in as root: --user root");
   if (done && ::rename(draft.c_str(), file.c_str()) != 0) done = fail(errno_error("write", file));
   if (!done) ::unlink(draft.c_str());
   return done;
@@ -130,8 +130,8 @@ Status check_own_folder(const fs::path& path, uid_t owner) {
   if (::lstat(path.c_str(), &info) != 0) return {};
   if (S_ISDIR(info.st_mode) && (info.st_uid == owner || info.st_uid == 0)) return {};
   return fail(Code::kConflict, "unsafe_folder",
-              fmt::format("{} is not a folder of its user", path.string()),
-              "put it right, or name another user with --user");
+              fmt::format("{} is not a directory owned by its user", path.string()),
+              "fix that, or choose another user with --user");
 }
 
 Status own(const fs::path& path, const Account& account) {
@@ -146,9 +146,10 @@ Status write_keys(const ManagementWay& way, const std::string& text) {
   const fs::path folder = account->home / ".ssh";
   std::error_code ec;
   if (!fs::is_directory(account->home, ec))
-    return fail(Code::kConflict, "no_home",
-                fmt::format("the home {} of {} is not there", account->home.string(), way.user),
-                "make it, or name another user with --user");
+    return fail(
+        Code::kConflict, "no_home",
+        fmt::format("the home directory {} of {} does not exist", account->home.string(), way.user),
+        "create it, or choose another user with --user");
   if (auto ok = check_own_folder(folder, account->uid); !ok) return ok;
   if (!fs::exists(folder, ec)) {
     if (auto made = make_dirs(folder, 0700); !made) return made;
@@ -183,15 +184,15 @@ MachineStep add_key(const ManagementWay& way, const std::string& before) {
 Status check_tools(const ManagementWay& way, const Preparation& p) {
   if (p.makes_user && way.user.size() > kMaxUserName)
     return fail(Code::kInvalid, "usage",
-                fmt::format("--user {} has {} characters, a user has at most {}", way.user,
-                            way.user.size(), kMaxUserName),
+                fmt::format("--user {} has {} characters; a user name can have at most {}",
+                            way.user, way.user.size(), kMaxUserName),
                 "choose a shorter name, or a user that exists");
   if (p.makes_user && !has_program("useradd"))
-    return fail(Code::kConflict, "no_program", "there is no useradd to make the user with",
+    return fail(Code::kConflict, "no_program", "cannot create the user: useradd is not installed",
                 "install useradd (passwd), or name a user that exists");
   if (p.writes_sudo && !has_program("visudo"))
     return fail(Code::kConflict, "no_program", "there is no visudo: sudo is not installed",
-                "install sudo, or let the controller come as root: --user root");
+                "install sudo, or let the controller log in as root: --user root");
   return {};
 }
 
@@ -217,12 +218,12 @@ Status undo_sudo(const Preparation& p) {
 
 Status take_system(std::string& folder) {
   if (::geteuid() != 0)
-    return fail(Code::kForbidden, "not_root", "this changes the machine: it needs root",
+    return fail(Code::kForbidden, "not_root", "this command changes the machine, so it needs root",
                 "run it with sudo");
   std::error_code ec;
   if (!fs::is_directory(folder, ec))
-    return fail(Code::kInvalid, "usage", fmt::format("--root {} is no folder", folder),
-                "give the one in which the system's etc is");
+    return fail(Code::kInvalid, "usage", fmt::format("--root {} is not a directory", folder),
+                "give the directory that contains the system's etc");
   folder = fs::absolute(folder, ec).lexically_normal();
   return {};
 }
@@ -230,7 +231,7 @@ Status take_system(std::string& folder) {
 Result<Preparation> prepare_management(const ManagementWay& way) {
   // It comes from the network and becomes a line of a file that lets people in.
   if (plain_ssh_key(way.public_key) != way.public_key)
-    return fail(Code::kInternal, "bad_answer", "the controller answered no public key",
+    return fail(Code::kInternal, "bad_answer", "the controller sent no valid public key",
                 "is it a clusterctl daemon?");
   Preparation out;
   out.way = way;
@@ -285,7 +286,7 @@ Result<std::vector<std::string>> remove_management(const ManagementWay& way, boo
   std::vector<std::string> done;
   bool removed = false;
   if (auto ok = remove_key(way, removed); !ok) return fail(ok.error());
-  if (removed) done.push_back("the controller's key of " + way.user);
+  if (removed) done.push_back("the controller's key for user " + way.user);
   if (::unlink(sudo_file(way).c_str()) == 0) done.push_back(sudo_file(way).string());
   if (made_user && find_account(way.root, way.user)) {
     if (auto gone = remove_user(way); !gone) return fail(gone.error());

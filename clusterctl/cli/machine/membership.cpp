@@ -38,7 +38,7 @@ Result<std::optional<Membership>> read_membership(const fs::path& root) {
   m.made_user = get_bool(*j, "made_user").value_or(false);
   if (m.server.empty() || m.id.empty() || m.user.empty())
     return fail(Code::kInternal, "damaged", fmt::format("{} is damaged", file.string()),
-                "remove it; the machine may join again");
+                "remove it, then join again");
   return m;
 }
 
@@ -73,7 +73,7 @@ Error still_member(const Membership& m) {
       Code::kConflict,
       "member",
       fmt::format("this machine is node {} of cluster {} at {}", m.node, m.cluster_name, m.server),
-      "clusterctl cluster leave ends that first",
+      "run clusterctl cluster leave first",
       {}};
 }
 
