@@ -11,7 +11,7 @@
 #include "cli/complete.h"
 #include "cli/machine/membership.h"
 #include "cli/parser.h"
-#include "cli/process_list.h"
+#include "cli/secret_arguments.h"
 #include "cli/session.h"
 #include "cli/text.h"
 #include "cli/version_check.h"
@@ -65,8 +65,8 @@ Result<std::chrono::milliseconds> request_timeout(const Dependencies& d, const G
               "--request-timeout, CLUSTERCTL_REQUEST_TIMEOUT");
 }
 
-// The caller's flags, environment and context. `warning`: what is wrong and stops nothing, if
-// anything is.
+// Builds client settings from flags, environment and context. `warning` receives a non-fatal
+// problem.
 Result<client::Settings> settings_of(const Dependencies& d, const Globals& g,
                                      std::string* warning = nullptr) {
   client::Settings settings;
@@ -74,7 +74,7 @@ Result<client::Settings> settings_of(const Dependencies& d, const Globals& g,
   auto limit = request_timeout(d, g);
   if (!limit) return fail(limit.error());
   settings.request_timeout = *limit;
-  const auto to = choose(d.env, g.given, g.context);
+  const auto to = choose_connection(d.env, g.given, g.context);
   if (!to) return fail(to.error());
   auto endpoints = client::parse_endpoints(join(to->servers, ","));
   if (!endpoints) return fail(endpoints.error());
@@ -104,13 +104,13 @@ Format format_of(const Globals& g) {
   return g.output == "name" ? Format::kName : Format::kTable;
 }
 
-// A daemon that has too much to do says when to ask again: that is honoured, for so long in all.
-constexpr std::chrono::seconds kWaitForTurns{60};
-constexpr std::chrono::milliseconds kLook{100};
+// The total time that a command waits when an overloaded daemon asks it to retry later.
+constexpr std::chrono::seconds kMaxRetryWait{60};
+constexpr std::chrono::milliseconds kRetryPoll{100};
 
-class Turns {
+class RetryBudget {
  public:
-  Turns(const Dependencies& d, bool quiet) : d_(d), quiet_(quiet) {}
+  RetryBudget(const Dependencies& d, bool quiet) : d_(d), quiet_(quiet) {}
 
   bool wait(std::chrono::seconds wanted, const client::KeepGoing& keep_going) {
     if (wanted > left_) return false;
@@ -121,7 +121,7 @@ class Turns {
     const auto end = d_.timer.now() + wanted;
     while (d_.timer.now() < end) {
       if (keep_going && !keep_going()) break;  // the next try notices it
-      d_.timer.sleep(kLook);
+      d_.timer.sleep(kRetryPoll);
     }
     return true;
   }
@@ -129,10 +129,10 @@ class Turns {
  private:
   const Dependencies& d_;
   bool quiet_;
-  std::chrono::seconds left_ = kWaitForTurns;
+  std::chrono::seconds left_ = kMaxRetryWait;
 };
 
-// Who named no server, on a machine that is a node, looks for the controller in the wrong place.
+// On a node, the default socket has no daemon, so point the user to the node's controller.
 void explain_node(const Dependencies& d, const client::Settings& to, Error& error) {
   const bool own = to.endpoints.size() == 1 && to.endpoints[0].name == client::kDefaultServer;
   if (!own || error.reason != "unreachable") return;
@@ -151,10 +151,11 @@ Result<int> run_command(Command& command, const Dependencies& d, const Globals& 
                                        : Result<client::Settings>(client::Settings{});
   if (!settings) return fail(settings.error());
   if (!warning.empty() && !g.quiet) d.terminal.err("warning: " + warning + "\n");
-  Turns turns(d, g.quiet);
+  RetryBudget retries(d, g.quiet);
   const auto connect = [&](client::Settings to) {
-    to.wait_for_turn = [&turns](std::chrono::seconds wanted, const client::KeepGoing& keep_going) {
-      return turns.wait(wanted, keep_going);
+    to.wait_for_turn = [&retries](std::chrono::seconds wanted,
+                                  const client::KeepGoing& keep_going) {
+      return retries.wait(wanted, keep_going);
     };
     return d.connect(std::move(to));
   };
@@ -164,7 +165,7 @@ Result<int> run_command(Command& command, const Dependencies& d, const Globals& 
   session.connect = connect;
   session.given = g.given;
   session.contexts_path = contexts_path(d.env);
-  session.another = [&] { return connect(*settings); };
+  session.second_client = [&] { return connect(*settings); };
   auto code = command.run(session);
   requested = session.requested_nodes;
   if (!code) {
@@ -181,18 +182,18 @@ Result<int> run_command(Command& command, const Dependencies& d, const Globals& 
 int run(const std::vector<std::string>& args, const Dependencies& d) {
   Tree tree = make_tree();
   Globals globals;
-  Options everywhere;
-  global_options(everywhere, globals);
+  Options common_options;
+  global_options(common_options, globals);
   if (!args.empty() && args[0] == kCompleteCommand) {
-    const CompleteWith with{tree, everywhere.all(), [&] { return settings_of(d, globals); },
-                            d.connect, contexts_path(d.env)};
+    const CompletionInputs with{tree, common_options.all(), [&] { return settings_of(d, globals); },
+                                d.connect, contexts_path(d.env)};
     return complete({args.begin() + 1, args.end()}, with, d.terminal);
   }
   if (!args.empty() && args[0] == kTableCommand) {
-    d.terminal.out(dump_json(command_table(tree, everywhere)) + "\n");
+    d.terminal.out(dump_json(command_table(tree, common_options)) + "\n");
     return kExitOk;
   }
-  const auto parsed = parse(tree, everywhere, args);
+  const auto parsed = parse(tree, common_options, args);
   const auto no_color = d.env.find("NO_COLOR");
   const bool color = !globals.no_color && (no_color == d.env.end() || no_color->second.empty()) &&
                      d.terminal.can_redraw();

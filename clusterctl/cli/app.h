@@ -1,4 +1,5 @@
-// The command line as a whole: arguments in, exit code out. One thread.
+// The entry point of the command line: parses the arguments, runs a command, returns its exit code.
+// Single-threaded.
 #pragma once
 
 #include <functional>
@@ -23,13 +24,13 @@ struct Dependencies {
   std::function<std::unique_ptr<client::RestClient>(client::Settings)> connect =
       client::make_curl_client;
   client::Timer& timer;
-  fs::path root = "/";  // of the machine that this runs on
+  fs::path root = "/";  // root of the local file system
   std::function<Time()> today = [] { return SystemClock().now(); };
 };
 
-// `args` without the program's name.
+// Runs one command. `args` does not include the program's name.
 int run(const std::vector<std::string>& args, const Dependencies& dependencies);
-// The real thing, for main(): terminal of the process, libcurl.
+// Runs one command with the process's terminal and libcurl; main() calls this.
 int run(int argc, char** argv, char** env, const std::string& version);
 
 }  // namespace clusterctl::cli

@@ -1,13 +1,13 @@
-// plan and apply: a file, an earlier revision or a stored plan, compared with the fleet, shown, and
-// made true in one commit and the jobs that follow from it.
+// The commands `plan`, `apply` and `revision ls`. An inventory, revision or saved plan is compared
+// with the fleet and applied as one commit followed by jobs.
 #include <fmt/format.h>
 
 #include "base/strings.h"
 #include "cli/attach.h"
 #include "cli/difference_view.h"
+#include "cli/inventory_source.h"
 #include "cli/session.h"
 #include "cli/text.h"
-#include "cli/wanted_file.h"
 
 namespace clusterctl::cli {
 namespace {
@@ -15,7 +15,7 @@ namespace {
 constexpr int kExitChanges = 2;
 constexpr int kExitPlanError = 3;
 
-// What both commands have in common: where the wish comes from, and the options of its jobs.
+// The options that `plan` and `apply` share: the source of the desired state, and job options.
 class FleetPlan : public Command {
  public:
   using Command::Command;
@@ -62,13 +62,13 @@ class FleetPlan : public Command {
     if (revision_) {
       body["to_revision"] = *revision_;
     } else if (!file_.empty()) {
-      auto inventory = read_wanted(session, file_, reader_);
+      auto inventory = read_inventory_source(session, file_, reader_);
       if (!inventory) return fail(inventory.error());
       for (const std::string& note : inventory->notes) session.note("note: " + clean(note));
       if (auto ok = check_prune(*inventory); !ok) return fail(ok.error());
       session.requested_nodes = inventory->nodes.size();
       body["document"] = document_of(*inventory);
-    } else {  // what the records say already
+    } else {  // plan against the stored specs
       auto nodes = session.get_all("/v1/nodes", {}, "nodes");
       if (!nodes) return fail(nodes.error());
       Json list = Json::array();
@@ -89,7 +89,7 @@ class FleetPlan : public Command {
     return body;
   }
 
-  // A node that is missing in half an inventory may stand in the other half.
+  // Pruning is unsafe if files were skipped, because they may list the missing nodes.
   Status check_prune(const inventory::Inventory& inventory) const {
     if (!prune_ || inventory.left_out.empty()) return {};
     return fail(
@@ -154,7 +154,7 @@ class PlanCommand final : public FleetPlan {
     if (!id.empty()) session.next(fmt::format("clusterctl apply {}", id));
   }
 
-  // Who cannot be asked has no plan to be wrong; everything else is an error of the plan.
+  // Only refusals and invalid input are plan errors; other errors keep their usual exit codes.
   static Result<int> plan_error(Session& session, const Error& error) {
     const int code = exit_code(error.code);
     if (code != kExitRefused && code != kExitUsage) return fail(error);
@@ -195,7 +195,7 @@ class Apply final : public FleetPlan {
                   "clusterctl apply " + id_);
     }
     if (!id_.empty()) return apply(session, id_);
-    auto body = request(session);  // a mistake in the file comes before what can be asked
+    auto body = request(session);  // report file errors before a missing terminal
     if (!body) return refused(body.error());
     if (!plan_ && !yes_ && !session.terminal.can_ask()) {
       return fail(Code::kInvalid, "usage",
@@ -224,13 +224,13 @@ class Apply final : public FleetPlan {
  private:
   static constexpr int kTries = 5;
 
-  // A mistake in the file is no mistake in the command.
+  // An error in the file is a refusal, not a usage error.
   static tl::unexpected<Error> refused(Error error) {
     if (exit_code(error.code) == kExitUsage) error.code = Code::kRefused;
     return fail(std::move(error));
   }
 
-  // Applying a plan twice answers the same, so an answer lost on the way can be asked for again.
+  // Applying a plan is idempotent, so the request is retried if the response is lost.
   static Result<Json> send(Session& session, const std::string& id) {
     const std::string path = "/v1/plans/" + client::escape(id) + "/apply";
     auto answer = session.call("POST", path, Json::object());

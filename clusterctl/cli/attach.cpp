@@ -15,7 +15,7 @@ namespace {
 
 using std::chrono::milliseconds;
 constexpr milliseconds kRedrawEvery{250};
-constexpr milliseconds kOutagePatience{60000};
+constexpr milliseconds kReconnectTimeout{60000};
 
 // Puts progress on the terminal: appended lines, or a block that is redrawn under them.
 class View {
@@ -71,7 +71,7 @@ class View {
   milliseconds drawn_at_{-1000};
 };
 
-// Ctrl-C is ours only as long as this lives.
+// Catches Ctrl-C for the lifetime of the object.
 class Watch {
  public:
   explicit Watch(Terminal& t) : terminal_(t) { terminal_.watch_interrupts(true); }
@@ -83,13 +83,13 @@ class Watch {
   Terminal& terminal_;
 };
 
-// Reads the job although the daemon may just be starting again.
-Result<Json> get_patiently(Session& session, const std::string& path) {
+// Reads the job, retrying while the daemon restarts.
+Result<Json> get_with_retry(Session& session, const std::string& path) {
   const auto begin = session.timer.now();
   for (;;) {
     auto job = session.get(path);
     if (job || job.error().code != Code::kUnavailable || session.terminal.interrupted() ||
-        session.timer.now() - begin >= kOutagePatience) {
+        session.timer.now() - begin >= kReconnectTimeout) {
       return job;
     }
     session.timer.sleep(milliseconds{500});
@@ -129,7 +129,7 @@ Result<int> follow_job(Session& session, const std::string& id, const std::strin
   client::Follow what;
   what.request.path = path + "/events";
   what.request.query = {{"follow", "true"}};
-  what.give_up_after = kOutagePatience;
+  what.give_up_after = kReconnectTimeout;
   what.on_message = [&](const client::SseMessage& m) {
     view.message(m);
     return !progress.ended();
@@ -147,10 +147,10 @@ Result<int> follow_job(Session& session, const std::string& id, const std::strin
     return fail(std::move(error));
   }
   if (!*ended) return detached(session, id);
-  auto final_job = get_patiently(session, path);
+  auto final_job = get_with_retry(session, path);
   if (!final_job) return fail(final_job.error());
   session.warnings({{"warnings", added(field(job, "warnings"), field(*final_job, "warnings"))}});
-  return conclude(session, *final_job);
+  return report_outcome(session, *final_job);
 }
 
 }  // namespace
@@ -175,7 +175,7 @@ std::string waiting_line(const Json& job) {
   return since.empty() ? out : out + " since " + since;
 }
 
-Result<int> conclude(Session& session, const Json& job) {
+Result<int> report_outcome(Session& session, const Json& job) {
   const std::string id = text(job, "id");
   const std::string state = text(job, "state");
   const std::string took = duration(field(job, "started"), field(job, "ended"));
@@ -203,7 +203,7 @@ Result<int> attach(Session& session, const std::string& job_id, bool resumed) {
   auto job = session.get("/v1/jobs/" + client::escape(job_id));
   if (!job) return fail(job.error());
   const std::string id = text(*job, "id");
-  if (is_final_state(text(*job, "state"))) return conclude(session, *job);
+  if (is_final_state(text(*job, "state"))) return report_outcome(session, *job);
   return follow_job(session, id, "/v1/jobs/" + client::escape(id), *job, resumed);
 }
 

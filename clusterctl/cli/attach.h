@@ -1,5 +1,5 @@
-// Watching a job until it ends: progress while it runs, the outcome of every node at the end. One
-// thread.
+// Follows a job until it ends, showing its progress and then the result for each node.
+// Single-threaded.
 #pragma once
 
 #include <string>
@@ -8,16 +8,15 @@
 
 namespace clusterctl::cli {
 
-// Follows the job; the daemon may go and come back meanwhile. Exit code 0 when it succeeded and
-// kExitDetached after Ctrl-C; a job that did not succeed is an Error of kJobFailed. `resumed`: it
-// was told to go on just now and may be shown as paused for a moment.
+// Follows the job, reconnecting if the daemon restarts. Returns 0 on success, kExitDetached after
+// Ctrl-C, and a kJobFailed error if the job did not succeed. Set `resumed` for a job that was just
+// resumed and may still be reported as paused.
 Result<int> attach(Session& session, const std::string& job_id, bool resumed = false);
 
-// The outcome of a job that has ended; same answers.
-Result<int> conclude(Session& session, const Json& job);
+// Prints the result of a finished job. Returns the same values as attach().
+Result<int> report_outcome(Session& session, const Json& job);
 
-// Why a job does not move: behind which job it waits, on which node, since when; or that it is
-// paused. "": it runs or has ended.
+// Describes why a job is queued or paused, and since when. Returns "" if it is running or finished.
 std::string waiting_line(const Json& job);
 
 bool is_final_state(const std::string& state);

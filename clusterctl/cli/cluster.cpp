@@ -12,9 +12,9 @@
 namespace clusterctl::cli {
 namespace {
 
-constexpr std::chrono::milliseconds kLookAgain{200};
+constexpr std::chrono::milliseconds kObservePoll{200};
 
-// The observation that is being made, if there is one already.
+// Returns the newest observe job, or an empty object.
 Result<Json> running_observation(Session& session, const std::string& kind) {
   auto answer = session.get("/v1/jobs", {{"kind", kind}, {"limit", "1"}});
   if (!answer) return answer;
@@ -22,7 +22,7 @@ Result<Json> running_observation(Session& session, const std::string& kind) {
   return jobs.is_array() && !jobs.empty() ? jobs[0] : Json::object();
 }
 
-// An observation by all managers, waited for.
+// Starts an observe job on all managers and waits for it.
 Status observe(Session& session) {
   const std::string kind(job_kind_of_command("manager", "ls")->name);
   auto job = session.call("POST", "/v1/jobs", {{"kind", kind}});
@@ -30,7 +30,7 @@ Status observe(Session& session) {
   if (!job) return fail(job.error());
   const std::string id = text(*job, "id");
   while (!id.empty() && !is_final_state(text(*job, "state"))) {
-    session.timer.sleep(kLookAgain);
+    session.timer.sleep(kObservePoll);
     job = session.get("/v1/jobs/" + id);
     if (!job) return fail(job.error());
   }

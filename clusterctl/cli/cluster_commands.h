@@ -1,4 +1,4 @@
-// The noun `cluster` and its commands, one maker for each, for cluster.cpp to put together.
+// Factories for the `cluster` subcommands, which cluster.cpp assembles.
 #pragma once
 
 #include "cli/command.h"

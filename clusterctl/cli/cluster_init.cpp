@@ -21,7 +21,7 @@
 namespace clusterctl::cli {
 namespace {
 
-constexpr std::chrono::milliseconds kReadyWait{60000}, kReadyAgain{200};
+constexpr std::chrono::milliseconds kReadyWait{60000}, kReadyPoll{200};
 constexpr std::string_view kDefaultListen = "0.0.0.0:9007";
 constexpr const char* kManagementUserName = "clusterctl";
 
@@ -69,31 +69,31 @@ class ClusterInit final : public Command {
   }
 
   Result<int> run(Session& session) override {
-    if (auto ok = take_system(root_); !ok) return fail(ok.error());
+    if (auto ok = require_root(root_); !ok) return fail(ok.error());
     if (node_.empty() && (!group_.empty() || !availability_.empty()))
       return fail(Code::kInvalid, "usage", "--host-group and --availability require --node",
                   "clusterctl cluster init --help");
     if (auto ok = check_no_member(); !ok) return fail(ok.error());
     if (addr_.empty()) addr_ = primary_address();
-    // Everything is looked at before anything is written.
-    auto place = plan_controller(wish());
-    if (!place) return fail(place.error());
+    // Validate everything before writing anything.
+    auto setup = plan_controller(requested_options());
+    if (!setup) return fail(setup.error());
     if (auto ok = check_own_machine(); !ok) return fail(ok.error());
-    auto rest = connect(session, *place);
+    auto rest = connect(session, *setup);
     if (!rest) return fail(rest.error());
     const bool runs = send(**rest, "GET", "/readyz").has_value();
-    if (auto ok = runs ? check_running(*place) : check_controller(*place); !ok)
+    if (auto ok = runs ? check_running(*setup) : check_controller(*setup); !ok)
       return fail(ok.error());
     std::vector<std::string> done;
-    const auto written = write_controller(*place, runs ? "" : first_policy(), done);
+    const auto written = write_controller(*setup, runs ? "" : first_policy(), done);
     for (const std::string& what : done) tell(session, what);
     if (!written) return fail(written.error());
     if (!runs) {
-      if (auto ok = start(session, *place, **rest); !ok) return fail(ok.error());
+      if (auto ok = start(session, *setup, **rest); !ok) return fail(ok.error());
     }
     if (auto ok = add_own_node(session, **rest); !ok) return fail(ok.error());
     if (auto ok = set_policy(**rest); !ok) return fail(ok.error());
-    return show(session, *place, **rest);
+    return show(session, *setup, **rest);
   }
 
  private:
@@ -101,18 +101,18 @@ class ClusterInit final : public Command {
     if (!session.structured() && !session.names_only()) session.line(what);
   }
 
-  ControllerWish wish() const {
+  ControllerOptions requested_options() const {
     std::error_code ec;
-    ControllerWish wish{config_, state_dir_, socket_, listen_, cluster_, {}};
-    if (listen_ == "none") wish.listen.clear();
-    if (listen_.empty() && !fs::exists(config_, ec)) wish.listen = kDefaultListen;
-    if (!addr_.empty()) wish.names.push_back(addr_);
+    ControllerOptions requested_options{config_, state_dir_, socket_, listen_, cluster_, {}};
+    if (listen_ == "none") requested_options.listen.clear();
+    if (listen_.empty() && !fs::exists(config_, ec)) requested_options.listen = kDefaultListen;
+    if (!addr_.empty()) requested_options.names.push_back(addr_);
     if (auto facts = read_machine_facts("/"); facts && !facts->name.empty())
-      wish.names.push_back(facts->name);
-    return wish;
+      requested_options.names.push_back(facts->name);
+    return requested_options;
   }
 
-  // Machines that come by themselves are looked at first, unless somebody says otherwise.
+  // By default, joining machines need an operator's approval.
   std::string first_policy() const { return policy_.empty() ? "manual" : policy_; }
 
   // A node has one controller.
@@ -137,12 +137,12 @@ class ClusterInit final : public Command {
     return {};
   }
 
-  // What answers at that socket has its state somewhere else: nothing of this would be its own.
-  static Status check_running(const ControllerPlace& place) {
-    if (has_state(place)) return {};
+  // Rejects a running daemon that uses another state directory, since it would ignore these files.
+  static Status check_running(const ControllerSetup& setup) {
+    if (has_state(setup)) return {};
     return fail(Code::kConflict, "other_state",
                 fmt::format("a daemon is running at unix:{}, but its state is not in {}",
-                            place.socket.string(), place.state_dir.string()),
+                            setup.socket.string(), setup.state_dir.string()),
                 "give the --config and --state-dir that it was started with, or another --socket");
   }
 
@@ -155,28 +155,28 @@ class ClusterInit final : public Command {
   }
 
   static Result<std::unique_ptr<client::RestClient>> connect(Session& session,
-                                                             const ControllerPlace& place) {
+                                                             const ControllerSetup& setup) {
     client::Settings settings;
     settings.user_agent = "clusterctl/" + session.version;
-    auto endpoint = client::parse_endpoint("unix:" + place.socket.string());
+    auto endpoint = client::parse_endpoint("unix:" + setup.socket.string());
     if (!endpoint) return fail(endpoint.error());
     settings.endpoints = {std::move(*endpoint)};
     return session.connect(std::move(settings));
   }
 
-  Status start(Session& session, const ControllerPlace& place, client::RestClient& rest) const {
-    // Once more: now with the key.
-    ControllerPlace written = place;
+  Status start(Session& session, const ControllerSetup& setup, client::RestClient& rest) const {
+    // Check again, now that the SSH key exists.
+    ControllerSetup written = setup;
     written.text.clear();
     if (auto ok = check_controller(written); !ok) return ok;
     if (no_start_ || !has_systemd()) {
       return fail(
           Code::kUnavailable, "not_started",
           no_start_ ? "the daemon is not running yet" : "there is no systemd to start the daemon",
-          fmt::format("start it: {}; then run this command again", start_command(place)));
+          fmt::format("start it: {}; then run this command again", start_command(setup)));
     }
     std::vector<std::string> done;
-    auto started = start_by_systemd(place, done);
+    auto started = start_by_systemd(setup, done);
     for (const std::string& what : done) tell(session, what);
     if (!started) return started;
     const auto end = session.timer.now() + kReadyWait;
@@ -187,11 +187,11 @@ class ClusterInit final : public Command {
         return fail(Code::kUnavailable, "not_ready",
                     "the daemon is not ready: " + ready.error().message,
                     "see journalctl -u clusterctl for the cause, then run this command again");
-      session.timer.sleep(kReadyAgain);
+      session.timer.sleep(kReadyPoll);
     }
   }
 
-  // Of a cluster that is there only what was said in so many words.
+  // Changes the policy of an existing cluster only if the option was given.
   Status set_policy(client::RestClient& rest) const {
     if (policy_.empty()) return {};
     const auto done = send(rest, "PATCH", "/v1/cluster", {{"accept_policy", policy_}});
@@ -199,7 +199,7 @@ class ClusterInit final : public Command {
     return {};
   }
 
-  // Options of a node that is there would have no effect: said, not ignored.
+  // Reports options that contradict the existing node instead of ignoring them.
   Status check_known(const Json& spec) const {
     if (text(spec, "addr") != addr_)
       return fail(Code::kConflict, "name_taken",
@@ -228,7 +228,7 @@ class ClusterInit final : public Command {
     if (known) {
       record_ = std::move(known->json);
       if (auto ok = check_known(field(record_, "spec")); !ok) return ok;
-      // Somebody else's way in is his business.
+      // Leave access alone if the operator configured another SSH user.
       if (text(field(field(record_, "spec"), "ssh"), "user") != kManagementUserName) return {};
     }
     auto key = public_key(rest);
@@ -236,16 +236,16 @@ class ClusterInit final : public Command {
     const auto prepared =
         prepare_management({root_, kManagementUserName, *key, "clusterctl-controller"});
     if (!prepared) return fail(prepared.error());
-    session.terminal.watch_ends(true);
+    session.terminal.watch_termination(true);
     auto entered = enter(session, rest, *prepared);
-    session.terminal.watch_ends(false);
+    session.terminal.watch_termination(false);
     if (!entered) return entered;
     for (const MachineStep& s : prepared->steps) tell(session, "done: " + s.what);
     if (!known) tell(session, fmt::format("this machine is node {}", text(record_, "name")));
     return {};
   }
 
-  // The daemon is let in, and has this machine as a node; or nothing of it.
+  // Grants the daemon access and adds this machine as a node, or rolls back on failure.
   Status enter(Session& session, client::RestClient& rest, const Preparation& prepared) {
     auto facts = read_machine_facts(root_);
     if (!facts) return fail(facts.error());
@@ -292,13 +292,13 @@ class ClusterInit final : public Command {
     return key;
   }
 
-  // What a person has to know before the join line is of use to other machines.
-  static std::string loopback_warning(const ControllerPlace& place) {
-    if (place.listen.empty() || !is_loopback_listen(place.listen)) return "";
+  // Returns a warning if other machines cannot reach the address in the join command.
+  static std::string loopback_warning(const ControllerSetup& setup) {
+    if (setup.listen.empty() || !is_loopback_listen(setup.listen)) return "";
     return fmt::format(
         "no other machine reaches {}: set listen.tcp to {} in {} (this turns TLS on), restart the "
         "daemon, then run this command again",
-        place.listen, kDefaultListen, place.config.string());
+        setup.listen, kDefaultListen, setup.config.string());
   }
 
   static std::string acceptance(const std::string& policy) {
@@ -307,13 +307,13 @@ class ClusterInit final : public Command {
                : "machines that join are accepted at once (--accept-policy manual makes them wait)";
   }
 
-  Result<int> show(Session& session, const ControllerPlace& place, client::RestClient& rest) const {
-    const std::string address = listener_url(place, addr_), warning = loopback_warning(place);
+  Result<int> show(Session& session, const ControllerSetup& setup, client::RestClient& rest) const {
+    const std::string address = listener_url(setup, addr_), warning = loopback_warning(setup);
     const auto cluster = send(rest, "GET", "/v1/cluster");
     if (!cluster) return fail(cluster.error());
     Json out{{"accept_policy", text(cluster->json, "accept_policy")},
-             {"socket", place.socket.string()},
-             {"config", place.config.string()}};
+             {"socket", setup.socket.string()},
+             {"config", setup.config.string()}};
     if (!address.empty()) {
       const auto token = send(rest, "POST", "/v1/join-tokens", Json::object());
       if (!token) return fail(token.error());
@@ -336,7 +336,7 @@ class ClusterInit final : public Command {
       session.line(text(out, "join"));
       return kExitOk;
     }
-    session.line(fmt::format("the controller is ready: unix:{}", place.socket.string()));
+    session.line(fmt::format("the controller is ready: unix:{}", setup.socket.string()));
     if (address.empty()) {
       session.line("it listens on its socket only: no machine can join (listen.tcp)");
     } else {
@@ -354,7 +354,7 @@ class ClusterInit final : public Command {
     return kExitOk;
   }
 
-  // Of this machine as the node that it is now.
+  // Returns the command to suggest for this machine's node.
   std::string next() const {
     if (text(field(record_, "status"), "lifecycle") == "Allocated") return "clusterctl status";
     const std::string group = text(field(record_, "spec"), "host_group");
@@ -365,7 +365,7 @@ class ClusterInit final : public Command {
   std::string listen_, policy_, cluster_, node_, addr_, group_, availability_,
       config_ = kDefaultConfig, state_dir_, socket_, root_ = "/";
   bool no_start_ = false;
-  Json record_;  // of this machine as a node, when there is one
+  Json record_;  // this machine's node record, if any
 };
 
 }  // namespace

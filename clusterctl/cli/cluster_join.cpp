@@ -1,4 +1,4 @@
-// `cluster join`: on the machine that becomes a node.
+// The command `cluster join`, which runs on the machine that becomes a node.
 #include <fmt/format.h>
 
 #include <cstdlib>
@@ -20,7 +20,7 @@
 namespace clusterctl::cli {
 namespace {
 
-// "10.0.0.1" and 9007 of "https://10.0.0.1:9007".
+// Splits "https://10.0.0.1:9007" into "10.0.0.1" and 9007.
 std::pair<std::string, int> host_and_port(const std::string& url) {
   std::string rest = url.substr(url.find("://") + 3);
   int port = url.starts_with("https") ? 443 : 80;
@@ -71,13 +71,13 @@ class ClusterJoin final : public Command {
   }
 
   Result<int> run(Session& session) override {
-    if (auto ok = take_system(root_); !ok) return fail(ok.error());
+    if (auto ok = require_root(root_); !ok) return fail(ok.error());
     if (auto ok = read_arguments(); !ok) return fail(ok.error());
     auto lock = MachineLock::acquire(root_);
     if (!lock) return fail(lock.error());
     auto before = read_membership(root_);
     if (!before) return fail(before.error());
-    if (auto ok = take_up(session, *before); !ok) return fail(ok.error());
+    if (auto ok = handle_previous_join(session, *before); !ok) return fail(ok.error());
     auto rest = connect_pinned(session, endpoint_, parsed_.ca);
     if (!rest) return fail(rest.error());
     auto body = announcement();
@@ -87,23 +87,22 @@ class ClusterJoin final : public Command {
     if (!offer) return refused(session, **rest, *before, offer.error());
     const std::string cluster = text(field(*offer, "cluster"), "id");
     if (*before && (*before)->cluster != cluster) return fail(still_member(**before));
-    const ManagementWay way{root_, user_, text(*offer, "public_key"),
-                            "clusterctl-" + (cluster.empty() ? "controller" : cluster)};
-    const auto prepared = prepare_management(way);
+    const ManagementAccess login{root_, user_, text(*offer, "public_key"),
+                                 "clusterctl-" + (cluster.empty() ? "controller" : cluster)};
+    const auto prepared = prepare_management(login);
     if (!prepared) return fail(prepared.error());
     if (dry_run_) return show_offer(session, *body, *offer, prepared->steps);
     body->erase("dry_run");
-    session.terminal.watch_ends(true);
-    auto joined = join_as_a_whole(session, **rest, *body, *prepared, *before);
-    session.terminal.watch_ends(false);
+    session.terminal.watch_termination(true);
+    auto joined = join_or_roll_back(session, **rest, *body, *prepared, *before);
+    session.terminal.watch_termination(false);
     if (!joined) return refused(session, **rest, *before, joined.error());
     return show_joined(session, *joined, prepared->steps);
   }
 
  private:
-  // What an earlier join has left: one that broke off is undone, one that came to its end says by
-  // which user the controller comes.
-  Status take_up(Session& session, const std::optional<Membership>& before) {
+  // Rolls back an interrupted join, and reuses the SSH user of a completed one.
+  Status handle_previous_join(Session& session, const std::optional<Membership>& before) {
     if (dry_run_) {
       const auto left = find_leftover(root_);
       if (!left) return fail(left.error());
@@ -122,19 +121,18 @@ class ClusterJoin final : public Command {
     return {};
   }
 
-  // An operator may have removed or rejected it since.
+  // Checks that no operator has removed or rejected the node since it joined.
   static bool is_known(client::RestClient& rest, const Membership& m) {
     const auto left =
         post(rest, "/v1/join/leave", {{"node", m.id}, {"secret", m.secret}, {"dry_run", true}});
     return left && field(*left, "left") == false;
   }
 
-  // A member needs no token: that an ended one is refused changes nothing for it. To anybody else
-  // the refusal is one.
+  // A used or expired token is not an error for a machine that is already a member.
   Result<int> refused(Session& session, client::RestClient& rest,
                       const std::optional<Membership>& m, const Error& why) const {
     const bool ended = why.reason == "join_token_used" || why.reason == "join_token_expired";
-    // A controller without an authority is known by its address alone.
+    // A controller without a CA is identified by its address alone.
     const bool member =
         m && m->ca == parsed_.ca && (m->ca != access::no_authority() || m->server == endpoint_.url);
     if (!ended || !member || !is_known(rest, *m)) return fail(why);
@@ -154,10 +152,10 @@ class ClusterJoin final : public Command {
     return kExitOk;
   }
 
-  // The machine is prepared, the controller knows it, and that is written down; or nothing of it.
-  Result<Json> join_as_a_whole(Session& session, client::RestClient& rest, const Json& body,
-                               const Preparation& prepared,
-                               const std::optional<Membership>& before) const {
+  // Prepares the machine, registers it and saves the membership, or rolls all of that back.
+  Result<Json> join_or_roll_back(Session& session, client::RestClient& rest, const Json& body,
+                                 const Preparation& prepared,
+                                 const std::optional<Membership>& before) const {
     const auto attempt = begin_joining(endpoint_.url, prepared);
     if (!attempt) return fail(attempt.error());
     const auto go_on = [&session] { return !session.terminal.interrupted(); };
@@ -172,11 +170,11 @@ class ClusterJoin final : public Command {
                          text(*joined, "id"),
                          text(*joined, "leave_secret"),
                          user_,
-                         prepared.way.public_key,
+                         prepared.login.public_key,
                          prepared.makes_user || (before && before->made_user),
                          *attempt};
     if (auto written = write_membership(root_, now); !written) {
-      // Known there, and nobody here would know it: an announcement that is taken back.
+      // The membership could not be saved, so withdraw the registration.
       (void)post(rest, "/v1/join/leave", {{"node", now.id}, {"secret", now.secret}});
       return fail(undone(prepared, written.error()));
     }
@@ -230,10 +228,10 @@ class ClusterJoin final : public Command {
                         endpoint_.name, addr),
             "give its address with --addr");
     }
-    Json wish = Json::object();
-    if (!group_.empty()) wish["host_group"] = group_;
-    if (!capabilities_.empty()) wish["capabilities"] = capabilities_;
-    if (!labels->empty()) wish["labels"] = *labels;
+    Json requested = Json::object();
+    if (!group_.empty()) requested["host_group"] = group_;
+    if (!capabilities_.empty()) requested["capabilities"] = capabilities_;
+    if (!labels->empty()) requested["labels"] = *labels;
     return Json{{"token", token_},
                 {"name", name_.empty() ? facts->name : name_},
                 {"addr", addr},
@@ -244,10 +242,10 @@ class ClusterJoin final : public Command {
                 {"macs", facts->macs},
                 {"host_keys", facts->host_keys},
                 {"os", facts->os},
-                {"requested", std::move(wish)}};
+                {"requested", std::move(requested)}};
   }
 
-  // When nobody knows whether the controller has heard it.
+  // Adds a hint to errors after which the controller may or may not have received the request.
   static Error explained(Error error) {
     constexpr const char* kMayKnow =
         "the controller may have registered this machine: check with clusterctl node ls there; "

@@ -1,4 +1,4 @@
-// `cluster leave`: on a machine that is a node, or that a join which broke off has left halfway.
+// The command `cluster leave`, which runs on a node or after an interrupted join.
 #include <fmt/format.h>
 
 #include "cli/cluster_commands.h"
@@ -32,7 +32,7 @@ class ClusterLeave final : public Command {
             "treat this directory as the root file system, e.g. for an image");
   }
   Result<int> run(Session& session) override {
-    if (auto ok = take_system(root_); !ok) return fail(ok.error());
+    if (auto ok = require_root(root_); !ok) return fail(ok.error());
     auto lock = MachineLock::acquire(root_);
     if (!lock) return fail(lock.error());
     const auto undone = undo_leftover(root_);

@@ -1,11 +1,10 @@
-// `cluster token create|ls|revoke`: who may use the API over TCP; with --join: which machines may
-// announce themselves.
+// The command `cluster token create|ls|revoke`, for API tokens and, with --join, join tokens.
 #include <fmt/format.h>
 
+#include "cli/bulk.h"
 #include "cli/cluster_commands.h"
 #include "cli/join_token.h"
 #include "cli/session.h"
-#include "cli/several.h"
 #include "cli/text.h"
 #include "cli/token_name.h"
 #include "client/rest_client.h"
@@ -81,7 +80,8 @@ class ClusterToken final : public Command {
     if (read_only_) body["read_only"] = true;
     auto made = session.call("POST", "/v1/tokens", std::move(body));
     if (!made) return fail(made.error());
-    if (const auto token = session.needed(*made, "token"); !token) return fail(token.error());
+    if (const auto token = session.required_text(*made, "token"); !token)
+      return fail(token.error());
     if (session.structured()) {
       session.data(*made);
     } else if (session.names_only()) {
@@ -127,19 +127,19 @@ class ClusterToken final : public Command {
     if (names_.empty()) return usage("name the tokens to revoke");
     const auto tokens = named_tokens(session, names_, TokenKind::kApi);
     if (!tokens) return fail(tokens.error());
-    Several several(session);
+    BulkResult results(session);
     for (const Json& token : *tokens) {
       const std::string name = text(token, "name");
       const auto done =
           session.call("DELETE", "/v1/tokens/" + client::escape(text(token, "id")), nullptr);
       if (!done) {
-        several.refused(done.error());
+        results.refused(done.error());
         continue;
       }
-      several.did(name);
+      results.did(name);
       if (!session.quiet && !session.structured()) session.line(name + " is revoked");
     }
-    return several.end();
+    return results.end();
   }
 
   std::string action_, name_, expires_;

@@ -12,7 +12,8 @@
 namespace clusterctl::cli {
 namespace {
 
-// A variable of a script that is not set must not mean everything, nor another daemon.
+// Empty values are rejected, so that an unset shell variable cannot select all nodes or another
+// daemon.
 tl::unexpected<Error> no_value(const std::string& option) {
   return fail(Code::kInvalid, "usage", fmt::format("the value of {} is empty", option),
               "give a value, or omit the option");

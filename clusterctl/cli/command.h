@@ -1,6 +1,6 @@
-// The shape of every command: a name, options, and a body that gets a Session. Options are data, so
-// that the parser, the help and the shell completion come from one place, and CLI11 is known to
-// parser.cpp only. One thread.
+// The Command interface, its option declarations, and the tree of all commands.
+// Options are data, so parsing, help and shell completion share one definition, and only parser.cpp
+// depends on CLI11. Single-threaded.
 #pragma once
 
 #include <functional>
@@ -16,14 +16,14 @@ namespace clusterctl::cli {
 struct Session;
 
 struct OptionSpec {
-  std::string names;  // "-g,--host-group", or the capital name of a positional: "NAMES"
-  std::string value;  // placeholder of its value; empty: a flag
+  std::string names;  // "-g,--host-group", or an upper-case positional such as "NAMES"
+  std::string value;  // placeholder for the value; empty for a flag
   std::string help;
   std::vector<std::string> choices;
   bool required = false;
   bool many = false;
-  std::function<Status(const std::vector<std::string>&)> set;  // gets what was given, never empty
-  std::vector<std::string> suggestions{};  // what completion offers besides; others may be given
+  std::function<Status(const std::vector<std::string>&)> set;  // receives the parsed values
+  std::vector<std::string> suggestions{};  // offered by completion, but not enforced
   bool positional() const { return names.find('-') == std::string::npos; }
 };
 
@@ -35,7 +35,7 @@ class Options {
                     std::string help);
   void number(std::string names, std::string placeholder, std::optional<int64_t>& target,
               std::string help);
-  // Given several times; with `commas` also "a,b".
+  // Adds a repeatable option. With `commas`, "a,b" counts as two values.
   OptionSpec& list(std::string names, std::string placeholder, std::vector<std::string>& target,
                    std::string help, bool commas = false);
   OptionSpec& argument(std::string name, std::string& target, std::string help,
@@ -59,24 +59,24 @@ class Command {
   Command& operator=(const Command&) = delete;
 
   virtual void options(Options&) {}
-  // The exit code; an Error is printed by the caller and decides it by its Code.
+  // Returns the exit code. The caller prints an error and maps its Code to an exit code.
   virtual Result<int> run(Session& session) = 0;
 
   std::string name;
   std::string summary;
-  std::string details;  // below the options in --help: fields, examples
+  std::string details;  // text that --help prints below the options
   std::vector<std::string> aliases;
   bool needs_server = true;
 };
 using CommandPtr = std::unique_ptr<Command>;
 
-// "node", "job" …: commands on one kind of thing.
+// A group of commands for one kind of resource, such as "node" or "job".
 struct Noun {
   std::string name;
   std::string summary;
   std::vector<std::string> aliases;
   std::vector<CommandPtr> commands;
-  CommandPtr alone;  // runs when no command follows; may be null
+  CommandPtr default_command;  // runs when no command follows; may be null
 };
 
 inline constexpr const char* kProgramSummary =
@@ -89,7 +89,7 @@ inline constexpr const char* kProgramDetails =
 
 struct Tree {
   std::vector<Noun> nouns;
-  std::vector<CommandPtr> commands;  // that stand alone
+  std::vector<CommandPtr> commands;  // top-level commands without a noun
 };
 Tree make_tree();
 

@@ -25,17 +25,18 @@ Json table_entry(Command& command) {
 
 Json table_entry(const Noun& noun) {
   Options options;
-  if (noun.alone) noun.alone->options(options);
-  Json out = table_entry(noun.name, noun.summary, noun.alone ? noun.alone->details : "",
-                         noun.aliases, options);
+  if (noun.default_command) noun.default_command->options(options);
+  Json out =
+      table_entry(noun.name, noun.summary,
+                  noun.default_command ? noun.default_command->details : "", noun.aliases, options);
   for (const CommandPtr& command : noun.commands) out["commands"].push_back(table_entry(*command));
   return out;
 }
 
 }  // namespace
 
-Json command_table(const Tree& tree, const Options& everywhere) {
-  Json out = table_entry("clusterctl", kProgramSummary, kProgramDetails, {}, everywhere);
+Json command_table(const Tree& tree, const Options& common_options) {
+  Json out = table_entry("clusterctl", kProgramSummary, kProgramDetails, {}, common_options);
   for (const Noun& noun : tree.nouns) out["commands"].push_back(table_entry(noun));
   for (const CommandPtr& command : tree.commands) out["commands"].push_back(table_entry(*command));
   return out;

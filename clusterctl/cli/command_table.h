@@ -1,5 +1,5 @@
-// The table of commands and options as JSON: `clusterctl __commands` prints it, and the manual
-// pages are made from it. One thread.
+// Exports all commands and options as JSON, from which the manual pages are generated.
+// `clusterctl __commands` prints it. Single-threaded.
 #pragma once
 
 #include <string_view>
@@ -13,6 +13,6 @@ inline constexpr std::string_view kTableCommand = "__commands";
 
 // The program, each noun and each command have the same fields: name, summary, details, aliases,
 // options and commands.
-Json command_table(const Tree& tree, const Options& everywhere);
+Json command_table(const Tree& tree, const Options& common_options);
 
 }  // namespace clusterctl::cli

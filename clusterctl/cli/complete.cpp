@@ -7,29 +7,28 @@
 #include <csignal>
 
 #include "base/strings.h"
-#include "cli/live_names.h"
+#include "cli/completion_names.h"
 #include "cli/text.h"
 
 namespace clusterctl::cli {
 namespace {
 
 using std::chrono::milliseconds;
-constexpr milliseconds kPatience{700};
+constexpr milliseconds kCompletionTimeout{700};
 
-// Ends the program, quietly, should anything below the daemon's answer (a name server) take longer
-// than a person waits.
-class LastResort {
+// Exits silently if something outside the request timeout, such as DNS, blocks for too long.
+class HardDeadline {
  public:
-  LastResort() {
+  HardDeadline() {
     before_ = std::signal(SIGALRM, [](int) { _exit(0); });
     set(900);
   }
-  ~LastResort() {
+  ~HardDeadline() {
     set(0);
     std::signal(SIGALRM, before_);
   }
-  LastResort(const LastResort&) = delete;
-  LastResort& operator=(const LastResort&) = delete;
+  HardDeadline(const HardDeadline&) = delete;
+  HardDeadline& operator=(const HardDeadline&) = delete;
 
  private:
   static void set(int ms) {
@@ -44,12 +43,12 @@ bool called(const std::string& word, const std::string& name,
   return word == name || contains(aliases, word);
 }
 
-// What the words before the cursor have said.
+// The parsed words before the cursor.
 class Line {
  public:
-  explicit Line(const CompleteWith& with) : with_(with) {}
+  explicit Line(const CompletionInputs& with) : with_(with) {}
 
-  // False: no command begins like this.
+  // Returns false if the words match no command.
   bool read(const std::vector<std::string>& words) {
     for (size_t i = 0; i + 1 < words.size(); ++i) {
       const std::string& word = words[i];
@@ -73,13 +72,13 @@ class Line {
     return contains(given_, word) || contains(used_, word);
   }
 
-  // All options that may stand here.
+  // Returns the options that are valid at the cursor.
   std::vector<const OptionSpec*> options() const {
     std::vector<const OptionSpec*> out;
     for (const OptionSpec& spec : own_.all()) {
       if (!spec.positional()) out.push_back(&spec);
     }
-    for (const OptionSpec& spec : with_.everywhere) out.push_back(&spec);
+    for (const OptionSpec& spec : with_.common_options) out.push_back(&spec);
     return out;
   }
 
@@ -112,15 +111,16 @@ class Line {
     return out;
   }
 
-  // `key`: "" or "node=", what the value begins with.
-  Live live(const OptionSpec& spec, const std::string& key = "") const {
+  // `key` is the start of the value, such as "node=", or "".
+  NameKind name_kind(const OptionSpec& spec, const std::string& key = "") const {
     const std::string noun = noun_ ? noun_->name : "", command = command_ ? command_->name : "";
     for (const std::string& name : split(spec.names, ',')) {
-      const Live found = live_of(noun, command, key.empty() ? name : name + " " + key, spec.value);
-      if (found == Live::kTokens && used("--join")) return Live::kJoinTokens;
-      if (found != Live::kNone) return found;
+      const NameKind found =
+          name_kind_of(noun, command, key.empty() ? name : name + " " + key, spec.value);
+      if (found == NameKind::kTokens && used("--join")) return NameKind::kJoinTokens;
+      if (found != NameKind::kNone) return found;
     }
-    return Live::kNone;
+    return NameKind::kNone;
   }
 
  private:
@@ -129,13 +129,13 @@ class Line {
       for (const Noun& n : with_.tree.nouns) {
         if (!called(word, n.name, n.aliases)) continue;
         noun_ = &n;
-        if (n.alone) n.alone->options(own_);
+        if (n.default_command) n.default_command->options(own_);
         return true;
       }
       return begin(word, with_.tree.commands);
     }
     if (noun_ && !command_ && given_.empty() && begin(word, noun_->commands)) return true;
-    if (!command_ && !noun_->alone) return false;
+    if (!command_ && !noun_->default_command) return false;
     given_.push_back(word);
     return true;
   }
@@ -166,7 +166,7 @@ class Line {
     }
   }
 
-  const CompleteWith& with_;
+  const CompletionInputs& with_;
   const Noun* noun_ = nullptr;
   Command* command_ = nullptr;
   Options own_;
@@ -183,7 +183,7 @@ class Answers {
     const std::string word = before + c.word;
     if (c.word.empty() || !word.starts_with(word_)) return;
     if (word.find_first_of(" \t\n'\"\\`$") != std::string::npos)
-      return;  // shells would take it apart
+      return;  // a shell would split or expand it
     terminal_.out(c.about.empty() ? word + "\n" : word + "\t" + fit(c.about, 60) + "\n");
   }
   void files() { terminal_.out(":files\n"); }
@@ -193,35 +193,35 @@ class Answers {
   std::string word_;
 };
 
-// The value of an option or an argument; `before` is what stands there and is no part of it.
-void value(const CompleteWith& with, const Line& line, const OptionSpec& spec, std::string before,
-           std::string begun, Answers& answers) {
+// Completes the value of an option or argument. `before` is the part of the word before the value.
+void value(const CompletionInputs& with, const Line& line, const OptionSpec& spec,
+           std::string before, std::string begun, Answers& answers) {
   for (const auto* list : {&spec.choices, &spec.suggestions}) {
     for (const std::string& word : *list) {
       if (!spec.positional() || !line.used(word)) answers.add({word, ""}, before);
     }
   }
-  Live live = line.live(spec);
+  NameKind name_kind = line.name_kind(spec);
   if (const std::string key = begun.substr(0, begun.find('=') + 1);
-      live == Live::kNone && !key.empty()) {
-    live = line.live(spec, key);
+      name_kind == NameKind::kNone && !key.empty()) {
+    name_kind = line.name_kind(spec, key);
     before += key;
     begun.erase(0, key.size());
   }
-  if (live == Live::kFiles) return answers.files();
-  if (live == Live::kNone) return;
-  const LastResort bounded;
+  if (name_kind == NameKind::kFiles) return answers.files();
+  if (name_kind == NameKind::kNone) return;
+  const HardDeadline bounded;
   std::vector<Candidate> found;
-  if (live == Live::kContexts) {
+  if (name_kind == NameKind::kContexts) {
     found = context_names(with.contexts);
   } else {
     auto settings = with.settings();
     if (!settings) return;
     const auto servers = static_cast<int>(std::max<size_t>(1, settings->endpoints.size()));
-    settings->request_timeout = kPatience / servers;
-    settings->connect_timeout = kPatience / servers;
+    settings->request_timeout = kCompletionTimeout / servers;
+    settings->connect_timeout = kCompletionTimeout / servers;
     const auto rest = with.connect(std::move(*settings));
-    found = live_names(live, begun, *rest);
+    found = fetch_names(name_kind, begun, *rest);
   }
   for (const Candidate& c : found) {
     if (!spec.positional() || !line.used(c.word)) answers.add(c, before);
@@ -238,7 +238,8 @@ void print_tree(const Tree& tree, Terminal& terminal) {
 
 }  // namespace
 
-int complete(const std::vector<std::string>& words, const CompleteWith& with, Terminal& terminal) {
+int complete(const std::vector<std::string>& words, const CompletionInputs& with,
+             Terminal& terminal) {
   if (words.empty()) return kExitOk;
   if (words.size() == 1 && words[0] == "--tree") {
     print_tree(with.tree, terminal);
@@ -248,7 +249,7 @@ int complete(const std::vector<std::string>& words, const CompleteWith& with, Te
   if (!line.read(words)) return kExitOk;
   const std::string& word = words.back();
   Answers answers(terminal, word);
-  // Of "a,b,c" only the last is completed.
+  // Only the last item of "a,b,c" is completed.
   const auto last_of = [&word](size_t from) {
     const size_t comma = word.rfind(',');
     return comma == std::string::npos || comma < from ? from : comma + 1;

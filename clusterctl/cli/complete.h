@@ -1,6 +1,6 @@
-// What can stand at the cursor of a command line: `clusterctl __complete WORDS… LAST`, for the
-// scripts of completion.cpp. Answers within a second whatever the daemon does, and never with an
-// error: a shell is waiting. One thread.
+// Computes shell completions for `clusterctl __complete WORDS… LAST`.
+// The scripts in completion.cpp call it. Because a shell is waiting, it returns within a second
+// even if the daemon hangs, and never reports an error. Single-threaded.
 #pragma once
 
 #include <functional>
@@ -19,18 +19,19 @@ namespace clusterctl::cli {
 
 inline constexpr std::string_view kCompleteCommand = "__complete";
 
-// How to reach a daemon, once the flags among the words are known.
-struct CompleteWith {
+// The inputs of completion. `settings` is called after the typed options have been parsed.
+struct CompletionInputs {
   const Tree& tree;
-  const std::vector<OptionSpec>& everywhere;  // options of every command
+  const std::vector<OptionSpec>& common_options;  // options that every command accepts
   std::function<Result<client::Settings>()> settings;
   std::function<std::unique_ptr<client::RestClient>(client::Settings)> connect;
   fs::path contexts;
 };
 
-// The last of `words` is what stands before the cursor, "" behind a blank. Each answer is a line
-// "WORD" or "WORD<tab>what it is"; ":files" alone: names of files. With the one word "--tree": the
-// path of every command, "node ls".
-int complete(const std::vector<std::string>& words, const CompleteWith& with, Terminal& terminal);
+// Prints the candidates for the last of `words`, which is "" after a space. Each line is "WORD" or
+// "WORD<tab>description"; the line ":files" tells the shell to complete file names. The single word
+// "--tree" prints the path of every command, such as "node ls".
+int complete(const std::vector<std::string>& words, const CompletionInputs& with,
+             Terminal& terminal);
 
 }  // namespace clusterctl::cli

@@ -1,13 +1,13 @@
-// The scripts that make a shell ask `clusterctl __complete` (complete.h). They know nothing of
-// commands themselves, so that one of another version cannot be wrong.
+// The shell scripts that call `clusterctl __complete` (complete.h). They contain no command names,
+// so they work with any version.
 #include "cli/command.h"
 #include "cli/session.h"
 
 namespace clusterctl::cli {
 namespace {
 
-// COMP_WORDS is not used: readline takes what stands around = and : for words of their own. For the
-// same reason only what follows the last of these is given back.
+// COMP_WORDS is not used, because readline splits words at = and :. For the same reason, the script
+// returns only the part after the last of these.
 constexpr std::string_view kBash =
     R"(# clusterctl completion for bash: source <(clusterctl completion bash)
 _clusterctl() {

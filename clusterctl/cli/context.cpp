@@ -1,4 +1,4 @@
-// The noun `context`: daemons by name. It reads and writes a file of the caller and asks no daemon.
+// The `context` commands. They edit the user's contexts file and never contact a daemon.
 #include <fmt/format.h>
 
 #include "base/strings.h"

@@ -177,8 +177,8 @@ Result<Connection> find_context(const ContextFile& file, const std::string& name
       near.empty() ? "clusterctl context ls lists them" : fmt::format("did you mean {}?", near));
 }
 
-Result<Connection> choose(const Environment& env, const Connection& flags,
-                          const std::string& context_flag) {
+Result<Connection> choose_connection(const Environment& env, const Connection& flags,
+                                     const std::string& context_flag) {
   if (!context_flag.empty() && !flags.servers.empty())
     return fail(Code::kInvalid, "usage", "--server and --context exclude each other");
   const auto first = [](const std::string& a, const std::string& b, const std::string& c) {

@@ -1,8 +1,9 @@
-// Contexts: daemons by name, in a file of the caller, and what follows from flags, environment and
-// context together. Reads and writes one file; any thread.
+// Reads and writes the user's saved connections (contexts), and selects the connection to use.
+// Any thread may call it.
 //
-// The file is ~/.config/clusterctl/config.yml ($XDG_CONFIG_HOME/clusterctl/config.yml), mode 0600:
-// whoever could write it would say to whom a token is sent. Unknown keys are errors.
+// The file is ~/.config/clusterctl/config.yml ($XDG_CONFIG_HOME/clusterctl/config.yml). It must
+// have mode 0600, because anyone who can write it decides where tokens are sent. Unknown keys are
+// errors.
 //
 //   current: lab
 //   contexts:
@@ -19,7 +20,7 @@
 
 namespace clusterctl::cli {
 
-// Where daemons are and what identifies both sides. Empty: nothing is said.
+// Server addresses and the credentials of both sides. An empty member is unset.
 struct Connection {
   std::vector<std::string> servers;
   std::string token_file;
@@ -30,26 +31,26 @@ struct Connection {
 };
 
 struct ContextFile {
-  std::string current;  // empty: none
+  std::string current;  // empty if no context is selected
   std::map<std::string, Connection> contexts;
 };
 
 using Environment = std::map<std::string, std::string>;
 
-// Empty when the environment names no home.
+// Returns an empty path if the environment has no home directory.
 fs::path contexts_path(const Environment& env);
-// No file is no contexts.
+// Treats a missing file as empty.
 Result<ContextFile> read_contexts(const fs::path& path);
 Status write_contexts(const fs::path& path, const ContextFile& file);
-// "prod", or kNotFound with what is there.
+// Returns the named context, or kNotFound with the closest name as a hint.
 Result<Connection> find_context(const ContextFile& file, const std::string& name);
-// The same checks for what is read and what is to be written.
+// Validates a context, both after reading and before writing.
 Status check_context(const std::string& name, const Connection& connection);
 
-// Flag over environment over context over nothing. The context is not looked at when a server is
-// named otherwise: its token is for its own servers. One that the flag --context names goes before
-// the environment.
-Result<Connection> choose(const Environment& env, const Connection& flags,
-                          const std::string& context_flag);
+// Returns the connection to use. Flags override the environment, which overrides the context,
+// except that a context named by --context overrides the environment. If the server comes from
+// elsewhere, the context is ignored, so that its token reaches only its own servers.
+Result<Connection> choose_connection(const Environment& env, const Connection& flags,
+                                     const std::string& context_flag);
 
 }  // namespace clusterctl::cli

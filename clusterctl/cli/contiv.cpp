@@ -1,27 +1,27 @@
-// contiv's spellings for which there is no route: refused, with what does it here. Those that have
-// one are aliases of our commands (node get, job get, global set -e …).
+// Unsupported contiv commands, which fail with a hint. The supported ones are aliases of our own
+// commands (node get, job get, global set -e).
 #include "cli/contiv_commands.h"
 #include "cli/session.h"
 
 namespace clusterctl::cli {
 namespace {
 
-// One command of contiv's: what takes its place, in one line.
-struct Spelling {
+// A contiv command and its replacement.
+struct ContivCommand {
   const char* name;
   const char* summary;
   const char* message;
   const char* instead;
 };
 
-constexpr Spelling kDiscover{
+constexpr ContivCommand kDiscover{
     "discover", "Not supported (contiv command); use node add", "discovery is not supported",
     "clusterctl node add NAME --addr ADDRESS puts a machine into the inventory"};
-constexpr Spelling kConfigGet{
+constexpr ContivCommand kConfigGet{
     "get", "Not supported; explains where to find the settings",
     "this command cannot show the daemon's settings",
     "read /etc/clusterctl/clusterctl.yml; clusterctl cluster info shows the cluster's settings"};
-constexpr Spelling kConfigSet{
+constexpr ContivCommand kConfigSet{
     "set", "Not supported; explains how to change the settings",
     "this command cannot change the daemon's settings",
     "edit the configuration file, run clusterctl serve --check-config and restart the daemon; use "
@@ -29,7 +29,7 @@ constexpr Spelling kConfigSet{
 
 class Refused final : public Command {
  public:
-  explicit Refused(const Spelling& spelling)
+  explicit Refused(const ContivCommand& spelling)
       : Command(spelling.name, spelling.summary), spelling_(spelling) {
     details = std::string("Instead: ") + spelling.instead + ".";
     needs_server = false;
@@ -43,7 +43,7 @@ class Refused final : public Command {
   }
 
  private:
-  const Spelling& spelling_;
+  const ContivCommand& spelling_;
   std::vector<std::string> given_, vars_;
 };
 

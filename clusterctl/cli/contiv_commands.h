@@ -1,4 +1,4 @@
-// contiv's spellings that have no route behind them, for command.cpp to put into the tree.
+// Stubs for unsupported contiv commands, which tell the user what to run instead.
 #pragma once
 
 #include "cli/command.h"

@@ -1,4 +1,5 @@
-// By which address other machines reach a controller: what a join line says. One thread.
+// Works out the URL at which other machines reach the controller, for the join command.
+// Single-threaded.
 #pragma once
 
 #include <string>
@@ -7,12 +8,12 @@
 
 namespace clusterctl::cli {
 
-// The address by which other machines most likely reach this one; empty: none is known.
+// Returns the address at which other machines most likely reach this one, or "" if unknown.
 std::string primary_address();
-// Of the TCP listener, on a machine with that address; empty: there is none.
-std::string listener_url(const ControllerPlace& place, const std::string& addr);
-// Of the daemon that a client talks to as `server`. One behind a socket of this machine is looked
-// up in its configuration. Empty: nobody can say.
+// Returns the URL of the TCP listener on a machine with address `addr`, or "" without a listener.
+std::string listener_url(const ControllerSetup& setup, const std::string& addr);
+// Returns the external URL of the daemon at `server`, or "" if unknown. For a local daemon, the URL
+// comes from its configuration file.
 std::string url_for_machines(const std::string& server, const fs::path& config = kDefaultConfig);
 
 }  // namespace clusterctl::cli

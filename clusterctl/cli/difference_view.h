@@ -1,4 +1,5 @@
-// A plan of a document (docs/rest.md, FleetPlan) for people. Pure; any thread.
+// Formats a fleet plan, the difference between an inventory and the fleet, as text.
+// The functions are pure and thread-safe.
 #pragma once
 
 #include <string>
@@ -7,8 +8,8 @@
 
 namespace clusterctl::cli {
 
-// What is added, changed and removed, what the file does not have, and every step. At most
-// `max_nodes` nodes are told; 0: all.
+// Lists the added, changed and removed nodes (at most 40), the nodes that the inventory lacks, and
+// every step.
 std::string difference_text(const Json& plan);
 
 }  // namespace clusterctl::cli

@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
-#include "cli/changes_plan.h"
-#include "cli/several.h"
+#include "cli/bulk.h"
+#include "cli/change_preview.h"
 #include "cli/text.h"
 
 namespace clusterctl::cli {
@@ -39,7 +39,7 @@ Result<int> EachNode::plan(const std::vector<NodeTarget>& targets) {
   return show_changes(session_, changes(targets));
 }
 
-// Of one node the request itself says what is wrong.
+// A single node needs no dry run, because the request itself reports any problem.
 Status EachNode::check(const std::vector<NodeTarget>& targets) {
   if (targets.size() < 2) return {};
   auto plan = plan_changes(session_, changes(targets));
@@ -58,15 +58,15 @@ Result<int> EachNode::run(const std::vector<NodeTarget>& targets, const std::str
   session_.requested_nodes = targets.size();
   if (auto ok = check(targets); !ok) return fail(ok.error());
   Json answers = Json::array();
-  Several several(session_);
+  BulkResult results(session_);
   for (const NodeTarget& target : targets) {
     auto node = change(target);
     if (!node) {
-      several.refused(node.error());
+      results.refused(node.error());
       continue;
     }
     const std::string name = node->is_null() ? clean(target.name) : text(*node, "name");
-    several.did(name);
+    results.did(name);
     if (!session_.structured())
       session_.line(session_.names_only() ? name : fmt::format("node {} {}", name, done));
     if (!node->is_null()) answers.push_back(std::move(*node));
@@ -74,7 +74,7 @@ Result<int> EachNode::run(const std::vector<NodeTarget>& targets, const std::str
   if (session_.structured() && !answers.empty())
     session_.data(answers.size() == 1 ? answers[0] : answers);
   if (const std::string then = next ? next(answers) : ""; !then.empty()) session_.next(then);
-  return several.end();
+  return results.end();
 }
 
 }  // namespace clusterctl::cli

@@ -1,5 +1,6 @@
-// The same change of each of several nodes: looked up and planned as a whole first, so that nothing
-// is changed when one of them is refused. One thread.
+// Applies the same record change to several nodes.
+// The whole change is planned first, so nothing is changed if the plan refuses any node.
+// Single-threaded.
 #pragma once
 
 #include <functional>
@@ -11,21 +12,21 @@
 
 namespace clusterctl::cli {
 
-// One node and the version of its record that the change is made for; empty: whatever it is.
+// A node and the record version that the change expects. An empty version matches any.
 struct NodeTarget {
   std::string name;
   std::string version;
-  std::optional<Json> body = std::nullopt;  // instead of the common one
+  std::optional<Json> body = std::nullopt;  // overrides the shared request body
 };
 
 std::vector<NodeTarget> targets_of(const std::vector<Json>& nodes, const std::string& version = "");
-// Nodes that exist, as targets.
+// Looks up the nodes and returns them as targets. Fails if any name is unknown.
 Result<std::vector<NodeTarget>> named_nodes(Session& session, const std::vector<std::string>& names,
                                             const std::string& version = "");
 
 class EachNode {
  public:
-  // What a body makes of a node's spec; null: the node is removed.
+  // Converts a request body to a spec patch. A null function means that the node is removed.
   using ToSpec = std::function<Json(const Json& body)>;
 
   EachNode(Session& session, std::string method, std::string action, Json body, ToSpec to_spec)
@@ -35,11 +36,11 @@ class EachNode {
         body_(std::move(body)),
         to_spec_(std::move(to_spec)) {}
 
-  // Shows what would change; nothing is done.
+  // Shows what would change without changing it.
   Result<int> plan(const std::vector<NodeTarget>& targets);
-  // `done`: what a node is now, "labelled".
+  // Changes each node and prints "node NAME" followed by `done`, such as "labelled".
   Result<int> run(const std::vector<NodeTarget>& targets, const std::string& done);
-  // The step after it, from the nodes as they are now; "" when there is none.
+  // Returns the command to suggest for the changed nodes, or "" for none.
   std::function<std::string(const Json& nodes)> next;
 
  private:

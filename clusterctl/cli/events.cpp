@@ -51,7 +51,7 @@ class Events final : public Command {
         }
       }
       const std::string next = text(*answer, "next");
-      more = !next.empty() && next != since && !session.terminal.nobody_reads();
+      more = !next.empty() && next != since && !session.terminal.output_lost();
       since = next;
     }
     if (session.structured()) session.data(all);
@@ -102,13 +102,13 @@ class Events final : public Command {
     };
     session.terminal.watch_interrupts(true);
     what.keep_going = [&] {
-      return !session.terminal.interrupted() && !session.terminal.nobody_reads();
+      return !session.terminal.interrupted() && !session.terminal.output_lost();
     };
     what.on_lost = [&] { session.note("connection lost, reconnecting"); };
     const auto ended = client::follow(session.rest, session.timer, std::move(what));
     session.terminal.watch_interrupts(false);
     if (!ended) return fail(ended.error());
-    return session.terminal.nobody_reads() ? kExitOk : kExitDetached;
+    return session.terminal.output_lost() ? kExitOk : kExitDetached;
   }
 
   bool follow_ = false;

@@ -56,7 +56,7 @@ Result<Filters> Filters::parse(const std::vector<Filter>& known,
                      fmt::format("{} is given twice; each filter can be used only once", f.key));
     seen.push_back(what);
     if (f.query.empty()) {
-      out.here_.push_back(std::move(*one));
+      out.local_.push_back(std::move(*one));
     } else {
       out.query_.emplace_back(f.query, one->second);
     }
@@ -64,11 +64,11 @@ Result<Filters> Filters::parse(const std::vector<Filter>& known,
   return out;
 }
 
-Json Filters::of(const Json& rows) const {
-  if (here_.empty()) return rows;
+Json Filters::apply(const Json& rows) const {
+  if (local_.empty()) return rows;
   Json out = Json::array();
   for (const Json& row : rows) {
-    const bool fits = std::all_of(here_.begin(), here_.end(), [&](const auto& f) {
+    const bool fits = std::all_of(local_.begin(), local_.end(), [&](const auto& f) {
       const Json* value = &row;
       for (const std::string_view member : f.first.member) value = &field(*value, member);
       return text(*value) == f.second;

@@ -1,5 +1,5 @@
-// `--filter KEY=VALUE` of lists. A filter is asked of the daemon or compared here. Pure; any
-// thread.
+// Parses and applies the `--filter KEY=VALUE` option of list commands.
+// A filter is either sent to the daemon or applied locally. The functions are pure and thread-safe.
 #pragma once
 
 #include <string>
@@ -14,27 +14,27 @@
 namespace clusterctl::cli {
 
 struct Filter {
-  std::string_view key;                    // as typed
-  std::string_view query;                  // the daemon's parameter; empty: compared here
-  std::vector<std::string> words;          // allowed values; empty: any
-  std::vector<std::string_view> member{};  // where the compared value is in a row
+  std::string_view key;                    // the key that the user types
+  std::string_view query;                  // query parameter; empty for a local filter
+  std::vector<std::string> words;          // allowed values; empty allows any
+  std::vector<std::string_view> member{};  // path to the compared value in a row
 };
 
 class Filters {
  public:
-  // All of `given` must hold; a key can be given once.
+  // Parses filters that must all match. Each key may appear only once.
   static Result<Filters> parse(const std::vector<Filter>& known,
                                const std::vector<std::string>& given);
   const Query& query() const { return query_; }
-  bool here() const { return !here_.empty(); }
-  Json of(const Json& rows) const;
+  bool has_local() const { return !local_.empty(); }
+  Json apply(const Json& rows) const;
 
  private:
   Query query_;
-  std::vector<std::pair<Filter, std::string>> here_;
+  std::vector<std::pair<Filter, std::string>> local_;
 };
 
-// For completion: "status=Allocated", "group=".
+// Returns completion candidates such as "status=Allocated" and "group=".
 std::vector<std::string> filter_words(const std::vector<Filter>& known);
 
 }  // namespace clusterctl::cli

@@ -1,7 +1,7 @@
 #include <fmt/format.h>
 
 #include "base/strings.h"
-#include "cli/changes_plan.h"
+#include "cli/change_preview.h"
 #include "cli/command.h"
 #include "cli/session.h"
 #include "cli/text.h"
@@ -91,7 +91,7 @@ class GlobalSet final : public Command {
       return usage("no variables given: nothing was changed",
                    "k=v, -e JSON, -e @FILE; --clear removes all");
     if (plan_) return show_plan(session, std::move(*vars));
-    // The daemon merges by name: a variable that is given is the whole new value.
+    // The daemon merges by name and replaces each given value as a whole.
     const char* method = replace_ || clear_ ? "PUT" : "PATCH";
     auto answer = session.call(method, "/v1/globals", {{"vars", *vars}});
     if (!answer) return fail(answer.error());
@@ -114,7 +114,7 @@ class GlobalSet final : public Command {
 
  private:
   Result<int> show_plan(Session& session, Json vars) const {
-    if (replace_ || clear_) {  // what is not given goes
+    if (replace_ || clear_) {  // remove the variables that were not given
       auto now = session.get("/v1/globals");
       if (!now) return fail(now.error());
       for (const auto& [name, value] : field(*now, "vars").items())

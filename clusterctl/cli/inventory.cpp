@@ -5,9 +5,9 @@
 #include "base/strings.h"
 #include "cli/command.h"
 #include "cli/inventory_import.h"
+#include "cli/inventory_source.h"
 #include "cli/session.h"
 #include "cli/text.h"
-#include "cli/wanted_file.h"
 
 namespace clusterctl::cli {
 namespace {
@@ -42,7 +42,7 @@ class Import final : public Command {
   }
 
   Result<int> run(Session& session) override {
-    auto inventory = read_wanted(session, path_, "auto", host_groups_);
+    auto inventory = read_inventory_source(session, path_, "auto", host_groups_);
     if (!inventory) return fail(inventory.error());
     session.requested_nodes = inventory->nodes.size();
     auto nodes = session.get_all("/v1/nodes", {}, "nodes");
@@ -66,15 +66,15 @@ class Import final : public Command {
   }
 
  private:
-  // A wrong address loses a machine that serves: somebody has to agree.
+  // A wrong address cuts off a node in service, so the user must confirm the change.
   Result<bool> agree_to_moves(Session& session, const std::vector<Change>& changes) const {
     bool moves = false;
     for (const Change& c : changes) {
-      if (c.served_at.empty()) continue;
+      if (c.old_address.empty()) continue;
       moves = true;
       session.note(
           clean(fmt::format("warning: {} is in service at {} and its address will change to {}",
-                            c.name, c.served_at, text(c.body, "addr"))));
+                            c.name, c.old_address, text(c.body, "addr"))));
     }
     if (!moves || dry_run_ || yes_) return true;
     if (session.terminal.can_ask()) return session.terminal.confirm("Import these addresses?");
@@ -83,7 +83,7 @@ class Import final : public Command {
                 "if the machines have moved, give --yes");
   }
 
-  // Globals are merged by name, values as a whole; null when nothing differs.
+  // Returns the globals whose values differ, or null if none do.
   static Json changed_names(const Json& now, const Json& wanted) {
     Json out;
     for (const auto& [name, value] : wanted.items()) {
@@ -154,7 +154,7 @@ class Export final : public Command {
   }
 };
 
-// What ansible-inventory expects of an executable inventory.
+// Implements Ansible's dynamic inventory protocol.
 class Dynamic final : public Command {
  public:
   Dynamic() : Command("inventory", "Nodes as an Ansible inventory") {

@@ -12,8 +12,7 @@
 namespace clusterctl::cli {
 namespace {
 
-constexpr int kMergeLevels =
-    2;  // spec.vars.NAME: members of these objects that the file does not name stay
+constexpr int kMergeLevels = 2;  // spec and spec.vars keep members that the file omits
 
 Json patch_at(const Json& from, const Json& to, int level) {
   if (!to.is_object() || !from.is_object()) return from == to ? Json() : to;
@@ -39,7 +38,7 @@ Json patch_at(const Json& from, const Json& to, int level) {
   return patch.empty() ? Json() : patch;
 }
 
-// Fields that only a job may change on a commissioned node.
+// Reports changes to fields that only a job may change on a commissioned node.
 void check_commissioned(const Json& node, const Json& patch, std::vector<Problem>& problems) {
   if (!is_commissioned(node)) return;
   for (const char* key : {"host_group", "capabilities", "availability", "versions"}) {
@@ -107,7 +106,7 @@ Result<std::vector<Change>> compare(const std::vector<inventory::NodeDraft>& dra
 
 Status apply(Session& session, const std::vector<Change>& changes, const Json& globals_patch) {
   std::vector<std::string> created, updated;
-  Json warnings = Json::array();  // of many nodes that share one variable, one
+  Json warnings = Json::array();  // deduplicated, since nodes often share a variable
   const auto note = [&warnings](const Json& node) {
     for (const Json& w : field(node, "warnings")) {
       if (std::find(warnings.begin(), warnings.end(), w) == warnings.end()) warnings.push_back(w);

@@ -1,5 +1,5 @@
-// `clusterctl inventory import`: what differs from the daemon's records, and the requests that
-// settle it. One thread.
+// Compares an inventory with the daemon's records and sends the changes, for `inventory import`.
+// Single-threaded.
 #pragma once
 
 #include <string>
@@ -13,20 +13,20 @@ namespace clusterctl::cli {
 struct Change {
   std::string name;
   enum class Kind { kCreate, kUpdate, kUnchanged } kind = Kind::kUnchanged;
-  Json body;              // spec to create, or merge patch of the spec
-  std::string served_at;  // the address of a node in service that would get another one
+  Json body;                // spec to create, or merge patch of the spec
+  std::string old_address;  // the old address, if a node in service gets a new one
 };
 
-// Merge patch (RFC 7386) that makes `to` out of `from` for the members `to` has; null when there is
-// nothing to do. Objects two levels down (one variable's value) become exactly what `to` says.
+// Returns the merge patch (RFC 7386) that gives `from` the members of `to`, or null if nothing
+// differs. Objects two levels down (a variable's value) are replaced rather than merged.
 Json patch_for(const Json& from, const Json& to);
 
-// Changes for all drafts; an Error with every problem that can be known before anything is sent.
+// Returns a change for each draft, or an error with every problem that can be found in advance.
 Result<std::vector<Change>> compare(const std::vector<inventory::NodeDraft>& drafts,
                                     const Json& nodes);
 
-// Creates first, then updates, then globals. When one is refused, what was created is removed
-// again.
+// Creates nodes, updates nodes, then sets globals. If a request is refused, the nodes just created
+// are removed again.
 Status apply(Session& session, const std::vector<Change>& changes, const Json& globals_patch);
 
 }  // namespace clusterctl::cli

@@ -27,15 +27,15 @@ std::string nodes_of(const Json& job) {
   return join(names, ",");
 }
 
-// The last column: what went wrong, or why it does not move.
-std::string standing_still(const Json& job) {
+// Returns the job's error, or what it is waiting for.
+std::string error_or_wait_reason(const Json& job) {
   const std::string error = text(job, "error");
   return error.empty() ? waiting_line(job) : error;
 }
 
 const std::vector<std::string> kJobStates{"queued", "running",   "paused",     "succeeded",
                                           "failed", "cancelled", "interrupted"};
-constexpr int64_t kUsualJobs = 100;
+constexpr int64_t kDefaultJobLimit = 100;
 constexpr int64_t kMostJobs = 1000000;  // more than any daemon keeps
 
 const std::vector<Filter>& job_filters() {
@@ -78,9 +78,9 @@ class JobLs final : public Command {
     }
     const auto filters = Filters::parse(job_filters(), given);
     if (!filters) return fail(filters.error());
-    const auto look = [&] { return shown(session, *filters); };
-    if (watch_) return watch(session, look);
-    auto out = look();
+    const auto render = [&] { return shown(session, *filters); };
+    if (watch_) return watch(session, render);
+    auto out = render();
     if (!out) return fail(out.error());
     session.terminal.out(*out);
     return kExitOk;
@@ -88,13 +88,13 @@ class JobLs final : public Command {
 
  private:
   Result<std::string> shown(Session& session, const Filters& filters) {
-    // What is compared here has to be searched for among all that are kept.
-    auto answer =
-        session.get_some("/v1/jobs", filters.query(), "jobs", filters.here() ? kMostJobs : limit_);
+    // Local filters must search all stored jobs.
+    auto answer = session.get_some("/v1/jobs", filters.query(), "jobs",
+                                   filters.has_local() ? kMostJobs : limit_);
     if (!answer) return fail(answer.error());
-    Json jobs = filters.of(field(*answer, "jobs"));
-    const auto most = static_cast<size_t>(limit_.value_or(kUsualJobs));
-    if (filters.here() && jobs.size() > most)
+    Json jobs = filters.apply(field(*answer, "jobs"));
+    const auto most = static_cast<size_t>(limit_.value_or(kDefaultJobLimit));
+    if (filters.has_local() && jobs.size() > most)
       jobs.erase(jobs.begin() + static_cast<std::ptrdiff_t>(most), jobs.end());
     if (session.structured()) return session.document(jobs);
     std::string ids;
@@ -103,7 +103,7 @@ class JobLs final : public Command {
       ids += text(job, "id") + "\n";
       table.add({text(job, "id"), text(job, "kind"), text(job, "state"), nodes_of(job),
                  short_time(field(job, "started")),
-                 duration(field(job, "started"), field(job, "ended")), standing_still(job)});
+                 duration(field(job, "started"), field(job, "ended")), error_or_wait_reason(job)});
     }
     return session.names_only() ? ids : session.rendered(table);
   }
@@ -145,7 +145,7 @@ class JobInspect final : public Command {
   }
 
  private:
-  // A long job is read in several steps, so that no single question takes long.
+  // The daemon builds a long timeline over several requests, to keep each one short.
   static Result<Json> timeline_of(Session& session, const std::string& id) {
     for (int i = 0; i < 100; ++i) {
       auto timeline = session.get(path_of(id) + "/timeline");
@@ -177,8 +177,7 @@ class JobLogs final : public Command {
   }
 
  private:
-  // What nodes wrote may hold escape sequences: a terminal never gets them, a file gets the text as
-  // it is.
+  // Node output may contain escape sequences. They are removed for a terminal and kept for a file.
   static void write(Session& session, std::string_view piece) {
     session.terminal.out(session.terminal.can_redraw() ? clean_lines(piece) : std::string(piece));
   }
@@ -219,7 +218,7 @@ class JobLogs final : public Command {
         const Json& piece = field(*data, "text");
         if (!piece.is_string()) return true;
         std::string lines = piece.get<std::string>();
-        const bool partial = field(*data, "partial") == true;  // of a long line
+        const bool partial = field(*data, "partial") == true;  // part of a long line
         if (!lines.empty() && lines.back() != '\n' && !partial) lines += '\n';
         write(session, lines);
       }
@@ -230,13 +229,13 @@ class JobLogs final : public Command {
     };
     session.terminal.watch_interrupts(true);
     what.keep_going = [&] {
-      return !session.terminal.interrupted() && !session.terminal.nobody_reads();
+      return !session.terminal.interrupted() && !session.terminal.output_lost();
     };
     what.on_lost = [&] { session.note("connection lost, reconnecting"); };
     const auto ended = client::follow(session.rest, session.timer, std::move(what));
     session.terminal.watch_interrupts(false);
     if (!ended) return fail(ended.error());
-    if (!*ended && session.terminal.nobody_reads()) return kExitOk;
+    if (!*ended && session.terminal.output_lost()) return kExitOk;
     if (!*ended) {
       session.note(fmt::format("\ndetached; clusterctl job logs -f {} follows it again", id));
       return kExitDetached;

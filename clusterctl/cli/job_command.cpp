@@ -2,15 +2,15 @@
 
 #include <algorithm>
 
+#include "cli/job_request.h"
 #include "cli/plan_view.h"
 #include "cli/session.h"
 #include "cli/text.h"
 #include "cli/vars.h"
-#include "cli/work.h"
 
 namespace clusterctl::cli {
 
-std::string attached(const std::string& details) {
+std::string job_help(const std::string& details) {
   const std::string note =
       "The command shows the job's progress, and its exit code tells whether the job\n"
       "succeeded. Ctrl-C stops watching but not the job; clusterctl job wait watches again.";
@@ -26,7 +26,7 @@ Result<int> JobCommand::run(Session& session) {
     return usage("this needs a confirmation and there is no terminal to ask on",
                  "pass --yes, or preview the job with --plan");
   }
-  if (ask) use_names(session);
+  if (ask) resolve_node_names(session);
   auto body = request();
   if (!body) return fail(body.error());
   session.requested_nodes = nodes().size();
@@ -42,9 +42,9 @@ Result<int> JobCommand::run(Session& session) {
   return start_job(session, *body, detach_);
 }
 
-// Puts the name of the node in the place of the beginning of its id, so that the question and the
-// request mean the same node. A word that fits no node stays: the daemon says so.
-void JobCommand::use_names(Session& session) {
+// Replaces id prefixes with node names, so that the prompt and the request refer to the same nodes.
+// Unknown names are left for the daemon to report.
+void JobCommand::resolve_node_names(Session& session) {
   const auto found = [&session](std::string& typed) {
     if (typed.empty()) return;
     const auto node = session.get("/v1/nodes/" + client::escape(typed));
@@ -77,20 +77,20 @@ Result<Json> JobCommand::request() const {
 }
 
 Result<bool> JobCommand::confirm(Session& session, const Json& body) const {
-  auto plan = ask_plan(session, body);
+  auto plan = fetch_plan(session, body);
   if (!plan) return fail(plan.error());
   session.terminal.err(plan_text(*plan));
   return session.terminal.confirm(question(plan_nodes(*plan)));
 }
 
 OptionSpec& JobCommand::value(Options& o, const std::string& field, std::string names,
-                              std::string holds, std::string help) {
-  return o.value(std::move(names), std::move(holds), values_[field], std::move(help));
+                              std::string placeholder, std::string help) {
+  return o.value(std::move(names), std::move(placeholder), values_[field], std::move(help));
 }
 
 OptionSpec& JobCommand::list(Options& o, const std::string& field, std::string names,
-                             std::string holds, std::string help) {
-  return o.list(std::move(names), std::move(holds), lists_[field], std::move(help), true);
+                             std::string placeholder, std::string help) {
+  return o.list(std::move(names), std::move(placeholder), lists_[field], std::move(help), true);
 }
 
 void JobCommand::flag(Options& o, const std::string& field, std::string names, std::string help) {
@@ -159,7 +159,7 @@ void JobCommand::limits(Options& o) {
         "stop the job if Ansible is silent for this long");
 }
 
-void JobCommand::ways(Options& o) {
+void JobCommand::run_modes(Options& o) {
   o.flag("--plan", plan_, "show what would be done without doing it");
   o.flag("--detach", detach_, "print the job id and exit without waiting");
   o.flag("--if-busy-refuse", refuse_busy_,
@@ -171,7 +171,7 @@ void JobCommand::common(Options& o) {
   vars(o);
   limits(o);
   reason(o);
-  ways(o);
+  run_modes(o);
 }
 
 const std::vector<std::string>& JobCommand::nodes() const {
@@ -191,7 +191,7 @@ const std::string& JobCommand::given_value(const std::string& field) const {
   return it == values_.end() ? kNone : it->second;
 }
 
-bool JobCommand::means_nobody(const std::vector<std::string>& fields) const {
+bool JobCommand::selects_no_nodes(const std::vector<std::string>& fields) const {
   return nodes().empty() && std::none_of(fields.begin(), fields.end(),
                                          [this](const std::string& f) { return given(f); });
 }

@@ -1,5 +1,5 @@
-// The base of the commands that start a job on nodes: the options that several of them share, the
-// request that comes of what was given, and the question before it is sent. One thread.
+// The base classes of commands that start a job: shared options, request body and confirmation.
+// Single-threaded.
 #pragma once
 
 #include <map>
@@ -13,8 +13,8 @@
 
 namespace clusterctl::cli {
 
-// The details of a command that stays attached to its job, with what is special about it.
-std::string attached(const std::string& details);
+// Returns `details` with the standard note on progress and Ctrl-C inserted before any examples.
+std::string job_help(const std::string& details);
 
 class JobCommand : public Command {
  public:
@@ -24,24 +24,24 @@ class JobCommand : public Command {
   Result<int> run(Session& session) final;
 
  protected:
-  // The kind of job (docs/rest.md).
+  // Returns the kind to request. A command that serves several kinds overrides this.
   virtual std::string kind_name() const { return kind_name_; }
-  // Reasons why the command line makes no request, found without asking the daemon.
+  // Validates the arguments without contacting the daemon.
   virtual Status check() const { return {}; }
-  // True when a person has to agree first, and the question, with the nodes of the plan.
+  // If asks() is true, the user must confirm question(), which receives the plan's nodes.
   virtual bool asks() const { return false; }
   virtual std::string question(const std::vector<std::string>&) const { return ""; }
-  // Adds fields that are no plain copy of an option.
+  // Adds request fields that are not plain copies of an option.
   virtual Status complete(Json&) const { return {}; }
 
-  // Options whose value becomes a field of the request. What is not given is not sent.
-  OptionSpec& value(Options& o, const std::string& field, std::string names, std::string holds,
-                    std::string help);
-  OptionSpec& list(Options& o, const std::string& field, std::string names, std::string holds,
+  // These declare an option whose value becomes `field` of the request. Unset options are not sent.
+  OptionSpec& value(Options& o, const std::string& field, std::string names,
+                    std::string placeholder, std::string help);
+  OptionSpec& list(Options& o, const std::string& field, std::string names, std::string placeholder,
                    std::string help);
   void flag(Options& o, const std::string& field, std::string names, std::string help);
 
-  // The same option in several commands.
+  // These declare the options that several commands share.
   void names(Options& o, std::string argument = "NAMES",
              std::string help = "names or ids of the nodes");
   void selector(Options& o);
@@ -55,24 +55,24 @@ class JobCommand : public Command {
   void vars(Options& o);
   void reason(Options& o);
   void limits(Options& o);
-  void ways(Options& o);    // how the command itself goes on: --plan, --detach, …
-  void common(Options& o);  // the last four, which most commands end with
+  void run_modes(Options& o);  // --plan, --detach, --if-busy-refuse, --yes
+  void common(Options& o);     // the four groups above; most commands end with them
 
   const std::vector<std::string>& nodes() const;
-  bool given(const std::string& field) const;  // of values and lists
+  bool given(const std::string& field) const;  // for values and lists, not flags
   const std::string& given_value(const std::string& field) const;
-  // Nodes are neither named nor selected by `fields`.
-  bool means_nobody(const std::vector<std::string>& fields) const;
+  // Returns true if no nodes are named and none of the selecting `fields` is set.
+  bool selects_no_nodes(const std::vector<std::string>& fields) const;
 
   static tl::unexpected<Error> usage(std::string message, std::string hint);
 
  private:
-  void use_names(Session& session);
+  void resolve_node_names(Session& session);
   Result<Json> request() const;
   Result<bool> confirm(Session& session, const Json& body) const;
 
   std::string kind_name_;
-  // By field of the request.
+  // Option values, keyed by request field.
   std::map<std::string, std::string> values_;
   std::map<std::string, std::vector<std::string>> lists_;
   std::map<std::string, bool> flags_;
@@ -80,7 +80,7 @@ class JobCommand : public Command {
   bool plan_ = false, detach_ = false, refuse_busy_ = false, yes_ = false;
 };
 
-// Work that goes through its nodes batch by batch and may drain them first.
+// A job command that processes nodes in batches and may drain them first.
 class RollingCommand : public JobCommand {
  public:
   using JobCommand::JobCommand;

@@ -45,14 +45,14 @@ class JobCancel final : public Command {
     auto job = session.call("POST", path_of(id_, "cancel"), std::move(body));
     if (!job) return fail(job.error());
     const bool ended = is_final_state(text(*job, "state"));
-    if (!ended && now_ && putting_in_order(*job))
+    if (!ended && now_ && is_rolling_back(*job))
       session.note("the job is cleaning up its nodes; --now once more stops that too");
     if (!ended && !now_ && !session.structured()) say_what_it_waits_for(session, text(*job, "id"));
     return say(session, *job, ended ? "is cancelled" : "is being cancelled");
   }
 
  private:
-  // A task that hangs is waited for as long as it takes.
+  // A plain cancel waits indefinitely for a hung task, so tell the user which task that is.
   static void say_what_it_waits_for(Session& session, const std::string& id) {
     const auto timeline = session.get(path_of(id, "timeline"));
     if (!timeline || !field(*timeline, "silence_ms").is_number()) return;
@@ -71,8 +71,8 @@ class JobCancel final : public Command {
         what, format_duration(silent), id));
   }
 
-  // Behind the planned stages: what undoes or cleans.
-  static bool putting_in_order(const Json& job) {
+  // Returns true if the job is running a rollback stage after its planned stages.
+  static bool is_rolling_back(const Json& job) {
     const JobKind* kind = find_job_kind(text(job, "kind"));
     if (kind && kind->plans_cleanup) return false;
     for (const Json& stage : field(job, "stages")) {
@@ -109,7 +109,7 @@ class JobPause final : public Command {
   std::string id_;
 };
 
-// What resume and retry share: the new job is watched unless told otherwise.
+// The base of `resume` and `retry`, which follow the job unless --detach is given.
 class Continue : public Command {
  public:
   using Command::Command;

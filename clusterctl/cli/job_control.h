@@ -1,4 +1,5 @@
-// Commands that steer jobs: cancel, pause, resume, retry. One thread.
+// The commands that control a job: cancel, pause, resume and retry.
+// Single-threaded.
 #pragma once
 
 #include <vector>

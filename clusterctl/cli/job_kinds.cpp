@@ -21,7 +21,7 @@ using Nodes = std::vector<std::string>;
 class StandardJobCommand final : public JobCommand {
  public:
   explicit StandardJobCommand(const JobKind& kind) : JobCommand(kind, std::string(kind.summary)) {
-    details = attached(std::string(kind.details));
+    details = job_help(std::string(kind.details));
   }
   void options(Options& o) override {
     names(o);
@@ -55,11 +55,11 @@ std::string after_decommission(Session&, const Json&, const Nodes& names) {
                      join(names, " "), them, them);
 }
 
-std::string after_less_work(Session&, const Json&, const Nodes& names) {
+std::string after_unscheduling(Session&, const Json&, const Nodes& names) {
   return "clusterctl node activate " + join(names, " ") + " resumes scheduling";
 }
 
-std::string after_other_role(Session&, const Json&, const Nodes&) {
+std::string after_role_change(Session&, const Json&, const Nodes&) {
   return "clusterctl node ls shows the roles, clusterctl status shows the quorum";
 }
 
@@ -80,21 +80,21 @@ constexpr std::array kJobKinds{
     JobKind{.name = "commission",
             .make = make_node_commission,
             .next = after_commission,
-            .completes = Live::kNotCommissioned},
+            .completes = NameKind::kNotCommissioned},
     JobKind{.name = "verify",
             .summary = "Check that the services on commissioned nodes are healthy",
             .details = "Without names, verifies every commissioned node."},
-    JobKind{.name = "drain", .make = make_node_drain, .next = after_less_work},
-    JobKind{.name = "pause", .make = make_node_pause, .next = after_less_work},
+    JobKind{.name = "drain", .make = make_node_drain, .next = after_unscheduling},
+    JobKind{.name = "pause", .make = make_node_pause, .next = after_unscheduling},
     JobKind{.name = "activate", .make = make_node_activate},
     JobKind{.name = "update", .make = make_node_update},
-    JobKind{.name = "promote", .make = make_node_promote, .next = after_other_role},
-    JobKind{.name = "demote", .make = make_node_demote, .next = after_other_role},
+    JobKind{.name = "promote", .make = make_node_promote, .next = after_role_change},
+    JobKind{.name = "demote", .make = make_node_demote, .next = after_role_change},
     JobKind{.name = "replace", .make = make_node_replace, .next = after_replace},
     JobKind{.name = "decommission",
             .make = make_node_decommission,
             .next = after_decommission,
-            .completes = Live::kCommissioned,
+            .completes = NameKind::kCommissioned,
             .plans_cleanup = true},
     JobKind{.name = "maintenance-enter", .verb = "maintenance", .make = make_node_maintenance},
     JobKind{.name = "maintenance-exit", .verb = "maintenance"},

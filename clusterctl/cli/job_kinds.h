@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "cli/command.h"
-#include "cli/live_names.h"
+#include "cli/completion_names.h"
 #include "cli/session.h"
 
 namespace clusterctl::cli {
@@ -28,8 +28,8 @@ struct JobKind {
   // Returns the hint for a job that succeeded on `nodes`. The default suggests `node ls`.
   std::string (*next)(Session& session, const Json& job,
                       const std::vector<std::string>& nodes) = nullptr;
-  Live completes = Live::kNodes;  // the nodes that shell completion offers
-  bool plans_cleanup = false;     // a cleanup stage is the job's own work, not a rollback
+  NameKind completes = NameKind::kNodes;  // the nodes that shell completion offers
+  bool plans_cleanup = false;             // a cleanup stage is the job's own work, not a rollback
 
   std::string command_name() const { return std::string(verb.empty() ? name : verb); }
 };

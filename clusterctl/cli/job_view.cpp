@@ -13,7 +13,7 @@
 namespace clusterctl::cli {
 namespace {
 
-constexpr size_t kRows = 40;  // of a timeline that nobody asked to see whole
+constexpr size_t kRows = 40;  // timeline rows shown without -o wide
 
 std::string took(const Json& ms) {
   if (!ms.is_number()) return "";
@@ -127,7 +127,7 @@ std::string node_timeline(const Json& timeline, bool wide) {
   return "\n" + table.render() + more;
 }
 
-// Of reasons that several nodes share: what the row of each says instead of, or after, the reason.
+// For causes that several nodes share, the text that replaces or follows the cause in each row.
 struct Shared {
   std::map<std::string, std::string> same_as, also_on;
 
@@ -141,7 +141,7 @@ struct Shared {
   }
 };
 
-// What the check found, grouped by node as the daemon sorted it.
+// Lists the problems that the check found, in the daemon's order.
 std::string findings(const Json& job) {
   std::string out;
   for (const Json& p : field(job, "problems")) {
@@ -163,7 +163,7 @@ std::string reason_of(const Json& node) {
   return join(cause, ": ");
 }
 
-// What the job changed of its nodes' state in the scheduler, and whether it was put back.
+// Lists the job's changes to scheduler state and whether each was undone.
 std::string undo_table(const Json& job) {
   Table undo({"UNDO", "WHAT", "FROM", "TO", "STATE"});
   for (const Json& e : field(job, "undo")) {
@@ -172,7 +172,7 @@ std::string undo_table(const Json& job) {
   return undo.empty() ? "" : "\n" + undo.render();
 }
 
-// The hints, of nodes that share a reason once. The findings bring their own.
+// Returns one hint per cause, unless the job has findings, which carry their own hints.
 std::string hints(const Json& job) {
   std::string out;
   if (!field(job, "problems").empty()) return out;

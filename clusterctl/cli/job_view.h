@@ -1,5 +1,5 @@
-// A job for people: what it did, stage by stage and node by node, what it does now, why it failed.
-// Answers of the daemon (docs/rest.md: Job, Timeline) in, text out. Pure; any thread.
+// Formats a job and its timeline as text: stages, results per node, current task and failures.
+// The functions are pure and thread-safe.
 #pragma once
 
 #include <string>
@@ -8,11 +8,11 @@
 
 namespace clusterctl::cli {
 
-// `timeline` may be null, when the daemon has none. All rows of it when `wide`.
+// Returns the text of `job inspect`. `timeline` may be null, and is truncated unless `wide` is set.
 std::string job_details(const Json& job, const Json& timeline, bool wide);
 
-// One row a node; a reason that several nodes share is told once. Then the hints, once each, and
-// what the check found.
+// Returns one row per node, then the hints and the problems that the check found. A cause or hint
+// that several nodes share appears once.
 std::string outcome_table(const Json& job);
 
 }  // namespace clusterctl::cli

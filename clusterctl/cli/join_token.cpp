@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "cli/bulk.h"
 #include "cli/controller_url.h"
-#include "cli/several.h"
 #include "cli/text.h"
 #include "cli/token_name.h"
 
@@ -29,7 +29,7 @@ Result<int> create_join_token(Session& session, const std::string& expires,
   if (uses) body["uses"] = *uses;
   const auto made = session.call("POST", "/v1/join-tokens", std::move(body));
   if (!made) return fail(made.error());
-  if (const auto token = session.needed(*made, "token"); !token) return fail(token.error());
+  if (const auto token = session.required_text(*made, "token"); !token) return fail(token.error());
   if (session.structured()) {
     session.data(*made);
     return kExitOk;
@@ -71,22 +71,22 @@ Result<int> list_join_tokens(Session& session) {
 Result<int> revoke_join_tokens(Session& session, const std::vector<std::string>& names) {
   const auto tokens = named_tokens(session, names, TokenKind::kJoin);
   if (!tokens) return fail(tokens.error());
-  Several several(session);
+  BulkResult results(session);
   for (const Json& token : *tokens) {
     const std::string id = text(token, "id");
     const auto done = session.call("DELETE", "/v1/join-tokens/" + client::escape(id), nullptr);
     if (!done) {
-      several.refused(done.error());
+      results.refused(done.error());
       continue;
     }
-    several.did(id);
+    results.did(id);
     if (session.structured()) {
       session.data(*done);
     } else if (!session.quiet) {
       session.line(fmt::format("join token {} is {}", text(*done, "id"), text(*done, "state")));
     }
   }
-  return several.end();
+  return results.end();
 }
 
 }  // namespace clusterctl::cli

@@ -1,4 +1,5 @@
-// `cluster token … --join`: tokens by which machines announce themselves. One thread.
+// Creates, lists and revokes join tokens, and builds the command that a new machine runs.
+// Single-threaded.
 #pragma once
 
 #include <optional>
@@ -9,13 +10,13 @@
 
 namespace clusterctl::cli {
 
-// `expires`: "24h", or empty for the default.
+// `expires` is a duration such as "24h", or empty for the default.
 Result<int> create_join_token(Session& session, const std::string& expires,
                               std::optional<int64_t> uses);
 Result<int> list_join_tokens(Session& session);
 Result<int> revoke_join_tokens(Session& session, const std::vector<std::string>& names);
 
-// The line that a new machine runs.
+// Returns the command that a new machine runs to join.
 std::string join_line(const std::string& url, const std::string& token);
 // Returns the line for a machine that has no clusterctl yet, or "" when the controller offers no
 // package. `made` is the daemon's answer with the new token.

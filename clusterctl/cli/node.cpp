@@ -4,19 +4,19 @@
 
 #include "base/files.h"
 #include "base/strings.h"
-#include "cli/changes_plan.h"
+#include "cli/bulk.h"
+#include "cli/change_preview.h"
 #include "cli/each_node.h"
 #include "cli/job_kinds.h"
 #include "cli/node_commands.h"
 #include "cli/session.h"
-#include "cli/several.h"
 #include "cli/text.h"
 #include "cli/vars.h"
 
 namespace clusterctl::cli {
 namespace {
 
-// "ssh-ed25519 AAAA…" as given, or out of a public key file.
+// Returns "ssh-ed25519 AAAA…" from the argument itself or from @FILE.
 Result<std::string> host_key(const std::string& given) {
   std::string line = given;
   if (given.starts_with('@')) {

@@ -1,4 +1,4 @@
-// `node accept`: machines that wait are let in, with what an operator gives them.
+// The command `node accept`, which admits pending nodes and assigns their settings.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -8,10 +8,10 @@
 #include "base/files.h"
 #include "base/ssh_key.h"
 #include "base/strings.h"
+#include "cli/bulk.h"
 #include "cli/each_node.h"
 #include "cli/node_commands.h"
 #include "cli/node_row.h"
-#include "cli/several.h"
 #include "cli/text.h"
 #include "cli/vars.h"
 
@@ -20,9 +20,8 @@ namespace {
 
 constexpr size_t kMaxFingerprintFile = 4 << 20;
 
-// Fingerprints in a file as people make them: lines of ssh-keygen -l, of ssh-keyscan, public keys,
-// or the bare "SHA256:…". What is none of them is an Error: a file that is not what its reader
-// thinks must let nobody in.
+// Reads lines of ssh-keygen -l or ssh-keyscan output, public keys, or bare "SHA256:…" values. Any
+// other line is an error, so that the wrong file cannot admit a node.
 Result<std::set<std::string>> read_fingerprints(const std::string& file) {
   const auto content = read_file(file, kMaxFingerprintFile);
   if (!content) return fail(content.error());
@@ -99,7 +98,7 @@ class NodeAccept final : public Command {
   }
 
  private:
-  // Empty: none of them is to be commissioned.
+  // Returns the commission command to suggest, or "" if no node needs it.
   static std::string commission(const Json& nodes) {
     std::vector<std::string> names;
     bool grouped = true;
@@ -127,13 +126,13 @@ class NodeAccept final : public Command {
     if (!nodes) return fail(nodes.error());
     for (const Json& node : *nodes) {
       NodeTarget target{text(node, "name"), text(node, "resource_version")};
-      if (as_requested_) target.body = with_wish(node, body);
+      if (as_requested_) target.body = with_requested(node, body);
       out.push_back(std::move(target));
     }
     return out;
   }
 
-  // Those that wait and are in the file; the others are told.
+  // Returns the pending nodes whose key is in the file, and reports the others.
   Result<std::vector<Json>> known(Session& session) const {
     auto wanted = read_fingerprints(fingerprints_);
     if (!wanted) return fail(wanted.error());
@@ -166,7 +165,7 @@ class NodeAccept final : public Command {
                                  fingerprints_));
       }
     }
-    // With names only these were looked at: others may have it.
+    // Only the named nodes were checked, so the remaining fingerprints may belong to others.
     if (!names_.empty()) unused.clear();
     for (const std::string& fingerprint : unused)
       session.note(fmt::format("no node has {}", fingerprint));
@@ -176,14 +175,14 @@ class NodeAccept final : public Command {
                 "clusterctl node inspect NAME shows the fingerprint of a node");
   }
 
-  // What it asked for; what the operator says wins.
-  static Json with_wish(const Json& node, Json body) {
-    const Json& wish = field(field(node, "status"), "requested");
-    if (!body.contains("host_group") && !text(wish, "host_group").empty())
-      body["host_group"] = text(wish, "host_group");
-    if (!body.contains("capabilities") && !texts(field(wish, "capabilities")).empty())
-      body["capabilities"] = field(wish, "capabilities");
-    const Json& labels = field(wish, "labels");
+  // Adds the settings that the node requested. The operator's options take precedence.
+  static Json with_requested(const Json& node, Json body) {
+    const Json& requested = field(field(node, "status"), "requested");
+    if (!body.contains("host_group") && !text(requested, "host_group").empty())
+      body["host_group"] = text(requested, "host_group");
+    if (!body.contains("capabilities") && !texts(field(requested, "capabilities")).empty())
+      body["capabilities"] = field(requested, "capabilities");
+    const Json& labels = field(requested, "labels");
     if (labels.is_object() && !labels.empty()) {
       Json all = labels;
       if (body.contains("labels")) all.update(body["labels"]);

@@ -1,4 +1,5 @@
-// The commands of the noun `node`, one maker for each, for node.cpp to put together.
+// Factories for the `node` subcommands that start no job, which node.cpp assembles.
+// Commands that start a job are listed in job_kinds.cpp.
 #pragma once
 
 #include <vector>
@@ -10,7 +11,7 @@ namespace clusterctl::cli {
 CommandPtr make_node_add();
 CommandPtr make_node_ls();
 CommandPtr make_node_inspect();
-CommandPtr make_node_get();  // contiv's spelling: a list, or one node
+CommandPtr make_node_get();  // contiv's name for ls and inspect
 CommandPtr make_node_rm();
 CommandPtr make_node_label();
 std::vector<CommandPtr> make_node_identity();  // confirm-hardware, move, rename

@@ -1,7 +1,7 @@
-// What the operator says about the machine behind a node: see docs/identity.md.
+// The commands that change a node's identity: confirm-hardware, move and rename.
 #include <fmt/format.h>
 
-#include "cli/changes_plan.h"
+#include "cli/change_preview.h"
 #include "cli/node_commands.h"
 #include "cli/session.h"
 #include "cli/text.h"

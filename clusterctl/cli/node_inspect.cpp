@@ -38,7 +38,7 @@ std::string hardware_text(const Json& h) {
   return join(out, ", ");
 }
 
-// What it asked for when it joined.
+// Describes the settings that the node requested when it joined.
 std::string requested_text(const Json& r) {
   if (!r.is_object()) return "";
   std::vector<std::string> out;

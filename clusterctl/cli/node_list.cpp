@@ -65,9 +65,9 @@ class NodeLs final : public Command {
   Result<int> run(Session& session) override {
     auto filters = Filters::parse(node_filters(), filters_);
     if (!filters) return fail(filters.error());
-    const auto look = [&] { return shown(session, *filters); };
-    if (watch_) return watch(session, look);
-    auto out = look();
+    const auto render = [&] { return shown(session, *filters); };
+    if (watch_) return watch(session, render);
+    auto out = render();
     if (!out) return fail(out.error());
     session.terminal.out(*out);
     if (none_at_all_) {
@@ -82,14 +82,14 @@ class NodeLs final : public Command {
     if (!selector_.empty()) query.emplace_back("selector", selector_);
     auto all = session.get_all("/v1/nodes", query, "nodes");
     if (!all) return fail(all.error());
-    Json nodes = filters.of(*all);
+    Json nodes = filters.apply(*all);
     std::sort(nodes.begin(), nodes.end(),
               [](const Json& a, const Json& b) { return text(a, "name") < text(b, "name"); });
     none_at_all_ = nodes.empty() && filters_.empty() && selector_.empty();
     if (session.structured()) return session.document(nodes);
     if (!session.names_only()) {
-      // Managers that a filter leaves out have seen the others all the same.
-      const Missed missed = missed_members(*all);
+      // Reports from managers that a local filter hides still count.
+      const UnreachableMembers missed = unreachable_members(*all);
       return session.rendered(
           table(nodes, missed, session.format == Format::kWide, session.today()));
     }
@@ -98,7 +98,7 @@ class NodeLs final : public Command {
     return out;
   }
 
-  static Table table(const Json& nodes, const Missed& missed, bool wide, Time now) {
+  static Table table(const Json& nodes, const UnreachableMembers& missed, bool wide, Time now) {
     std::vector<std::string> head{"ID",   "NAME",  "IP",           "STATUS", "AVAILABILITY",
                                   "ROLE", "GROUP", "CAPABILITIES", "HEALTH"};
     if (wide) head.insert(head.end(), {"PRESENCE", "ENGINE", "SERVICES", "LABELS"});

@@ -1,4 +1,4 @@
-// Out of service and back: `node maintenance enter|exit`, `node reboot`.
+// The commands `node maintenance enter|exit` and `node reboot`.
 #include <fmt/format.h>
 
 #include "base/strings.h"
@@ -35,9 +35,9 @@ class OutOfService : public JobCommand {
   }
   void general(Options& o) {
     limits(o);
-    ways(o);
+    run_modes(o);
   }
-  bool names_nothing() const { return means_nobody({"selector", "host_group"}); }
+  bool has_no_targets() const { return selects_no_nodes({"selector", "host_group"}); }
 };
 
 class Maintenance final : public OutOfService {
@@ -69,7 +69,7 @@ class Maintenance final : public OutOfService {
  private:
   std::string kind_name() const override { return name + "-" + action_; }
   Status check() const override {
-    if (!names_nothing()) return {};
+    if (!has_no_targets()) return {};
     return usage(fmt::format("name the nodes to {} maintenance", action_),
                  fmt::format("clusterctl node maintenance {} NAME…, or --selector, or --host-group",
                              action_));
@@ -97,7 +97,7 @@ class Reboot final : public OutOfService {
 
  private:
   Status check() const override {
-    if (!names_nothing()) return {};
+    if (!has_no_targets()) return {};
     return usage("name the nodes to reboot",
                  "clusterctl node reboot NAME…, or --selector, or --host-group");
   }

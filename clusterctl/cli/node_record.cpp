@@ -18,7 +18,7 @@ tl::unexpected<Error> usage(std::string message, std::string hint) {
   return fail(Code::kInvalid, "usage", std::move(message), std::move(hint));
 }
 
-// Each with the version it was found at: one whose labels are changed meanwhile is refused.
+// Returns the matching nodes with their versions, so that a concurrent change is refused.
 Result<std::vector<NodeTarget>> selected(Session& session, const std::string& selector) {
   auto nodes = session.get_all("/v1/nodes", {{"selector", selector}}, "nodes");
   if (!nodes) return fail(nodes.error());
@@ -82,10 +82,10 @@ class NodeLabel final : public Command {
   bool plan_ = false;
 };
 
-// `reject` and `forget-hostkey`: a word and a reason. `spec`: what it changes.
-class NodeWord final : public Command {
+// An action that takes only nodes and a reason: `reject` or `forget-hostkey`. `spec` is its effect.
+class NodeAction final : public Command {
  public:
-  NodeWord(const std::string& name, std::string done, Json spec, const std::string& summary)
+  NodeAction(const std::string& name, std::string done, Json spec, const std::string& summary)
       : Command(name, summary), done_(std::move(done)), spec_(std::move(spec)) {}
   void options(Options& o) override {
     o.arguments("NAMES", names_, "names or ids of the nodes", true);
@@ -143,13 +143,13 @@ CommandPtr make_node_label() {
   return std::make_unique<NodeLabel>();
 }
 CommandPtr make_node_reject() {
-  return std::make_unique<NodeWord>("reject", "rejected", Json{{"acceptance", "rejected"}},
-                                    "Reject nodes so that they cannot be commissioned");
+  return std::make_unique<NodeAction>("reject", "rejected", Json{{"acceptance", "rejected"}},
+                                      "Reject nodes so that they cannot be commissioned");
 }
 CommandPtr make_node_forget_hostkey() {
-  auto command = std::make_unique<NodeWord>("forget-hostkey", "has no pinned host key now",
-                                            Json{{"ssh", {{"host_key", ""}}}},
-                                            "Forget the pinned SSH host key of reinstalled nodes");
+  auto command = std::make_unique<NodeAction>(
+      "forget-hostkey", "has no pinned host key now", Json{{"ssh", {{"host_key", ""}}}},
+      "Forget the pinned SSH host key of reinstalled nodes");
   command->details = "The next check or other job pins the key that the machine presents.";
   return command;
 }

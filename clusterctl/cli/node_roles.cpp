@@ -1,4 +1,4 @@
-// Work that changes the role of nodes which stay in the cluster: `node promote` and `demote`.
+// The commands `node promote` and `node demote`.
 #include <fmt/format.h>
 
 #include "base/strings.h"
@@ -12,7 +12,7 @@ class ChangeRole : public JobCommand {
  public:
   ChangeRole(const JobKind& kind, std::string summary, const std::string& when_it_fails)
       : JobCommand(kind, std::move(summary)) {
-    details = attached(
+    details = job_help(
         "Changes one node at a time, checking quorum before each. By default a node gets the\n"
         "catalog's first host group with the new role, and that group's capabilities. It stays\n"
         "in the cluster and keeps its workloads.\n\n" +

@@ -39,8 +39,7 @@ std::string shown_group(const Json& node) {
 std::string shown_capabilities(const Json& node) {
   const std::string applied = list(field(status(node, "applied"), "capabilities"));
   const std::string wanted = list(spec(node, "capabilities"));
-  return wanted.empty() ? applied
-                        : arrow(applied, wanted);  // none given: the defaults of the group
+  return wanted.empty() ? applied : arrow(applied, wanted);  // empty means the group's defaults
 }
 
 std::string shown_availability(const Json& node) {
@@ -57,7 +56,7 @@ std::string shown_maintenance(const Json& node) {
          text(stay, "availability_before");
 }
 
-Missed missed_members(const Json& nodes) {
+UnreachableMembers unreachable_members(const Json& nodes) {
   std::map<std::string, std::pair<std::string, bool>> words;  // member -> time, reachable
   for (const Json& node : nodes) {
     const Json& services = status(node, "services");
@@ -73,19 +72,19 @@ Missed missed_members(const Json& nodes) {
       }
     }
   }
-  Missed out;
+  UnreachableMembers out;
   for (const auto& [member, word] : words) {
     if (!word.second) out[member] = word.first;
   }
   return out;
 }
 
-std::string shown_health(const Json& node, Time now, const Missed& missed) {
+std::string shown_health(const Json& node, Time now, const UnreachableMembers& missed) {
   std::vector<std::string> words;
   for (const Json& c : status(node, "conditions")) words.push_back(text(c, "type"));
   const Json& services = status(node, "services");
   std::vector<std::string> bad;
-  std::string newest, oldest;  // of what speaks against it; of all reports
+  std::string newest, oldest;  // newest bad report; oldest of all reports
   if (services.is_object()) {
     for (const auto& [name, s] : services.items()) {
       const std::string observed = text(s, "observed");

@@ -1,4 +1,5 @@
-// One node of an answer as the words that lists and details show. Pure; any thread.
+// Formats a node's fields for `node ls` and `node inspect`.
+// The functions are pure and thread-safe.
 #pragma once
 
 #include <map>
@@ -9,27 +10,27 @@
 
 namespace clusterctl::cli {
 
-// Whether it takes part in the cluster: neither Unallocated nor Decommissioned.
+// Returns true unless the node is Unallocated or Decommissioned.
 bool is_commissioned(const Json& node);
-// "applied→wanted" while they differ, else the wanted one.
+// These return the desired value, or "applied→desired" while the two differ.
 std::string shown_group(const Json& node);
 std::string shown_capabilities(const Json& node);
 std::string shown_availability(const Json& node);
-// Why, for whom, since and until when it is out of service; "" when nobody asked for it.
+// Returns the reason, owner and period of the node's maintenance, or "" if none was requested.
 std::string shown_maintenance(const Json& node);
-// Members that others did not reach, by the freshest healthy report that lists them: "SERVICE ID"
-// to the time of that report. Whoever was stopped does not say so itself.
-using Missed = std::map<std::string, std::string>;
-Missed missed_members(const Json& nodes);
-// "healthy (45s ago)", as old as the oldest report of its services; or in one line what is wrong:
-// conditions, unhealthy services, disappeared.
-std::string shown_health(const Json& node, Time now, const Missed& missed = {});
-// "manager", "manager (leader)", "worker".
+// Members that the newest healthy report lists as unreachable, mapping "SERVICE ID" to the time of
+// that report. A stopped member cannot report its own failure, so its peers' reports are used.
+using UnreachableMembers = std::map<std::string, std::string>;
+UnreachableMembers unreachable_members(const Json& nodes);
+// Returns "healthy (45s ago)" with the age of the oldest service report, or one line of problems:
+// conditions, unhealthy services, disappearance.
+std::string shown_health(const Json& node, Time now, const UnreachableMembers& missed = {});
+// Returns "manager", "manager (leader)" or "worker".
 std::string shown_role(const Json& node, const std::string& leader);
-// "etcd 3.4.23, swarm 20.10.24" without `except`.
+// Returns a list such as "etcd 3.4.23, swarm 20.10.24", omitting the service `except`.
 std::string shown_services(const Json& node, const std::string& except);
-// Name of the cluster's leader by the freshest observation of these nodes (swarm or UCP, else
-// etcd); "" when nobody knows.
+// Returns the leader's name from the newest observation (swarm or UCP, else etcd), or "" if
+// unknown.
 std::string leader_of(const Json& nodes);
 
 }  // namespace clusterctl::cli

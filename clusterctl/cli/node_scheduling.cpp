@@ -1,5 +1,4 @@
-// Work that only changes the availability of nodes in the scheduler: `node drain`, `pause` and
-// `activate`.
+// The commands that only change a node's availability: `node drain`, `pause` and `activate`.
 #include <fmt/format.h>
 
 #include "cli/job_command.h"
@@ -23,12 +22,12 @@ class Scheduling : public JobCommand {
   void general(Options& o) {
     limits(o);
     reason(o);
-    ways(o);
+    run_modes(o);
   }
 
  private:
   Status check() const final {
-    if (means_nobody({"selector", "host_group"})) {
+    if (selects_no_nodes({"selector", "host_group"})) {
       return usage(fmt::format("name the nodes to {}", name),
                    fmt::format("clusterctl node {} NAME…, or --selector, or --host-group", name));
     }
@@ -43,7 +42,7 @@ class Drain final : public Scheduling {
  public:
   explicit Drain(const JobKind& kind)
       : Scheduling(kind, "Move workloads off nodes and wait until they run elsewhere") {
-    details = attached(
+    details = job_help(
         "The drain runs through a manager. It ends when the scheduler runs nothing on the nodes\n"
         "and every moved replica is running elsewhere. Containers that the scheduler does not\n"
         "manage stay where they are.\n\n"
@@ -61,7 +60,7 @@ class Drain final : public Scheduling {
 class Pause final : public Scheduling {
  public:
   explicit Pause(const JobKind& kind) : Scheduling(kind, "Stop scheduling new workloads on nodes") {
-    details = attached(
+    details = job_help(
         "Running workloads stay on the nodes. Use clusterctl node drain to move them, or\n"
         "clusterctl node activate to resume scheduling.");
   }
@@ -75,7 +74,7 @@ class Activate final : public Scheduling {
  public:
   explicit Activate(const JobKind& kind)
       : Scheduling(kind, "Resume scheduling workloads on nodes") {
-    details = attached("Workloads that moved to other nodes stay there until they are restarted.");
+    details = job_help("Workloads that moved to other nodes stay there until they are restarted.");
   }
   void options(Options& o) override {
     targets(o);

@@ -1,4 +1,4 @@
-// Work that looks at nodes, installs them or takes them out: one class for each verb.
+// The commands `node check`, `commission`, `decommission`, `replace` and `update`.
 #include <fmt/format.h>
 
 #include "base/strings.h"
@@ -21,7 +21,7 @@ class Check final : public JobCommand {
  public:
   explicit Check(const JobKind& kind)
       : JobCommand(kind, "Check whether nodes can be commissioned, without changing them") {
-    details = attached("Without names, checks every accepted node that is not spare or retired.");
+    details = job_help("Without names, checks every accepted node that is not spare or retired.");
   }
   void options(Options& o) override {
     names(o);
@@ -36,7 +36,7 @@ class Commission final : public JobCommand {
  public:
   explicit Commission(const JobKind& kind)
       : JobCommand(kind, "Install and verify services on nodes, adding them to the cluster") {
-    details = attached(
+    details = job_help(
         "A node's host group and capabilities decide which services it gets. Named nodes keep\n"
         "the host group in their record unless you pass --host-group.\n\n"
         "Without names, selects every accepted node in the given host group that is not yet\n"
@@ -64,7 +64,7 @@ class Commission final : public JobCommand {
 
  private:
   Status check() const override {
-    if (!means_nobody({"selector", "host_group"})) return {};
+    if (!selects_no_nodes({"selector", "host_group"})) return {};
     return usage(
         "name the nodes, or give a host group to commission all of its uncommissioned nodes",
         "clusterctl node commission NAME…, or --host-group=GROUP");
@@ -79,7 +79,7 @@ class Decommission final : public JobCommand {
  public:
   explicit Decommission(const JobKind& kind)
       : JobCommand(kind, "Take nodes out of the cluster and remove their services") {
-    details = attached(
+    details = job_help(
         "Asks for confirmation unless you pass --yes. If a machine is permanently unreachable,\n"
         "power it off and pass --force --i-have-powered-it-off.");
   }
@@ -94,7 +94,7 @@ class Decommission final : public JobCommand {
 
  private:
   Status check() const override {
-    if (!means_nobody({"selector"})) return {};
+    if (!selects_no_nodes({"selector"})) return {};
     return usage("name the nodes to decommission", "clusterctl node decommission NAME…");
   }
   bool asks() const override { return true; }
@@ -106,7 +106,7 @@ class Decommission final : public JobCommand {
 class Replace final : public JobCommand {
  public:
   explicit Replace(const JobKind& kind) : JobCommand(kind, "Replace a node with a new one") {
-    details = attached(
+    details = job_help(
         "The new node inherits the old node's host group, capabilities, availability and\n"
         "labels; its own labels take precedence. The old node leaves once the new one is\n"
         "verified.\n\n"
@@ -142,7 +142,7 @@ class Update final : public RollingCommand {
  public:
   explicit Update(const JobKind& kind)
       : RollingCommand(kind, "Roll out the desired configuration to commissioned nodes") {
-    details = attached(
+    details = job_help(
         "Updates nodes in place. Managers go one at a time, with a quorum check before each.\n"
         "Workers follow, at most --max-unavailable at once, counting those already down. Each\n"
         "batch is drained (if a change could stop its workloads), updated and verified before\n"

@@ -13,16 +13,16 @@ namespace {
 
 constexpr int kHelpColumn = 34;
 
-// Builds CLI11's tree from ours and remembers which command was chosen. Nouns and commands that
-// `args` does not name are there for help and advice only, without their options: to build all
-// options takes longer than most commands.
+// Builds CLI11's tree from ours and records the chosen command. Nouns and commands that `args` does
+// not mention are added without options, because building all options takes longer than most
+// commands do.
 class Parser {
  public:
-  Parser(Tree& tree, const Options& everywhere, const std::vector<std::string>& args)
+  Parser(Tree& tree, const Options& common_options, const std::vector<std::string>& args)
       : app_(kProgramSummary, "clusterctl"), given_(args.begin(), args.end()) {
     app_.require_subcommand(1);
     app_.get_formatter()->column_width(kHelpColumn);
-    add_options(app_, everywhere, "Global options");
+    add_options(app_, common_options, "Global options");
     app_.footer(kProgramDetails);
     for (Noun& noun : tree.nouns) add_noun(noun);
     for (const CommandPtr& c : tree.commands) add_command(app_, *c);
@@ -34,7 +34,7 @@ class Parser {
     try {
       app_.parse(args);
     } catch (const CLI::CallForHelp& e) {
-      // The help of what? A command that does not exist has none.
+      // --help after an unknown command is a usage error.
       if (!app_.remaining(true).empty()) return fail(explain(e));
       return Parsed{nullptr, app_.help()};
     } catch (const CLI::ParseError& e) {
@@ -53,8 +53,8 @@ class Parser {
     for (const std::string& alias : noun.aliases) sub->alias(alias);
     if (!is_given(noun)) return;
     sub->fallthrough();
-    if (noun.alone) {
-      fill(*sub, *noun.alone);
+    if (noun.default_command) {
+      fill(*sub, *noun.default_command);
     } else {
       sub->require_subcommand(1);
     }
@@ -156,13 +156,13 @@ class Parser {
     return app;
   }
 
-  // The parser's own words, made into ours: what is wrong, and what was probably meant.
+  // Rewords a CLI11 error and suggests what the user probably meant.
   Error explain(const CLI::ParseError& e) const {
     const CLI::App* app = deepest();
     const std::string where = app == &app_ ? "clusterctl" : path_of(app);
     Error error{Code::kInvalid, "usage", one_line(e.what()), fmt::format("{} --help", where), {}};
     std::vector<std::string> known;
-    // A word that is no command leaves the parser missing one: the word is the better news.
+    // An unknown command also causes a "missing command" error; reporting the word is more useful.
     std::string word;
     for (const std::string& extra : app_.remaining(true)) {
       if (word.empty()) word = extra;
@@ -220,8 +220,8 @@ class Parser {
 
 }  // namespace
 
-Result<Parsed> parse(Tree& tree, const Options& everywhere, std::vector<std::string> args) {
-  return Parser(tree, everywhere, args).parse(std::move(args));
+Result<Parsed> parse(Tree& tree, const Options& common_options, std::vector<std::string> args) {
+  return Parser(tree, common_options, args).parse(std::move(args));
 }
 
 }  // namespace clusterctl::cli

@@ -1,5 +1,5 @@
-// Which command the arguments mean, with its options set. CLI11 reads them and is known here only;
-// what it says is put into our words. One thread.
+// Parses the arguments, selects the command and sets its options.
+// Only parser.cpp uses CLI11, and it rewords CLI11's errors. Single-threaded.
 #pragma once
 
 #include <string>
@@ -11,9 +11,9 @@ namespace clusterctl::cli {
 
 struct Parsed {
   Command* command = nullptr;
-  std::string help;  // what was asked for instead of a command
+  std::string help;  // the help text, if --help was given
 };
-// `everywhere`: options that every command takes. An Error: wrong usage.
-Result<Parsed> parse(Tree& tree, const Options& everywhere, std::vector<std::string> args);
+// Every command accepts `common_options`. Returns an error for invalid usage.
+Result<Parsed> parse(Tree& tree, const Options& common_options, std::vector<std::string> args);
 
 }  // namespace clusterctl::cli

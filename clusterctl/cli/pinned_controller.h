@@ -1,5 +1,5 @@
-// How a machine that joins or leaves speaks to its controller: it has no token of the API, and
-// trusts the authority that its join token names. One thread.
+// Connects a joining or leaving machine to its controller, trusting only the CA of its join token.
+// Such a machine has no API token. Single-threaded.
 #pragma once
 
 #include <memory>
@@ -11,12 +11,12 @@
 
 namespace clusterctl::cli {
 
-// A client that talks to nobody but the controller with this authority (fingerprint).
+// Returns a client that accepts only a server whose CA has the fingerprint `ca`.
 Result<std::unique_ptr<client::RestClient>> connect_pinned(Session& session,
                                                            const client::Endpoint& endpoint,
                                                            const std::string& ca);
 
-// The answer, which is an object.
+// Sends a POST request and returns the response, which must be a JSON object.
 Result<Json> post(client::RestClient& rest, const std::string& path, Json body,
                   client::KeepGoing keep_going = nullptr);
 

@@ -10,7 +10,7 @@
 namespace clusterctl::cli {
 namespace {
 
-// Nodes with the same services stand together: "n1, n2: base docker etcd".
+// Groups nodes that have the same services: "n1, n2: base docker etcd".
 std::string services_of(const Json& stage) {
   std::vector<std::pair<std::string, std::vector<std::string>>> groups;
   for (const Json& name : field(stage, "nodes")) {
@@ -27,7 +27,7 @@ std::string services_of(const Json& stage) {
   return out;
 }
 
-// Who decides about the order, and from where on nodes are changed.
+// Describes the execution order and the first stage that changes nodes.
 std::string order_text(const Json& plan) {
   int i = 0, batches = 0;
   bool turns = false, by_tool = false;

@@ -1,4 +1,5 @@
-// A plan (docs/rest.md, Plan) for people. Pure; any thread.
+// Formats the plan of a job as text.
+// The functions are pure and thread-safe.
 #pragma once
 
 #include <string>
@@ -8,9 +9,9 @@
 
 namespace clusterctl::cli {
 
-// Order, services, quorum before and after, warnings.
+// Lists the stages in order with their services, the quorum before and after, and the warnings.
 std::string plan_text(const Json& plan);
-// Names of all nodes that the plan works on, in the order of work.
+// Returns the names of the nodes that the plan works on, in execution order.
 std::vector<std::string> plan_nodes(const Json& plan);
 
 }  // namespace clusterctl::cli

@@ -45,7 +45,7 @@ std::vector<std::string> Progress::feed(const client::SseMessage& message, Ms no
   return message.event == "task" ? feed_task(*document) : std::vector<std::string>{};
 }
 
-// Between two stages: somebody paused the job, or let it go on.
+// Reports that the job was paused or resumed between stages.
 std::vector<std::string> Progress::feed_state(const Json& document) {
   const bool paused = text(document, "state") == "paused";
   if (paused == paused_) return {};
@@ -73,7 +73,7 @@ std::vector<std::string> Progress::feed_task(const Json& event) {
 
 std::vector<std::string> Progress::feed_result(const Json& event) {
   const auto it = nodes_.find(text(event, "host"));
-  if (it == nodes_.end()) return {};  // a peer, or a host of somebody's invention
+  if (it == nodes_.end()) return {};  // a peer or an unknown host
   auto& [name, node] = *it;
   const std::string service = text(event, "service");
   node.last = last_;
@@ -92,8 +92,8 @@ std::vector<std::string> Progress::feed_result(const Json& event) {
   return lines;
 }
 
-// A stage is told when it begins and perhaps when it ends; after a reconnect, or when a job is
-// watched late, it is told again with whatever state it has by then.
+// A stage event arrives when the stage starts and possibly when it ends. After a reconnect or a
+// late attach, it is repeated with the stage's current state.
 std::vector<std::string> Progress::feed_stage(const Json& stage) {
   const std::string name = text(stage, "name");
   const std::string run = text(stage, "run");
@@ -118,13 +118,13 @@ std::vector<std::string> Progress::begin_stage(const std::string& key, const Jso
   if (stage_start_ && !first_) first_ = stage_start_;
   if (!last_ || (stage_start_ && *stage_start_ > *last_)) last_ = stage_start_;
   const std::vector<std::string> targets = texts(field(stage, "nodes"));
-  // An observation looks at managers that are no nodes of the job: they are shown while it lasts.
+  // An observe stage includes managers outside the job, which are shown while it runs.
   for (const std::string& name : targets) nodes_.try_emplace(name);
   for (auto& [name, node] : nodes_) {
     node = Node{};
     node.in_stage = std::find(targets.begin(), targets.end(), name) != targets.end();
   }
-  if (targets.empty()) return {stage_};  // looks at members that are no targets
+  if (targets.empty()) return {stage_};  // the stage only observes other members
   return {fmt::format("{}: {}", stage_, count(targets.size(), "node"))};
 }
 

@@ -1,6 +1,5 @@
-// What a job is doing, node by node, out of its event stream (docs/rest.md, Streams): lines to
-// append, and a block to redraw. A passive value; time comes with the events or as an argument.
-// Events are untrusted. One thread.
+// Turns a job's event stream into progress output: lines to append and a block to redraw.
+// It does no I/O and reads no clock. Events are untrusted. Single-threaded.
 #pragma once
 
 #include <chrono>
@@ -21,11 +20,10 @@ class Progress {
 
   explicit Progress(const std::vector<std::string>& nodes);
 
-  // The lines that this event is worth when nothing can be redrawn; `now` is any monotonic time,
-  // for elapsed times between events.
+  // Consumes an event and returns the lines to print when the output cannot be redrawn. `now` is
+  // any monotonic time, used to measure the time between events.
   std::vector<std::string> feed(const client::SseMessage& message, Ms now);
-  // One line for the stage, one for each node (at most `max_lines` in all), none wider than
-  // `width`.
+  // Returns one line for the stage and one per node, limited to `max_lines` and `width`.
   std::vector<std::string> block(int width, int max_lines, Ms now) const;
 
   bool ended() const { return ended_; }

@@ -95,7 +95,7 @@ class ServiceUpgrade final : public RollingCommand {
  public:
   explicit ServiceUpgrade(const JobKind& kind)
       : RollingCommand(kind, "Upgrade a service on every node that runs it") {
-    details = attached(
+    details = job_help(
         "Upgrades managers one at a time, checking quorum before each, then workers, at most\n"
         "--max-unavailable at once. Each batch is verified before the next starts. If the\n"
         "vendor has an upgrade tool, that tool is used. Other services are neither changed nor\n"

@@ -21,16 +21,16 @@ Result<Json> object_of(Result<client::Response> response, const std::string& ser
   return fail(client::foreign_answer(server, "no JSON object"));
 }
 
-// What the lists among the answers consist of.
-const std::map<std::string, std::string, std::less<>> kAnswers{
+// The member that holds the items of each list route.
+const std::map<std::string, std::string, std::less<>> kListMembers{
     {"/v1/nodes", "nodes"},        {"/v1/jobs", "jobs"},         {"/v1/tokens", "tokens"},
     {"/v1/join-tokens", "tokens"}, {"/v1/plans", "plans"},       {"/v1/revisions", "revisions"},
     {"/v1/managers", "managers"},  {"/v1/services", "services"}, {"/v1/events", "events"}};
 
-// An empty list means that there is nothing; a list that is missing, that the answer is none.
+// An empty list is valid, but a missing list means that the response is malformed.
 Result<Json> checked_list(Result<Json> answer, const std::string& path, const std::string& server) {
-  const auto list = kAnswers.find(path);
-  if (!answer || list == kAnswers.end()) return answer;
+  const auto list = kListMembers.find(path);
+  if (!answer || list == kListMembers.end()) return answer;
   const Json& rows = field(*answer, list->second);
   const bool good = rows.is_array() && std::all_of(rows.begin(), rows.end(),
                                                    [](const Json& row) { return row.is_object(); });
@@ -51,7 +51,7 @@ Result<Json> Session::get(const std::string& path, Query query) {
       rest.server());
 }
 
-Result<std::string> Session::needed(const Json& answer, std::string_view key) const {
+Result<std::string> Session::required_text(const Json& answer, std::string_view key) const {
   const Json& value = field(answer, key);
   if (value.is_string() && !value.get_ref<const std::string&>().empty())
     return cli::text(answer, key);
@@ -146,7 +146,7 @@ void print_error(Terminal& terminal, const Error& error, size_t requested_nodes,
   const char* red = color ? "\x1b[31m" : "";
   const char* off = color ? "\x1b[0m" : "";
   std::string out = fmt::format("{}error:{} {}\n", red, off, clean(mask_tokens(error.message)));
-  // A single problem is the error itself: it is told once.
+  // Do not repeat a single problem that the message already contains.
   const bool single = error.problems.size() == 1 && !error.problems[0].message.empty() &&
                       error.message.find(error.problems[0].message) != std::string::npos;
   std::map<std::string, std::vector<const Problem*>> by_node;

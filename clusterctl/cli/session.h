@@ -1,5 +1,5 @@
-// What a running command works with: terminal, daemon, time, and how the caller wants to see
-// things. Lives for one command; one thread.
+// The Session gives a running command its terminal, daemon connection, clock and output format.
+// It lives for one command. Single-threaded.
 #pragma once
 
 #include <functional>
@@ -32,51 +32,51 @@ struct Session {
   client::RestClient& rest;
   client::Timer& timer;
   const Tree& tree;
-  std::string version;  // of this program
+  std::string version;  // client version
   Format format = Format::kTable;
   bool quiet = false;
   bool color = false;
-  bool asked = false;          // a request was sent: what went wrong may be the daemon's answer
-  size_t requested_nodes = 0;  // of a refused request, for "3 of 12 nodes refused"
-  // For commands that choose for themselves whom they talk to (needs_server is false).
+  bool asked = false;          // a request was sent, so an error may come from the daemon
+  size_t requested_nodes = 0;  // the total in "3 of 12 nodes refused"
+  // Creates a client for commands that choose their own server (needs_server is false).
   std::function<std::unique_ptr<client::RestClient>(client::Settings)> connect = nullptr;
-  bool compact = false;      // JSON documents on one line each, for those who read many
-  Connection given{};        // as flags said it
-  fs::path contexts_path{};  // file of the caller's contexts; empty: it has no home
-  // A second way to the same daemon, for asking while `rest` follows a stream.
-  std::function<std::unique_ptr<client::RestClient>()> another{};
-  // The time of day, for how long ago something was.
+  bool compact = false;      // print each JSON document on one line, for streams
+  Connection given{};        // connection options from the command line
+  fs::path contexts_path{};  // the contexts file; empty without a home directory
+  // Opens a second connection to the daemon, so that a stream and requests can run together.
+  std::function<std::unique_ptr<client::RestClient>()> second_client{};
+  // Returns the wall-clock time, used to show ages.
   std::function<Time()> today = [] { return SystemClock().now(); };
 
   bool structured() const { return format == Format::kJson || format == Format::kYaml; }
   bool names_only() const { return quiet || format == Format::kName; }
 
-  // The body of a 2xx answer; anything but an object is an Error, except for an empty body (null).
+  // These return the body of a 2xx response. It must be an object, or empty, which gives null.
   Result<Json> get(const std::string& path, Query query = {});
   Result<Json> call(const std::string& method, const std::string& path, Json body,
                     std::map<std::string, std::string> headers = {});
-  // A text that an answer must have.
-  Result<std::string> needed(const Json& answer, std::string_view key) const;
-  // GET of a list in pages: all of `key`, or the first `limit` of it; the rest of the answer is
-  // that of the last page.
+  // Returns a string member of a response, or an error if it is missing or empty.
+  Result<std::string> required_text(const Json& answer, std::string_view key) const;
+  // Fetches up to `limit` items of the paged list `key`, or one page if there is no limit. The
+  // other members of the result come from the last page.
   Result<Json> get_some(const std::string& path, Query query, const std::string& key,
                         std::optional<int64_t> limit);
-  // GET of a list in pages: all of `key`.
+  // Fetches every page and returns the items of the list `key`.
   Result<Json> get_all(const std::string& path, Query query, const std::string& key);
 
-  void line(std::string_view text);  // on standard output
-  void note(std::string_view text);  // on standard error; nothing when quiet
-  // A hint what to do next: on standard output when a person reads it there, else nowhere.
+  void line(std::string_view text);  // prints to standard output
+  void note(std::string_view text);  // prints to standard error, unless quiet
+  // Prints a suggested next step, unless the output is quiet or machine-readable.
   void next(std::string_view text);
-  void data(const Json& value);                   // as JSON or YAML
-  std::string document(const Json& value) const;  // the same as text
-  // As wide as the terminal, or as it needs: without a terminal, and with -o wide.
+  void data(const Json& value);                   // prints JSON or YAML
+  std::string document(const Json& value) const;  // returns what data() would print
+  // Renders a table to fit the terminal. Nothing is cut without a terminal or with -o wide.
   std::string rendered(const Table& table) const;
-  void warnings(const Json& answer);  // those an answer carries, as notes
+  void warnings(const Json& answer);  // prints a response's warnings as notes
 };
 
-// "error: …" and "hint: …" on standard error; problems grouped by node, with a line that counts the
-// nodes.
+// Prints "error: …" and "hint: …" to standard error, with the problems grouped by node and a count
+// of the refused nodes.
 void print_error(Terminal& terminal, const Error& error, size_t requested_nodes, bool color);
 
 }  // namespace clusterctl::cli

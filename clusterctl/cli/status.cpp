@@ -60,9 +60,9 @@ class StatusCommand final : public Command {
     o.flag("-w,--watch", watch_, "refresh the overview when it changes, until Ctrl-C");
   }
   Result<int> run(Session& session) override {
-    const auto look = [&] { return shown(session); };
-    if (watch_) return watch(session, look);
-    auto out = look();
+    const auto render = [&] { return shown(session); };
+    if (watch_) return watch(session, render);
+    auto out = render();
     if (!out) return fail(out.error());
     session.terminal.out(*out);
     return kExitOk;

@@ -54,7 +54,7 @@ class SystemTerminal final : public Terminal {
   }
 
   void watch_interrupts(bool on) override { watch({SIGINT}, on); }
-  void watch_ends(bool on) override { watch({SIGINT, SIGTERM, SIGHUP, SIGQUIT}, on); }
+  void watch_termination(bool on) override { watch({SIGINT, SIGTERM, SIGHUP, SIGQUIT}, on); }
 
   bool interrupted() override {
     signalfd_siginfo info;
@@ -67,7 +67,7 @@ class SystemTerminal final : public Terminal {
   void watch(std::initializer_list<int> signals, bool on) {
     if (on == signals_.valid()) return;
     if (!on) {
-      interrupted();  // what came meanwhile was meant for the wait
+      interrupted();  // consume pending signals before unblocking them
       signals_.reset();
       pthread_sigmask(SIG_UNBLOCK, &watched_, nullptr);
       return;
@@ -78,9 +78,9 @@ class SystemTerminal final : public Terminal {
     signals_.reset(signalfd(-1, &watched_, SFD_NONBLOCK | SFD_CLOEXEC));
   }
 
-  // The width that the environment asks for, or 0. A person sets COLUMNS alone; `watch` sets LINES
-  // as well, and has a terminal. Programs that use readline (Python's among them) make up a size
-  // where there is no terminal at all, and pass it on to everything that they start.
+  // Returns the width from COLUMNS, or 0. Users set COLUMNS alone; `watch` also sets LINES but has
+  // a terminal. Programs that use readline, such as Python, invent both values without a terminal
+  // and pass them to their children, so that case is ignored.
   static int asked_columns() {
     const char* text = std::getenv("COLUMNS");    // NOLINT(concurrency-mt-unsafe): nobody sets any
     const bool made_up = std::getenv("LINES") &&  // NOLINT(concurrency-mt-unsafe): the same

@@ -1,5 +1,5 @@
-// What a command may do with the outside: write, know its terminal, ask, notice Ctrl-C. Commands
-// get one and never touch std::cout, so that tests read what they said. One thread.
+// The Terminal interface: output, screen size, confirmation prompts and interrupts.
+// Commands use it instead of std::cout, so that tests can read their output. Single-threaded.
 #pragma once
 
 #include <memory>
@@ -13,27 +13,27 @@ class Terminal {
   virtual ~Terminal() = default;
   virtual void out(std::string_view text) = 0;
   virtual void err(std::string_view text) = 0;
-  // Why what was given to out() did not get through (a full disk), or empty.
+  // Returns why out() failed, such as a full disk, or "" if it did not.
   virtual std::string output_problem() const { return ""; }
-  // Standard output is a terminal that can move its cursor: lines may be redrawn.
+  // Returns true if standard output is a terminal that can move its cursor.
   virtual bool can_redraw() const = 0;
-  // Somebody can be asked.
+  // Returns true if the user can be prompted.
   virtual bool can_ask() const = 0;
   virtual int width() const = 0;
   virtual int height() const = 0;
-  // Columns that a table may take; 0: as many as it needs, because no terminal shows it.
+  // Returns the maximum table width, or 0 for no limit when there is no terminal.
   virtual int table_width() const { return can_redraw() ? width() : 0; }
-  // Asks on standard error; only a clear yes is true.
+  // Prompts on standard error. Returns true only for "y" or "yes".
   virtual bool confirm(std::string_view question) = 0;
-  // The other end of the pipe that standard output is has been closed.
+  // Returns true if standard output is a pipe whose reader has closed it.
   virtual bool output_closed() { return false; }
-  // What goes on until it is interrupted ends then, too.
-  bool nobody_reads() { return output_closed() || !output_problem().empty(); }
+  // Commands that run until interrupted also stop when this returns true.
+  bool output_lost() { return output_closed() || !output_problem().empty(); }
   // While watching, Ctrl-C does not end the program but makes interrupted() true.
   virtual void watch_interrupts(bool on) = 0;
-  // The same for whatever asks a program to end (SIGTERM, SIGHUP as well): what was begun is undone
-  // first.
-  virtual void watch_ends(bool on) = 0;
+  // Also catches SIGTERM, SIGHUP and SIGQUIT, so that a command can undo its changes before
+  // exiting.
+  virtual void watch_termination(bool on) = 0;
   virtual bool interrupted() = 0;
 };
 

@@ -31,7 +31,7 @@ bool in(const Range (&ranges)[N], char32_t c) {
                      [c](const Range& r) { return c >= r.first && c <= r.last; });
 }
 
-// Takes one character from valid UTF-8; bytes that are none count as one character each.
+// Consumes one UTF-8 character. A stray byte counts as one character.
 char32_t take(std::string_view& rest) {
   const auto c = static_cast<unsigned char>(rest[0]);
   const size_t n = c >= 0xf0 ? 4 : c >= 0xe0 ? 3 : c >= 0xc0 ? 2 : 1;

@@ -1,5 +1,5 @@
-// Text for people: tables that line up with any script, safe words of others, tolerant reading of
-// answers. Pure; any thread.
+// Text helpers: Unicode-aware tables, sanitising of untrusted text, and lenient access to JSON.
+// The functions are pure and thread-safe.
 #pragma once
 
 #include <string>
@@ -11,15 +11,14 @@
 
 namespace clusterctl::cli {
 
-// Columns that a terminal uses for valid UTF-8 text: combining marks 0, wide East Asian characters
-// and emoji 2.
+// Returns the width of valid UTF-8 text in terminal columns. Combining marks count as 0, and wide
+// East Asian characters and emoji as 2.
 int display_width(std::string_view text);
-// At most `width` columns, with "…" when something was cut.
+// Truncates text to `width` columns, ending with "…" if it was cut.
 std::string fit(std::string_view text, int width);
-// One line without control characters (escape sequences of others could redraw the terminal) and
-// with valid UTF-8.
+// Returns one line of valid UTF-8 without control characters, which could redraw the terminal.
 std::string clean(std::string_view text);
-// The same for text of many lines: newlines and tabs stay.
+// Works like clean(), but keeps newlines and tabs.
 std::string clean_lines(std::string_view text);
 
 class Table {
@@ -27,9 +26,9 @@ class Table {
   explicit Table(std::vector<std::string> headers) : headers_(std::move(headers)) {}
   void add(std::vector<std::string> cells);
   bool empty() const { return rows_.empty(); }
-  // Left-aligned columns two blanks apart, no blank at the end of a line; an empty cell is "-".
-  // With a `limit` no line is wider than that: the widest columns are cut ("…"), those by which a
-  // row is named (ID, NAME) last; when even that is too wide, columns are left out from the right.
+  // Renders left-aligned columns two spaces apart, without trailing spaces; an empty cell is "-".
+  // To fit a `limit`, it truncates the widest columns first and ID and NAME last, then drops
+  // columns from the right.
   std::string render(int limit = 0) const;
 
  private:
@@ -39,20 +38,20 @@ class Table {
   std::vector<std::vector<std::string>> rows_;
 };
 
-// A member of an answer, null when it is not there or `object` is none.
+// Returns a member, or null if it is missing or `object` is not an object.
 const Json& field(const Json& object, std::string_view key);
-// A value as text: texts themselves, null and structures as "", others as JSON. Always clean.
+// Returns sanitised text: a string's content, "" for null, arrays and objects, and JSON otherwise.
 std::string text(const Json& value);
 std::string text(const Json& object, std::string_view key);
 int64_t number(const Json& value);
 std::vector<std::string> texts(const Json& list);
-// "2026-11-30T10:26:02.123Z" as "2026-11-30 10:26:02".
+// Formats "2026-11-30T10:26:02.123Z" as "2026-11-30 10:26:02".
 std::string short_time(const Json& value);
-// Between two times of an answer, "" when one is missing.
+// Returns the time between two timestamps, or "" if one is missing.
 std::string duration(const Json& from, const Json& to);
-// "45s ago", "12d ago"; "" when there is no time.
+// Returns an age such as "45s ago" or "12d ago", or "" if the time is missing.
 std::string ago(const Json& time, Time now);
-// "1 node", "3 nodes".
+// Returns "1 node", "3 nodes" and so on.
 std::string count(size_t n, std::string_view noun);
 
 }  // namespace clusterctl::cli

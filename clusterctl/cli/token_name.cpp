@@ -5,13 +5,13 @@
 #include "access/api_token.h"
 #include "access/join_token.h"
 #include "base/strings.h"
-#include "cli/several.h"
+#include "cli/bulk.h"
 #include "cli/text.h"
 
 namespace clusterctl::cli {
 namespace {
 
-// The id of a text, or the name as it is given.
+// Returns the id of a full token, or any other argument as given.
 Result<std::string> token_name(const std::string& given, TokenKind kind) {
   std::string word = trim(given);
   const std::string mark = lower(word.substr(0, 5));
@@ -43,7 +43,7 @@ constexpr const char* path_of(TokenKind kind) {
   return kind == TokenKind::kJoin ? "/v1/join-tokens" : "/v1/tokens";
 }
 
-// Who names a token of the other kind is told how that one is revoked.
+// If the name belongs to a token of the other kind, the hint says how to revoke that one.
 Error no_such_token(Session& session, const std::string& word, TokenKind kind) {
   const bool join = kind == TokenKind::kJoin;
   const TokenKind other = join ? TokenKind::kApi : TokenKind::kJoin;

@@ -1,6 +1,5 @@
-// How a token is named on the command line: by id or name, or by its own text, which is all that
-// one has of a token that was found somewhere. The text's secret is neither sent nor shown. One
-// thread.
+// Resolves token arguments, each of which is an id, a name or the token itself.
+// The last form is for leaked tokens; the secret part is never sent or shown. Single-threaded.
 #pragma once
 
 #include <string>
@@ -12,8 +11,8 @@ namespace clusterctl::cli {
 
 enum class TokenKind { kApi, kJoin };
 
-// The tokens of these names, all of them looked up in the daemon's list. Refused: the text of a
-// token of the other kind, and what is only a part of one.
+// Looks up every name in the daemon's token list. Rejects an incomplete token and a token of the
+// other kind.
 Result<std::vector<Json>> named_tokens(Session& session, const std::vector<std::string>& names,
                                        TokenKind kind);
 

@@ -78,7 +78,7 @@ Result<Json> parse_extra_vars(const std::vector<std::string>& texts) {
 
 namespace {
 
-// Which of two would count is not to be guessed.
+// Rejects conflicting values for one name instead of guessing.
 Status add(Json& out, const std::string& name, Json value) {
   const auto [at, fresh] = out.emplace(name, value);
   if (fresh || *at == value) return {};

@@ -1,5 +1,5 @@
-// Variables as people type them: -e with a JSON object or @file, and name=value. Pure but for
-// reading named files; any thread.
+// Parses variables and labels from the command line: JSON objects, @FILE and name=value.
+// Its only I/O is reading the named files. Any thread may call it.
 #pragma once
 
 #include <string>
@@ -10,14 +10,14 @@
 
 namespace clusterctl::cli {
 
-// Each text is a JSON object, or "@FILE" (JSON, or YAML when so named). Later wins, shallow. Blank
-// text is {}.
+// Merges texts that are each a JSON object or "@FILE" (JSON, or YAML by its extension). The merge
+// is shallow and later values win. Blank text counts as {}.
 Result<Json> parse_extra_vars(const std::vector<std::string>& texts);
-// "name=value": the value is JSON when it reads as a whole number, true, false, null, a quoted
-// text, a list or an object; else it is text (also 20.10: a version must keep its digits). "name-"
-// is null when `removals`.
+// Parses "name=value". An integer, true, false, null, quoted string, list or object is read as
+// JSON. Anything else is a string, including 20.10, because a version must keep its digits. With
+// `removals`, "name-" gives null.
 Result<Json> parse_assignments(const std::vector<std::string>& texts, bool removals);
-// "name=value" with text values only; "name-" is null when `removals`.
+// Parses "name=value" with string values only. With `removals`, "name-" gives null.
 Result<Json> parse_labels(const std::vector<std::string>& texts, bool removals);
 
 }  // namespace clusterctl::cli

@@ -8,8 +8,8 @@
 namespace clusterctl::cli {
 namespace {
 
-// Reasons that a daemon of the same version never has for a request of this program. The last two
-// are of servers that send no problem document.
+// A daemon of the same version never gives these reasons to this client. "not_found" and "invalid"
+// come from servers that send no problem document.
 const std::vector<std::string> kForeign{"no_route",          "unknown_key", "method_not_allowed",
                                         "bad_answer",        "not_found",   "invalid",
                                         "unknown_parameter", "bad_json"};
@@ -21,7 +21,7 @@ void explain_version(client::RestClient& rest, const std::string& version, Error
   const auto answer = rest.send({"GET", "/v1/version", {}, std::nullopt, {}});
   const std::string theirs = answer ? text(answer->json, "version") : "";
   std::string more;
-  if (error.reason == "bad_answer" && theirs.empty()) return;  // it says so already
+  if (error.reason == "bad_answer" && theirs.empty()) return;  // the error already explains it
   if (answer && theirs.empty()) {
     more = rest.server() + " is not a clusterctl daemon";
   } else if (!answer) {

@@ -1,4 +1,5 @@
-// Programs of two versions that do not understand each other: what to say then. One thread.
+// Explains errors caused by a version mismatch between the client and the daemon.
+// Single-threaded.
 #pragma once
 
 #include <string>
@@ -7,10 +8,10 @@
 
 namespace clusterctl::cli {
 
-inline constexpr int64_t kApi = 1;  // that this program speaks
+inline constexpr int64_t kApi = 1;  // the API version of this client
 
-// When `error` may come from a daemon of another version, or from a server that is none, asks which
-// it is and adds that to the hint.
+// If `error` suggests another daemon version or a server that is not clusterctl, queries the
+// server's version and adds the finding to the hint.
 void explain_version(client::RestClient& rest, const std::string& version, Error& error);
 
 }  // namespace clusterctl::cli

@@ -11,9 +11,9 @@ namespace clusterctl::cli {
 namespace {
 
 using std::chrono::milliseconds;
-constexpr milliseconds kAtMostEvery{1000};
-constexpr int kShareOfTime = 5;  // of five seconds at most one is spent on looking
-constexpr milliseconds kWatchPatience{60000};
+constexpr milliseconds kMinRefreshInterval{1000};
+constexpr int kRefreshPauseFactor = 5;  // pause five times as long as a refresh took
+constexpr milliseconds kWatchReconnectTimeout{60000};
 constexpr const char* kBeyondAllEvents = "9000000000000000000";
 
 class InterruptsWatched {
@@ -27,9 +27,9 @@ class InterruptsWatched {
   Terminal& terminal_;
 };
 
-class Picture {
+class WatchScreen {
  public:
-  explicit Picture(Session& session)
+  explicit WatchScreen(Session& session)
       : session_(session),
         redraw_(session.terminal.can_redraw() && !session.structured() && !session.names_only()) {}
 
@@ -37,7 +37,7 @@ class Picture {
     if (text == text_ && shown_ && !redraw_) return;
     text_ = std::move(text);
     if (redraw_) return draw("watching; Ctrl-C ends it");
-    // A blank line tells where the next one begins.
+    // A blank line separates successive outputs.
     if (shown_ && !session_.structured()) session_.terminal.out("\n");
     session_.terminal.out(text_);
     shown_ = true;
@@ -49,8 +49,7 @@ class Picture {
   }
 
  private:
-  // From the corner, line over line: nothing flickers, and a resized window is right again with the
-  // next picture.
+  // Overwrites the screen from the top left, which avoids flicker and adapts to a resized window.
   void draw(const std::string& footer) {
     const int width = session_.terminal.width() - 1, height = session_.terminal.height() - 1;
     std::vector<std::string> lines = split(text_, '\n');
@@ -78,26 +77,26 @@ class Picture {
 
 Result<int> watch(Session& session, const Render& render) {
   session.compact = true;
-  // What happens from here on will come over the stream, so nothing is missed between the two.
+  // Take the event cursor before the first render, so that no change is missed.
   auto newest = session.get("/v1/events", {{"since", kBeyondAllEvents}, {"limit", "1"}});
   if (!newest) return fail(newest.error());
-  const auto stream = session.another();
-  Picture picture(session);
+  const auto stream = session.second_client();
+  WatchScreen screen(session);
   auto first = render();
   if (!first) return fail(first.error());
-  picture.show(std::move(*first));
+  screen.show(std::move(*first));
 
-  milliseconds looked = session.timer.now(), pause = kAtMostEvery;
+  milliseconds refreshed = session.timer.now(), pause = kMinRefreshInterval;
   bool changed = false;
   std::optional<Error> broken;
-  const auto look = [&] {
+  const auto refresh = [&] {
     const auto begin = session.timer.now();
     auto text = render();
-    looked = session.timer.now();
-    pause = std::max(kAtMostEvery, kShareOfTime * (looked - begin));
+    refreshed = session.timer.now();
+    pause = std::max(kMinRefreshInterval, kRefreshPauseFactor * (refreshed - begin));
     if (text) {
       changed = false;
-      picture.show(std::move(*text));
+      screen.show(std::move(*text));
     } else if (text.error().code != Code::kUnavailable) {
       broken = text.error();
     }
@@ -106,22 +105,22 @@ Result<int> watch(Session& session, const Render& render) {
   what.request.path = "/v1/events";
   what.request.query = {{"follow", "true"}};
   what.cursor = text(*newest, "last");
-  what.give_up_after = kWatchPatience;
+  what.give_up_after = kWatchReconnectTimeout;
   what.on_message = [&](const client::SseMessage&) { return changed = true; };
   what.on_lost = [&] {
     changed = true;
-    picture.lost();
+    screen.lost();
   };
   what.keep_going = [&] {
-    if (session.terminal.interrupted() || session.terminal.nobody_reads()) return false;
-    if (changed && session.timer.now() - looked >= pause) look();
+    if (session.terminal.interrupted() || session.terminal.output_lost()) return false;
+    if (changed && session.timer.now() - refreshed >= pause) refresh();
     return !broken;
   };
   const InterruptsWatched watched(session.terminal);
   const auto ended = client::follow(*stream, session.timer, std::move(what));
   if (broken) return fail(std::move(*broken));
   if (!ended) return fail(ended.error());
-  return session.terminal.nobody_reads() ? kExitOk : kExitDetached;
+  return session.terminal.output_lost() ? kExitOk : kExitDetached;
 }
 
 }  // namespace clusterctl::cli

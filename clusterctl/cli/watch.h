@@ -1,4 +1,5 @@
-// `--watch`: a list that shows itself again when something happened in the fleet. One thread.
+// Implements `--watch`, which refreshes a command's output when the fleet changes.
+// Single-threaded.
 #pragma once
 
 #include <functional>
@@ -8,13 +9,13 @@
 
 namespace clusterctl::cli {
 
-// Everything that is to be seen now, asked from the daemon.
+// Queries the daemon and returns the complete output.
 using Render = std::function<Result<std::string>()>;
 
-// Until Ctrl-C: kExitDetached. On a terminal the picture is redrawn; elsewhere it is printed again
-// when it has changed (JSON: one document a line). The fleet's events say when to look, over one
-// stream; however many there are, it looks at most once a second, and less often when looking takes
-// long. While the daemon is away the last picture stays; after a minute that is an Error.
+// Runs until Ctrl-C and then returns kExitDetached. A terminal is redrawn; other output is printed
+// again when it changes (JSON as one document per line). One event stream triggers the refreshes,
+// at most once a second and less often if rendering is slow. While the daemon is unreachable, the
+// last output stays; after a minute, the function fails.
 Result<int> watch(Session& session, const Render& render);
 
 }  // namespace clusterctl::cli

@@ -279,7 +279,7 @@ def test_missing_nodes_are_listed_and_go_only_with_prune(daemon):
     daemon.add("spare", "", addr="192.0.2.60")
     path = write(daemon, FOUR)
     done = apply(daemon, path)
-    assert "not in it, left alone" in done.stdout and "spare, w2" in done.stdout and "nothing to do" in done.stdout
+    assert "not in the inventory, left alone" in done.stdout and "spare, w2" in done.stdout and "nothing to do" in done.stdout
     assert daemon.lifecycle("w2") == "Allocated"
     assert daemon.cli("apply", "-f", path, "--prune").returncode == 64, "no terminal and no --yes"
     seen = plan(daemon, "-f", path, "--prune")
@@ -298,7 +298,7 @@ def test_a_failed_step_keeps_the_ones_after_it_from_beginning(daemon):
     path = write(daemon, replaced)
     daemon.double.orders(site="fail:2")
     done = apply(daemon, path, "--prune", code=1)
-    assert "not begun" in done.stderr, done.stderr
+    assert "will not start" in done.stderr, done.stderr
     jobs = {j["kind"]: j for j in daemon.get("/v1/jobs?limit=2").ok()["jobs"]}
     wait_for(lambda: daemon.job(jobs["decommission"]["id"])["state"] == "cancelled", "the second step to end")
     assert daemon.job(jobs["decommission"]["id"])["reason"] == "step_failed" and daemon.lifecycle("w2") == "Allocated"

@@ -130,7 +130,7 @@ def test_pause_at_the_next_gate_survives_a_restart(fleet):
     job = fleet.submit("commission", nodes=["m1"])
     fleet.double.wait_gate("go")
     told = fleet.cli("job", "pause", job["id"])
-    assert told.returncode == 0 and "pauses at its next gate" in told.stdout
+    assert told.returncode == 0 and "will pause before its next stage or batch" in told.stdout
     assert fleet.job(job["id"])["pause_requested"]
     fleet.double.open_gate("go")
     assert in_state(fleet, job["id"], "paused")["paused"]
@@ -212,7 +212,7 @@ def test_a_cancel_says_what_it_waits_for_and_the_way_out(fleet):
     fleet.double.wait_gate("never")
     told = fleet.cli("job", "cancel", "active")
     assert told.returncode == 0 and "is being cancelled" in told.stdout
-    assert re.search(r'it waits for the task "base: .+" on m1, silent for .+; clusterctl job cancel %s --now does not wait' % job["id"], told.stderr), told
+    assert re.search(r'the job is waiting for the task "base: .+" on m1, silent for .+; clusterctl job cancel %s --now does not wait' % job["id"], told.stderr), told
     assert fleet.cli("job", "cancel", job["id"], "--now").returncode == 0
     fleet.wait(job["id"], "cancelled")
 

@@ -244,7 +244,7 @@ def test_what_a_killed_join_left_is_undone_by_the_next_one(manual, machine):
     stopped_join(machine, manual, token, signal.SIGKILL)
     killed = tree(machine)
     shown = join_machine(machine, manual, token, "--dry-run")
-    assert shown.returncode == 0 and "broke off" in shown.stderr and tree(machine) == killed
+    assert shown.returncode == 0 and "interrupted join" in shown.stderr and tree(machine) == killed
     # Undone also when the next one is refused.
     assert join_machine(machine, manual, token, "--host-group", "none-such").returncode == 64 and tree(machine) == before
     stopped_join(machine, manual, token, signal.SIGKILL)

@@ -113,7 +113,7 @@ def test_leaving_alone_says_what_goes_on(manual, machine):
     assert nodes(manual) == listed and not (machine / "home/clusterctl").exists()
 
 
-@pytest.mark.parametrize("host, words", [("127.0.0.1", "check the address"), ("nobody.invalid", "whether the name is right")])
+@pytest.mark.parametrize("host, words", [("127.0.0.1", "check the address"), ("nobody.invalid", "check the host name")])
 def test_a_join_to_where_nobody_is_says_where_to_look(manual, machine, host, words):
     with socket.socket() as free:
         free.bind(("127.0.0.1", 0))

@@ -438,4 +438,4 @@ def test_who_watches_is_told_that_the_job_is_paused(cluster):
     cluster.double.open_gate("go")
     wait_for(lambda: "paused; clusterctl job resume" in out.read_text(), "the word of the pause")
     cluster.send("POST", "/v1/jobs/%s/resume" % job["id"], {})
-    assert watcher.wait(60) == 0 and "goes on" in out.read_text()
+    assert watcher.wait(60) == 0 and "resumed" in out.read_text()

@@ -293,8 +293,8 @@ BROKEN = {
     "contexts: {a: {servers: [unix:/x], ca_fingerprint: XYZ}}": "64 hexadecimal digits",
     "contexts: {a: {servers: [unix:/x], token_file: t}}": "absolute path",
     "contexts: {a: {servers: [unix:/x]}, a: {servers: [unix:/y]}}": "twice",
-    "current: b\ncontexts: {a: {servers: [unix:/x]}}": "no context of this file",
-    "contexts: {'a b': {servers: [unix:/x]}}": "no name of a context",
+    "current: b\ncontexts: {a: {servers: [unix:/x]}}": "this file has no such context",
+    "contexts: {'a b': {servers: [unix:/x]}}": "not a valid context name",
     "- a": "expected the keys",
     "contexts: [": "config.yml",
 }
@@ -321,7 +321,7 @@ def test_a_contexts_file_that_others_may_read_or_write_is_refused(stopped):
     for mode in (0o644, 0o660, 0o602):
         file.chmod(mode)
         done = alone(stopped, "node", "ls")
-        assert done.returncode == 64 and "not yours alone" in done.stderr and "chmod 600" in done.stderr
+        assert done.returncode == 64 and "must be private to you" in done.stderr and "chmod 600" in done.stderr
 
 
 def test_xdg_config_home_and_no_home_at_all(stopped):

@@ -41,23 +41,24 @@ std::string text_at(const Json& document, std::string_view section, std::string_
   return get_string(*part, key, fallback).value_or(fallback);
 }
 
-std::string config_text(const ControllerPlace& place, const ControllerWish& wish,
+std::string config_text(const ControllerSetup& setup, const ControllerOptions& options,
                         const fs::path& key) {
   std::string out =
       "# Written by clusterctl cluster init. Every key and its default: docs/configuration.md.\n"
       "listen:\n"
       "  # Who may use the socket is root on every node: root, and members of the group "
       "clusterctl.\n";
-  out += fmt::format("  unix: \"{}\"\n", place.socket.string());
-  if (!place.listen.empty())
-    out += fmt::format("  # Beyond loopback always with TLS.\n  tcp: \"{}\"\n", place.listen);
-  out += fmt::format("state_dir: \"{}\"\n", place.state_dir.string());
-  if (!wish.cluster_name.empty()) out += fmt::format("cluster_name: \"{}\"\n", wish.cluster_name);
+  out += fmt::format("  unix: \"{}\"\n", setup.socket.string());
+  if (!setup.listen.empty())
+    out += fmt::format("  # Beyond loopback always with TLS.\n  tcp: \"{}\"\n", setup.listen);
+  out += fmt::format("state_dir: \"{}\"\n", setup.state_dir.string());
+  if (!options.cluster_name.empty())
+    out += fmt::format("cluster_name: \"{}\"\n", options.cluster_name);
   out += "ssh:\n  user: root\n";
   if (!key.empty()) out += fmt::format("  private_key: \"{}\"\n", key.string());
-  if (!wish.names.empty()) {
+  if (!options.names.empty()) {
     out += "auth:\n  # Names by which clients may call the TCP listener.\n  hosts:\n";
-    for (const std::string& name : wish.names) out += fmt::format("  - \"{}\"\n", name);
+    for (const std::string& name : options.names) out += fmt::format("  - \"{}\"\n", name);
   }
   return out;
 }
@@ -70,45 +71,46 @@ Status check_plain(std::string_view what, std::string_view value) {
               fmt::format("{} contains characters that are not allowed", what), "");
 }
 
-// An option that an existing configuration contradicts would have no effect: said, not ignored.
-Status check_same(const ControllerWish& wish, std::string_view option, std::string_view key,
+// Reports an option that contradicts the existing configuration instead of ignoring it.
+Status check_same(const ControllerOptions& options, std::string_view option, std::string_view key,
                   const std::string& wanted, const std::string& there) {
   if (wanted.empty() || wanted == there) return {};
-  return fail(
-      Code::kConflict, "configured",
-      fmt::format("{} says {}: {}", wish.config.string(), key, there.empty() ? "nothing" : there),
-      fmt::format("change it there and restart the daemon, or omit {}", option));
+  return fail(Code::kConflict, "configured",
+              fmt::format("{} says {}: {}", options.config.string(), key,
+                          there.empty() ? "nothing" : there),
+              fmt::format("change it there and restart the daemon, or omit {}", option));
 }
 
-Result<ControllerPlace> read_place(const ControllerWish& wish) {
-  const auto document = read_yaml(wish.config);
+Result<ControllerSetup> read_setup(const ControllerOptions& options) {
+  const auto document = read_yaml(options.config);
   if (!document) return fail(document.error());
   const Json config = document->is_object() ? *document : Json::object();
-  ControllerPlace place;
-  place.config = wish.config;
+  ControllerSetup setup;
+  setup.config = options.config;
   const std::string state = get_string(config, "state_dir").value_or("");
-  place.state_dir = !state.empty()            ? fs::path(state)
-                    : !wish.state_dir.empty() ? wish.state_dir
-                                              : fs::path(kDefaultState);
-  place.socket = text_at(config, "listen", "unix", std::string(kDefaultSocket));
-  place.listen = text_at(config, "listen", "tcp", "");
-  place.key = text_at(config, "ssh", "private_key", "");
+  setup.state_dir = !state.empty()               ? fs::path(state)
+                    : !options.state_dir.empty() ? options.state_dir
+                                                 : fs::path(kDefaultState);
+  setup.socket = text_at(config, "listen", "unix", std::string(kDefaultSocket));
+  setup.listen = text_at(config, "listen", "tcp", "");
+  setup.key = text_at(config, "ssh", "private_key", "");
   const auto listen = config.find("listen");
   const bool said = listen != config.end() && listen->is_object() && listen->contains("tls");
-  place.tls =
-      said ? (*listen)["tls"] == true : !place.listen.empty() && !is_loopback_listen(place.listen);
+  setup.tls =
+      said ? (*listen)["tls"] == true : !setup.listen.empty() && !is_loopback_listen(setup.listen);
   const std::string name = get_string(config, "cluster_name", "default").value_or("default");
   const std::vector<Status> same{
-      check_same(wish, "--listen", "listen.tcp", wish.listen, place.listen),
-      check_same(wish, "--socket", "listen.unix", wish.socket.string(), place.socket.string()),
-      check_same(wish, "--cluster-name", "cluster_name", wish.cluster_name, name),
-      // A daemon that is told its folder on its command line has none in its configuration.
-      check_same(wish, "--state-dir", "state_dir", state.empty() ? "" : wish.state_dir.string(),
-                 state)};
+      check_same(options, "--listen", "listen.tcp", options.listen, setup.listen),
+      check_same(options, "--socket", "listen.unix", options.socket.string(),
+                 setup.socket.string()),
+      check_same(options, "--cluster-name", "cluster_name", options.cluster_name, name),
+      // A daemon started with --state-dir may have no state_dir in its configuration.
+      check_same(options, "--state-dir", "state_dir",
+                 state.empty() ? "" : options.state_dir.string(), state)};
   for (const Status& ok : same) {
     if (!ok) return fail(ok.error());
   }
-  return place;
+  return setup;
 }
 
 Status check_absolute(std::string_view what, const fs::path& path) {
@@ -119,20 +121,20 @@ Status check_absolute(std::string_view what, const fs::path& path) {
 }
 
 // Values come from the command line and become lines of a file.
-Status check_wish(const ControllerWish& wish) {
+Status check_options(const ControllerOptions& options) {
   std::vector<std::pair<std::string_view, std::string>> given{
-      {"--listen", wish.listen},
-      {"--cluster-name", wish.cluster_name},
-      {"--config", wish.config.string()},
-      {"--state-dir", wish.state_dir.string()},
-      {"--socket", wish.socket.string()}};
-  for (const std::string& name : wish.names) given.emplace_back("--addr", name);
+      {"--listen", options.listen},
+      {"--cluster-name", options.cluster_name},
+      {"--config", options.config.string()},
+      {"--state-dir", options.state_dir.string()},
+      {"--socket", options.socket.string()}};
+  for (const std::string& name : options.names) given.emplace_back("--addr", name);
   for (const auto& [what, value] : given) {
     if (auto ok = check_plain(what, value); !ok) return ok;
   }
-  if (auto ok = check_absolute("--config", wish.config); !ok) return ok;
-  if (auto ok = check_absolute("--state-dir", wish.state_dir); !ok) return ok;
-  return check_absolute("--socket", wish.socket);
+  if (auto ok = check_absolute("--config", options.config); !ok) return ok;
+  if (auto ok = check_absolute("--state-dir", options.state_dir); !ok) return ok;
+  return check_absolute("--socket", options.socket);
 }
 
 tl::unexpected<Error> bad_listen(const std::string& listen, const std::string& why) {
@@ -141,7 +143,7 @@ tl::unexpected<Error> bad_listen(const std::string& listen, const std::string& w
       "use ADDRESS:PORT with an address of this machine, or 0.0.0.0:PORT for all addresses");
 }
 
-// The daemon would only say so in its log.
+// Tests the address now, because the daemon would report a failure only in its log.
 Status check_listen(const std::string& listen) {
   if (listen.empty()) return {};
   const size_t colon = listen.rfind(':');
@@ -175,48 +177,48 @@ Status check_listen(const std::string& listen) {
   return bad_listen(listen, std::strerror(errno));
 }
 
-Status make_key(const ControllerPlace& place, std::vector<std::string>& done) {
+Status make_key(const ControllerSetup& setup, std::vector<std::string>& done) {
   std::error_code ec;
-  if (place.key.empty() || fs::exists(place.key, ec)) return {};
-  if (auto made = make_dirs(place.key.parent_path(), 0755); !made) return made;
+  if (setup.key.empty() || fs::exists(setup.key, ec)) return {};
+  if (auto made = make_dirs(setup.key.parent_path(), 0755); !made) return made;
   if (auto made = run_program({"ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "clusterctl",
-                               "-f", place.key.string()});
+                               "-f", setup.key.string()});
       !made) {
     Error error = made.error();
     error.hint = "install openssh-client";
     return fail(std::move(error));
   }
-  done.push_back("created the SSH key " + place.key.string());
+  done.push_back("created the SSH key " + setup.key.string());
   return {};
 }
 
-std::string unit_text(const ControllerPlace& place) {
+std::string unit_text(const ControllerSetup& setup) {
   std::string out(kUnitText);
   const auto put = [&out](std::string_view from, const std::string& to) {
     for (size_t at = out.find(from); at != std::string::npos; at = out.find(from, at + to.size()))
       out.replace(at, from.size(), to);
   };
   put(kUnitProgram, own_program());
-  put(kDefaultConfig, place.config.string());
-  if (place.state_dir != "/var/lib/clusterctl") {
-    put("--state-dir /var/lib/clusterctl", "--state-dir " + place.state_dir.string());
-    put("ReadWritePaths=/tmp", "ReadWritePaths=" + place.state_dir.string() + " /tmp");
+  put(kDefaultConfig, setup.config.string());
+  if (setup.state_dir != "/var/lib/clusterctl") {
+    put("--state-dir /var/lib/clusterctl", "--state-dir " + setup.state_dir.string());
+    put("ReadWritePaths=/tmp", "ReadWritePaths=" + setup.state_dir.string() + " /tmp");
   }
   return out;
 }
 
-// The operator's unit always serves, the package's only with the usual program and folders.
-bool has_unit(const ControllerPlace& place) {
+// An operator's unit is always used. The packaged unit fits only the default program and paths.
+bool has_unit(const ControllerSetup& setup) {
   std::error_code ec;
   if (fs::exists(fs::path("/etc/systemd/system") / kUnitName, ec)) return true;
   const auto installed = read_file(fs::path("/usr/lib/systemd/system") / kUnitName);
-  return installed && (*installed != kUnitText || *installed == unit_text(place));
+  return installed && (*installed != kUnitText || *installed == unit_text(setup));
 }
 
-// The daemon's own check of a configuration: that of the place, or a draft of it.
-Status check_by_daemon(const ControllerPlace& place, const fs::path& config) {
+// Runs `serve --check-config` on the real configuration or on a draft.
+Status check_by_daemon(const ControllerSetup& setup, const fs::path& config) {
   const auto answer = run_process({{own_program(), "serve", "--config", config.string(),
-                                    "--state-dir", place.state_dir.string(), "--check-config"},
+                                    "--state-dir", setup.state_dir.string(), "--check-config"},
                                    {{"PATH", "/usr/sbin:/usr/bin:/sbin:/bin"}, {"LANG", "C.UTF-8"}},
                                    "/",
                                    false,
@@ -231,10 +233,10 @@ Status check_by_daemon(const ControllerPlace& place, const fs::path& config) {
     if (line.starts_with("hint: ")) hint = line.substr(6);
   }
   if (message.empty()) message = one_line(trim(answer->text));
-  // Nobody shall look for the draft.
+  // Hide the path of the temporary draft.
   const std::string prefix = config.string() + ": ";
-  if (config != place.config && message.starts_with(prefix)) message.erase(0, prefix.size());
-  return fail(place.text.empty() ? Code::kConflict : Code::kInvalid, "bad_config", message, hint);
+  if (config != setup.config && message.starts_with(prefix)) message.erase(0, prefix.size());
+  return fail(setup.text.empty() ? Code::kConflict : Code::kInvalid, "bad_config", message, hint);
 }
 
 }  // namespace
@@ -244,58 +246,58 @@ bool is_loopback_listen(const std::string& listen) {
          listen.starts_with("[::1]") || listen.starts_with("::1:");
 }
 
-Result<ControllerPlace> plan_controller(const ControllerWish& wish) {
-  if (auto ok = check_wish(wish); !ok) return fail(ok.error());
+Result<ControllerSetup> plan_controller(const ControllerOptions& options) {
+  if (auto ok = check_options(options); !ok) return fail(ok.error());
   std::error_code ec;
-  if (fs::exists(wish.config, ec)) return read_place(wish);
-  ControllerPlace place;
-  place.config = wish.config;
-  place.state_dir = wish.state_dir.empty() ? fs::path(kDefaultState) : wish.state_dir;
-  place.socket = wish.socket.empty() ? fs::path(kDefaultSocket) : wish.socket;
-  place.listen = wish.listen;
-  place.tls = !place.listen.empty() && !is_loopback_listen(place.listen);
-  place.key = wish.config.parent_path() / "id_ed25519";
-  place.text = config_text(place, wish, place.key);
-  // The same without a key that is still to be made, for the daemon's check.
-  place.draft = config_text(place, wish, fs::exists(place.key, ec) ? place.key : fs::path());
-  return place;
+  if (fs::exists(options.config, ec)) return read_setup(options);
+  ControllerSetup setup;
+  setup.config = options.config;
+  setup.state_dir = options.state_dir.empty() ? fs::path(kDefaultState) : options.state_dir;
+  setup.socket = options.socket.empty() ? fs::path(kDefaultSocket) : options.socket;
+  setup.listen = options.listen;
+  setup.tls = !setup.listen.empty() && !is_loopback_listen(setup.listen);
+  setup.key = options.config.parent_path() / "id_ed25519";
+  setup.text = config_text(setup, options, setup.key);
+  // The daemon's check would fail on a key that does not exist yet.
+  setup.draft = config_text(setup, options, fs::exists(setup.key, ec) ? setup.key : fs::path());
+  return setup;
 }
 
-Status check_controller(const ControllerPlace& place) {
+Status check_controller(const ControllerSetup& setup) {
   std::error_code ec;
-  if (place.text.empty()) {
-    // A key that is missing is made; the check comes again when it is there.
-    if (!place.key.empty() && !fs::exists(place.key, ec)) return {};
-    return check_by_daemon(place, place.config);
+  if (setup.text.empty()) {
+    // A missing key is created later, and the check is then repeated.
+    if (!setup.key.empty() && !fs::exists(setup.key, ec)) return {};
+    return check_by_daemon(setup, setup.config);
   }
-  if (auto ok = check_listen(place.listen); !ok) return ok;
+  if (auto ok = check_listen(setup.listen); !ok) return ok;
   std::string folder = (fs::temp_directory_path(ec) / "clusterctl-init.XXXXXX").string();
   if (!::mkdtemp(folder.data())) return fail(errno_error("create", folder));
   const fs::path draft = fs::path(folder) / "clusterctl.yml";
-  auto done = create_file(draft, place.draft, 0600);
-  if (done) done = check_by_daemon(place, draft);
+  auto done = create_file(draft, setup.draft, 0600);
+  if (done) done = check_by_daemon(setup, draft);
   fs::remove_all(folder, ec);
   return done;
 }
 
-Status write_controller(const ControllerPlace& place, const std::string& policy,
+Status write_controller(const ControllerSetup& setup, const std::string& policy,
                         std::vector<std::string>& done) {
-  if (!place.text.empty()) {
-    if (auto made = make_dirs(place.config.parent_path(), 0755); !made) return made;
-    if (auto made = create_file(place.config, place.text, 0640); !made) return made;
-    done.push_back("wrote " + place.config.string());
+  if (!setup.text.empty()) {
+    if (auto made = make_dirs(setup.config.parent_path(), 0755); !made) return made;
+    if (auto made = create_file(setup.config, setup.text, 0640); !made) return made;
+    done.push_back("wrote " + setup.config.string());
   }
-  if (auto made = make_key(place, done); !made) return made;
-  if (auto made = make_dirs(place.state_dir, 0700); !made) return made;
+  if (auto made = make_key(setup, done); !made) return made;
+  if (auto made = make_dirs(setup.state_dir, 0700); !made) return made;
   if (policy.empty()) return {};
-  // Read by the daemon (serve.cpp), which knows whether it begins a cluster.
-  return write_file_atomic(place.state_dir / "new-cluster.json",
+  // The daemon (serve.cpp) uses this file only when it creates a new cluster.
+  return write_file_atomic(setup.state_dir / "new-cluster.json",
                            dump_json(Json{{"accept_policy", policy}}) + "\n", 0600);
 }
 
-bool has_state(const ControllerPlace& place) {
+bool has_state(const ControllerSetup& setup) {
   std::error_code ec;
-  return fs::exists(place.state_dir / "clusterctl.db", ec);
+  return fs::exists(setup.state_dir / "clusterctl.db", ec);
 }
 
 std::string missing_ansible() {
@@ -308,20 +310,20 @@ bool has_systemd() {
   return fs::is_directory("/run/systemd/system", ec);
 }
 
-std::string start_command(const ControllerPlace& place) {
-  return fmt::format("{} serve --config {} --state-dir {}", own_program(), place.config.string(),
-                     place.state_dir.string());
+std::string start_command(const ControllerSetup& setup) {
+  return fmt::format("{} serve --config {} --state-dir {}", own_program(), setup.config.string(),
+                     setup.state_dir.string());
 }
 
-Status start_by_systemd(const ControllerPlace& place, std::vector<std::string>& done) {
+Status start_by_systemd(const ControllerSetup& setup, std::vector<std::string>& done) {
   if (!getgrnam("clusterctl")) {
     if (auto made = run_program({"groupadd", "--system", "clusterctl"}); !made)
       return fail(made.error());
     done.push_back("created the group clusterctl");
   }
-  if (!has_unit(place)) {
+  if (!has_unit(setup)) {
     const fs::path file = fs::path("/etc/systemd/system") / kUnitName;
-    if (auto written = write_file_atomic(file, unit_text(place), 0644); !written) return written;
+    if (auto written = write_file_atomic(file, unit_text(setup), 0644); !written) return written;
     done.push_back("wrote " + file.string());
     if (auto reloaded = run_program({"systemctl", "daemon-reload"}); !reloaded)
       return fail(reloaded.error());

@@ -1,5 +1,5 @@
-// What a machine needs to be a controller: configuration, SSH key, state directory, systemd unit.
-// What is there is left as it is. One thread.
+// Sets up a controller's configuration, SSH key, state directory and systemd unit.
+// Existing files are left unchanged. Single-threaded.
 #pragma once
 
 #include <string>
@@ -10,49 +10,49 @@
 
 namespace clusterctl::cli {
 
-// Where the daemon is or will be, as its configuration says.
-struct ControllerPlace {
+// The daemon's paths and addresses, from its existing or planned configuration.
+struct ControllerSetup {
   fs::path config, state_dir, socket, key;
-  std::string listen;  // "0.0.0.0:9007"; empty: no TCP
-  bool tls = false;    // of that listener
-  // Of a configuration that is to be written; empty: there is one. The draft is for the check: a
-  // key that is still to be made is not in it.
+  std::string listen;  // such as "0.0.0.0:9007"; empty without a TCP listener
+  bool tls = false;    // whether the TCP listener uses TLS
+  // The configuration to write; empty if one exists. `draft` is the version used for validation,
+  // which omits an SSH key that does not exist yet.
   std::string text, draft;
 };
 
-struct ControllerWish {
-  fs::path config, state_dir;      // state_dir empty: the configuration's, or the default
-  fs::path socket;                 // for a new configuration; empty: the default
-  std::string listen;              // ADDRESS:PORT; empty: the configuration's, or the default
+struct ControllerOptions {
+  fs::path config, state_dir;      // an empty state_dir means the configured or default one
+  fs::path socket;                 // for a new configuration; empty means the default
+  std::string listen;              // ADDRESS:PORT; empty means the configured or default one
   std::string cluster_name;        // for a new state directory
-  std::vector<std::string> names;  // by which clients call it, for a new configuration
+  std::vector<std::string> names;  // host names that clients use, for a new configuration
 };
 
 inline constexpr const char* kDefaultConfig = "/etc/clusterctl/clusterctl.yml";
 
-// Only looks. An Error when the wish cannot be, or (kConflict) when an existing configuration says
-// something else.
-Result<ControllerPlace> plan_controller(const ControllerWish& wish);
-// Whether a daemon could run with it: its own check of the configuration, and of a new one whether
-// its address can be listened on. Writes nothing that stays.
-Status check_controller(const ControllerPlace& place);
-// Writes what is missing and says what, one line each. `policy`: what a cluster begins with that
-// the daemon makes there; an existing cluster is not changed by it. Empty: nothing is said.
-Status write_controller(const ControllerPlace& place, const std::string& policy,
+// Works out the setup without writing anything. Fails if the options are invalid, or with kConflict
+// if they contradict an existing configuration.
+Result<ControllerSetup> plan_controller(const ControllerOptions& options);
+// Runs the daemon's configuration check and, for a new configuration, tests that its address can be
+// bound. Leaves no files behind.
+Status check_controller(const ControllerSetup& setup);
+// Writes the missing files and describes each in `done`. A non-empty `policy` is the initial accept
+// policy of a new cluster; it does not affect an existing one.
+Status write_controller(const ControllerSetup& setup, const std::string& policy,
                         std::vector<std::string>& done);
-// A cluster has its state there.
-bool has_state(const ControllerPlace& place);
-// Only this machine reaches the listener.
+// Returns true if the state directory already holds a cluster.
+bool has_state(const ControllerSetup& setup);
+// Returns true if only this machine can reach the address.
 bool is_loopback_listen(const std::string& listen);
 
 // Returns a warning when Ansible, which the package only recommends, is not installed; else "".
 std::string missing_ansible();
 
-// systemd runs this machine.
+// Returns true if this machine was booted with systemd.
 bool has_systemd();
-// Unit and group, unless they are there; then enables and starts it.
-Status start_by_systemd(const ControllerPlace& place, std::vector<std::string>& done);
-// By which a person would start it without systemd.
-std::string start_command(const ControllerPlace& place);
+// Creates the unit and the group if they are missing, then enables and starts the daemon.
+Status start_by_systemd(const ControllerSetup& setup, std::vector<std::string>& done);
+// Returns the command that starts the daemon without systemd.
+std::string start_command(const ControllerSetup& setup);
 
 }  // namespace clusterctl::cli

@@ -35,8 +35,8 @@ std::vector<fs::path> entries(const fs::path& folder) {
   return out;
 }
 
-// Made by software for others to use: their addresses say nothing about the machine.
-bool is_made_by_software(const std::string& name) {
+// The addresses of virtual interfaces do not identify the machine.
+bool is_virtual_interface(const std::string& name) {
   constexpr std::array<std::string_view, 20> kPrefixes{
       "lo",    "docker",  "veth", "br-",   "virbr", "vnet", "tap",    "tun", "bond",   "team",
       "vxlan", "flannel", "cali", "dummy", "ifb",   "sit",  "ip6tnl", "gre", "ip6gre", "erspan"};
@@ -44,8 +44,8 @@ bool is_made_by_software(const std::string& name) {
                      [&](std::string_view p) { return name.starts_with(p); });
 }
 
-// Permanent addresses of the network cards; where there is no hardware (containers) of the
-// interfaces that look like one.
+// Returns the permanent addresses of the network cards. Without any, as in a container, it uses the
+// interfaces that look like cards.
 std::vector<std::string> read_macs(const fs::path& root) {
   std::set<std::string> cards, others;
   for (const fs::path& path : entries(root / "sys/class/net")) {
@@ -57,11 +57,10 @@ std::vector<std::string> read_macs(const fs::path& root) {
       continue;
     std::error_code ec;
     if (fs::exists(path / "device", ec)) {
-      // Management controllers show a card of their own by USB, with the same address in every
-      // machine.
+      // Management controllers expose a USB network card with the same address in every machine.
       if (fs::canonical(path / "device", ec).string().find("/usb") == std::string::npos)
         cards.insert(address);
-    } else if (!is_made_by_software(name)) {
+    } else if (!is_virtual_interface(name)) {
       others.insert(address);
     }
   }

@@ -20,13 +20,13 @@ fs::path joining_file(const fs::path& root) {
 
 Status write_joining(const Joining& joining) {
   const Preparation& p = joining.preparation;
-  const fs::path file = joining_file(p.way.root);
+  const fs::path file = joining_file(p.login.root);
   if (auto made = make_dirs(file.parent_path(), 0755); !made) return made;
   Json j{{"v", 1},
          {"attempt", joining.attempt},
          {"server", joining.server},
-         {"user", p.way.user},
-         {"public_key", p.way.public_key},
+         {"user", p.login.user},
+         {"public_key", p.login.public_key},
          {"makes_user", p.makes_user},
          {"writes_sudo", p.writes_sudo},
          {"adds_key", p.adds_key},
@@ -49,14 +49,14 @@ Result<std::optional<Joining>> read_joining(const fs::path& root) {
   out.attempt = word("attempt");
   out.server = word("server");
   Preparation& p = out.preparation;
-  p.way = {root, word("user"), word("public_key"), ""};
+  p.login = {root, word("user"), word("public_key"), ""};
   p.makes_user = flag("makes_user");
   p.writes_sudo = flag("writes_sudo");
   p.adds_key = flag("adds_key");
   p.had_folder = flag("had_folder");
   p.had_keys = flag("had_keys");
   if (j->contains("sudo_before")) p.sudo_before = word("sudo_before");
-  if (!out.attempt.empty() && !p.way.user.empty() && !p.way.public_key.empty()) return out;
+  if (!out.attempt.empty() && !p.login.user.empty() && !p.login.public_key.empty()) return out;
   return fail(Code::kInternal, "damaged", fmt::format("{} is damaged", file.string()),
               "check authorized_keys and /etc/sudoers.d/clusterctl-* for leftovers of clusterctl, "
               "then remove the damaged file");
@@ -79,7 +79,7 @@ Result<std::string> begin_joining(const std::string& server, const Preparation& 
   const Joining joining{random_hex(16), server, preparation};
   if (preparation.steps.empty()) return joining.attempt;
   if (auto written = write_joining(joining); !written) return fail(written.error());
-  const auto taken = take_steps(preparation);
+  const auto taken = run_steps(preparation);
   if (taken) return joining.attempt;
   Error error = taken.error();
   if (auto undone = abandon_joining(preparation); !undone) {
@@ -100,7 +100,7 @@ Status finish_joining(const fs::path& root) {
 Status abandon_joining(const Preparation& preparation) {
   if (preparation.steps.empty()) return {};
   auto undone = undo_steps(preparation);
-  if (undone) return finish_joining(preparation.way.root);
+  if (undone) return finish_joining(preparation.login.root);
   Error error = undone.error();
   error.message = "the changes could not be undone: " + error.message;
   error.hint = "fix that, then run clusterctl cluster leave to remove the rest";
@@ -130,7 +130,7 @@ Result<std::string> undo_leftover(const fs::path& root) {
   }
   if (auto done = finish_joining(root); !done) return fail(done.error());
   return fmt::format("undone: the changes of an interrupted join to {} (user {})", (*found)->server,
-                     left.way.user);
+                     left.login.user);
 }
 
 }  // namespace clusterctl::cli

@@ -1,7 +1,7 @@
-// What is about to be changed on this machine so that a controller comes in, written down before
-// the first change: /etc/clusterctl/joining.json, mode 0600. A process that dies in between, even
-// by kill -9, leaves it behind, and the next `cluster join`, `cluster leave` or `cluster init`
-// undoes by it what was begun. One thread; MachineLock keeps others away.
+// A journal of the changes that a join makes to this machine, used to undo an interrupted join.
+// It is written to /etc/clusterctl/joining.json (mode 0600) before the first change. If the process
+// dies, even by kill -9, the next `cluster join`, `cluster leave` or `cluster init` rolls the
+// changes back. Single-threaded; MachineLock excludes other processes.
 #pragma once
 
 #include <optional>
@@ -15,16 +15,16 @@
 namespace clusterctl::cli {
 
 struct Joining {
-  std::string attempt;  // stands in joined.json as well once it came to its end
+  std::string attempt;  // attempt id; a completed join also records it in joined.json
   std::string server;   // URL of the controller
   Preparation preparation;
 };
 
-// Held while a machine is made a node, or is made none: two at once would undo each other's work.
-// Leaves no file behind.
+// A lock held during a join or leave, because two at once would undo each other's work. It leaves
+// no file behind.
 class MachineLock {
  public:
-  // kConflict when somebody else holds it.
+  // Fails with kConflict if another process holds the lock.
   static Result<MachineLock> acquire(const fs::path& root);
 
  private:
@@ -32,18 +32,18 @@ class MachineLock {
   Fd fd_;
 };
 
-// Writes it down, then takes the steps; when one fails, they are undone. The attempt's name.
+// Writes the journal and runs the steps, undoing them if one fails. Returns the attempt id.
 Result<std::string> begin_joining(const std::string& server, const Preparation& preparation);
-// It came to its end: what was done stays.
+// Deletes the journal, which makes the changes permanent.
 Status finish_joining(const fs::path& root);
-// Undoes the steps and forgets the attempt. After a failure it stays written down, and the Error
-// says what takes it away.
+// Undoes the steps and deletes the journal. If that fails, the journal stays and the error says how
+// to finish the cleanup.
 Status abandon_joining(const Preparation& preparation);
 
-// Of a process that is gone; nullopt: nothing was left behind. One that came to its end, as
-// joined.json tells, is only forgotten.
+// Returns the journal of an interrupted join, if any. If joined.json shows that the join completed,
+// the journal is deleted instead.
 Result<std::optional<Joining>> find_leftover(const fs::path& root);
-// Undoes what such a process left; what was undone, one line, or empty.
+// Rolls back an interrupted join. Returns a one-line description, or "" if there was none.
 Result<std::string> undo_leftover(const fs::path& root);
 
 }  // namespace clusterctl::cli

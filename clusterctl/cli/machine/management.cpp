@@ -52,16 +52,16 @@ std::vector<std::string> root_option(const fs::path& root) {
                      : std::vector<std::string>{"--prefix", root.string()};
 }
 
-// Where the user's files will be when the steps before have been taken.
-fs::path home_of(const ManagementWay& way) {
-  const auto account = find_account(way.root, way.user);
-  return account ? account->home : below(way.root, fs::path("/home") / way.user);
+// Returns the user's home directory, or the one that a new user will get.
+fs::path home_of(const ManagementAccess& login) {
+  const auto account = find_account(login.root, login.user);
+  return account ? account->home : below(login.root, fs::path("/home") / login.user);
 }
 
-fs::path sudo_file(const ManagementWay& way) {
-  std::string name = "clusterctl-" + way.user;  // sudo skips names with a dot
+fs::path sudo_file(const ManagementAccess& login) {
+  std::string name = "clusterctl-" + login.user;  // sudo skips names with a dot
   std::replace(name.begin(), name.end(), '.', '_');
-  return way.root / "etc/sudoers.d" / name;
+  return login.root / "etc/sudoers.d" / name;
 }
 
 std::string sudo_text(const std::string& user) {
@@ -69,44 +69,45 @@ std::string sudo_text(const std::string& user) {
                      user);
 }
 
-MachineStep create_user(const ManagementWay& way) {
+MachineStep create_user(const ManagementAccess& login) {
   MachineStep step;
-  step.what = "create user " + way.user;
-  step.take = [way] {
-    std::vector<std::string> argv{"useradd",    "--system",          "--create-home",
-                                  "--home-dir", "/home/" + way.user, "--no-user-group",
-                                  "--shell",    "/bin/sh",           "--password",
-                                  "*",          "--comment",         "clusterctl"};
-    for (std::string& word : root_option(way.root)) argv.push_back(std::move(word));
-    argv.push_back(way.user);
+  step.what = "create user " + login.user;
+  step.take = [login] {
+    std::vector<std::string> argv{
+        "useradd",         "--system",  "--create-home", "--home-dir", "/home/" + login.user,
+        "--no-user-group", "--shell",   "/bin/sh",       "--password", "*",
+        "--comment",       "clusterctl"};
+    for (std::string& word : root_option(login.root)) argv.push_back(std::move(word));
+    argv.push_back(login.user);
     return run_tool(std::move(argv), "install useradd (passwd), or name a user that exists");
   };
   return step;
 }
 
-Status remove_user(const ManagementWay& way) {
+Status remove_user(const ManagementAccess& login) {
   std::vector<std::string> argv{"userdel"};
-  for (std::string& word : root_option(way.root)) argv.push_back(std::move(word));
-  argv.push_back(way.user);
-  const fs::path home = home_of(way);
+  for (std::string& word : root_option(login.root)) argv.push_back(std::move(word));
+  argv.push_back(login.user);
+  const fs::path home = home_of(login);
   if (auto done = run_tool(std::move(argv), ""); !done) return done;
   std::error_code ec;
-  if (home.filename() == way.user) fs::remove_all(home, ec);
+  if (home.filename() == login.user) fs::remove_all(home, ec);
   return {};
 }
 
 // sudo skips names with a dot.
-fs::path sudo_draft(const ManagementWay& way) {
-  const fs::path file = sudo_file(way);
+fs::path sudo_draft(const ManagementAccess& login) {
+  const fs::path file = sudo_file(login);
   return file.parent_path() / (file.filename().string() + ".new");
 }
 
-// Checked before it is in force: a sudoers file that cannot be read would stop sudo for everybody.
-Status write_sudo_file(const ManagementWay& way) {
-  const fs::path file = sudo_file(way);
+// Validates the file before installing it, because a broken sudoers file disables sudo for
+// everyone.
+Status write_sudo_file(const ManagementAccess& login) {
+  const fs::path file = sudo_file(login);
   if (auto made = make_dirs(file.parent_path(), 0750); !made) return made;
-  const fs::path draft = sudo_draft(way);
-  if (auto done = write_file_atomic(draft, sudo_text(way.user), 0440); !done) return done;
+  const fs::path draft = sudo_draft(login);
+  if (auto done = write_file_atomic(draft, sudo_text(login.user), 0440); !done) return done;
   auto done = run_tool({"visudo", "-c", "-q", "-f", draft.string()},
                        "install sudo, or let the controller log in as root: --user root");
   if (done && ::rename(draft.c_str(), file.c_str()) != 0) done = fail(errno_error("write", file));
@@ -114,17 +115,18 @@ Status write_sudo_file(const ManagementWay& way) {
   return done;
 }
 
-MachineStep allow_sudo(const ManagementWay& way) {
-  return {fmt::format("let {} use sudo without a password ({})", way.user, sudo_file(way).string()),
-          [way] { return write_sudo_file(way); }};
+MachineStep allow_sudo(const ManagementAccess& login) {
+  return {
+      fmt::format("let {} use sudo without a password ({})", login.user, sudo_file(login).string()),
+      [login] { return write_sudo_file(login); }};
 }
 
 std::string key_body(const std::string& key) {
   return key.substr(key.find(' ') + 1);
 }
 
-// A folder of the user's that root is about to write into: what he may have put there in its place
-// must not lead elsewhere.
+// Root is about to write here, so reject a symlink or foreign directory that the user may have
+// planted.
 Status check_own_folder(const fs::path& path, uid_t owner) {
   struct stat info{};
   if (::lstat(path.c_str(), &info) != 0) return {};
@@ -139,17 +141,17 @@ Status own(const fs::path& path, const Account& account) {
   return {};
 }
 
-Status write_keys(const ManagementWay& way, const std::string& text) {
-  const auto account = find_account(way.root, way.user);
+Status write_keys(const ManagementAccess& login, const std::string& text) {
+  const auto account = find_account(login.root, login.user);
   if (!account)
-    return fail(Code::kConflict, "no_user", fmt::format("there is no user {}", way.user));
+    return fail(Code::kConflict, "no_user", fmt::format("there is no user {}", login.user));
   const fs::path folder = account->home / ".ssh";
   std::error_code ec;
   if (!fs::is_directory(account->home, ec))
-    return fail(
-        Code::kConflict, "no_home",
-        fmt::format("the home directory {} of {} does not exist", account->home.string(), way.user),
-        "create it, or choose another user with --user");
+    return fail(Code::kConflict, "no_home",
+                fmt::format("the home directory {} of {} does not exist", account->home.string(),
+                            login.user),
+                "create it, or choose another user with --user");
   if (auto ok = check_own_folder(folder, account->uid); !ok) return ok;
   if (!fs::exists(folder, ec)) {
     if (auto made = make_dirs(folder, 0700); !made) return made;
@@ -159,33 +161,32 @@ Status write_keys(const ManagementWay& way, const std::string& text) {
   return own(folder / "authorized_keys", *account);
 }
 
-Status remove_key(const ManagementWay& way, bool& removed) {
-  const auto keys = read_file(home_of(way) / ".ssh/authorized_keys", 1 << 20);
-  removed = keys && keys->find(key_body(way.public_key)) != std::string::npos;
+Status remove_key(const ManagementAccess& login, bool& removed) {
+  const auto keys = read_file(home_of(login) / ".ssh/authorized_keys", 1 << 20);
+  removed = keys && keys->find(key_body(login.public_key)) != std::string::npos;
   if (!removed) return {};
   std::string kept;
   for (const std::string& line : split(*keys, '\n', true)) {
-    if (line.find(key_body(way.public_key)) == std::string::npos) kept += line + "\n";
+    if (line.find(key_body(login.public_key)) == std::string::npos) kept += line + "\n";
   }
-  return write_keys(way, kept);
+  return write_keys(login, kept);
 }
 
-MachineStep add_key(const ManagementWay& way, const std::string& before) {
-  return {fmt::format("let the controller's key in as {}", way.user), [way, before] {
+MachineStep add_key(const ManagementAccess& login, const std::string& before) {
+  return {fmt::format("let the controller's key in as {}", login.user), [login, before] {
             std::string text = before;
             if (!text.empty() && text.back() != '\n') text += '\n';
-            text += fmt::format("{} {} {}\n", kKeyOptions, way.public_key, way.comment);
-            return write_keys(way, text);
+            text += fmt::format("{} {} {}\n", kKeyOptions, login.public_key, login.comment);
+            return write_keys(login, text);
           }};
 }
 
-// What useradd would say only after the controller was asked: a name that Linux has no room for, a
-// program that is missing.
-Status check_tools(const ManagementWay& way, const Preparation& p) {
-  if (p.makes_user && way.user.size() > kMaxUserName)
+// Checks for an overlong user name and missing programs before anything is changed.
+Status check_tools(const ManagementAccess& login, const Preparation& p) {
+  if (p.makes_user && login.user.size() > kMaxUserName)
     return fail(Code::kInvalid, "usage",
                 fmt::format("--user {} has {} characters; a user name can have at most {}",
-                            way.user, way.user.size(), kMaxUserName),
+                            login.user, login.user.size(), kMaxUserName),
                 "choose a shorter name, or a user that exists");
   if (p.makes_user && !has_program("useradd"))
     return fail(Code::kConflict, "no_program", "cannot create the user: useradd is not installed",
@@ -197,9 +198,9 @@ Status check_tools(const ManagementWay& way, const Preparation& p) {
 }
 
 Status undo_key(const Preparation& p) {
-  const fs::path path = home_of(p.way) / ".ssh/authorized_keys";
+  const fs::path path = home_of(p.login) / ".ssh/authorized_keys";
   bool removed = false;
-  if (auto done = remove_key(p.way, removed); !done) return done;
+  if (auto done = remove_key(p.login, removed); !done) return done;
   std::error_code ec;
   if (!p.had_keys && fs::is_regular_file(path, ec) && fs::file_size(path, ec) == 0)
     ::unlink(path.c_str());
@@ -208,15 +209,15 @@ Status undo_key(const Preparation& p) {
 }
 
 Status undo_sudo(const Preparation& p) {
-  ::unlink(sudo_draft(p.way).c_str());
-  if (p.sudo_before) return write_file_atomic(sudo_file(p.way), *p.sudo_before, 0440);
-  ::unlink(sudo_file(p.way).c_str());
+  ::unlink(sudo_draft(p.login).c_str());
+  if (p.sudo_before) return write_file_atomic(sudo_file(p.login), *p.sudo_before, 0440);
+  ::unlink(sudo_file(p.login).c_str());
   return {};
 }
 
 }  // namespace
 
-Status take_system(std::string& folder) {
+Status require_root(std::string& folder) {
   if (::geteuid() != 0)
     return fail(Code::kForbidden, "not_root", "this command changes the machine, so it needs root",
                 "run it with sudo");
@@ -228,22 +229,22 @@ Status take_system(std::string& folder) {
   return {};
 }
 
-Result<Preparation> prepare_management(const ManagementWay& way) {
-  // It comes from the network and becomes a line of a file that lets people in.
-  if (plain_ssh_key(way.public_key) != way.public_key)
+Result<Preparation> prepare_management(const ManagementAccess& login) {
+  // The key comes from the network and goes into authorized_keys, so validate it.
+  if (plain_ssh_key(login.public_key) != login.public_key)
     return fail(Code::kInternal, "bad_answer", "the controller sent no valid public key",
                 "is it a clusterctl daemon?");
   Preparation out;
-  out.way = way;
-  const auto account = find_account(way.root, way.user);
+  out.login = login;
+  const auto account = find_account(login.root, login.user);
   out.makes_user = !account;
-  if (out.makes_user) out.steps.push_back(create_user(way));
-  const auto sudo = read_file(sudo_file(way), 1 << 16);
+  if (out.makes_user) out.steps.push_back(create_user(login));
+  const auto sudo = read_file(sudo_file(login), 1 << 16);
   const bool is_root = account && account->uid == 0;
-  out.writes_sudo = !is_root && sudo.value_or("") != sudo_text(way.user);
-  if (out.writes_sudo) out.steps.push_back(allow_sudo(way));
+  out.writes_sudo = !is_root && sudo.value_or("") != sudo_text(login.user);
+  if (out.writes_sudo) out.steps.push_back(allow_sudo(login));
   if (sudo) out.sudo_before = *sudo;
-  const fs::path folder = home_of(way) / ".ssh";
+  const fs::path folder = home_of(login) / ".ssh";
   const auto keys = read_file(folder / "authorized_keys", 1 << 20);
   if (!keys && keys.error().code != Code::kNotFound) return fail(keys.error());
   std::error_code ec;
@@ -253,13 +254,13 @@ Result<Preparation> prepare_management(const ManagementWay& way) {
     if (auto ok = check_own_folder(folder, account->uid); !ok) return fail(ok.error());
   }
   const std::string text = keys.value_or("");
-  out.adds_key = text.find(key_body(way.public_key)) == std::string::npos;
-  if (out.adds_key) out.steps.push_back(add_key(way, text));
-  if (auto ok = check_tools(way, out); !ok) return fail(ok.error());
+  out.adds_key = text.find(key_body(login.public_key)) == std::string::npos;
+  if (out.adds_key) out.steps.push_back(add_key(login, text));
+  if (auto ok = check_tools(login, out); !ok) return fail(ok.error());
   return out;
 }
 
-Status take_steps(const Preparation& preparation) {
+Status run_steps(const Preparation& preparation) {
   for (const MachineStep& step : preparation.steps) {
     const auto taken = step.take();
     if (taken) continue;
@@ -275,22 +276,22 @@ Status undo_steps(const Preparation& p) {
   const auto keep = [&first](const Status& done) {
     if (first && !done) first = done;
   };
-  // A user that was made takes his files along.
-  if (p.adds_key && find_account(p.way.root, p.way.user)) keep(undo_key(p));
+  // Removing a user that the join created also removes its files.
+  if (p.adds_key && find_account(p.login.root, p.login.user)) keep(undo_key(p));
   if (p.writes_sudo) keep(undo_sudo(p));
-  if (p.makes_user && find_account(p.way.root, p.way.user)) keep(remove_user(p.way));
+  if (p.makes_user && find_account(p.login.root, p.login.user)) keep(remove_user(p.login));
   return first;
 }
 
-Result<std::vector<std::string>> remove_management(const ManagementWay& way, bool made_user) {
+Result<std::vector<std::string>> remove_management(const ManagementAccess& login, bool made_user) {
   std::vector<std::string> done;
   bool removed = false;
-  if (auto ok = remove_key(way, removed); !ok) return fail(ok.error());
-  if (removed) done.push_back("the controller's key for user " + way.user);
-  if (::unlink(sudo_file(way).c_str()) == 0) done.push_back(sudo_file(way).string());
-  if (made_user && find_account(way.root, way.user)) {
-    if (auto gone = remove_user(way); !gone) return fail(gone.error());
-    done.push_back("user " + way.user);
+  if (auto ok = remove_key(login, removed); !ok) return fail(ok.error());
+  if (removed) done.push_back("the controller's key for user " + login.user);
+  if (::unlink(sudo_file(login).c_str()) == 0) done.push_back(sudo_file(login).string());
+  if (made_user && find_account(login.root, login.user)) {
+    if (auto gone = remove_user(login); !gone) return fail(gone.error());
+    done.push_back("user " + login.user);
   }
   return done;
 }

@@ -1,6 +1,6 @@
-// The way by which the controller comes to this machine: a user, its right to become root without a
-// password, and the controller's key in its authorized_keys. Prepared as a list of steps that each
-// can be undone, so that a refused join leaves nothing behind. One thread.
+// Grants and removes the controller's access to this machine: a user, sudo rights and an SSH key.
+// The user gets sudo without a password. Every step can be undone, so a refused join leaves nothing
+// behind. Single-threaded.
 #pragma once
 
 #include <functional>
@@ -14,11 +14,11 @@
 
 namespace clusterctl::cli {
 
-struct ManagementWay {
-  fs::path root = "/";     // the folder that stands for "/"
-  std::string user;        // made when it is missing
-  std::string public_key;  // "ssh-ed25519 AAAA…" of the controller
-  std::string comment;     // behind the key: whose it is; one word
+struct ManagementAccess {
+  fs::path root = "/";     // the directory to treat as "/"
+  std::string user;        // created if missing
+  std::string public_key;  // the controller's key, "ssh-ed25519 AAAA…"
+  std::string comment;     // one word after the key that names its owner
 };
 
 struct MachineStep {
@@ -26,29 +26,29 @@ struct MachineStep {
   std::function<Status()> take;
 };
 
-// What is missing, in order, and how it was before: enough to undo it in another process as well
-// (machine/joining.h).
+// The steps still needed, in order, and enough of the previous state for another process to undo
+// them (machine/joining.h).
 struct Preparation {
-  ManagementWay way;
-  std::vector<MachineStep> steps;  // empty: everything is there
+  ManagementAccess login;
+  std::vector<MachineStep> steps;  // empty if access is already set up
   bool makes_user = false, writes_sudo = false, adds_key = false;
   bool had_folder = false, had_keys = false;  // ~/.ssh, ~/.ssh/authorized_keys
-  std::optional<std::string> sudo_before;     // text of the sudo file
+  std::optional<std::string> sudo_before;     // previous content of the sudoers file
 };
 
-// An Error: it cannot be made (no sudo, a home that is none).
-Result<Preparation> prepare_management(const ManagementWay& way);
-// Takes all, up to the first that fails; nothing is undone.
-Status take_steps(const Preparation& preparation);
-// Undoes what was taken, all of it or a part; the first failure, after everything was tried.
+// Plans the steps. Fails if they cannot work, for example without sudo or with an unsafe ~/.ssh.
+Result<Preparation> prepare_management(const ManagementAccess& login);
+// Runs the steps until one fails. Does not undo anything.
+Status run_steps(const Preparation& preparation);
+// Undoes the steps, even if only some have run. Tries all of them and returns the first failure.
 Status undo_steps(const Preparation& preparation);
 
-// The reverse, for a machine that is no member any more: the key, the sudo file, and the user if
-// `made_user`. What is not there is no Error. Answers what was removed, one line each.
-Result<std::vector<std::string>> remove_management(const ManagementWay& way, bool made_user);
+// Removes the key, the sudoers file and, if `made_user` is set, the user. Missing items are
+// ignored. Returns one line for each item removed.
+Result<std::vector<std::string>> remove_management(const ManagementAccess& login, bool made_user);
 
-// Whether this process may change the system below `folder`: root, or an Error that says so. The
-// path becomes absolute, because useradd takes no other.
-Status take_system(std::string& folder);
+// Checks that the process runs as root and that `folder` is a directory. Makes the path absolute,
+// as useradd requires.
+Status require_root(std::string& folder);
 
 }  // namespace clusterctl::cli

@@ -1,5 +1,5 @@
-// What a machine remembers of having joined: /etc/clusterctl/joined.json, readable by root only,
-// because it holds the secret by which the machine may leave. One thread.
+// The record of which cluster this machine has joined, kept in /etc/clusterctl/joined.json.
+// Only root can read it, because it holds the secret that authorises leaving. Single-threaded.
 #pragma once
 
 #include <optional>
@@ -12,22 +12,22 @@ namespace clusterctl::cli {
 
 struct Membership {
   std::string server;   // URL of the controller
-  std::string ca;       // fingerprint of its authority
-  std::string cluster;  // id
+  std::string ca;       // fingerprint of the controller's CA
+  std::string cluster;  // cluster id
   std::string cluster_name;
-  std::string node, id;    // name and id of the node it is
-  std::string secret;      // by which it may leave
-  std::string user;        // by which the controller comes
-  std::string public_key;  // of the controller
-  bool made_user = false;  // the join made that user: leaving removes it
-  std::string attempt;     // of machine/joining.h: that one came to its end
+  std::string node, id;    // this node's name and id
+  std::string secret;      // authorises leaving
+  std::string user;        // the user that the controller logs in as
+  std::string public_key;  // the controller's SSH key
+  bool made_user = false;  // the join created the user, so leaving removes it
+  std::string attempt;     // id of the completed attempt (machine/joining.h)
 };
 
-// nullopt: it has not joined. A damaged file is an Error.
+// Returns nullopt if the machine has not joined, and an error if the file is damaged.
 Result<std::optional<Membership>> read_membership(const fs::path& root);
 Status write_membership(const fs::path& root, const Membership& membership);
 Status forget_membership(const fs::path& root);
-// Why it cannot join another controller, or become a node of its own: kConflict.
+// Returns the kConflict error for a member that tries to become a node of another controller.
 Error still_member(const Membership& membership);
 
 }  // namespace clusterctl::cli

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::chrono::seconds kProgramWait{60};
 
-// Who became root by `su` has no sbin in his path.
+// After `su`, PATH may lack the sbin directories.
 std::string search_path() {
   const char* path = std::getenv("PATH");
   return (path ? path + std::string(":") : "") + "/usr/sbin:/usr/bin:/sbin:/bin";

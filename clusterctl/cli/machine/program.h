@@ -1,5 +1,5 @@
-// Programs of this machine that a command needs (useradd, systemctl …): run to their end with a
-// small environment. One thread.
+// Runs local programs such as useradd and systemctl to completion, with a minimal environment.
+// Single-threaded.
 #pragma once
 
 #include <string>
@@ -9,9 +9,9 @@
 
 namespace clusterctl::cli {
 
-// What it wrote. kConflict when it cannot be run or fails, with its own words.
+// Returns the program's output. If it cannot start or fails, returns kConflict with its message.
 Result<std::string> run_program(std::vector<std::string> argv, std::string_view hint = "");
-// It could be run.
+// Returns true if the program is executable in PATH or a standard system directory.
 bool has_program(const std::string& name);
 
 }  // namespace clusterctl::cli

@@ -1,5 +1,4 @@
-// The command line, the description of the interface and the table of kinds know the same kinds of
-// job.
+// Checks that the command line, openapi.json and the daemon list the same job kinds.
 #include "cli/job_kinds.h"
 
 #include <gtest/gtest.h>

@@ -77,7 +77,7 @@ TEST_F(AttachTest, ADaemonThatRestartsIsOneLine) {
 TEST_F(AttachTest, ADaemonThatStaysAwayIsUnreachable) {
   rest.on_lost("GET /v1/jobs/01job/events?follow=true", "unreachable");
   EXPECT_EQ(run({"node", "commission", "n1"}), 69);
-  EXPECT_THAT(err(), HasSubstr("the job goes on; clusterctl job wait 01job"));
+  EXPECT_THAT(err(), HasSubstr("the job keeps running; clusterctl job wait 01job"));
 }
 
 TEST_F(AttachTest, CtrlCDetaches) {
@@ -85,7 +85,7 @@ TEST_F(AttachTest, CtrlCDetaches) {
   terminal.interrupt_after = 3;
   EXPECT_EQ(run({"node", "commission", "n1"}), 130);
   EXPECT_EQ(err(),
-            "\ndetached; the job goes on\nhint: clusterctl job wait 01job watches it again, "
+            "\ndetached; the job keeps running\nhint: clusterctl job wait 01job watches it again, "
             "clusterctl job cancel 01job stops it\n");
   EXPECT_FALSE(terminal.watching);
 }
@@ -120,7 +120,7 @@ job 01job failed
 )"));
   EXPECT_EQ(err(),
             "error: job 01job failed: n2: etcd: start the member: port 2380 is in use\n"
-            "hint: free the port; clusterctl job logs 01job shows everything\n");
+            "hint: free the port; clusterctl job logs 01job shows the full output\n");
 }
 
 TEST_F(AttachTest, RedrawsOnATerminal) {
@@ -289,7 +289,7 @@ TEST_F(CliTest, JobLsSaysWhyAJobDoesNotMove) {
   for (const char* line :
        {"waiting for job 01other on n1 since 2026-11-30 10:00:00\n",
         "waiting for job 01other, which changes managers since 2026-11-30 10:00:00\n",
-        "waiting for a free place (jobs.max_parallel_runs)\n",
+        "waiting for a free slot (jobs.max_parallel_runs)\n",
         "paused since 2026-11-30 11:00:00\n"}) {
     EXPECT_THAT(out(), HasSubstr(line));
   }
@@ -303,7 +303,7 @@ TEST_F(CliTest, PauseAndResumeOfAPausedJob) {
   running["pause_requested"] = true;
   rest.on("POST /v1/jobs/active/pause", running, 202);
   EXPECT_EQ(run({"job", "pause", "active"}), 0);
-  EXPECT_THAT(out(), HasSubstr("job 01job pauses at its next gate\n"));
+  EXPECT_THAT(out(), HasSubstr("job 01job will pause before its next stage or batch\n"));
   rest.on("GET /v1/jobs/01job", running);
   EXPECT_EQ(run({"job", "inspect", "01job"}), 0);
   EXPECT_THAT(out(), HasSubstr("running (pause requested)\n"));

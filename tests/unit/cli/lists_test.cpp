@@ -6,8 +6,8 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "cli/completion_names.h"
 #include "cli/filters.h"
-#include "cli/live_names.h"
 #include "cli/text.h"
 #include "cli_fixture.h"
 
@@ -78,7 +78,7 @@ class WatchTest : public CliTest {
     rest.on("GET /v1/events?since=9000000000000000000&limit=1",
             {{"events", Json::array()}, {"last", 5}});
   }
-  // The fleet at the first look, at the second, and so on.
+  // Queues the nodes that each successive refresh receives.
   void looks(const std::vector<std::vector<std::string>>& all) {
     for (const auto& names : all) {
       Json nodes = Json::array();
@@ -102,7 +102,7 @@ TEST_F(WatchTest, AStormOfEventsIsOneLook) {
   terminal.interrupt_after = 40;
   EXPECT_EQ(run({"node", "ls", "--watch", "-q"}), kExitDetached);
   EXPECT_EQ(out(), "n1\n\nn1\nn2\n");
-  // Time stands still in the storm; behind it a second passes by waiting for the stream.
+  // The clock stops during the burst of events, then advances while waiting for the stream.
   EXPECT_EQ(asked("GET /v1/events?follow=true&since=5"), 1u);
   const auto passed = std::chrono::duration_cast<std::chrono::seconds>(timer.at).count();
   EXPECT_LE(asked("GET /v1/nodes"), static_cast<size_t>(2 + passed));
@@ -179,10 +179,10 @@ TEST_F(CliTest, CompletionNeverFails) {
 }
 
 TEST(LivePlaces, TheFirstRowThatFitsDecides) {
-  EXPECT_EQ(live_of("node", "add", "NAME", "NAME"), Live::kNone);
-  EXPECT_EQ(live_of("node", "history", "NAME", "NAME"), Live::kNodes);
-  EXPECT_EQ(live_of("job", "ls", "--node", "NODE"), Live::kNodes);
-  EXPECT_EQ(live_of("", "plan", "--file", "FILE|DIR|-"), Live::kFiles);
+  EXPECT_EQ(name_kind_of("node", "add", "NAME", "NAME"), NameKind::kNone);
+  EXPECT_EQ(name_kind_of("node", "history", "NAME", "NAME"), NameKind::kNodes);
+  EXPECT_EQ(name_kind_of("job", "ls", "--node", "NODE"), NameKind::kNodes);
+  EXPECT_EQ(name_kind_of("", "plan", "--file", "FILE|DIR|-"), NameKind::kFiles);
 }
 
 }  // namespace

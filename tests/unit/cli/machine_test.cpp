@@ -33,7 +33,7 @@ TEST_F(MachineTest, ANodeWithoutADaemonNamesItsController) {
   ASSERT_TRUE(write_membership(dir.path(), m));
   EXPECT_THAT(hint_without_daemon({"node", "ls"}),
               HasSubstr("hint: this machine is node n2 of the controller at https://c1:9007: run "
-                        "it there, or name that one with --server https://c1:9007"));
+                        "the command there, or add --server https://c1:9007"));
   EXPECT_THAT(hint_without_daemon({"--server", "https://c2:9007", "node", "ls"}),
               Not(HasSubstr("this machine is node")));
 }

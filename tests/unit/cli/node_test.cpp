@@ -196,7 +196,7 @@ TEST_F(CliTest, NodeRmAndLabel) {
                   "decommission it");
   for (const char* name : {"n1", "n2"}) rest.on(std::string("GET /v1/nodes/") + name, node(name));
   rest.on("POST /v1/plans", {{"nothing", false}});
-  // It was commissioned after the plan was made: what is done is told.
+  // The node was commissioned after planning, so the error lists what was already done.
   EXPECT_EQ(run({"node", "rm", "n2", "n1"}), 65);
   EXPECT_EQ(out(), "node n1 removed\n");
   EXPECT_EQ(err(), "error: n2 is commissioned; 1 of these are done: n1\nhint: decommission it\n");

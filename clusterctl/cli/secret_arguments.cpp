@@ -1,4 +1,4 @@
-#include "cli/process_list.h"
+#include "cli/secret_arguments.h"
 
 #include <algorithm>
 #include <array>
@@ -10,8 +10,8 @@
 namespace clusterctl::cli {
 namespace {
 
-// The daemon knows more of them, from the roles; these it takes for secret by their name alone
-// (controller/secrets.cpp).
+// The daemon treats names containing these words as secret (controller/secrets.cpp). It learns
+// further secret names from the roles.
 constexpr std::array<std::string_view, 8> kSecretWords{
     "password", "passwd", "passphrase", "secret", "token", "api_key", "private_key", "credential"};
 constexpr std::string_view kJoinToken = "CCTJ-", kTokenOption = "--token";
@@ -22,12 +22,12 @@ bool says_secret(std::string_view text) {
                      [&](std::string_view word) { return low.find(word) != std::string::npos; });
 }
 
-// Only read, not a secret itself.
+// A file reference is not itself a secret.
 bool names_a_file(std::string_view value) {
   return value.starts_with('@') || value == "-";
 }
 
-// From where on a word is secret; npos: nowhere.
+// Returns the offset at which the secret starts, or npos.
 size_t secret_part(std::string_view word, bool value_of_token) {
   if (value_of_token) return names_a_file(word) ? std::string_view::npos : 0;
   if (const size_t token = word.find(kJoinToken); token != std::string_view::npos) return token;

@@ -1,4 +1,4 @@
-#include "cli/wanted_file.h"
+#include "cli/inventory_source.h"
 
 #include <fmt/format.h>
 #include <stdlib.h>
@@ -19,9 +19,9 @@ namespace {
 constexpr std::string_view kStdin = "standard input";
 constexpr size_t kMaxInput = 1 << 20;
 constexpr size_t kMaxAnswer = 64 << 20;
-constexpr std::chrono::minutes kProgramPatience{5};
+constexpr std::chrono::minutes kInventoryTimeout{5};
 
-// A folder of our own that goes again.
+// A temporary directory that the destructor removes.
 class TempFolder {
  public:
   TempFolder() {
@@ -45,8 +45,8 @@ tl::unexpected<Error> no_folder() {
   return fail(Code::kInternal, "no_temp", "cannot create a temporary directory", "check TMPDIR");
 }
 
-// Ansible before 2.19 passes over .ini files in a folder without a word; the other endings are its
-// own.
+// Ansible's default ignore list without .ini, which versions before 2.19 silently skip in a
+// directory.
 constexpr std::string_view kNoInventories =
     ".pyc,.pyo,.swp,.bak,~,.rpm,.md,.txt,.rst,.orig,.cfg,.retry";
 
@@ -61,7 +61,7 @@ std::map<std::string, std::string> environment(const fs::path& source) {
                       name.starts_with("LC_") || name.starts_with("ANSIBLE_");
     if (kept) out[name] = entry.substr(equals + 1);
   }
-  // A source that nothing could read is no empty inventory.
+  // An unreadable source must fail rather than count as an empty inventory.
   out["ANSIBLE_INVENTORY_UNPARSED_FAILED"] = "true";
   out["ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED"] = "true";
   out["ANSIBLE_NOCOLOR"] = "1";
@@ -73,12 +73,13 @@ std::map<std::string, std::string> environment(const fs::path& source) {
   return out;
 }
 
-// Where Ansible looks for an inventory, and for host_vars/ and group_vars/ besides those beside it.
+// The inventory path, and an extra directory to search for host_vars/ and group_vars/.
 struct Source {
   fs::path inventory, vars;
 };
 
-// Group names have hyphens here, and no folder beside the caller may add variables.
+// Runs ansible-inventory, keeping hyphens in group names and ignoring variables in the working
+// directory.
 Result<std::string> ask_ansible(const Source& source, const fs::path& folder, bool exported) {
   const fs::path answer = folder / (exported ? "exported.json" : "listed.json");
   ProcessSpec spec;
@@ -93,7 +94,7 @@ Result<std::string> ask_ansible(const Source& source, const fs::path& folder, bo
   if (exported) spec.argv.emplace_back("--export");
   spec.env = environment(source.inventory);
   spec.env.try_emplace("ANSIBLE_TRANSFORM_INVALID_GROUP_CHARS", "ignore");
-  auto output = run_process(std::move(spec), kProgramPatience);
+  auto output = run_process(std::move(spec), kInventoryTimeout);
   if (!output) {
     Error error = output.error();
     error.code = Code::kRefused;
@@ -115,7 +116,7 @@ Result<std::string> ask_ansible(const Source& source, const fs::path& folder, bo
   return read_file(answer, kMaxAnswer);
 }
 
-// inventory/ in the folder is the inventory, as in the own reader, and the folder has the
+// As in the built-in reader, a subdirectory inventory/ holds the hosts and its parent the
 // variables.
 Source source_of(const fs::path& path, const fs::path& nothing) {
   std::error_code ec;
@@ -138,7 +139,7 @@ Result<inventory::Inventory> through_ansible(const fs::path& path,
   return read;
 }
 
-// What the own reader does not know and Ansible may: other formats, merge keys, tags.
+// Returns true for input that only Ansible may understand: other formats, merge keys and tags.
 bool outside_subset(const Error& error) {
   static const std::set<std::string> reasons{"bad_yaml", "no_inventory", "bad_range", "no_hosts"};
   if (reasons.count(error.reason)) return true;
@@ -152,7 +153,7 @@ void replace_all(std::string& text, const std::string& word, std::string_view by
     text.replace(at, word.size(), by);
 }
 
-// The file that standard input was written to is gone when somebody reads of it.
+// Replaces the temporary file's name in messages, because the user never sees that file.
 Result<inventory::Inventory> of_stdin(Result<inventory::Inventory> read, const fs::path& path) {
   const std::string file = one_line(path.string());
   if (read) {
@@ -169,8 +170,7 @@ Result<inventory::Inventory> of_stdin(Result<inventory::Inventory> read, const f
   return fail(std::move(error));
 }
 
-// Why Ansible has to be asked: the first thing that only it may be able to read. Nothing when there
-// is none.
+// Returns the first reason to fall back to ansible-inventory, if any.
 std::optional<std::string> reason_to_ask(const Result<inventory::Inventory>& own) {
   if (!own && outside_subset(own.error())) return own.error().message;
   if (!own) return std::nullopt;
@@ -199,7 +199,7 @@ Result<inventory::Inventory> read_path(Session& session, const fs::path& path,
   return own;
 }
 
-// Each file that was left out, as a note.
+// Adds a note for each skipped file.
 Result<inventory::Inventory> with_notes(Result<inventory::Inventory> read) {
   if (!read) return read;
   for (const inventory::LeftOut& file : read->left_out)
@@ -209,9 +209,9 @@ Result<inventory::Inventory> with_notes(Result<inventory::Inventory> read) {
 
 }  // namespace
 
-Result<inventory::Inventory> read_wanted(Session& session, const std::string& path,
-                                         const std::string& reader,
-                                         std::vector<std::string> groups) {
+Result<inventory::Inventory> read_inventory_source(Session& session, const std::string& path,
+                                                   const std::string& reader,
+                                                   std::vector<std::string> groups) {
   if (groups.empty()) {
     auto cluster = session.get("/v1/cluster");
     if (!cluster) return fail(cluster.error());

@@ -1,4 +1,4 @@
-#include "cli/work.h"
+#include "cli/job_request.h"
 
 #include <fmt/format.h>
 
@@ -14,7 +14,7 @@ constexpr int kTries = 5;
 
 }  // namespace
 
-Result<Json> ask_plan(Session& session, Json body) {
+Result<Json> fetch_plan(Session& session, Json body) {
   body["dry_run"] = true;
   auto answer = session.call("POST", "/v1/jobs", std::move(body));
   if (!answer) return answer;
@@ -22,7 +22,7 @@ Result<Json> ask_plan(Session& session, Json body) {
 }
 
 Result<int> show_plan(Session& session, Json body) {
-  auto plan = ask_plan(session, std::move(body));
+  auto plan = fetch_plan(session, std::move(body));
   if (!plan) return fail(plan.error());
   if (session.structured()) {
     session.data(*plan);

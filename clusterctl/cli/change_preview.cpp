@@ -1,4 +1,4 @@
-#include "cli/changes_plan.h"
+#include "cli/change_preview.h"
 
 #include "cli/difference_view.h"
 #include "cli/text.h"

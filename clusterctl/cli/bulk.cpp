@@ -1,4 +1,4 @@
-#include "cli/several.h"
+#include "cli/bulk.h"
 
 #include <fmt/format.h>
 
@@ -11,7 +11,7 @@
 namespace clusterctl::cli {
 namespace {
 
-// That the daemon cannot be asked is true of all names; these are about one.
+// Separates errors about one name from errors, such as a lost connection, that affect all names.
 bool is_about_the_name(const Error& error) {
   return error.code == Code::kNotFound || error.code == Code::kConflict ||
          error.code == Code::kInvalid;
@@ -69,7 +69,7 @@ Result<std::vector<Json>> look_up_nodes_to_remove(Session& session,
   });
 }
 
-void Several::refused(const Error& error) {
+void BulkResult::refused(const Error& error) {
   if (!first_) {
     first_ = error;
   } else {
@@ -77,7 +77,7 @@ void Several::refused(const Error& error) {
   }
 }
 
-Result<int> Several::end() {
+Result<int> BulkResult::end() {
   if (!first_) return kExitOk;
   if (!done_.empty())
     first_->message += fmt::format("; {} of these are done: {}", done_.size(), join(done_, ", "));

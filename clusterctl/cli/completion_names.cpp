@@ -1,4 +1,4 @@
-#include "cli/live_names.h"
+#include "cli/completion_names.h"
 
 #include <algorithm>
 #include <set>
@@ -12,44 +12,44 @@
 namespace clusterctl::cli {
 namespace {
 
-// The first row that fits. Empty: any.
+// The first matching row wins. An empty noun or command matches any.
 struct Place {
   std::string_view noun, command, option;
-  Live live;
+  NameKind name_kind;
 };
 constexpr Place kPlaces[] = {
-    {"node", "add", "NAME", Live::kNone},
-    {"node", "rename", "NEW", Live::kNone},
-    {"node", "label", "NAMES", Live::kNodesOrLabels},
-    {"node", "replace", "--with", Live::kNodes},
-    {"node", "accept", "NAMES", Live::kNodesToAccept},
-    {"node", "reject", "NAMES", Live::kNodesToReject},
-    {"node", "rm", "NAMES", Live::kNotCommissioned},
-    {"node", "", "NAMES", Live::kNodes},
-    {"node", "", "NAME", Live::kNodes},
-    {"node", "", "OLD", Live::kNodes},
-    {"node", "", "--label", Live::kLabels},
-    {"context", "", "NAME", Live::kContexts},
-    {"context", "", "NAMES", Live::kContexts},
-    {"global", "", "NAMES", Live::kVariables},
-    {"global", "", "VARIABLES", Live::kAssignments},
-    {"inventory", "", "--host", Live::kNodes},
-    {"cluster", "token", "NAMES", Live::kTokens},
-    {"", "", "--context", Live::kContexts},
-    {"", "", "--node", Live::kNodes},
-    {"", "", "--host-group", Live::kGroups},
-    {"", "", "--capability", Live::kCapabilities},
-    {"", "", "--capabilities", Live::kCapabilities},
-    {"", "", "--selector", Live::kSelectors},
-    {"", "", "--filter node=", Live::kNodes},
-    {"", "", "--filter name=", Live::kNodes},
-    {"", "", "--filter group=", Live::kGroups},
-    {"", "", "--filter capability=", Live::kCapabilities},
-    {"", "", "--to-revision", Live::kRevisions},
-    {"service", "", "NAME", Live::kServices},
-    {"", "", "--service", Live::kServices},
-    {"", "", "JOB", Live::kJobs},
-    {"", "", "PLAN", Live::kPlans},
+    {"node", "add", "NAME", NameKind::kNone},
+    {"node", "rename", "NEW", NameKind::kNone},
+    {"node", "label", "NAMES", NameKind::kNodesOrLabels},
+    {"node", "replace", "--with", NameKind::kNodes},
+    {"node", "accept", "NAMES", NameKind::kNodesToAccept},
+    {"node", "reject", "NAMES", NameKind::kNodesToReject},
+    {"node", "rm", "NAMES", NameKind::kNotCommissioned},
+    {"node", "", "NAMES", NameKind::kNodes},
+    {"node", "", "NAME", NameKind::kNodes},
+    {"node", "", "OLD", NameKind::kNodes},
+    {"node", "", "--label", NameKind::kLabels},
+    {"context", "", "NAME", NameKind::kContexts},
+    {"context", "", "NAMES", NameKind::kContexts},
+    {"global", "", "NAMES", NameKind::kVariables},
+    {"global", "", "VARIABLES", NameKind::kAssignments},
+    {"inventory", "", "--host", NameKind::kNodes},
+    {"cluster", "token", "NAMES", NameKind::kTokens},
+    {"", "", "--context", NameKind::kContexts},
+    {"", "", "--node", NameKind::kNodes},
+    {"", "", "--host-group", NameKind::kGroups},
+    {"", "", "--capability", NameKind::kCapabilities},
+    {"", "", "--capabilities", NameKind::kCapabilities},
+    {"", "", "--selector", NameKind::kSelectors},
+    {"", "", "--filter node=", NameKind::kNodes},
+    {"", "", "--filter name=", NameKind::kNodes},
+    {"", "", "--filter group=", NameKind::kGroups},
+    {"", "", "--filter capability=", NameKind::kCapabilities},
+    {"", "", "--to-revision", NameKind::kRevisions},
+    {"service", "", "NAME", NameKind::kServices},
+    {"", "", "--service", NameKind::kServices},
+    {"", "", "JOB", NameKind::kJobs},
+    {"", "", "PLAN", NameKind::kPlans},
 };
 
 constexpr const char* kMany = "200";
@@ -60,7 +60,7 @@ Json ask(client::RestClient& rest, const std::string& path,
   return answer ? std::move(answer->json) : Json();
 }
 
-// Nodes are sorted by name, so a page can begin where the word does: behind all that is smaller.
+// Nodes are sorted by name, so request the page that starts at the typed prefix.
 std::vector<std::pair<std::string, std::string>> page_at(const std::string& word) {
   std::vector<std::pair<std::string, std::string>> query{{"limit", kMany}};
   std::string after = lower(word);
@@ -71,17 +71,17 @@ std::vector<std::pair<std::string, std::string>> page_at(const std::string& word
   return query;
 }
 
-// Whether a command can do something to that node.
-bool is_for(Live live, const Json& node) {
+// Returns true if the command can act on the node.
+bool is_for(NameKind name_kind, const Json& node) {
   const std::string acceptance = text(field(node, "spec"), "acceptance");
-  switch (live) {
-    case Live::kNodesToAccept:
+  switch (name_kind) {
+    case NameKind::kNodesToAccept:
       return acceptance != "accepted";
-    case Live::kNodesToReject:
+    case NameKind::kNodesToReject:
       return acceptance != "rejected";
-    case Live::kCommissioned:
+    case NameKind::kCommissioned:
       return is_commissioned(node);
-    case Live::kNotCommissioned:
+    case NameKind::kNotCommissioned:
       return !is_commissioned(node);
     default:
       return true;
@@ -89,11 +89,11 @@ bool is_for(Live live, const Json& node) {
 }
 
 std::vector<Candidate> nodes(client::RestClient& rest, const std::string& word,
-                             Live live = Live::kNodes) {
+                             NameKind name_kind = NameKind::kNodes) {
   std::vector<Candidate> out;
   const Json answer = ask(rest, "/v1/nodes", page_at(word));
   for (const Json& node : field(answer, "nodes")) {
-    if (!is_for(live, node)) continue;
+    if (!is_for(name_kind, node)) continue;
     const std::string group = text(field(node, "spec"), "host_group");
     out.push_back({text(node, "name"),
                    text(field(node, "status"), "lifecycle") + (group.empty() ? "" : ", " + group)});
@@ -101,7 +101,7 @@ std::vector<Candidate> nodes(client::RestClient& rest, const std::string& word,
   return out;
 }
 
-// "key=" while no key is there, "key=value" then.
+// Offers "key=" until a key is typed, and then "key=value".
 std::vector<Candidate> labels(client::RestClient& rest, const std::string& word) {
   std::set<std::string> found;
   const Json answer = ask(rest, "/v1/nodes", {{"limit", kMany}});
@@ -116,18 +116,18 @@ std::vector<Candidate> labels(client::RestClient& rest, const std::string& word)
   return out;
 }
 
-// Rows of a list, with one member as the word and others as what it is.
+// A list route, with the members that supply each candidate and its description.
 struct List {
-  Live live;
+  NameKind name_kind;
   const char *path, *key, *word, *about, *limit;
 };
 constexpr List kLists[] = {
-    {Live::kJobs, "/v1/jobs", "jobs", "id", "title", "20"},
-    {Live::kPlans, "/v1/plans", "plans", "id", "title", ""},
-    {Live::kRevisions, "/v1/revisions", "revisions", "revision", "what", "20"},
-    {Live::kServices, "/v1/services", "services", "name", "", ""},
-    {Live::kTokens, "/v1/tokens", "tokens", "name", "kind", ""},
-    {Live::kJoinTokens, "/v1/join-tokens", "tokens", "id", "state", ""},
+    {NameKind::kJobs, "/v1/jobs", "jobs", "id", "title", "20"},
+    {NameKind::kPlans, "/v1/plans", "plans", "id", "title", ""},
+    {NameKind::kRevisions, "/v1/revisions", "revisions", "revision", "what", "20"},
+    {NameKind::kServices, "/v1/services", "services", "name", "", ""},
+    {NameKind::kTokens, "/v1/tokens", "tokens", "name", "kind", ""},
+    {NameKind::kJoinTokens, "/v1/join-tokens", "tokens", "id", "state", ""},
 };
 
 std::vector<Candidate> rows(client::RestClient& rest, const List& list) {
@@ -137,7 +137,7 @@ std::vector<Candidate> rows(client::RestClient& rest, const List& list) {
   if (!limit.empty()) query.emplace_back("limit", limit);
   const Json answer = ask(rest, list.path, std::move(query));
   for (const Json& row : field(answer, list.key)) {
-    const std::string state = list.live == Live::kJobs ? text(row, "state") + ": " : "";
+    const std::string state = list.name_kind == NameKind::kJobs ? text(row, "state") + ": " : "";
     out.push_back({text(row, list.word), state + text(row, list.about)});
   }
   return out;
@@ -168,9 +168,9 @@ std::vector<Candidate> capabilities(client::RestClient& rest) {
 
 }  // namespace
 
-Live live_of(const std::string& noun, const std::string& command, const std::string& option,
-             const std::string& placeholder) {
-  if (placeholder.starts_with("FILE") || placeholder == "DIR") return Live::kFiles;
+NameKind name_kind_of(const std::string& noun, const std::string& command,
+                      const std::string& option, const std::string& placeholder) {
+  if (placeholder.starts_with("FILE") || placeholder == "DIR") return NameKind::kFiles;
   if (const JobKind* kind = job_kind_of_command(noun, command); kind && option == "NAMES")
     return kind->completes;
   const auto fits = [](std::string_view wanted, const std::string& is) {
@@ -178,46 +178,47 @@ Live live_of(const std::string& noun, const std::string& command, const std::str
   };
   for (const Place& place : kPlaces) {
     if (fits(place.noun, noun) && fits(place.command, command) && place.option == option)
-      return place.live;
+      return place.name_kind;
   }
-  return Live::kNone;
+  return NameKind::kNone;
 }
 
-std::vector<Candidate> live_names(Live live, const std::string& word, client::RestClient& rest) {
+std::vector<Candidate> fetch_names(NameKind name_kind, const std::string& word,
+                                   client::RestClient& rest) {
   for (const List& list : kLists) {
-    if (list.live != live) continue;
+    if (list.name_kind != name_kind) continue;
     auto out = rows(rest, list);
-    if (live == Live::kJobs)
+    if (name_kind == NameKind::kJobs)
       out.insert(out.begin(), {{"last", "the newest job"}, {"active", "the running job"}});
     return out;
   }
-  switch (live) {
-    case Live::kNodes:
-    case Live::kNodesToAccept:
-    case Live::kNodesToReject:
-    case Live::kCommissioned:
-    case Live::kNotCommissioned:
-      return nodes(rest, word, live);
-    case Live::kNodesOrLabels: {
+  switch (name_kind) {
+    case NameKind::kNodes:
+    case NameKind::kNodesToAccept:
+    case NameKind::kNodesToReject:
+    case NameKind::kCommissioned:
+    case NameKind::kNotCommissioned:
+      return nodes(rest, word, name_kind);
+    case NameKind::kNodesOrLabels: {
       auto out = labels(rest, word);
       if (word.find('=') != std::string::npos) return out;
       for (Candidate& node : nodes(rest, word)) out.push_back(std::move(node));
       return out;
     }
-    case Live::kSelectors:
-    case Live::kLabels:
+    case NameKind::kSelectors:
+    case NameKind::kLabels:
       return labels(rest, word);
-    case Live::kGroups: {
+    case NameKind::kGroups: {
       std::vector<Candidate> out;
       const Json answer = ask(rest, "/v1/cluster");
       for (const std::string& name : texts(field(answer, "host_groups"))) out.push_back({name, ""});
       return out;
     }
-    case Live::kCapabilities:
+    case NameKind::kCapabilities:
       return capabilities(rest);
-    case Live::kVariables:
+    case NameKind::kVariables:
       return variables(rest, "");
-    case Live::kAssignments:
+    case NameKind::kAssignments:
       return variables(rest, "=");
     default:
       return {};

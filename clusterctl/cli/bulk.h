@@ -1,6 +1,6 @@
-// Commands that are given several names do all or nothing, as far as one can know beforehand: every
-// name is looked up before the first is changed, and what still goes wrong in the middle says what
-// was done by then. One thread.
+// Helpers that make a command with several names as close to all-or-nothing as possible.
+// Every name is resolved before the first change, and a later failure reports what was already
+// done. Single-threaded.
 #pragma once
 
 #include <functional>
@@ -12,26 +12,26 @@
 
 namespace clusterctl::cli {
 
-// What each name stands for, in their order, each thing once. An Error that lists every name that
-// stands for nothing. `find` is asked for each.
+// Resolves each name with `find`, keeping the order and dropping duplicates. The error lists every
+// name that could not be resolved.
 Result<std::vector<Json>> look_up_all(const std::vector<std::string>& names,
                                       const std::function<Result<Json>(const std::string&)>& find);
 
-// The nodes of these names.
+// Resolves node names, ids and id prefixes.
 Result<std::vector<Json>> look_up_nodes(Session& session, const std::vector<std::string>& names);
-// The same for what takes them away: a few characters of an id are not enough.
+// Resolves nodes for removal, where a short id prefix is not accepted.
 Result<std::vector<Json>> look_up_nodes_to_remove(Session& session,
                                                   const std::vector<std::string>& names);
 
-// Keeps account of one request after the other.
-class Several {
+// Collects the results of a series of requests.
+class BulkResult {
  public:
-  explicit Several(Session& session) : session_(session) {}
+  explicit BulkResult(Session& session) : session_(session) {}
 
   void did(std::string name) { done_.push_back(std::move(name)); }
-  // The first is the command's result, the others are printed.
+  // Keeps the first error as the command's result and prints later ones.
   void refused(const Error& error);
-  // The exit code, or the first refusal with what was done all the same.
+  // Returns success, or the first error extended with the names that did succeed.
   Result<int> end();
 
  private:

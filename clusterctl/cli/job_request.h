@@ -1,0 +1,17 @@
+// Sends a job request to the daemon, either to preview its plan or to start the job.
+// Single-threaded.
+#pragma once
+
+#include "cli/session.h"
+
+namespace clusterctl::cli {
+
+// Returns the daemon's plan for a job request without starting it.
+Result<Json> fetch_plan(Session& session, Json body);
+// Prints that plan and returns the exit code.
+Result<int> show_plan(Session& session, Json body);
+// Starts the job and follows it, or only prints its id if `detach` is set. Retries share one
+// idempotency key, so a lost response cannot start the job twice. Returns the exit code.
+Result<int> start_job(Session& session, const Json& body, bool detach);
+
+}  // namespace clusterctl::cli
