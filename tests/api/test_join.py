@@ -253,7 +253,7 @@ def test_acceptance_by_fingerprints_lets_in_exactly_those_of_the_file(manual, tm
     assert manual.node("n1")["spec"]["acceptance"] == "pending" and "n1" in planned.stdout + planned.stderr
     done = manual.cli("node", "accept", "--fingerprints", str(file), "-g", "service-worker", "--label", "rack=r3")
     assert done.returncode == 0 and "node n1 accepted" in done.stdout and "node n3 accepted" in done.stdout
-    assert "n2 waits" in done.stderr and "n2" not in done.stdout
+    assert "n2 stays pending" in done.stderr and "n2" not in done.stdout
     assert [manual.node("n%d" % n)["spec"]["acceptance"] for n in (1, 2, 3)] == ["accepted", "pending", "accepted"]
     assert manual.node("n1")["spec"]["labels"] == {"rack": "r3"} and manual.node("n1")["spec"]["host_group"] == "service-worker"
     before = nodes(manual)

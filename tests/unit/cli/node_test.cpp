@@ -269,7 +269,7 @@ QUORUM  BEFORE  AFTER  TOLERATES
 etcd    1       3      1
 warning: even
   hint: odd
-next: nothing was done; the same without --plan does it
+next: nothing was done; run it again without --plan to proceed
 )");
   EXPECT_EQ(rest.requests.size(), 1u);
 }
