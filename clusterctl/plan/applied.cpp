@@ -1,4 +1,4 @@
-// What a node carries when work on it has succeeded.
+// Computes a node's applied state after a job has succeeded on it.
 #include <set>
 
 #include "base/strings.h"
@@ -11,7 +11,7 @@ namespace {
 
 using NameSet = std::set<std::string>;
 
-// The services that an update of this node was narrowed to; empty: all of them.
+// Returns the services to which this node's update is limited. An empty set means all.
 NameSet narrowed_to(const Plan& plan, const fleet::Node& node) {
   for (const Stage& stage : plan.stages) {
     if (converges(stage) && (contains(stage.nodes, node.id) || contains(stage.about, node.id)))
@@ -20,7 +20,7 @@ NameSet narrowed_to(const Plan& plan, const fleet::Node& node) {
   return {};
 }
 
-// `from`, except for the keys that belong to the services `only`: those are as in `to`.
+// Returns `from`, with the entries of the services in `only` taken from `to`.
 template <typename OwnerOf>
 std::map<std::string, std::string> merged(std::map<std::string, std::string> from,
                                           const std::map<std::string, std::string>& to,
@@ -32,22 +32,22 @@ std::map<std::string, std::string> merged(std::map<std::string, std::string> fro
   return from;
 }
 
-// Only these services were converged: what the others were last converged with stays on record, and
-// so does what belongs to no single service.
-fleet::Applied partly(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
-                      const fleet::Node& node, fleet::Applied out, const NameSet& only) {
+// Only the services in `only` were converged. The record keeps its old values for the other
+// services and for variables that belong to no service.
+fleet::Applied partly_applied(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
+                              const fleet::Node& node, fleet::Applied out, const NameSet& only) {
   const fleet::Applied& before = *node.status.applied;
   const auto itself = [](const std::string& service) { return service; };
   out.versions = merged(before.versions, out.versions, only, itself);
   out.vars_fingerprint = before.vars_fingerprint;
-  if (before.catalog.empty()) return out;  // an older record, which tells services not apart
+  if (before.catalog.empty()) return out;  // older records have no digests per service
   std::map<std::string, std::string> entries;
   for (const std::string& name : out.services) {
     if (const catalog::Service* service = catalog.service(name))
       entries[name] = entry_digest(*service);
   }
   out.catalog = merged(before.catalog, entries, only, itself);
-  if (before.vars_fingerprint.empty()) return out;  // not known what it was converged with
+  if (before.vars_fingerprint.empty()) return out;  // the applied variables are unknown
   const auto now = variable_digests(snapshot, catalog, node, out.host_group);
   out.vars = merged(before.vars, now, only,
                     [&](const std::string& variable) { return owner_of(catalog, variable); });
@@ -63,7 +63,7 @@ fleet::Applied applied_after(const fleet::Snapshot& snapshot, const catalog::Cat
   fleet::Applied out;
   out.host_group = node.spec.host_group;
   out.capabilities = node.spec.capabilities;
-  // A change that waits behind this work is already wanted, and not yet made.
+  // The spec may already hold values of a queued job, which have not been applied.
   const auto part = plan.work.parts.find(node.id);
   const bool joins = kind_of(part == plan.work.parts.end() ? plan.kind : part->second).joins;
   out.availability = joins ? node.spec.availability : last_availability(node);
@@ -79,13 +79,13 @@ fleet::Applied applied_after(const fleet::Snapshot& snapshot, const catalog::Cat
   out.capabilities = catalog.capabilities_for(out.host_group, out.capabilities);
   out.versions = node.spec.versions;
   for (const Stage& stage : plan.stages) {
-    // A later batch names this node once more, as a peer, with what it carried before.
+    // A later batch may list this node again as a peer, with its old services.
     if (stage.name != stage_name::kVerify || !contains(stage.nodes, node.id)) continue;
     if (const auto it = stage.services.find(node.id); it != stage.services.end())
       out.services = it->second;
   }
   if (const auto only = narrowed_to(plan, node); !only.empty() && node.status.applied)
-    return partly(snapshot, catalog, node, std::move(out), only);
+    return partly_applied(snapshot, catalog, node, std::move(out), only);
   out.vars_fingerprint = vars_fingerprint(snapshot, catalog, node, out.host_group);
   out.vars = variable_digests(snapshot, catalog, node, out.host_group);
   for (const std::string& name : out.services) {

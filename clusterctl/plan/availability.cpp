@@ -23,7 +23,7 @@ class SetAvailability {
   Result<Plan> make() {
     find_targets();
     for (const Node* node : targets_) check(*node);
-    if (problems_.empty()) check_way();
+    if (problems_.empty()) check_manager_access();
     if (!problems_.empty())
       return problems_.refuse(fmt::format("nothing is {}", kind_of(kind_).done));
     fill();
@@ -34,7 +34,7 @@ class SetAvailability {
   void find_targets() {
     const Request& r = context_.request();
     if (!r.nodes.empty()) {
-      targets_ = context_.named(problems_, plan_.warnings);
+      targets_ = context_.named(problems_);
       return;
     }
     if (r.selector.empty() && r.host_group.empty()) {
@@ -50,7 +50,7 @@ class SetAvailability {
     }
     if (targets_.empty() && problems_.empty()) {
       problems_.add(Code::kNotFound,
-                    Problem{"no_nodes", "no commissioned node fits",
+                    Problem{"no_nodes", "no commissioned node matches",
                             "`clusterctl node ls` shows the nodes and their groups", ""});
     }
   }
@@ -59,9 +59,9 @@ class SetAvailability {
     if (!serves(node)) {
       problems_.add(Code::kConflict,
                     Problem{"transition",
-                            fmt::format("{} is {} and has no place in a scheduler", node.name,
+                            fmt::format("{} is {} and not known to a scheduler", node.name,
                                         fleet::word(node.status.lifecycle)),
-                            way_into_service(node), node.name});
+                            into_service_hint(node), node.name});
     } else if (!context_.is_scheduled(node)) {
       problems_.add(Code::kConflict,
                     Problem{"no_scheduler",
@@ -69,30 +69,28 @@ class SetAvailability {
                             "`clusterctl node ls -o wide` shows the services", node.name});
     } else if (node.status.presence == fleet::Presence::kDisappeared &&
                to_ == Availability::kDrain) {
-      plan_.warnings.push_back(
-          {"not_seen",
-           fmt::format("{} did not answer when it was last tried: nobody may be able to say that "
-                       "its tasks have stopped",
-                       node.name),
-           "", node.name});
+      plan_.warnings.push_back({"not_seen",
+                                fmt::format("{} did not answer the last probe: it may be "
+                                            "impossible to confirm that its tasks have stopped",
+                                            node.name),
+                                "", node.name});
     }
   }
 
-  // Somebody has to be asked, and the tasks have to go somewhere.
-  void check_way() {
+  // Checks that a manager is reachable and that drained tasks can move elsewhere.
+  void check_manager_access() {
     const NodeList managers = context_.managers();
     const bool through_itself =
         managers.size() == 1 && targets_.size() == 1 && targets_[0] == managers[0];
     if (!through_itself && !context_.peer({})) {
-      problems_.add(
-          Code::kConflict,
-          fleet::no_manager_to_ask(managers, "no manager answers through which it could be done"));
+      problems_.add(Code::kConflict, fleet::no_manager_to_ask(
+                                         managers, "this needs a manager, and no manager answers"));
     }
     if (to_ == Availability::kDrain) check_workers();
     if (to_ == Availability::kDrain && !context_.others_take_work(ids_of(targets_))) {
       plan_.warnings.push_back(
-          {"no_place", "no active node is left: what runs on the drained ones has nowhere to go",
-           "`clusterctl node activate NAME` makes a place", ""});
+          {"no_place", "no active node is left to take over the tasks of the drained nodes",
+           "activate another node: `clusterctl node activate NAME`", ""});
     }
   }
 
@@ -161,8 +159,7 @@ Stage availability_stage(const fleet::Snapshot& snapshot, const catalog::Catalog
                                                       managers[0]->status.applied->host_group);
   Stage out = context.stage(name, nodes, context.run_vars(managers, context.peer(except), vars));
   out.playbook = "availability.yml";
-  // Where every manager is a target they are asked through each other: only through those that
-  // answer.
+  // If all managers are targets, they work through each other, so list only the reachable ones.
   std::erase_if(out.vars.managers, [&](const std::string& name) {
     return snapshot.by_name(name)->status.presence == fleet::Presence::kDisappeared;
   });

@@ -1,4 +1,4 @@
-// How many workers may be down at once, and which are.
+// Computes how many workers may be unavailable at once, and which ones are.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -50,7 +50,7 @@ WorkerState worker_state(const fleet::Snapshot& snapshot, const catalog::Catalog
     if (leaves || is_away(managers, catalog, node)) {
       out.unavailable.insert(id);
     } else if (node.spec.availability == fleet::Availability::kDrain) {
-      out.wished.insert(id);
+      out.pending_drain.insert(id);
     }
   }
   return out;
@@ -68,7 +68,7 @@ Budget budget_for(const fleet::Snapshot& snapshot, const catalog::Catalog& catal
   for (const std::string& id : nodes) {
     if (state.all.count(id) && !state.unavailable.count(id)) out.costing.insert(id);
   }
-  for (const std::string& id : state.wished) {
+  for (const std::string& id : state.pending_drain) {
     if (!out.costing.count(id) && !waiting.count(id)) out.away.insert(id);
   }
   return out;
@@ -90,7 +90,8 @@ Problem over_budget(const Budget& budget, const fleet::Snapshot& snapshot) {
           fmt::format("{} {} would go down, {}, and max_unavailable is {}",
                       budget.costing.size() == 1 ? "worker" : "workers", names(budget.costing), now,
                       budget.wanted),
-          "fewer at a time, bring the others back first, or allow more with --max-unavailable", ""};
+          "take fewer nodes at a time, bring the others back first, or raise --max-unavailable",
+          ""};
 }
 
 }  // namespace clusterctl::plan

@@ -5,7 +5,7 @@
 namespace clusterctl::plan {
 namespace {
 
-// The port a variable names; 0 when it holds none.
+// Returns the port in `variable`: `fallback` if it is unset, 0 if it is invalid.
 int port_of(const Json& vars, const std::string& variable, int fallback) {
   const auto it = vars.find(variable);
   if (variable.empty() || it == vars.end() || it->is_null()) return fallback;

@@ -1,5 +1,5 @@
-// What the placement rules are told of a request: of each node that would be put into service, and
-// of the cluster it would join. Belongs to the planning call.
+// Builds the input of the placement rules: the candidate nodes and the cluster they would join.
+// The results point into the snapshot and are valid only during the planning call.
 #pragma once
 
 #include <string>
@@ -10,16 +10,16 @@
 
 namespace clusterctl::plan {
 
-// `node` as it would be with this group, these capabilities (effective) and services.
+// Describes `node` as it would be with this group, these effective capabilities and services.
 fleet::Candidate candidate_for(const Context& context, const Node& node, const std::string& group,
                                std::vector<std::string> capabilities,
                                std::vector<std::string> services);
 
-// What only the catalog knows of `c`: needs, ports, memory, versions. Its services, role and
-// variables are there already.
+// Adds dependencies, ports, memory and versions from the catalog to `c`, whose services, role and
+// variables must already be set.
 void add_catalog_facts(const catalog::Catalog& catalog, fleet::Candidate& c);
 
-// `staying`: managers outside the request, `peer` one of them that answers or nullptr.
+// `staying` lists the managers outside the request. `peer` is a reachable one of them, or nullptr.
 fleet::Placement placement_for(const Context& context,
                                const std::vector<fleet::Candidate>& candidates,
                                const NodeList& staying, const Node* peer);

@@ -1,5 +1,5 @@
-// Which fields differ between two specs or two sets of variables, by name. Internal to this
-// room; pure.
+// Lists the fields that differ between two specs or two sets of variables, sorted by name.
+// Internal to this room; pure.
 #pragma once
 
 #include <string>

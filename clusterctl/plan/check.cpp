@@ -1,4 +1,4 @@
-// check: read-only, on any accepted node; verify and observe: on commissioned ones.
+// Plans the read-only jobs check (any accepted node) and verify (commissioned nodes).
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -17,12 +17,11 @@ bool in_group(const Context& context, const Node& node) {
   return (node.status.applied ? node.status.applied->host_group : node.spec.host_group) == wanted;
 }
 
-// Named nodes, or all that fit group, selector and `may`; managers first.
-NodeList find(const Context& context, fleet::Problems& problems, Plan& plan,
-              bool (*may)(const Node&)) {
+// Returns the named nodes, or all that match group, selector and `may`. Managers come first.
+NodeList find(const Context& context, fleet::Problems& problems, bool (*may)(const Node&)) {
   NodeList out;
   if (!context.request().nodes.empty()) {
-    out = context.named(problems, plan.warnings);
+    out = context.named(problems);
   } else {
     for (const Node* node : context.selected(problems)) {
       if (may(*node) && in_group(context, *node)) out.push_back(node);
@@ -75,9 +74,9 @@ bool verifiable(const Node& node) {
   return is_commissioned(node) && node.status.applied.has_value();
 }
 
-// What the node would carry if it were commissioned as the request says.
-void check_as_wanted(const Context& context, fleet::Problems& problems, const NodeList& targets,
-                     Plan& plan) {
+// Gives each uncommissioned target the services that a commission with this request would.
+void assign_desired_services(const Context& context, fleet::Problems& problems,
+                             const NodeList& targets, Plan& plan) {
   const Request& r = context.request();
   if (!r.host_group.empty() && !context.catalog().host_group(r.host_group)) {
     problems.add(
@@ -104,7 +103,7 @@ void check_as_wanted(const Context& context, fleet::Problems& problems, const No
 Result<Plan> plan_check(const Context& context) {
   fleet::Problems problems;
   Plan plan;
-  const NodeList targets = find(context, problems, plan, checkable);
+  const NodeList targets = find(context, problems, checkable);
   for (const Node* node : targets) {
     if (accepted(*node)) continue;
     problems.add(Code::kRefused,
@@ -115,7 +114,7 @@ Result<Plan> plan_check(const Context& context) {
   }
   if (problems.empty()) {
     fill(context, targets, plan);
-    check_as_wanted(context, problems, targets, plan);
+    assign_desired_services(context, problems, targets, plan);
   }
   if (!problems.empty()) return problems.refuse("nothing is checked");
   return plan;
@@ -124,14 +123,14 @@ Result<Plan> plan_check(const Context& context) {
 Result<Plan> plan_verify(const Context& context) {
   fleet::Problems problems;
   Plan plan;
-  const NodeList targets = find(context, problems, plan, verifiable);
+  const NodeList targets = find(context, problems, verifiable);
   for (const Node* node : targets) {
     if (verifiable(*node)) continue;
     problems.add(Code::kConflict,
                  Problem{"transition",
-                         fmt::format("{} is {} and carries nothing that was verified", node->name,
+                         fmt::format("{} is {} and has no verified services", node->name,
                                      fleet::word(node->status.lifecycle)),
-                         way_into_service(*node), node->name});
+                         into_service_hint(*node), node->name});
   }
   if (!problems.empty()) return problems.refuse("nothing is verified");
   fill(context, targets, plan);

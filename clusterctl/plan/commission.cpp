@@ -33,7 +33,7 @@ class Commission {
     find_targets();
     for (const Node* node : targets_) add_candidate(*node);
     check_nodes();
-    // The rules of the whole say nothing true while half of the request is unknown.
+    // The cluster-wide rules would mislead while some targets are unresolved.
     if (problems_.empty()) {
       order();
       check_cluster();
@@ -74,7 +74,7 @@ class Commission {
 
 void Commission::find_targets() {
   if (!request_.nodes.empty()) {
-    targets_ = context_.named(problems_, plan_.warnings);
+    targets_ = context_.named(problems_);
     return;
   }
   if (request_.host_group.empty() && request_.selector.empty()) {
@@ -96,9 +96,9 @@ void Commission::find_targets() {
   problems_.add(
       known ? Code::kNotFound : Code::kInvalid,
       Problem{known ? "no_nodes" : "unknown_group",
-              known ? fmt::format("no accepted node that is not commissioned {}",
+              known ? fmt::format("no accepted, uncommissioned node {}",
                                   request_.host_group.empty()
-                                      ? "fits the selector"
+                                      ? "matches the selector"
                                       : "has the host group " + request_.host_group)
                     : fmt::format("there is no host group {}", fleet::shown(request_.host_group)),
               known ? "`clusterctl node ls` shows the nodes; name them to put them into a group: "
@@ -113,7 +113,7 @@ void Commission::add_candidate(const Node& node) {
   c.node = &node;
   c.host_group = request_.host_group.empty() ? node.spec.host_group : request_.host_group;
   if (c.host_group.empty()) {
-    // One step mends both.
+    // `node accept --host-group` solves both problems at once.
     const bool accepted = node.spec.acceptance == fleet::Acceptance::kAccepted;
     const std::string first =
         accepted ? "" : fmt::format("is {}, not accepted, and ", fleet::word(node.spec.acceptance));
@@ -136,7 +136,7 @@ void Commission::add_candidate(const Node& node) {
                 node.name});
     return;
   }
-  // What the node was given for another group says nothing about this one.
+  // Capabilities that were set for another group do not carry over.
   const bool own = node.spec.host_group.empty() || node.spec.host_group == c.host_group;
   c.group_manages = catalog_.host_group(c.host_group)->manager;
   c.vars = effective_vars(context_.snapshot(), catalog_, node, c.host_group, request_.vars);
@@ -164,7 +164,7 @@ void Commission::order() {
   }
   std::stable_partition(candidates_.begin(), candidates_.end(),
                         [](const Candidate& c) { return c.role == Role::kManager; });
-  // Who is named as the first manager begins the cluster, if there is none.
+  // The designated first manager goes first, so that it founds the cluster if there is none.
   std::stable_partition(candidates_.begin(), candidates_.end(), [](const Candidate& c) {
     const auto name = c.vars.find("ucp_bootstrap_node_name");
     return c.role == Role::kManager && name != c.vars.end() && *name == c.node->name;
@@ -186,14 +186,14 @@ void Commission::check_nodes() {
       problems_.add(to.error(), node->name);
     if (node->status.presence == fleet::Presence::kDisappeared) {
       plan_.warnings.push_back(
-          {"not_seen", fmt::format("{} did not answer when it was last tried", node->name),
+          {"not_seen", fmt::format("{} did not answer the last probe", node->name),
            fmt::format("`clusterctl node check {}` tries again", node->name), node->name});
     }
   }
 }
 
-// A cleanup is owed: an earlier one failed, it was removed while it was off, or it is a member that
-// shall be a worker now.
+// A node needs a cleanup if an earlier one failed, if it was removed while powered off, or if it is
+// a quorum member that is to become a worker.
 bool Commission::owes_cleanup(const Candidate& c) const {
   const fleet::NodeStatus& status = c.node->status;
   return has_condition(status, fleet::condition::kNotCleaned) ||
@@ -213,7 +213,7 @@ void Commission::check_cluster() {
     problems_.add(Code::kConflict, std::move(p));
   if (!adds_managers() || !staying_.empty()) return;
   check_unfinished();
-  // Members, but no manager to join through: a further manager would begin a second cluster.
+  // If members exist but no manager to join through, a new manager would found a second cluster.
   const auto targets = ids_of(targets_);
   std::set<std::string> outside;
   for (const fleet::View& view : context_.views()) {
@@ -231,15 +231,15 @@ void Commission::check_cluster() {
                         ""});
 }
 
-// Before the first manager is verified, a half-made one that is not in the request may already have
-// begun a cluster.
+// A partly commissioned manager outside the request may already have founded a cluster.
 void Commission::check_unfinished() {
   for (const Node* node : context_.commissioned(ids_of(targets_))) {
     if (role_of(catalog_, *node) != Role::kManager) continue;
     problems_.add(
         Code::kConflict,
         Problem{"unfinished_manager",
-                fmt::format("{} is {}: it may have begun a cluster that would get a rival",
+                fmt::format("{} is {} and may have founded a cluster already; this request would "
+                            "found a second one",
                             node->name, word(node->status.lifecycle)),
                 fmt::format(
                     "wait for its job, name it as well, or `clusterctl node decommission {}` first",
@@ -285,8 +285,8 @@ void Commission::fill() {
                         : effective_vars(context_.snapshot(), catalog_, *staying_[0],
                                          staying_[0]->status.applied->host_group, request_.vars);
   RunVars run = context_.run_vars(members, peer_, vars);
-  // No manager stays: there is no cluster, or all that is left of one is in this request, and the
-  // role looks for it first.
+  // Without other managers, either no cluster exists or all that remains of it is in this request.
+  // The role looks for such remains first.
   if (adds_managers() && staying_.empty()) run.initiator = new_managers_[0]->name;
   add_stages(run);
 }
@@ -356,8 +356,7 @@ std::optional<Stage> cleanup_for(const Plan& plan, const fleet::Snapshot& snapsh
     }
   }
   if (out.vars.peer.empty()) out.vars.peer = joined;
-  // When the first manager itself failed there is no cluster; else the others need not look for one
-  // to begin.
+  // A cleanup never founds a cluster, whether or not the first manager failed.
   out.vars.initiator.clear();
   if (out.nodes.empty()) return std::nullopt;
   return out;

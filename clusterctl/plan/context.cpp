@@ -49,13 +49,7 @@ NodeList Context::commissioned(const std::set<std::string>& except) const {
   return out;
 }
 
-bool Context::cluster_exists() const {
-  return !managers().empty() || std::any_of(views_.begin(), views_.end(), [](const fleet::View& v) {
-    return v.count().total > 0;
-  });
-}
-
-bool Context::can_ask(const Node& manager) const {
+bool Context::is_usable_peer(const Node& manager) const {
   if (manager.status.presence == fleet::Presence::kDisappeared) return false;
   if (has_condition(manager.status, fleet::condition::kIdentityConflict)) return false;
   return std::all_of(views_.begin(), views_.end(), [&](const fleet::View& view) {
@@ -68,7 +62,7 @@ const Node* Context::peer(const std::set<std::string>& except) const {
   const Node* best = nullptr;
   int best_score = -1;
   for (const Node* node : managers(except)) {
-    if (!can_ask(*node)) continue;
+    if (!is_usable_peer(*node)) continue;
     int score = 0;
     for (const fleet::View& view : views_) score += view.of(node->id) ? 2 : 0;
     score += node->status.lifecycle == Lifecycle::kAllocated ? 1 : 0;
@@ -127,17 +121,17 @@ std::vector<std::string> Context::services_of_any_group(const Node& node) const 
   return out;
 }
 
-std::vector<std::string> Context::strays(const Node& node,
-                                         const std::vector<std::string>& wanted) const {
+std::vector<std::string> Context::leftover_services(const Node& node,
+                                                    const std::vector<std::string>& desired) const {
   const bool unsure = has_condition(node.status, fleet::condition::kDirty);
   std::vector<std::string> out = unsure ? services_of_any_group(node) : services_of(node);
   std::erase_if(out, [&](const std::string& name) {
-    return std::find(wanted.begin(), wanted.end(), name) != wanted.end();
+    return std::find(desired.begin(), desired.end(), name) != desired.end();
   });
   return out;
 }
 
-NodeList Context::named(fleet::Problems& problems, std::vector<Problem>&) const {
+NodeList Context::named(fleet::Problems& problems) const {
   NodeList out;
   std::set<std::string> seen;
   const fleet::NameIndex index(snapshot_);
@@ -151,10 +145,11 @@ NodeList Context::named(fleet::Problems& problems, std::vector<Problem>&) const 
     if (!found) {
       problems.add(found.error());
     } else if (!seen.insert((*found)->id).second) {
-      problems.add(Code::kInvalid, Problem{"named_twice",
-                                           fmt::format("{} names {}, which was named before",
-                                                       fleet::shown(name), (*found)->name),
-                                           "name every node once", (*found)->name});
+      problems.add(Code::kInvalid,
+                   Problem{"named_twice",
+                           fmt::format("{} refers to {}, which is already in the request",
+                                       fleet::shown(name), (*found)->name),
+                           "name every node once", (*found)->name});
     } else {
       out.push_back(*found);
     }
@@ -176,7 +171,7 @@ NodeList Context::selected(fleet::Problems& problems) const {
   return out;
 }
 
-// Members that a capability has put on workers. An observation asks them as well.
+// Returns the workers that a capability has made quorum members. Observations include them.
 NodeList Context::members_on_workers(const std::set<std::string>& except) const {
   NodeList out = commissioned(except);
   std::erase_if(out, [&](const Node* node) {
@@ -248,7 +243,7 @@ void sort_by_name(NodeList& nodes) {
             [](const Node* a, const Node* b) { return a->name < b->name; });
 }
 
-std::string way_into_service(const Node& node) {
+std::string into_service_hint(const Node& node) {
   const auto serves = next(node, fleet::Event::kMaintain);
   return serves ? fmt::format("`clusterctl node decommission {}`", node.name) : serves.error().hint;
 }
@@ -263,7 +258,7 @@ std::string some_names(const NodeList& nodes) {
 }
 
 Problem nothing_verified(const Node& node) {
-  return {"transition", fmt::format("{} carries nothing that was verified", node.name),
+  return {"transition", fmt::format("{} has no verified services", node.name),
           fmt::format("`clusterctl node decommission {}`", node.name), node.name};
 }
 
@@ -272,17 +267,17 @@ Problem does_not_answer(const Node& node) {
           fmt::format("bring it back and run `clusterctl node check {}`", node.name), node.name};
 }
 
-Problem gets_no_work(const Node& node, fleet::Availability wanted) {
+Problem gets_no_work(const Node& node, fleet::Availability desired) {
   return {"gets_no_work",
-          fmt::format("{} is to be {}: no task will come to it", node.name,
-                      wanted == fleet::Availability::kDrain ? "drained" : "paused"),
+          fmt::format("{} will be {} and will get no tasks", node.name,
+                      desired == fleet::Availability::kDrain ? "drained" : "paused"),
           fmt::format("`clusterctl node activate {}` when it is in service", node.name), node.name};
 }
 
 Problem too_many_nodes(size_t nodes) {
   return {"too_many_nodes",
-          fmt::format("{} nodes are more than the {} that one job may have", nodes, kMaxNodes),
-          "several jobs, for example one for each --selector", ""};
+          fmt::format("{} nodes exceed the limit of {} per job", nodes, kMaxNodes),
+          "split the work into several jobs, for example with --selector", ""};
 }
 
 void leave_for_later(std::vector<NodeList>& batches, Plan& plan) {

@@ -1,6 +1,5 @@
-// What every kind of plan asks of the fleet: who the managers are, through whom to reach the
-// cluster, which nodes a request means. Built once per plan, read only; belongs to the planning
-// call.
+// The planners of all job kinds, and the fleet queries and checks that they share.
+// A Context is built once per plan, is read-only, and lives only during the planning call.
 #pragma once
 
 #include <map>
@@ -27,45 +26,44 @@ class Context {
   const Request& request() const { return request_; }
   const std::vector<fleet::View>& views() const { return views_; }
 
-  // Verified managers in service (Allocated, Maintenance), by name; without those in `except`
-  // (ids).
+  // Returns the verified managers in service (Allocated or Maintenance), sorted by name. Here and
+  // below, `except` holds the ids of nodes to skip.
   NodeList managers(const std::set<std::string>& except = {}) const;
-  // Every commissioned node that is not in `except`, by name.
+  // Returns the commissioned nodes, sorted by name.
   NodeList commissioned(const std::set<std::string>& except) const;
-  // There are members, or managers, of a cluster.
-  bool cluster_exists() const;
-  // Not known to be away, by its presence and by what was last seen of its memberships, nor in
-  // doubt.
-  bool can_ask(const Node& manager) const;
-  // A manager outside `except` that answers, the same one every time; nullptr when there is none.
+  // Returns false if the manager has disappeared, has an identity conflict, or was unreachable in
+  // the last observation of a quorum service.
+  bool is_usable_peer(const Node& manager) const;
+  // Returns a usable manager, or nullptr if there is none. The choice is deterministic.
   const Node* peer(const std::set<std::string>& except) const;
-  // A voting member of any quorum service.
+  // Returns true if the node is a voting member of any quorum service.
   bool is_member(const Node& node) const;
-  // It carries a service that keeps its availability.
+  // Returns true if the node runs a scheduler service, which holds its availability.
   bool is_scheduled(const Node& node) const;
-  // A node outside `except` (ids) could take over what they run: scheduled, active, not known to
-  // be away.
+  // Returns true if another node could take over the tasks of `except`: one that runs a scheduler
+  // service, is active and has not disappeared.
   bool others_take_work(const std::set<std::string>& except) const;
-  // Services a node has been given: what was applied, else what it would get now.
+  // Returns the node's applied services, or else those that it would get now.
   std::vector<std::string> services_of(const Node& node) const;
-  // Services that anything may have left on the node: those of every host group, in provisioning
-  // order.
+  // Returns the services that any host group could have left on the node, in provisioning order.
   std::vector<std::string> services_of_any_group(const Node& node) const;
 
-  // What the node carries beyond `wanted`, or may carry when it is Dirty, in provisioning order.
-  std::vector<std::string> strays(const Node& node, const std::vector<std::string>& wanted) const;
+  // Returns the node's services that are not in `desired`, in provisioning order. For a Dirty node
+  // these include every service that it might have.
+  std::vector<std::string> leftover_services(const Node& node,
+                                             const std::vector<std::string>& desired) const;
 
-  // Nodes named by the request, each once; unknown names and repetitions are noted.
-  NodeList named(fleet::Problems& problems, std::vector<Problem>& warnings) const;
-  // Nodes the request's selector matches; all when it has none.
+  // Returns the nodes that the request names. Unknown and repeated names become problems.
+  NodeList named(fleet::Problems& problems) const;
+  // Returns the nodes that match the request's selector, or all nodes if it has none.
   NodeList selected(fleet::Problems& problems) const;
 
-  // A stage over `nodes` with all managers outside it (and outside `absent`) as peers, with the
-  // services of all of them. An observation takes the members on workers as well.
+  // Builds a stage that runs `name`.yml on `nodes`. All other managers, except those in `absent`,
+  // become its peers. An observe stage also targets the workers that are quorum members.
   Stage stage(std::string name, const NodeList& nodes, RunVars vars,
               const std::set<std::string>& absent = {}) const;
-  // The VIP, or the address of the only (else first) of `managers`. `vars`: of one of the managers,
-  // with those of the request.
+  // Returns the virtual address, or else the address of the first manager. `vars` are the effective
+  // variables of one of the managers, including those of the request.
   std::string endpoint(const NodeList& managers, const Json& vars) const;
   RunVars run_vars(const NodeList& managers, const Node* peer, const Json& vars) const;
 
@@ -78,78 +76,77 @@ class Context {
   std::vector<fleet::View> views_;
 };
 
-// In service, with something on it that was verified.
+// Returns true if the node is Allocated or in Maintenance and has been verified.
 bool serves(const Node& node);
 std::set<std::string> ids_of(const NodeList& nodes);
 std::vector<std::string> names_of(const NodeList& nodes);
 void sort_by_name(NodeList& nodes);
-// For a node that is not in service: how it gets there from the state it is in.
-std::string way_into_service(const Node& node);
-// "n1, n2, n3 and 4 more"
+// Returns a hint on how to bring the node into service from its current state.
+std::string into_service_hint(const Node& node);
+// Returns a shortened list of names, such as "n1, n2, n3, n4, n5 and 4 more".
 std::string some_names(const NodeList& nodes);
 
-// Reasons against it that several kinds of work have in common.
+// Several planners report these problems.
 Problem nothing_verified(const Node& node);
 Problem does_not_answer(const Node& node);
-// A warning: it will be in service, and the scheduler gives it nothing to do.
-Problem gets_no_work(const Node& node, fleet::Availability wanted);
+// Warns that the node will be in service but drained or paused.
+Problem gets_no_work(const Node& node, fleet::Availability desired);
 Problem too_many_nodes(size_t nodes);
-// Takes the batches beyond kBatchesAtOnce out; their nodes go to Plan::later.
+// Removes the batches beyond kBatchesAtOnce and records their nodes in NodeWork::later.
 void leave_for_later(std::vector<NodeList>& batches, Plan& plan);
 
-// Services that keep something which goes with their last member, and all of their members leave
-// without a word that this is meant.
+// Reports each service that would lose its data because all of its members leave, unless the
+// variable named by `keeps_last` in the catalog confirms this.
 std::vector<Problem> check_last_members(const Context& context, const NodeList& leaving);
 
-// A target of a commission, as far as memberships are concerned.
+// A target of a commission, as the quorum checks see it.
 struct Joining {
   const Node* node = nullptr;
-  bool leaves_first = false;  // cleaned before anything else: a membership it still has ends
-  bool joins = false;         // as a manager
+  bool leaves_first = false;  // it is cleaned first, which ends any old membership
+  bool joins = false;         // it joins as a manager
 };
 
-// What a plan does to each quorum service, step by step, in the worst order. Fill `views` and
-// return every reason why not.
+// These checks simulate a plan on each quorum service, step by step, in the worst order. They fill
+// `views` and return all problems.
 std::vector<Problem> check_joining(const Context& context, const std::vector<Joining>& targets,
                                    const std::map<std::string, std::vector<std::string>>& services,
                                    std::map<std::string, QuorumView>& views);
 std::vector<Problem> check_removing(const Context& context, const NodeList& leaving,
                                     bool powered_off, std::map<std::string, QuorumView>& views);
 
-// Each of `managers` stops for a while and comes back, one after the other, or all of them at the
-// same time. Managers that are in maintenance for another reason may stop at any moment.
+// Checks that `managers` may stop temporarily, one at a time or all `together`. Other managers in
+// maintenance count as stopped, since they may stop at any moment.
 std::vector<Problem> check_disrupting(const Context& context, const NodeList& managers,
                                       std::map<std::string, QuorumView>& views,
                                       bool together = false);
 
-// Nodes in maintenance are left to whoever works on them: every target of `plan` that this kind of
-// job may not touch meanwhile.
+// Reports each target that is in maintenance, unless the plan's kind may work on such nodes.
 std::vector<Problem> check_maintenance(const Context& context, const Plan& plan);
 
-// A node that carries other services afterwards, maybe with another role.
+// A node whose services, and possibly whose role, will change.
 struct Reassigned {
   const Node* node = nullptr;
   fleet::Role before = fleet::Role::kWorker, after = fleet::Role::kWorker;
-  std::vector<std::string> services;  // afterwards
+  std::vector<std::string> services;  // after the change
 };
-// One after the other, in this order. An entry without a node's membership changing only stops the
-// service for a while.
+// Checks the changes one at a time, in the given order. A member that keeps its role counts as
+// stopping temporarily.
 std::vector<Problem> check_reassigning(const Context& context, const std::vector<Reassigned>& nodes,
                                        std::map<std::string, QuorumView>& views);
 
-// Warnings for what the plan's quorum views lose: tolerance, or the whole cluster.
+// Adds a warning for each quorum service that loses fault tolerance or all of its members.
 void warn_about_loss(Plan& plan);
 
-// No target's identity is in doubt, as far as this kind of work minds (fleet/recognize.h). Adds a
-// warning when the controller is cut off from most of the fleet.
+// Refuses a plan that would change a node whose identity is in doubt (fleet/recognize.h). Adds a
+// warning if the controller is cut off from most of the fleet.
 Status check_identity(const fleet::Snapshot& snapshot, const Request& request, Plan& plan);
 
-// The fleet as this plan (a commission, a change of role, an update, a decommission, or a change of
-// availability) leaves it when all of it ends well: what comes next is planned on it.
+// Predicts the fleet after `plan` has succeeded, so that the next job can be planned on it. It
+// supports commission, decommission, update, and changes of role or availability.
 fleet::Snapshot fleet_after(const fleet::Snapshot& now, const catalog::Catalog& catalog,
                             const Plan& plan);
 
-// One per kind. They assume a parsed request.
+// These are the planners for Kind::make. They expect a request that has passed parse_request.
 Result<Plan> plan_commission(const Context& context);
 Result<Plan> plan_decommission(const Context& context);
 Result<Plan> plan_check(const Context& context);
@@ -166,7 +163,7 @@ Result<Plan> plan_maintenance_enter(const Context& context);
 Result<Plan> plan_maintenance_exit(const Context& context);
 Result<Plan> plan_reboot(const Context& context);
 
-// The quorum rules of each kind once more, on what the managers have just been seen to be.
+// These are the quorum checks for Kind::recheck, which kinds.h describes.
 std::vector<Problem> recheck_joining(const Context& context, const Plan& plan);
 std::vector<Problem> recheck_leaving(const Context& context, const Plan& plan);
 std::vector<Problem> recheck_stopping(const Context& context, const Plan& plan);

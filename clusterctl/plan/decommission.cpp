@@ -48,7 +48,7 @@ class Decommission {
 
   const Context& context_;
   const Request& request_;
-  const bool dead_;  // nobody will ever answer there
+  const bool dead_;  // the targets are permanently powered off
   fleet::Problems problems_;
   NodeList targets_, leaving_managers_, staying_;
   const Node* peer_ = nullptr;
@@ -57,7 +57,7 @@ class Decommission {
 
 void Decommission::find_targets() {
   if (!request_.nodes.empty()) {
-    targets_ = context_.named(problems_, plan_.warnings);
+    targets_ = context_.named(problems_);
   } else if (request_.selector.empty()) {
     problems_.add(Code::kInvalid, Problem{"no_nodes", "no nodes are named",
                                           "`clusterctl node decommission NAME…`", ""});
@@ -66,8 +66,9 @@ void Decommission::find_targets() {
       if (is_commissioned(*node)) targets_.push_back(node);
     }
     if (targets_.empty() && problems_.empty()) {
-      problems_.add(Code::kNotFound, Problem{"no_nodes", "no commissioned node fits the selector",
-                                             "`clusterctl node ls` shows the nodes", ""});
+      problems_.add(Code::kNotFound,
+                    Problem{"no_nodes", "no commissioned node matches the selector",
+                            "`clusterctl node ls` shows the nodes", ""});
     }
   }
 }
@@ -107,7 +108,7 @@ void Decommission::check_state() {
     if (node->status.presence == fleet::Presence::kDiscovered && dead_) {
       plan_.warnings.push_back(
           {"was_seen",
-           fmt::format("{} answered when it was last tried; it must be off before this begins",
+           fmt::format("{} answered the last probe; it must be powered off before this job starts",
                        node->name),
            fmt::format("without --force it is cleaned as well: `clusterctl node decommission {}`",
                        node->name),
@@ -196,7 +197,7 @@ void Decommission::add_live_stages(const RunVars& vars) {
   }
   Stage cleanup = context_.stage(stage_name::kCleanup, targets_, leaving);
   for (const Node* node : targets_) {
-    // What was never verified, or failed in between, may carry anything.
+    // A node that was never verified, or that has failed since, may have any service on it.
     const bool unsure = !node->status.applied ||
                         has_condition(node->status, fleet::condition::kFailed) ||
                         has_condition(node->status, fleet::condition::kDirty);
@@ -212,7 +213,7 @@ void Decommission::add_dead_stages(const RunVars& vars) {
   const auto gone = ids_of(targets_);
   if (!peer_) {
     plan_.warnings.push_back(
-        {"nothing_to_forget", "no manager is left that would have to forget anything", "", ""});
+        {"nothing_to_forget", "no manager is left, so there is no membership to remove", "", ""});
     return;
   }
   const bool watch = !leaving_managers_.empty();

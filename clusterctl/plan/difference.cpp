@@ -1,4 +1,4 @@
-// From what is wanted to what changes: records here, jobs in steps.cpp.
+// Computes the record changes of a fleet plan. steps.cpp plans its jobs.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -23,11 +23,11 @@ bool is_set_by_job(const fleet::SpecField& field) {
   return field.while_commissioned == fleet::WhileCommissioned::kOnlyByJob;
 }
 
-// The spec as it would be: before, and what the document says over it.
-Result<fleet::NodeSpec> laid_over(const Node& node, const WantedNode& wanted, Reading reading) {
+// Returns the node's spec with the document's entry applied.
+Result<fleet::NodeSpec> merged_spec(const Node& node, const WantedNode& wanted, Reading reading) {
   if (reading == Reading::kWhole) {
     auto spec = fleet::parse_spec(wanted.spec);
-    // A key that was learnt since is no wish that could be taken back.
+    // A rollback keeps a host key that was learned after that revision.
     if (spec && spec->ssh.host_key.empty()) spec->ssh.host_key = node.spec.ssh.host_key;
     return spec;
   }
@@ -61,7 +61,7 @@ class Differ {
   Result<Difference> make() {
     globals();
     for (const WantedNode& w : sorted()) named(w);
-    gone();
+    find_removals();
     unique();
     if (problems_.empty() && wanted_.work) {
       add_steps(around_, wanted_, targets_, out_, problems_);
@@ -80,8 +80,8 @@ class Differ {
               [](const WantedNode& a, const WantedNode& b) { return a.name < b.name; });
     for (size_t i = 1; i < nodes.size(); ++i) {
       if (nodes[i].name == nodes[i - 1].name)
-        problem(Code::kInvalid, "twice", nodes[i].name, "stands twice in the document",
-                "say everything about a node in one place");
+        problem(Code::kInvalid, "twice", nodes[i].name, "appears twice in the document",
+                "merge the entries into one");
     }
     return nodes;
   }
@@ -100,7 +100,7 @@ class Differ {
     if (it == by_name_.end()) return added(w);
     const Node& before = *it->second;
     named_.insert(before.id);
-    auto spec = laid_over(before, w, wanted_.reading);
+    auto spec = merged_spec(before, w, wanted_.reading);
     if (!spec) return problems_.add(spec.error(), w.name);
     if (!known_group(*spec, w.name)) return;
     if (same_capabilities(before.spec, *spec)) spec->capabilities = before.spec.capabilities;
@@ -110,25 +110,25 @@ class Differ {
     if (d.fields.empty()) return;
     Node after = before;
     d.record = fleet::set_spec(after, record_part(before, *spec));
-    if (d.record) held(before);
+    if (d.record) refuse_if_busy(before);
     if (d.record && canonical_addr(before.spec.addr) != canonical_addr(after.spec.addr))
       moved(before, after);
     out_.after.nodes[before.id] = std::move(after);
     out_.nodes.push_back(std::move(d));
   }
 
-  // A wrong address loses a machine that serves, so whoever applies this has to see it.
+  // Warns about a new address, because a wrong one cuts off a node that is in service.
   void moved(const Node& before, Node& after) {
     fleet::note_move(after, before.spec.addr, around_.now);
     if (!is_commissioned(before)) return;
     out_.warnings.push_back({"address_changed",
-                             fmt::format("is in service at {} and will be looked for at {}",
+                             fmt::format("is in service at {} and will be contacted at {}",
                                          before.spec.addr, after.spec.addr),
                              "if the machine has not moved, correct its address first",
                              before.name});
   }
 
-  // None are those of the group: two ways to say it.
+  // An empty list and the group's default capabilities are equivalent.
   bool same_capabilities(const fleet::NodeSpec& a, const fleet::NodeSpec& b) const {
     const auto of = [&](const fleet::NodeSpec& spec) {
       const auto names = around_.catalog.capabilities_for(spec.host_group, spec.capabilities);
@@ -171,13 +171,14 @@ class Differ {
     out_.nodes.push_back(std::move(d));
   }
 
-  // Named to be removed, or not named at all.
-  void gone() {
+  // Handles the nodes that the document removes or omits.
+  void find_removals() {
     for (const std::string& name : wanted_.remove) {
       const auto it = by_name_.find(name);
       if (it == by_name_.end()) continue;  // gone already
       if (named_.count(it->second->id)) {
-        problem(Code::kInvalid, "both", name, "is named and to be removed", "decide for one");
+        problem(Code::kInvalid, "both", name, "is both listed and marked for removal",
+                "either keep it or remove it");
       } else if (wanted_.reading == Reading::kWhole && !wanted_.prune) {
         out_.missing.push_back(name);
       } else {
@@ -187,7 +188,7 @@ class Differ {
     if (wanted_.reading != Reading::kDocument) return;
     for (const auto& [name, node] : by_name_) {
       if (named_.count(node->id) || leaving_.count(node->id)) continue;
-      // A machine that waits to be let in is nobody's forgotten node.
+      // A node that awaits acceptance is neither missing nor pruned.
       if (node->spec.acceptance == fleet::Acceptance::kPending) continue;
       if (wanted_.prune) {
         remove(*node);
@@ -199,7 +200,7 @@ class Differ {
 
   void remove(const Node& node) {
     leaving_.insert(node.id);
-    held(node);
+    refuse_if_busy(node);
     NodeDifference d{node.id, node.name, NodeDifference::What::kRemove, {}, false};
     if (needs_decommission(around_.snapshot, around_.catalog, node)) {
       targets_.push_back({node.id, node.spec, true});
@@ -210,11 +211,11 @@ class Differ {
     out_.nodes.push_back(std::move(d));
   }
 
-  void held(const Node& node) {
+  void refuse_if_busy(const Node& node) {
     const auto it = around_.busy.find(node.id);
     if (it == around_.busy.end()) return;
     problem(Code::kConflict, "busy", node.name,
-            fmt::format("job {} ({}) works on it", it->second.job, it->second.kind),
+            fmt::format("job {} ({}) is working on it", it->second.job, it->second.kind),
             fmt::format("wait for it: clusterctl job wait {}", it->second.job));
   }
 
@@ -226,7 +227,7 @@ class Differ {
     return false;
   }
 
-  // Of the fleet as it would be: two nodes may change their addresses with one another.
+  // Checks the resulting fleet, so that two nodes can swap their addresses.
   void unique() {
     unique_names();
     std::map<std::string, const Node*> owners;
@@ -266,7 +267,7 @@ class Differ {
     }
   }
 
-  // Only records may change, and these fields mean work.
+  // Refuses the changes that need a job when only records may change.
   void refuse_work() {
     for (const Target& t : targets_) {
       const auto it = around_.snapshot.nodes.find(t.id);
@@ -281,15 +282,14 @@ class Differ {
                  (t.spec.allocation != node.spec.allocation &&
                   t.spec.allocation != fleet::Allocation::kInService)) {
         problem(Code::kConflict, "needs_job", node.name,
-                "is commissioned: its group, capabilities, availability, acceptance and allocation "
-                "need work on the node",
-                "apply it with work, or leave them as they are");
+                "is commissioned: changing its group, capabilities, availability, acceptance or "
+                "allocation needs a job",
+                "apply it with jobs allowed, or leave these fields unchanged");
       }
     }
   }
 
-  // Fields that only a job could change, on nodes that no job takes: they stay, so they are no
-  // change.
+  // Drops the changes that need a job from nodes for which no job is planned.
   void leave_out() {
     std::set<std::string> worked_on;
     for (const Step& step : out_.steps)

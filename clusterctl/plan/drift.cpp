@@ -20,7 +20,8 @@ std::string short_digest(const Json& value) {
   return sha256_hex(dump_json(value)).substr(0, kDigestLength);
 }
 
-// Secrets by the digest of their value: a value that comes back has another name.
+// Replaces each secret's name by the digest of its value: a value that is set again gets a new
+// name.
 Json with_secret_digests(const fleet::Snapshot& snapshot, const Json& value) {
   if (value.is_object() && value.size() == 1 && value.contains("secret") &&
       value["secret"].is_string()) {
@@ -168,8 +169,8 @@ std::map<std::string, std::string> variable_digests(const fleet::Snapshot& snaps
   return out;
 }
 
-// The digests are stored: what an entry of today says has to keep its digest in later releases, or
-// every node would seem to have drifted after an upgrade of the controller.
+// The digests are stored. An unchanged entry must keep its digest in later releases, or every node
+// would appear to have drifted after an upgrade of the controller.
 std::string entry_digest(const catalog::Service& s) {
   Json places = Json::array();
   for (const catalog::Place& place : s.on) places.push_back(digested(place));

@@ -1,10 +1,9 @@
-// What a node was converged with, and how that differs from what it would be given now. Pure; any
-// thread.
+// Detects drift: differences between a node's applied configuration and the desired one.
+// Pure; any thread.
 //
-// Only what the operator set counts, and the catalog's entries of the node's services: nothing
-// derived from other nodes. A variable whose name begins with the name of a service (`etcd_…`)
-// concerns only nodes that carry this service. Values of variables are known by digests, those of
-// secrets by the digests of the snapshot.
+// Only the operator's settings and the catalog entries of the node's services count, not values
+// derived from other nodes. A variable with a service's prefix (`etcd_…`) affects only nodes that
+// run this service. Values are compared by digest; the snapshot supplies the digests of secrets.
 #pragma once
 
 #include <map>
@@ -17,34 +16,34 @@
 
 namespace clusterctl::plan {
 
-// Globals, host group, node, and the versions through the catalog's variables; secrets as
-// references.
+// Merges the global, host group and node variables, and the node's versions under the variable
+// names that the catalog gives them. Secrets remain references.
 Json operator_vars(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                    const fleet::Node& node, std::string_view host_group);
 
-// The service whose own variable this is: the longest name that it begins with; "" when there is
-// none.
+// Returns the service with the longest name that prefixes `variable`, or "" if there is none.
 std::string owner_of(const catalog::Catalog& catalog, const std::string& variable);
 
-// Digest of each of these values, by name.
+// Returns the digest of each value of operator_vars, by variable name.
 std::map<std::string, std::string> variable_digests(const fleet::Snapshot& snapshot,
                                                     const catalog::Catalog& catalog,
                                                     const fleet::Node& node,
                                                     std::string_view host_group);
-// Of what an entry of the catalog says about a node that carries the service.
+// Returns a digest of those parts of a catalog entry that affect a node running the service.
 std::string entry_digest(const catalog::Service& service);
 
-// One digest over the variables, their secret values too, and the catalog version. Not for eyes.
+// Returns one digest of the variables and the catalog version. It covers secret values too, so
+// never show it to users.
 std::string config_fingerprint(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                                const fleet::Node& node, std::string_view host_group);
 
-// Every difference between what was applied and what the node would be given now, in words
-// ("variable env", "service ucarp is not there yet"), sorted by kind and name; never a value. Empty
-// for nodes that are not in service.
+// Describes each difference, such as "variable env" or "service ucarp is not there yet", sorted by
+// kind and name. It never reveals a value. The list is empty for nodes that are not in service.
 std::vector<std::string> drift_of(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                                   const fleet::Node& node);
 
-// The same as one line for the condition Drifted: the first few, and how many more.
+// Formats the first few items as the reason of the condition Drifted. The text is stored and
+// compared, so rewording it changes the condition of every drifted node.
 std::string drift_reason(const std::vector<std::string>& items);
 
 }  // namespace clusterctl::plan

@@ -1,5 +1,4 @@
-// What a plan leaves behind when all of it ends well, as far as the next one
-// asks: who is in service, with what, and who is a member of which majority.
+// Predicts the fleet after a successful plan: the lifecycle, services and quorum memberships.
 #include <algorithm>
 
 #include "plan/context.h"
@@ -11,9 +10,9 @@ namespace {
 using fleet::Member;
 using fleet::Role;
 
-class After {
+class Prediction {
  public:
-  After(const fleet::Snapshot& now, const catalog::Catalog& catalog)
+  Prediction(const fleet::Snapshot& now, const catalog::Catalog& catalog)
       : catalog_(catalog), views_(observe_members(now, catalog)), fleet_(now) {}
 
   void leaves(Node& node) {
@@ -40,8 +39,7 @@ class After {
   fleet::Snapshot& fleet() { return fleet_; }
 
  private:
-  // In the list of everybody who has one; without lists it follows from what
-  // was applied.
+  // Updates every reported member list. Without such lists, membership follows from `applied`.
   void set_member(Node& node, const std::string& service, bool votes) {
     std::string& id = node.status.services[service].member_id;
     for (const fleet::View& view : views_) {
@@ -67,7 +65,7 @@ class After {
 
 fleet::Snapshot fleet_after(const fleet::Snapshot& now, const catalog::Catalog& catalog,
                             const Plan& plan) {
-  After after(now, catalog);
+  Prediction after(now, catalog);
   const Kind& kind = kind_of(plan.kind);
   for (const std::string& id : plan.targets) {
     Node& node = after.fleet().nodes.at(id);

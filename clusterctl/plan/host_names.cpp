@@ -24,7 +24,7 @@ std::set<std::string> with_role(const Plan& plan) {
       if (services != stage.services.end() && contains(services->second, kRole)) out.insert(id);
     }
   }
-  // What is planned piece by piece goes on as it began.
+  // Batches that are planned later will run the same role.
   if (!out.empty()) out.insert(plan.work.later.begin(), plan.work.later.end());
   return out;
 }
@@ -64,7 +64,7 @@ std::optional<Problem> warn_of_renames(const fleet::Snapshot& snapshot,
                                    one_line(first.status.hardware->host_name), first.name)
                      : fmt::format("{} machines get the names of their nodes as host names: {}",
                                    renamed.size(), some_names(renamed)),
-                 fmt::format("{}=false lets them keep their own", kVariable),
+                 fmt::format("set {}=false to keep the current host names", kVariable),
                  one ? first.name : ""};
 }
 

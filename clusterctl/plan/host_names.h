@@ -1,5 +1,5 @@
-// Machines that get another host name: the role base calls a machine like its node. Pure; any
-// thread.
+// Warns about machines whose host name the role `base` will change to their node's name.
+// Pure; any thread.
 #pragma once
 
 #include <optional>
@@ -8,8 +8,8 @@
 
 namespace clusterctl::plan {
 
-// The warning "renamed" about all targets that `plan` renames, as far as their machines have been
-// looked at; nullopt: none is.
+// Returns one warning "renamed" for all targets that `plan` renames, or nullopt if there are none.
+// Machines whose current host name is not known yet are skipped.
 std::optional<Problem> warn_of_renames(const fleet::Snapshot& snapshot,
                                        const catalog::Catalog& catalog, const Request& request,
                                        const Plan& plan);

@@ -1,4 +1,4 @@
-// Whether the nodes of a plan are the machines they are taken for.
+// Refuses plans that would change a node whose identity is in doubt.
 #include <fmt/format.h>
 
 #include "base/time.h"
@@ -20,9 +20,9 @@ Status check_identity(const fleet::Snapshot& snapshot, const Request& request, P
   if (snapshot.isolated_since) {
     plan.warnings.push_back(
         {"CONTROLLER_ISOLATED",
-         fmt::format("most nodes have not answered since {}: who is there is known from before",
+         fmt::format("most nodes have not answered since {}: their presence may be out of date",
                      format_time(*snapshot.isolated_since)),
-         "look at this machine's own network first", ""});
+         "check the controller's own network first", ""});
   }
   return {};
 }

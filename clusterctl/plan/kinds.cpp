@@ -115,7 +115,7 @@ constexpr std::array kTable{
          .recheck = recheck_moves,
          .makes = fleet::Role::kWorker,
          .done = "demoted"},
-    Kind{.name = "replace",  // each of its two nodes goes through one half: Plan::parts
+    Kind{.name = "replace",  // one commission and one decommission: NodeWork::parts
          .make = plan_replace,
          .takes = kLeaving | Fields{Field::kWith, Field::kTakeVars},
          .recheck = recheck_pair,

@@ -1,6 +1,11 @@
-// The kinds of job as one table (kinds.cpp): how each is planned, what its request may hold, and
-// what it does to its nodes. Code that treats kinds differently reads a column of the table and
-// compares no names, so that a new kind is a new row. Pure; any thread.
+// The table of job kinds: each kind's planner, request fields and effect on its nodes.
+// The rows are in kinds.cpp. Code that treats kinds differently reads a column and never compares
+// names. Pure; any thread.
+//
+// To add a kind, write its planner, declare it in context.h, and add a row. Start from the row that
+// is most like it: `verify` only reads, `drain` only talks to the scheduler, and `update` changes
+// nodes in batches. A column that the row omits has the default given in Kind. CONTRIBUTING.md
+// lists the steps outside this room.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +23,7 @@ namespace clusterctl::plan {
 
 class Context;
 
-// Names of the kinds that other code creates jobs of. Any other kind is named only in its row.
+// These kinds have constants because other code creates such jobs. The rest appear only in rows.
 namespace kind_name {
 inline constexpr const char* kCommission = "commission";
 inline constexpr const char* kDecommission = "decommission";
@@ -31,7 +36,7 @@ inline constexpr const char* kPromote = "promote";
 inline constexpr const char* kDemote = "demote";
 }  // namespace kind_name
 
-// Fields of a request that not every kind knows.
+// The request fields that only some kinds accept, in the order of kFieldNames in kinds.cpp.
 enum class Field : uint8_t {
   kCapabilities,
   kWith,
@@ -55,7 +60,7 @@ enum class Field : uint8_t {
   kForce,
   kAllowOutage
 };
-// The name of a field in JSON.
+// Returns the field's name in JSON.
 std::string_view field_name(Field field);
 std::optional<Field> field_named(std::string_view name);
 
@@ -76,66 +81,124 @@ class Fields {
   uint32_t bits_ = 0;
 };
 
-// The lifecycle events of a node that goes through a kind of work; every busy state has a way out.
+// The events that a job applies to each of its nodes (fleet/lifecycle.h). `start` leads to the busy
+// state, and the lifecycle table must allow the other three events in that state.
 struct NodeEvents {
-  fleet::Event start, success, failure, untouched;
-  std::string_view mark;  // condition of a node that was touched and not put in order; "": none
-  bool by_batch = false;  // rolling work: a node begins and ends with its batch, not with the job
+  fleet::Event start;      // work on the node begins
+  fleet::Event success;    // all of its stages succeeded
+  fleet::Event failure;    // the job failed after it may have changed the node
+  fleet::Event untouched;  // the job ended before it changed the node
+  // The condition that a node gets if the job changed it, failed, and did not clean it up. It is
+  // unused, and empty, with `by_batch`.
+  std::string_view mark;
+  // If true, each node starts and ends with its own batch (Stage::batch). Otherwise all nodes start
+  // and end with the job.
+  bool by_batch = false;
 };
 
 enum class Targets {
-  kNodes,
-  kManagers,  // all of them, whoever they are when the job begins
-  kPair       // one node, and the one that takes its place
+  kNodes,     // the nodes that the request names or selects
+  kManagers,  // all nodes that are managers when the job starts
+  kPair       // one node and its replacement (Request::with)
 };
-// Work that takes nodes out of service and back (job/maintenance.h).
-enum class Stay { kNone, kEnter, kExit, kReboot };
-// Work that takes workers out of use only as far as the budget goes. `force` steps over it where a
-// person takes the nodes out; other kinds have rules of their own (docs/placement.md).
-enum class AsksBudget { kNever, kUnlessForced, kAlways };
+// Says what a job does with the maintenance record of its nodes (job/maintenance.h).
+enum class Stay {
+  kNone,   // the job creates no record, even if its nodes pass through the state Maintenance
+  kEnter,  // it creates the record, and the nodes remain out of service afterwards
+  kExit,   // it returns the nodes to service and removes the record
+  kReboot  // it keeps a record only while a node reboots; an operator's record is left alone
+};
+// Says whether a running job checks max_unavailable again before each batch (docs/placement.md).
+enum class AsksBudget {
+  kNever,         // the kind takes no workers down, or has rules of its own
+  kUnlessForced,  // `force` skips the check
+  kAlways
+};
 
+// One row of the table. A row must list its columns in this order.
 struct Kind {
+  // The `kind` of requests and job records. It is stored, so it must never change.
   std::string_view name = {};
+  // The planner. It finds and checks the targets, and returns all problems or a Plan with kind,
+  // title, targets, roles and stages; observe.cpp is a short example. It runs for dry runs and
+  // again when a queued job starts, so it must be pure. make_plan adds the checks that all kinds
+  // share.
   Result<Plan> (*make)(const Context&) = nullptr;
-  Fields takes = {};       // any other field is refused, except kForce and kAllowOutage
-  Fields from_apply = {};  // options of a fleet plan that its jobs of this kind get
-  std::optional<NodeEvents> events = {};  // none: the lifecycle of its nodes stays as it is
-  // Every reason against going on with the plan, asked on what the managers have just been seen to
-  // be; null: there is none.
+  // The optional fields that a request may contain. Any other Field is refused with "not_for_kind",
+  // except kForce and kAllowOutage. Every kind accepts those two, and the fields that Field does
+  // not list, such as `nodes` and `timeout`. kVars is checked only for kinds that set an
+  // availability or handle maintenance (request_fields.cpp).
+  Fields takes = {};
+  // The options that `clusterctl apply` passes on to jobs of this kind. Leave it empty unless
+  // steps.cpp creates such jobs.
+  Fields from_apply = {};
+  // The lifecycle events of the job's nodes. Without them the lifecycle does not change. Work that
+  // changes nodes in service batch by batch uses kMaintained from kinds.cpp.
+  std::optional<NodeEvents> events = {};
+  // Repeats the planner's quorum check while the job runs, on a fresh observation of the managers.
+  // Any problem stops the job with "quorum_lost". Leave it null only if the kind never stops, adds
+  // or removes a member. Usually one of these from context.h fits:
+  // - recheck_stopping: members stop temporarily, one at a time
+  // - recheck_stopping_together: members stop at the same time
+  // - recheck_joining, recheck_leaving: members are added or removed
+  // - recheck_moves: members change their role or services
   std::vector<Problem> (*recheck)(const Context&, const Plan&) = nullptr;
+  // Says how the request identifies its nodes, and so what a queued job remembers (see pinned).
   Targets targets = Targets::kNodes;
-  bool looks = false;                            // changes nothing
-  bool judges = false;                           // its verdict says whether its nodes are in order
-  std::optional<fleet::Availability> sets = {};  // all it does is to set this in the scheduler
-  bool joins = false;                            // its nodes come into the cluster
-  bool leaves = false;                           // its nodes go out of the cluster
-  bool in_maintenance = false;                   // may take nodes that are in maintenance
-  bool group_selects = false;                    // host_group says which nodes are meant
-  bool regroups = false;  // may give named nodes another group or other capabilities
-  std::optional<fleet::Role> makes = {};  // the role that its nodes get
+  // The job changes nothing on its nodes. It takes only a read lock on them (job/locks.h) and may
+  // run on nodes whose identity is in doubt.
+  bool looks = false;
+  // The result of this read-only job is a verdict on the health of commissioned nodes, so it sets
+  // or clears their conditions (job/finish.cpp).
+  bool judges = false;
+  // The job only sets this availability in the scheduler. It works through a manager, so the
+  // targets need not be reachable. Use plan_availability as the planner.
+  std::optional<fleet::Availability> sets = {};
+  // The job adds its nodes to the cluster. Their machines are checked against the placement rules
+  // again after the `check` stage, and their desired availability is applied.
+  bool joins = false;
+  // The job removes its nodes from the cluster, and success clears their applied state. Short id
+  // prefixes are refused as names, and replaced hardware need not be confirmed first.
+  bool leaves = false;
+  // The job may work on nodes that have a maintenance record. Otherwise make_plan refuses them with
+  // "in_maintenance".
+  bool in_maintenance = false;
+  // The request's host_group selects nodes instead of assigning a group. It cannot be combined with
+  // node names unless `regroups` is set too.
+  bool group_selects = false;
+  // With node names, host_group and capabilities are new values for those nodes (see reassigns).
+  bool regroups = false;
+  // The role that the job gives its nodes. Use plan_reassign as the planner.
+  std::optional<fleet::Role> makes = {};
+  // Set this only if the job takes nodes into or out of maintenance.
   Stay stay = Stay::kNone;
+  // Set this for rolling work that makes workers unavailable. The planner still has to size its
+  // batches (see budget_for).
   AsksBudget asks_budget = AsksBudget::kNever;
-  std::string_view done = {};                // "nothing is DONE", where kinds share a planner
-  std::string_view bad_end = "node_failed";  // why the job has failed when its nodes have
+  // The past participle in the refusal "nothing is drained". The shared planners
+  // (plan_availability, plan_reassign, plan_rolling) need it.
+  std::string_view done = {};
+  // The job's `reason` code when nodes have failed and no more specific reason is known.
+  std::string_view bad_end = "node_failed";
 };
 
-// Every kind, in the order in which they are listed.
+// Returns all kinds in table order.
 std::span<const Kind> kinds();
 const std::vector<std::string>& kind_names();
-// The row of a kind. A name that is not in the table (a record of a newer version) gets a row that
-// has no name and treats its nodes like any change.
+// Returns the row of a kind. An unknown name, as a newer version may have stored, gets a nameless
+// row with the defaults, which counts as work that changes its nodes.
 const Kind& kind_of(std::string_view name);
 
-// Work on commissioned nodes that may give them another group or other capabilities.
+// Returns true if the request may change the group or capabilities of commissioned nodes.
 bool reassigns(const Request& request);
 
-// True for kinds whose acceptance may change what is wanted of their nodes.
+// Returns true if accepting a job of this kind may change the spec of its nodes.
 bool changes_spec(const Kind& kind);
 
-// The state of a node while this kind of work goes on there; nullopt: its own.
+// Returns a node's lifecycle state during such a job, or nullopt if the state does not change.
 std::optional<fleet::Lifecycle> busy_state(const Kind& kind);
 
-// True for the stay of a node that is out of service only for a reboot: nobody works there.
+// Returns true if a reboot job created this record, so that no operator is working on the node.
 bool is_for_reboot(const fleet::Maintenance& stay);
 
 }  // namespace clusterctl::plan

@@ -24,7 +24,7 @@ std::vector<Problem> check_machines(
   }
   fleet::Placement placement = placement_for(context, candidates, {}, nullptr);
   placement.looked_at = true;
-  // Where no registry is installed, its capabilities ask nothing of the machine.
+  // Registry capabilities place no demands on a machine where no registry is installed.
   for (fleet::Candidate& c : placement.candidates) {
     const bool installs =
         std::any_of(placement.registry_services.begin(), placement.registry_services.end(),

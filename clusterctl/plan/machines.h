@@ -1,5 +1,5 @@
-// The placement rules that go by the machine itself, once more when `check` has looked at it: a
-// request may be accepted before anybody has. Pure, any thread.
+// Repeats the hardware placement rules once the `check` stage has inspected the machines.
+// A request can be accepted before their hardware is known. Pure; any thread.
 #pragma once
 
 #include <map>
@@ -10,8 +10,8 @@
 
 namespace clusterctl::plan {
 
-// `snapshot` holds the hardware that was found. `places`: what the accepted request makes of the
-// nodes, `services`: what they shall carry; both by node id. Problems name their node.
+// `snapshot` holds the detected hardware. `places` and `services` hold the planned spec values and
+// services, by node id. Each problem names its node.
 std::vector<Problem> check_machines(
     const fleet::Snapshot& snapshot, const catalog::Catalog& catalog, const Request& request,
     const std::map<std::string, SpecChange>& places,

@@ -34,7 +34,7 @@ std::vector<Problem> check_maintenance(const Context& context, const Plan& plan)
     const auto& stay = node.status.maintenance;
     if (!stay) continue;
     out.push_back({"in_maintenance",
-                   fmt::format("{} is in maintenance since {} for {}{}{}", node.name,
+                   fmt::format("{} has been in maintenance since {} for {}{}{}", node.name,
                                format_time(stay->since), stay->owner,
                                stay->reason.empty() ? "" : ": ", stay->reason),
                    fmt::format("`clusterctl node maintenance exit {}` first", node.name),
@@ -44,11 +44,11 @@ std::vector<Problem> check_maintenance(const Context& context, const Plan& plan)
 }
 
 NodeList maintenance_targets(const Context& context, const std::set<Lifecycle>& in,
-                             fleet::Problems& problems, std::vector<Problem>& warnings) {
+                             fleet::Problems& problems) {
   const Request& r = context.request();
   NodeList found;
   if (!r.nodes.empty()) {
-    found = context.named(problems, warnings);
+    found = context.named(problems);
   } else if (r.selector.empty() && r.host_group.empty()) {
     problems.add(Code::kInvalid,
                  Problem{"no_nodes", "no nodes are named",
@@ -64,8 +64,8 @@ NodeList maintenance_targets(const Context& context, const std::set<Lifecycle>& 
       problems.add(
           Code::kNotFound,
           Problem{"no_nodes",
-                  kind_of(r.kind).stay == Stay::kExit ? "no node that fits is in maintenance"
-                                                      : "no commissioned node fits",
+                  kind_of(r.kind).stay == Stay::kExit ? "no matching node is in maintenance"
+                                                      : "no commissioned node matches",
                   "`clusterctl node ls` shows the nodes and their state", ""});
     }
   }
@@ -75,16 +75,17 @@ NodeList maintenance_targets(const Context& context, const std::set<Lifecycle>& 
   return found;
 }
 
-void check_way(const Context& context, const NodeList& targets, fleet::Problems& problems) {
+void check_manager_access(const Context& context, const NodeList& targets,
+                          fleet::Problems& problems) {
   const NodeList managers = context.managers();
   const bool through_itself =
       managers.size() == 1 && targets.size() == 1 && targets[0] == managers[0];
   if (through_itself || context.peer({})) return;
-  problems.add(Code::kConflict, fleet::no_manager_to_ask(
-                                    managers, "no manager answers through which it could be done"));
+  problems.add(Code::kConflict,
+               fleet::no_manager_to_ask(managers, "this needs a manager, and no manager answers"));
 }
 
-Leaving::Leaving(const Context& context, const NodeList& targets, bool at_once)
+OutagePlanner::OutagePlanner(const Context& context, const NodeList& targets, bool at_once)
     : context_(context),
       workers_(worker_state(context.snapshot(), context.catalog())),
       at_once_(at_once),
@@ -93,11 +94,11 @@ Leaving::Leaving(const Context& context, const NodeList& targets, bool at_once)
     const bool manager = role_of(context.catalog(), *node) == fleet::Role::kManager;
     (manager ? managers_ : others_).push_back(node);
   }
-  // Those that are out of use anyway go first: they cost nobody anything.
+  // Workers that are already unavailable go first, since they use none of the budget.
   std::stable_partition(others_.begin(), others_.end(), [&](const Node* n) { return is_away(*n); });
 }
 
-void Leaving::check_states(fleet::Problems& problems) const {
+void OutagePlanner::check_states(fleet::Problems& problems) const {
   for (const Node* node : all_) {
     if (auto to = next(*node, fleet::Event::kMaintain); !to) {
       problems.add(to.error(), node->name);
@@ -112,64 +113,65 @@ void Leaving::check_states(fleet::Problems& problems) const {
   }
 }
 
-Budget Leaving::workers_budget() const {
+Budget OutagePlanner::workers_budget() const {
   std::vector<std::string> ids;
   for (const Node* node : others_) ids.push_back(node->id);
   return budget_for(context_.snapshot(), context_.catalog(), context_.request().max_unavailable,
                     ids);
 }
 
-void Leaving::danger(bool stepped_over, Problem problem, fleet::Problems& problems,
-                     std::vector<Problem>& warnings) const {
-  if (stepped_over) {
+void OutagePlanner::report_risk(bool overridden, Problem problem, fleet::Problems& problems,
+                                std::vector<Problem>& warnings) const {
+  if (overridden) {
     warnings.push_back(std::move(problem));
     return;
   }
-  problem.hint += (problem.hint.empty() ? "" : "; ") + std::string("or step over it with --force");
+  problem.hint += (problem.hint.empty() ? "" : "; ") + std::string("or override this with --force");
   problems.add(Code::kConflict, std::move(problem));
 }
 
-// Those whose work would have nowhere to go.
-NodeList Leaving::without_place() const {
+// Returns the nodes whose tasks no other node could take over.
+NodeList OutagePlanner::without_takeover() const {
   NodeList out;
   for (const NodeList& batch : batches()) {
     const bool works = std::any_of(batch.begin(), batch.end(), [](const Node* n) {
       return last_availability(*n) != Availability::kDrain;
     });
-    if (works && no_place(batch)) out.insert(out.end(), batch.begin(), batch.end());
+    if (works && lacks_takeover(batch)) out.insert(out.end(), batch.begin(), batch.end());
   }
   return out;
 }
 
-void Leaving::check_dangers(fleet::Problems& problems, std::vector<Problem>& warnings,
-                            std::map<std::string, QuorumView>& quorum) const {
+void OutagePlanner::check_risks(fleet::Problems& problems, std::vector<Problem>& warnings,
+                                std::map<std::string, QuorumView>& quorum) const {
   const Request& r = context_.request();
   for (Problem& p : check_disrupting(context_, managers_, quorum, at_once_))
     problems.add(Code::kConflict, std::move(p));
   for (const Node* node : all_) {
     if (!at_once_ || !is_lost(*node)) continue;
-    danger(r.force,
-           {"not_seen",
-            fmt::format("{} does not answer: it can hand nothing over, and nobody can say that its "
-                        "tasks have stopped",
-                        node->name),
-            fmt::format("`clusterctl node check {}` looks again", node->name), node->name},
-           problems, warnings);
+    report_risk(r.force,
+                {"not_seen",
+                 fmt::format("{} does not answer: it cannot hand over its services, and its tasks "
+                             "may still be running",
+                             node->name),
+                 fmt::format("`clusterctl node check {}` tries again", node->name), node->name},
+                problems, warnings);
   }
-  if (const NodeList stuck = without_place(); !stuck.empty()) {
-    danger(r.force,
-           {"no_place",
-            fmt::format("no other active node could take over what runs on {}", some_names(stuck)),
-            "`clusterctl node activate NAME` makes a place", ""},
-           problems, warnings);
+  if (const NodeList stuck = without_takeover(); !stuck.empty()) {
+    report_risk(
+        r.force,
+        {"no_place",
+         fmt::format("no other active node could take over what runs on {}", some_names(stuck)),
+         "activate another node: `clusterctl node activate NAME`", ""},
+        problems, warnings);
   }
   const Budget budget = workers_budget();
   const bool one_fits = budget.costing.empty() || budget.room() >= 1;
   if (at_once_ ? budget.fits() : one_fits) return;
-  danger(r.force, over_budget(budget, context_.snapshot()), problems, warnings);
+  report_risk(r.force, over_budget(budget, context_.snapshot()), problems, warnings);
 }
 
-std::vector<NodeList> Leaving::batches() const {
+std::vector<NodeList> OutagePlanner::batches() const {
   std::vector<NodeList> out;
   for (const Node* node : managers_) out.push_back({node});
   const Budget budget = workers_budget();
@@ -189,7 +191,7 @@ std::vector<NodeList> Leaving::batches() const {
   return out;
 }
 
-NodeList Leaving::handing_over(const NodeList& batch) const {
+NodeList OutagePlanner::handing_over(const NodeList& batch) const {
   NodeList out;
   for (const Node* node : batch) {
     const auto services = context_.services_of(*node);
@@ -202,20 +204,21 @@ NodeList Leaving::handing_over(const NodeList& batch) const {
   return out;
 }
 
-Stage Leaving::availability(const std::string& name, const NodeList& batch, Availability to) const {
+Stage OutagePlanner::availability(const std::string& name, const NodeList& batch,
+                                  Availability to) const {
   std::map<std::string, Availability> wanted;
   for (const Node* node : batch) wanted[node->id] = to;
   Stage out = availability_stage(context_.snapshot(), context_.catalog(), name, wanted);
   out.nodes.clear();
   for (const Node* node : batch) out.nodes.push_back(node->id);
   out.vars.drain_deadline = context_.request().deadline;
-  // Where nobody takes over, or nobody could say that it stopped, there is nothing to wait for.
-  if (!out.vars.drain_deadline && (no_place(batch) || is_lost(*batch[0])))
+  // Waiting is pointless if no node can take over, or if the node cannot confirm the drain.
+  if (!out.vars.drain_deadline && (lacks_takeover(batch) || is_lost(*batch[0])))
     out.vars.drain_deadline = 0;
   return out;
 }
 
-Stage Leaving::observe() const {
+Stage OutagePlanner::observe() const {
   const NodeList managers = context_.managers();
   const Json vars = managers.empty()
                         ? Json::object()

@@ -1,5 +1,5 @@
-// What maintenance and reboot have in common: which nodes are meant, what speaks against taking
-// them out of service, and the stages that do it and undo it. Pure; belongs to the planning call.
+// The target selection, safety checks and stages that maintenance and reboot plans share.
+// Pure; the objects live only during the planning call.
 #pragma once
 
 #include <map>
@@ -11,56 +11,58 @@
 
 namespace clusterctl::plan {
 
-// Nodes of the request: those named, else those of its selector or host group in state `in`; in the
-// order of work: managers first, then by name or as named.
+// Returns the named nodes, or else those that match the selector or host group and whose state is
+// in `in`. Managers come first; within a role the order is as given, or else by name.
 NodeList maintenance_targets(const Context& context, const std::set<fleet::Lifecycle>& in,
-                             fleet::Problems& problems, std::vector<Problem>& warnings);
+                             fleet::Problems& problems);
 
-// A way to the scheduler: a manager that answers, or the node itself when it is the only one.
-void check_way(const Context& context, const NodeList& targets, fleet::Problems& problems);
+// Checks that the scheduler can be reached through a manager. A sole manager that is the only
+// target needs no other.
+void check_manager_access(const Context& context, const NodeList& targets,
+                          fleet::Problems& problems);
 
-// Taking nodes out of service.
-class Leaving {
+// Plans how a set of nodes is taken out of service.
+class OutagePlanner {
  public:
-  // `targets`: managers first. `at_once`: all of them are away at the same time; else one batch
-  // after the other.
-  Leaving(const Context& context, const NodeList& targets, bool at_once);
+  // `targets` lists managers first. With `at_once` they are all out of service at the same time;
+  // otherwise one batch is at a time.
+  OutagePlanner(const Context& context, const NodeList& targets, bool at_once);
 
   const NodeList& managers() const { return managers_; }
   const NodeList& others() const { return others_; }
 
-  // Whether each can leave: lifecycle, what it carries.
+  // Checks that each node's lifecycle state and services allow it to be taken out of service.
   void check_states(fleet::Problems& problems) const;
-  // What would break. Two levels: `force` steps over those of the first, which become warnings;
-  // only `allow_outage` over a majority that stops.
-  void check_dangers(fleet::Problems& problems, std::vector<Problem>& warnings,
-                     std::map<std::string, QuorumView>& quorum) const;
+  // Reports what would break. `force` turns unreachable nodes, missing capacity and an exceeded
+  // budget into warnings. Only `allow_outage` can accept that a quorum service stops.
+  void check_risks(fleet::Problems& problems, std::vector<Problem>& warnings,
+                   std::map<std::string, QuorumView>& quorum) const;
 
-  // Batches of one manager each, then of workers inside the budget; what is away already, and what
-  // does not answer, in batches of its own.
+  // Returns one batch per manager, then batches of workers within the budget. Workers that are
+  // already unavailable get separate batches, and so do unreachable ones.
   std::vector<NodeList> batches() const;
-  // Out of use already: drained, in maintenance, or it does not answer.
+  // Returns true if the worker is already unavailable (see WorkerState).
   bool is_away(const Node& node) const { return workers_.unavailable.count(node.id) != 0; }
 
-  // Nothing else could take over what `batch` runs while it is away.
-  bool no_place(const NodeList& batch) const {
+  // Returns true if no other node could take over the tasks of `batch`.
+  bool lacks_takeover(const NodeList& batch) const {
     return !context_.others_take_work(ids_of(at_once_ ? all_ : batch));
   }
   static bool is_lost(const Node& node) {
     return node.status.presence == fleet::Presence::kDisappeared;
   }
-  // Those of `batch` that have something to hand over and can be asked to.
+  // Returns the reachable nodes of `batch` that run a service with `hands_over` in the catalog.
   NodeList handing_over(const NodeList& batch) const;
-  // Sets `to` in the scheduler for `batch`.
+  // Builds a stage that sets the availability of `batch` to `to`.
   Stage availability(const std::string& name, const NodeList& batch, fleet::Availability to) const;
-  // An observation by all managers.
+  // Builds an observe stage on all managers.
   Stage observe() const;
 
  private:
   Budget workers_budget() const;
-  NodeList without_place() const;
-  void danger(bool stepped_over, Problem problem, fleet::Problems& problems,
-              std::vector<Problem>& warnings) const;
+  NodeList without_takeover() const;
+  void report_risk(bool overridden, Problem problem, fleet::Problems& problems,
+                   std::vector<Problem>& warnings) const;
 
   const Context& context_;
   const WorkerState workers_;
@@ -68,7 +70,7 @@ class Leaving {
   NodeList all_, managers_, others_;
 };
 
-// A plan of this kind for these targets, without stages yet. `doing`: "reboot".
+// Returns a plan with targets and roles but no stages. `doing` starts its title, as in "reboot".
 Plan maintenance_plan(const Context& context, const NodeList& targets, const std::string& doing);
 
 }  // namespace clusterctl::plan

@@ -18,38 +18,38 @@ Result<Plan> plan_maintenance_enter(const Context& context) {
   fleet::Problems problems;
   std::vector<Problem> warnings;
   std::map<std::string, QuorumView> quorum;
-  const NodeList targets = maintenance_targets(
-      context, {Lifecycle::kAllocated, Lifecycle::kMaintenance}, problems, warnings);
-  const Leaving leaving(context, targets, true);
-  leaving.check_states(problems);
+  const NodeList targets =
+      maintenance_targets(context, {Lifecycle::kAllocated, Lifecycle::kMaintenance}, problems);
+  const OutagePlanner outage(context, targets, true);
+  outage.check_states(problems);
   if (problems.empty()) {
-    check_way(context, targets, problems);
-    leaving.check_dangers(problems, warnings, quorum);
+    check_manager_access(context, targets, problems);
+    outage.check_risks(problems, warnings, quorum);
   }
   if (!problems.empty()) return problems.refuse("nothing goes into maintenance");
 
   Plan plan = maintenance_plan(context, targets, "maintenance of");
   plan.warnings = std::move(warnings);
   plan.quorum = std::move(quorum);
-  if (!leaving.managers().empty()) plan.stages.push_back(leaving.observe());
-  // What leaves the first one must not come to rest on the next: nobody gets new work from now on.
+  if (!outage.managers().empty()) plan.stages.push_back(outage.observe());
+  // Pause all targets first, so that tasks drained from one do not land on the next.
   NodeList active;
   std::copy_if(targets.begin(), targets.end(), std::back_inserter(active),
                [](const Node* n) { return last_availability(*n) == Availability::kActive; });
   if (targets.size() > 1 && !active.empty())
-    plan.stages.push_back(leaving.availability("pause", active, Availability::kPause));
+    plan.stages.push_back(outage.availability("pause", active, Availability::kPause));
   int number = 0;
-  for (const NodeList& batch : leaving.batches()) {
+  for (const NodeList& batch : outage.batches()) {
     const auto add = [&, n = number + 1](Stage stage) {
       stage.batch = n;
       plan.stages.push_back(std::move(stage));
     };
-    add(leaving.availability(stage_name::kDrain, batch, Availability::kDrain));
-    const NodeList handing = leaving.handing_over(batch);
+    add(outage.availability(stage_name::kDrain, batch, Availability::kDrain));
+    const NodeList handing = outage.handing_over(batch);
     if (!handing.empty()) {
       add(handover_stage(context.snapshot(), context.catalog(), "handover", ids_of(handing),
                          false));
-      add(leaving.observe());  // who has it now
+      add(outage.observe());  // records the new holder
     }
     ++number;
   }
@@ -59,24 +59,25 @@ Result<Plan> plan_maintenance_enter(const Context& context) {
 namespace {
 
 bool comes_back(const Context& context, const Node& node) {
-  const Leaving one(context, {&node}, true);
+  const OutagePlanner one(context, {&node}, true);
   return !one.handing_over({&node}).empty();
 }
 
 void check_returning(const NodeList& targets, fleet::Problems& problems) {
   for (const Node* node : targets) {
     if (node->status.lifecycle != Lifecycle::kMaintenance) {
-      problems.add(Code::kConflict,
-                   Problem{"transition",
-                           fmt::format("{} is {} and not in maintenance", node->name,
-                                       fleet::word(node->status.lifecycle)),
-                           "`clusterctl node ls` shows who is", node->name});
+      problems.add(
+          Code::kConflict,
+          Problem{"transition",
+                  fmt::format("{} is {} and not in maintenance", node->name,
+                              fleet::word(node->status.lifecycle)),
+                  "`clusterctl node ls` shows which nodes are in maintenance", node->name});
     } else if (!node->status.applied) {
       problems.add(Code::kConflict, nothing_verified(*node));
     } else if (const auto* dirty = find_condition(node->status, fleet::condition::kDirty)) {
       problems.add(Code::kConflict,
                    Problem{"transition", fmt::format("{}: {}", node->name, dirty->reason),
-                           fmt::format("`clusterctl node update {0}` makes it whole, then "
+                           fmt::format("repair it with `clusterctl node update {0}`, then run "
                                        "`clusterctl node maintenance exit {0}`",
                                        node->name),
                            node->name});
@@ -88,15 +89,12 @@ void check_returning(const NodeList& targets, fleet::Problems& problems) {
 
 Result<Plan> plan_maintenance_exit(const Context& context) {
   fleet::Problems problems;
-  std::vector<Problem> warnings;
-  const NodeList targets =
-      maintenance_targets(context, {Lifecycle::kMaintenance}, problems, warnings);
+  const NodeList targets = maintenance_targets(context, {Lifecycle::kMaintenance}, problems);
   check_returning(targets, problems);
-  if (problems.empty()) check_way(context, targets, problems);
+  if (problems.empty()) check_manager_access(context, targets, problems);
   if (!problems.empty()) return problems.refuse("nothing leaves maintenance");
 
   Plan plan = maintenance_plan(context, targets, "end of maintenance of");
-  plan.warnings = std::move(warnings);
   const NodeList managers = context.managers();
   const Json vars = managers.empty()
                         ? Json::object()
@@ -108,7 +106,7 @@ Result<Plan> plan_maintenance_exit(const Context& context) {
   std::set<std::string> back;
   std::map<std::string, Availability> before;
   for (const Node* node : targets) {
-    // One that did not answer when it was last tried may answer now: verify says so.
+    // A node that missed the last probe may be back. The verify stage finds out.
     Node there = *node;
     there.status.presence = fleet::Presence::kDiscovered;
     if (comes_back(context, there)) back.insert(node->id);

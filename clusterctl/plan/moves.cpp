@@ -41,8 +41,8 @@ class MoveStages {
   }
 
  private:
-  void add_batch(const Move& m, bool watched);
-  void add_put_back(const Move& m);
+  void add_batch(const Move& m, bool observe_first);
+  void add_undo_stages(const Move& m);
   Stage stage(const std::string& name, const NodeList& nodes) const;
   Stage stage_for(const Move& m, const std::string& name, const Names& services) const;
   Names shared_memberships(const Move& m) const;
@@ -50,12 +50,11 @@ class MoveStages {
   const Context& context_;
   const Node* peer_;
   NodeList members_;                    // managers as they are when the stage runs
-  std::map<std::string, Names> moved_;  // id -> services of those that came before
+  std::map<std::string, Names> moved_;  // id -> new services of the nodes moved so far
   Plan& plan_;
 };
 
-// Services that count members and are there before and after: in them the node only gets another
-// part.
+// Returns the quorum services that the node keeps. Only its role in them changes.
 Names MoveStages::shared_memberships(const Move& m) const {
   Names out;
   for (const std::string& name : m.before) {
@@ -72,7 +71,7 @@ Stage MoveStages::stage(const std::string& name, const NodeList& nodes) const {
                                          one->status.applied->host_group, given)
                         : given;
   Stage out = context_.stage(name, nodes, context_.run_vars(members_, peer_, vars));
-  // Managers as they are by then: not those that were made workers before, but those made managers.
+  // The peers are the managers at that point, after the earlier promotions and demotions.
   std::erase_if(out.peers, [&](const std::string& id) {
     return std::none_of(members_.begin(), members_.end(),
                         [&](const Node* n) { return n->id == id; });
@@ -93,13 +92,13 @@ Stage MoveStages::stage_for(const Move& m, const std::string& name, const Names&
   return out;
 }
 
-void MoveStages::add_put_back(const Move& m) {
+void MoveStages::add_undo_stages(const Move& m) {
   std::vector<Stage>& out = plan_.work.undo_stages[m.node->id];
   const Names gained = without(m.after, m.before);
   Stage back = stage_for(m, "put-back", m.before);
   back.playbook = "site.yml";
   back.as_before = true;
-  // Its part first; what it lost is made again, what it kept is untouched.
+  // Restore the role first. Removed services are reinstalled, and the others are left alone.
   if (m.joins()) back.vars.only_services = shared_memberships(m);
   if (m.leaves()) {
     back.vars.managers.push_back(m.node->name);
@@ -115,22 +114,22 @@ void MoveStages::add_put_back(const Move& m) {
   if (m.from != m.to) out.push_back(stage(stage_name::kObserve, members_));
 }
 
-void MoveStages::add_batch(const Move& m, bool watched) {
+void MoveStages::add_batch(const Move& m, bool observe_first) {
   const int number = plan_.stages.empty() ? 1 : plan_.stages.back().batch + 1;
   const auto add = [&](Stage s) {
     s.batch = number;
     plan_.stages.push_back(std::move(s));
   };
-  if (watched) add(stage(stage_name::kObserve, members_));
+  if (observe_first) add(stage(stage_name::kObserve, members_));
   if (m.leaves()) std::erase(members_, m.node);
-  add_put_back(m);
+  add_undo_stages(m);
   if (m.leaves()) {
     Stage down = stage_for(m, "step-down", m.after);
     down.playbook = "site.yml";
     down.vars.only_services = shared_memberships(m);
     if (!down.vars.only_services.empty()) add(std::move(down));
   }
-  const Names lost = context_.strays(*m.node, m.after);
+  const Names lost = context_.leftover_services(*m.node, m.after);
   if (!lost.empty()) {
     Stage cleanup = stage_for(m, stage_name::kCleanup, lost);
     cleanup.as_before = true;

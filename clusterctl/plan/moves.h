@@ -1,5 +1,5 @@
-// The stages that give commissioned nodes other services, maybe another role, one node after the
-// other. Internal to this room; belongs to the planning call.
+// Builds the stages that change the services or role of commissioned nodes, one node at a time.
+// Internal to this room; used only during the planning call.
 #pragma once
 
 #include <string>
@@ -9,18 +9,18 @@
 
 namespace clusterctl::plan {
 
-// One node: what it is and what it shall be.
+// The current and the desired role and services of one node.
 struct Move {
   const Node* node = nullptr;
-  SpecChange wish;
+  SpecChange desired;
   fleet::Role from = fleet::Role::kWorker, to = fleet::Role::kWorker;
   std::vector<std::string> before, after;  // services
   bool joins() const { return from == fleet::Role::kWorker && to == fleet::Role::kManager; }
   bool leaves() const { return from == fleet::Role::kManager && to == fleet::Role::kWorker; }
 };
 
-// Adds them, and what gives each node back its part if it fails (Plan::put_back), to a plan that
-// has its roles. `peer`: the manager through which it is done; nullptr: the only one there is.
+// Adds the stages and their NodeWork::undo_stages to `plan`, whose roles must be set. `peer` is the
+// manager to work through, or nullptr if the target is the only manager.
 void add_move_stages(const Context& context, const std::vector<Move>& moves, const Node* peer,
                      Plan& plan);
 

@@ -1,4 +1,4 @@
-// observe: what every manager sees of the cluster. Read-only.
+// Plans the read-only job observe, which collects each manager's view of the cluster.
 #include "fleet/words.h"
 #include "plan/context.h"
 
@@ -7,7 +7,7 @@ namespace clusterctl::plan {
 Result<Plan> plan_observe(const Context& context) {
   if (!context.request().nodes.empty() || !context.request().host_group.empty() ||
       !context.request().selector.empty()) {
-    return fail(Code::kInvalid, "not_for_kind", "observe takes all managers and no others",
+    return fail(Code::kInvalid, "not_for_kind", "observe always runs on all managers",
                 "leave nodes, host_group and selector out");
   }
   const NodeList managers = context.managers();

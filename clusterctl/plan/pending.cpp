@@ -47,11 +47,11 @@ void note_texts(const Json& vars, std::set<std::string>& out) {
 
 // Rules look at nodes that are, or may be, members, and at those that a variable names.
 PendingReasons::PendingReasons(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog)
-    : catalog_(catalog), ground_(snapshot) {
+    : catalog_(catalog), relevant_(snapshot) {
   std::set<std::string> named;
   note_texts(snapshot.globals, named);
   for (const auto& [id, node] : snapshot.nodes) note_texts(node.spec.vars, named);
-  std::erase_if(ground_.nodes, [&](const auto& entry) {
+  std::erase_if(relevant_.nodes, [&](const auto& entry) {
     const fleet::Node& node = entry.second;
     return !is_commissioned(node) && !owes_cleanup(node.status) && !named.count(node.name) &&
            !named.count(canonical_addr(node.spec.addr));
@@ -60,9 +60,9 @@ PendingReasons::PendingReasons(const fleet::Snapshot& snapshot, const catalog::C
 
 std::optional<std::string> PendingReasons::of(const fleet::Node& node) {
   if (!waits_for_service(node)) return std::nullopt;
-  const bool added = ground_.nodes.emplace(node.id, node).second;
-  auto reason = why_pending(ground_, catalog_, node);
-  if (added) ground_.nodes.erase(node.id);
+  const bool added = relevant_.nodes.emplace(node.id, node).second;
+  auto reason = why_pending(relevant_, catalog_, node);
+  if (added) relevant_.nodes.erase(node.id);
   return reason;
 }
 

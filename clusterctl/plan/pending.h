@@ -1,4 +1,5 @@
-// Why a node that is wanted in service cannot be commissioned yet. Pure; any thread.
+// Explains why a node that should be in service cannot be commissioned yet (condition Pending).
+// Pure; any thread.
 #pragma once
 
 #include <optional>
@@ -9,16 +10,16 @@
 
 namespace clusterctl::plan {
 
-// An accepted node in service that is decided (it has a host group) and not commissioned; not one
-// whose place another node has taken.
+// Returns true if the node is accepted, is allocated as in-service and has a host group, but is
+// neither commissioned nor replaced.
 bool waits_for_service(const fleet::Node& node);
 
-// One line: what the rules say to commissioning this node alone, on what is true now. nullopt: it
-// can be commissioned, or does not wait for it.
+// Returns, in one line, why commissioning this node alone would be refused now. Returns nullopt if
+// it would be accepted or the node is not waiting for it.
 std::optional<std::string> why_pending(const fleet::Snapshot& snapshot,
                                        const catalog::Catalog& catalog, const fleet::Node& node);
 
-// The same for many nodes of one fleet: whom the answers depend on is found out once.
+// Computes why_pending for many nodes. It reduces the fleet once to the nodes that matter.
 class PendingReasons {
  public:
   PendingReasons(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog);
@@ -26,12 +27,12 @@ class PendingReasons {
 
  private:
   const catalog::Catalog& catalog_;
-  fleet::Snapshot ground_;
+  fleet::Snapshot relevant_;
 };
 
-// What of the fleet that answer depends on besides the node itself, as one text: its managers, as
-// last seen. While it stays the same, so do the answers for nodes that were not changed. Globals,
-// the cluster's settings and removed nodes are not in it.
+// Returns a cache key for why_pending, made from the last known state of the managers. While the
+// key is unchanged, so are the answers for unchanged nodes. It does not cover globals, cluster
+// settings or removed nodes.
 std::string pending_key(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog);
 
 }  // namespace clusterctl::plan

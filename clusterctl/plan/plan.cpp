@@ -68,7 +68,7 @@ Status check_size_of_vars(const Request& request, size_t nodes) {
               fmt::format("the variables of this job would take {} MiB for {} nodes, at most {} "
                           "are allowed",
                           megabytes, nodes, kMaxMegabytes),
-              "keep large texts in files, or fewer nodes in one job");
+              "keep large values in files, or put fewer nodes in one job");
 }
 
 Result<Plan> plan_kind(const Context& context) {

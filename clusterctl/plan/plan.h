@@ -1,9 +1,8 @@
-// From a request to a Plan, or to every reason why not. Pure: snapshot and time are arguments. Any
-// thread.
-// What the kinds of job have in common and where they differ: kinds.h.
+// Turns a job request into a Plan, or into all the reasons to refuse it.
+// Pure: snapshot and time are arguments. Any thread. kinds.h says how the kinds of job differ.
 //
-// A Plan is data: stages in order, one stage = one playbook run. The job room steps through it; the
-// controller applies `changes` in the commit that accepts the job.
+// A Plan is data: a list of stages, each of which is one playbook run. The job room steps through
+// it, and the controller applies NodeWork::changes in the commit that accepts the job.
 #pragma once
 
 #include <chrono>
@@ -23,10 +22,10 @@ namespace clusterctl::plan {
 
 // The most nodes that one job may have.
 inline constexpr size_t kMaxNodes = 20000;
-// Rolling work plans so many batches at once.
+// Rolling work plans at most this many batches ahead.
 inline constexpr size_t kBatchesAtOnce = 100;
 
-// A job request, decoded and checked for form (docs/rest.md, JobRequest).
+// A job request, parsed and checked without regard to the fleet (JobRequest in openapi.json).
 struct Request {
   std::string kind;
   std::vector<std::string> nodes;  // names, ids or prefixes as given
@@ -39,27 +38,27 @@ struct Request {
   bool force = false;
   bool powered_off = false;
   bool allow_outage = false;
-  bool controller_host = false;  // commission: the controller's own machine is meant
+  bool controller_host = false;  // commission: allows the controller's own machine as a target
   bool keep_on_failure = false;
   std::string if_busy = "queue";
   bool dry_run = false;
-  // The job is stopped when it takes longer, or when its run gives no sign of life for so long.
+  // The job is stopped after `timeout`, or when its run has been silent for `silence_timeout`.
   std::optional<std::chrono::seconds> timeout, silence_timeout;
   std::string max_unavailable;  // update, drain: "2" or "10%" of the workers; empty: the cluster's
-  int max_failures = 1;         // update: stops before the next batch when so many have failed
+  int max_failures = 1;         // update: no further batch starts after this many failures
   std::string drain = "auto";   // update: "auto", "always", "never"
   std::optional<int> deadline;  // drain, update: seconds a drain may take; else the role's default
   std::vector<std::string> services;  // update: only these; empty: all of them
-  std::string version;                // service-upgrade: what the one named service gets
-  std::string with;                   // replace: the node that takes the place of the named one
-  bool take_vars = false;             // replace: it gets the other one's variables as well
-  // maintenance-enter, reboot: why and for whom; maintenance-enter: when it should be over.
+  std::string version;                // service-upgrade: the new version
+  std::string with;                   // replace: the new node
+  bool take_vars = false;             // replace: the new node inherits the old one's variables
+  // The maintenance record stores the reason, the owner and (maintenance-enter) the expected end.
   std::string reason, owner;
   std::optional<Time> until;
-  std::optional<std::chrono::seconds> lasts;  // the same, counted from when it begins
+  std::optional<std::chrono::seconds> lasts;  // the expected end, relative to the start
 };
 Result<Request> parse_request(const Json& body);
-// The time limits alone: what a job that is gone on with may get anew.
+// The timeouts of a request. They can be replaced when a job is resumed or retried.
 struct Limits {
   std::optional<std::chrono::seconds> timeout = {}, silence_timeout = {};
   bool any() const { return timeout || silence_timeout; }
@@ -86,50 +85,54 @@ struct Stage {
   std::string name;                // one of stage_name, or any other word that is shown to users
   std::string playbook;            // "site.yml"
   std::vector<std::string> nodes;  // target ids, in the order of work
-  // Ids of commissioned managers, and of nodes that a vendor's tool upgrades from a target: they go
-  // along as data and as delegates.
+  // Ids of the other nodes in the run's inventory, for their data and as delegates: commissioned
+  // managers, and nodes that a vendor's tool upgrades from a target.
   std::vector<std::string> peers;
   std::map<std::string, std::vector<std::string>>
       services;             // target and peer ids -> ordered services
-  bool one_by_one = false;  // managers one after the other (for people; the playbook does it)
+  bool one_by_one = false;  // for display only: the playbook takes managers one at a time
   RunVars vars;
-  // What the run makes the scheduler's availability of its targets, by node id: done through a
-  // manager, so the targets themselves need not answer.
+  // The availability that the run sets in the scheduler, by node id. It works through a manager, so
+  // the targets need not be reachable.
   std::map<std::string, fleet::Availability> availability;
-  // A handover: may services that move by themselves (catalog `hands_over`) come to its targets?
+  // Set in a handover stage: false moves the services with `hands_over` in the catalog away from
+  // the targets, and true lets them return.
   std::optional<bool> in_service;
-  bool restores = false;  // it puts back what the job's undo ledger holds
-  int batch = 0;  // rolling work: stages of one number belong together; before each number a gate
-  // Its targets stand with the role and group that were last verified, not with the wanted ones.
+  bool restores = false;  // the stage reverts the job's temporary changes, such as a drain
+  // In rolling work, stages with the same number form a batch. The job checks before each batch
+  // whether it may continue (job/rolling.h).
+  int batch = 0;
+  // The inventory gives the targets their applied role and group instead of the desired ones.
   bool as_before = false;
-  // Ids of nodes that it changes without going there: forget, and an upgrade by a vendor's tool.
+  // Ids of nodes that the stage changes indirectly: by `forget`, or through a vendor's upgrade
+  // tool.
   std::vector<std::string> about;
 };
 
-// True for stages that make nodes what is wanted of them now.
+// Returns true if the stage brings nodes to their desired configuration.
 inline bool converges(const Stage& stage) {
   return stage.name == stage_name::kSite || stage.name == stage_name::kUpgrade;
 }
 
-// The members of one quorum service around this job.
+// The member counts of one quorum service before and after the job.
 struct QuorumView {
   int total_before = 0, reachable_before = 0, total_after = 0;
   int tolerates_after = 0;  // members that may fail afterwards
 };
 
-// What the accepting commit changes on a node; undone if the job fails for it.
+// The spec values that a job sets on a node when it is accepted. A failure there reverts them.
 struct SpecChange {
   std::string host_group;
   std::vector<std::string> capabilities;  // empty: the group's defaults
   fleet::Availability availability = fleet::Availability::kActive;
-  // Only when the node takes another one's place.
+  // Labels and variables are set only when the node replaces another.
   std::optional<std::map<std::string, std::string>> labels = std::nullopt;
   std::optional<Json> vars = std::nullopt;
-  // Only when a service gets another version.
+  // Versions are set only by a service upgrade.
   std::optional<std::map<std::string, std::string>> versions = std::nullopt;
   bool operator==(const SpecChange&) const = default;
 };
-// What a node's spec says of these now.
+// Returns the node's current group, capabilities and availability.
 inline SpecChange spec_values_of(const fleet::Node& node) {
   return {node.spec.host_group, node.spec.capabilities, node.spec.availability, {}, {}};
 }
@@ -157,118 +160,121 @@ struct Plan {
   std::vector<Stage> stages;
   NodeWork work;
   std::map<std::string, QuorumView> quorum;  // by service
-  // Targets that are powered off for good (decommission with force): no stage goes there, they end
-  // Decommissioned with NotCleaned.
+  // The targets are permanently powered off (forced decommission). No stage connects to them, and
+  // they end as Decommissioned with the condition NotCleaned.
   bool powered_off = false;
   std::vector<Problem> warnings;
 };
 Json to_json(const Plan& plan, const fleet::Snapshot& snapshot);
 
-// Collects all problems of all nodes, then refuses as a whole (kInvalid for form, kNotFound for
-// names, kConflict for transition and quorum, kRefused for placement; the gravest decides).
+// Plans the request, or refuses it with all problems of all nodes. The most severe problem decides
+// the code: kInvalid (form), kNotFound (names), kConflict (transition, quorum), kRefused
+// (placement).
 Result<Plan> make_plan(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                        const Request& request);
 
-// The quorum rules of a plan once more, on what an `observe` stage has just seen. Only kConflict
-// "quorum_lost" or success.
+// Repeats the plan's quorum checks after an `observe` stage. Fails only with kConflict
+// "quorum_lost".
 Status recheck_quorum(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                       const Request& request, const Plan& plan);
 
-// The same request with what the plan found: names in the order of work, their common group. What a
-// queued job keeps, so that planning it again takes the same nodes.
+// Returns the request with its selection replaced by the names of the plan's targets, in order. A
+// queued job stores this, so that planning it again finds the same nodes.
 Request pinned(const Request& request, const Plan& plan, const fleet::Snapshot& snapshot);
 
-// The plan's cleanup for these failed targets only: nodes, services, `leaving`; managers of the
-// plan that did not fail become peers. nullopt when there is nothing to run.
+// Narrows the plan's cleanup stage to the `failed` targets. Managers of the plan that did not fail
+// become peers. Returns nullopt if there is nothing to run.
 std::optional<Stage> cleanup_for(const Plan& plan, const fleet::Snapshot& snapshot,
                                  const std::vector<std::string>& failed);
 
-// Sets the availability of these nodes through a manager that answers and is not in `not_through`
-// (ids); without one through the first of them that is a manager. Managers go along as peers.
+// Builds a stage that sets the availability of these nodes. It works through a reachable manager
+// whose id is not in `not_through`, or else through the first target that is a manager.
 Stage availability_stage(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                          const std::string& name,
                          const std::map<std::string, fleet::Availability>& availability,
                          const std::set<std::string>& not_through = {});
 
-// Before a stage that was planned a while ago: managers that have left the cluster or the fleet
-// since are left out of it, and where the one it goes through is gone or does not answer, another
-// one is asked. `own` (ids): nodes of the job itself, which its plan has reckoned with.
+// Updates a stage just before it runs, since the fleet may have changed after planning. Drops
+// managers that have left, and picks another peer if the planned one is gone or unreachable. `own`
+// holds the ids of the job's own nodes, which the plan already accounts for.
 void renew_way(Stage& stage, const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                const Request& request, const std::set<std::string>& own);
 
-// The services of these nodes (ids) that move by themselves go to other nodes, or may come back.
+// Builds a stage that moves services away from these nodes (ids) or lets them return; see
+// Stage::in_service.
 Stage handover_stage(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                      const std::string& name, const std::set<std::string>& nodes, bool in_service);
 
-// What a node gets back when its stay out of service is over.
+// Returns the availability to restore when the node's maintenance ends.
 fleet::Availability availability_before(const fleet::Node& node);
 
-// "maintenance enter" for "maintenance-enter": the kind as the command line says it.
+// Returns the kind as the command line spells it: "maintenance enter" for "maintenance-enter".
 std::string command_words(std::string_view kind);
 
-// What the scheduler was last known to have for this node: verified, else wanted.
+// Returns the node's applied availability, or the desired one if nothing was applied.
 fleet::Availability last_availability(const fleet::Node& node);
 
-// Workers that may be down at once: "3", or "10%" of `workers` rounded down, at least 1; nullopt
-// when it is neither.
+// Returns how many workers may be down at once. `max_unavailable` is a number, or a percentage of
+// `workers` that is rounded down but gives at least 1. Returns nullopt for any other text.
 std::optional<int> budget(const std::string& max_unavailable, int workers);
 
-// The commissioned workers, and which of them are down or out of use: disappeared, drained, in
-// Maintenance, being decommissioned, unhealthy by their own last report or by that of a manager.
+// The commissioned workers. A worker is unavailable if it has disappeared, is drained, is in
+// Maintenance, is being decommissioned, or is unhealthy by its own or a manager's last report.
 struct WorkerState {
   std::set<std::string> all, unavailable;  // ids
-  std::set<std::string> wished;            // still in use, and work is accepted that drains them
+  std::set<std::string> pending_drain;     // still available, but an accepted job will drain them
 };
 WorkerState worker_state(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog);
 
-// The one question that every kind of work asks before it takes workers out of use.
+// Says whether more workers may be made unavailable without exceeding max_unavailable.
 struct Budget {
-  std::string wanted;             // as it was said: "2", "10%"
-  int workers = 0;                // all there are
-  int may = 1;                    // so many may be out of use at once
-  std::set<std::string> away;     // ids that are, or will be by other work
-  std::set<std::string> costing;  // ids of those asked about that would be taken out of use
+  std::string wanted;             // max_unavailable as given: "2", "10%"
+  int workers = 0;                // the number of commissioned workers
+  int may = 1;                    // how many may be unavailable at once
+  std::set<std::string> away;     // ids of workers that are unavailable or that other jobs drain
+  std::set<std::string> costing;  // ids of the requested workers that would become unavailable
   int room() const { return may - static_cast<int>(away.size()); }
   bool fits() const { return costing.empty() || static_cast<int>(costing.size()) <= room(); }
 };
-// `max_unavailable`: of the request; empty: the cluster's. `waiting` (ids): drains that are wanted
-// by jobs that have not begun; those ask for themselves when they begin, and are not counted here.
+// Computes the budget for taking `nodes` down. An empty `max_unavailable` means the cluster's
+// setting. `waiting` holds the ids of nodes whose drain jobs have not started. They do not count,
+// because those jobs check the budget when they start.
 Budget budget_for(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                   const std::string& max_unavailable, const std::vector<std::string>& nodes,
                   const std::set<std::string>& waiting = {});
-// Why it does not fit: kConflict "budget". `snapshot` names the nodes.
+// Returns the problem "budget" for a budget that is exceeded. `snapshot` supplies the node names.
 Problem over_budget(const Budget& budget, const fleet::Snapshot& snapshot);
 
-// The variables of a request, and the one that holds the version it wants of a service.
+// Returns the request's variables, plus the version variable of the service that it upgrades.
 Json vars_of(const catalog::Catalog& catalog, const Request& request);
 
-// A node's effective variables: catalog defaults of `when` < globals < host group < node (<
-// request, when given), shallow.
+// Merges a node's variables without recursion. From lowest to highest precedence: the catalog's
+// defaults for `when`, globals, host group, node, request.
 Json effective_vars(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                     const fleet::Node& node, std::string_view host_group,
                     const Json& request_vars = Json::object());
 
-// sha256 over what the operator set for this node and the catalog version; nothing of the request,
-// nothing derived from other nodes.
+// Returns the SHA-256 of the operator's variables for this node and the catalog version. Request
+// variables and values derived from other nodes are not included.
 std::string vars_fingerprint(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                              const fleet::Node& node, std::string_view host_group);
 
-// The role of a node: by what was applied, else by what is wanted; nullopt when it has no group.
+// Returns the node's applied role, or else its desired one. Returns nullopt if it has no group.
 std::optional<fleet::Role> role_of(const catalog::Catalog& catalog, const fleet::Node& node);
 
-// The members of every quorum service of the catalog by last observation, in provisioning order.
+// Returns the last observed members of each quorum service, in provisioning order.
 std::vector<fleet::View> observe_members(const fleet::Snapshot& snapshot,
                                          const catalog::Catalog& catalog);
 
-// Its record may go only after a decommission: it is commissioned, or a commission that broke off
-// has left it among the members.
+// Returns true if the node must be decommissioned before its record is removed: it is commissioned,
+// or an aborted commission has left it a quorum member.
 bool needs_decommission(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                         const fleet::Node& node);
-// kConflict "commissioned", with the way.
+// Fails with kConflict "commissioned" and a hint if the node needs a decommission.
 Status check_removable(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                        const fleet::Node& node);
 
-// What `applied` becomes when `stage` has verified this target.
+// Returns the node's `applied` state once `plan` has verified it.
 fleet::Applied applied_after(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                              const Plan& plan, const fleet::Node& node);
 

@@ -1,5 +1,5 @@
-// Walks a plan's changes of membership step by step through every quorum service and asks
-// fleet/quorum.h about each.
+// Simulates a plan's membership changes on each quorum service and checks each step
+// (fleet/quorum.h).
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -14,10 +14,10 @@ namespace {
 using fleet::Count;
 using fleet::StepCase;
 
-// One service, as it is after the steps taken so far.
-class Walk {
+// Tracks the members of one service through the simulated steps.
+class QuorumSimulation {
  public:
-  Walk(const Context& context, const fleet::View& view, std::vector<Problem>& problems)
+  QuorumSimulation(const Context& context, const fleet::View& view, std::vector<Problem>& problems)
       : request_(context.request()),
         view_(view),
         count_(view.count()),
@@ -30,7 +30,7 @@ class Walk {
   }
 
   void others_stay(bool stay) { others_stay_ = stay; }
-  // These members are gone for good, whatever the observation says.
+  // Counts these members as unreachable, whatever the observation says.
   void mark_dead(const NodeList& nodes) {
     for (const Node* node : nodes) {
       const fleet::SeenMember* member = view_.of(node->id);
@@ -41,14 +41,14 @@ class Walk {
     }
     std::sort(missing_.begin(), missing_.end());
   }
-  // Those of them that the same work takes out are back before the next one goes.
+  // Nodes that this job reboots are back before the next one stops, so they count as available.
   void come_back(const NodeList& nodes) {
     for (const Node* node : nodes) {
       if (node->status.maintenance && is_for_reboot(*node->status.maintenance))
         in_maintenance_.erase(node->name);
     }
   }
-  // These stop in the same request, at the same time.
+  // Records that these members stop at the same time.
   void stop_along(const NodeList& nodes) {
     for (const Node* node : nodes) {
       const fleet::SeenMember* member = view_.of(node->id);
@@ -71,7 +71,7 @@ class Walk {
     for (const std::string& name : along_) {
       if (name != node.name) c.along.push_back(name);
     }
-    // What follows a step that is not allowed is not worth saying.
+    // Only the first refused step is reported.
     if (auto problem = check_step(c); problem && !stopped_) {
       problems_.push_back(std::move(*problem));
       stopped_ = true;
@@ -112,8 +112,8 @@ std::vector<Problem> check_joining(const Context& context, const std::vector<Joi
                                    std::map<std::string, QuorumView>& views) {
   std::vector<Problem> problems;
   for (const fleet::View& view : context.views()) {
-    Walk walk(context, view, problems);
-    // A target that leaves comes back: nobody is left alone.
+    QuorumSimulation walk(context, view, problems);
+    // A target that leaves joins again, so the rule of the last member does not apply.
     walk.others_stay(false);
     bool touched = false;
     for (const Joining& target : targets) {
@@ -128,7 +128,7 @@ std::vector<Problem> check_joining(const Context& context, const std::vector<Joi
       const bool joins = target.joins || by_capability;
       if (!joins || !carries(services, *target.node, view.service)) continue;
       touched = true;
-      // A member already (a broken-off commission): converging it changes no count.
+      // After an aborted commission it may already be a member, and then no count changes.
       if (view.of(target.node->id) && !target.leaves_first) continue;
       walk.take(walk.count().total == 0 ? fleet::Step::kFirst : fleet::Step::kAdd, *target.node);
     }
@@ -150,15 +150,15 @@ std::vector<Problem> check_removing(const Context& context, const NodeList& leav
       if (member) (member->reachable && !powered_off ? live : dead).push_back(node);
     }
     if (live.empty() && dead.empty()) continue;
-    Walk walk(context, view, problems);
+    QuorumSimulation walk(context, view, problems);
     walk.others_stay(others_stay);
     const bool whole = static_cast<int>(live.size() + dead.size()) == view.count().total;
     if (!others_stay || (whole && !managers_stay)) {
-      walk.clear();  // everything goes, or the rule of the last manager has decided
+      walk.clear();  // all nodes leave, or the check "last_manager" covers the case
     } else {
       if (powered_off) walk.mark_dead(dead);
-      // The worst order: those that answer first, of them those that stand by last. Then it holds
-      // in whatever order the playbook takes them.
+      // Simulate the worst order, so that any order of the playbook is safe: reachable members
+      // first, and among them those in maintenance last.
       std::stable_partition(live.begin(), live.end(),
                             [](const Node* n) { return !n->status.maintenance; });
       for (const Node* node : live) walk.take(fleet::Step::kRemove, *node);
@@ -185,9 +185,9 @@ std::vector<Problem> check_last_members(const Context& context, const NodeList& 
     if (fleet::var_text(vars, service->keeps_last) == "true") continue;
     problems.push_back(
         {"last_member",
-         fmt::format("{} {} the last of {}: what it keeps would be lost", some_names(leaving),
+         fmt::format("{} {} the last of {}: its data would be lost", some_names(leaving),
                      leaving.size() == 1 ? "is" : "are", view.service),
-         fmt::format("commission another one first, or when that is meant: `clusterctl node "
+         fmt::format("commission another member first, or accept the loss: `clusterctl node "
                      "decommission` with --force --var {}=true",
                      service->keeps_last),
          ""});
@@ -201,9 +201,9 @@ std::vector<Problem> check_disrupting(const Context& context, const NodeList& ma
   for (const fleet::View& view : context.views()) {
     for (const Node* node : managers) {
       const fleet::SeenMember* member = view.of(node->id);
-      // One that does not answer now takes nothing away while it is worked on.
+      // Stopping an unreachable member does not reduce the quorum.
       if (!member || !member->reachable) continue;
-      Walk walk(context, view, problems);
+      QuorumSimulation walk(context, view, problems);
       together ? walk.stop_along(managers) : walk.come_back(managers);
       walk.take(fleet::Step::kDisrupt, *node);
       const Count now = view.count();
@@ -217,7 +217,7 @@ std::vector<Problem> check_reassigning(const Context& context, const std::vector
                                        std::map<std::string, QuorumView>& views) {
   std::vector<Problem> problems;
   for (const fleet::View& view : context.views()) {
-    Walk walk(context, view, problems);
+    QuorumSimulation walk(context, view, problems);
     bool touched = false;
     for (const Reassigned& r : nodes) {
       const fleet::SeenMember* member = view.of(r.node->id);
@@ -233,7 +233,7 @@ std::vector<Problem> check_reassigning(const Context& context, const std::vector
       } else if (!member) {
         walk.take(walk.count().total == 0 ? fleet::Step::kFirst : fleet::Step::kAdd, *r.node);
       } else if (r.before == r.after && member->reachable) {
-        Walk(context, view, problems).take(fleet::Step::kDisrupt, *r.node);
+        QuorumSimulation(context, view, problems).take(fleet::Step::kDisrupt, *r.node);
       }
     }
     if (touched) views[view.service] = walk.result();
@@ -241,7 +241,6 @@ std::vector<Problem> check_reassigning(const Context& context, const std::vector
   return problems;
 }
 
-// What the members can spare is the reason to have several: less of it is said before, not after.
 void warn_about_loss(Plan& plan) {
   for (const auto& [service, q] : plan.quorum) {
     if (q.total_before == 0 || q.total_after >= q.total_before) continue;
@@ -250,7 +249,7 @@ void warn_about_loss(Plan& plan) {
           {"ends_cluster",
            fmt::format("{} ends: none of its {} is left", service,
                        q.total_before == 1 ? "members" : fmt::format("{} members", q.total_before)),
-           "what it keeps is gone with the last of them", ""});
+           "its data is lost with the last member", ""});
       continue;
     }
     const fleet::Count before{q.total_before, q.reachable_before};
@@ -261,7 +260,9 @@ void warn_about_loss(Plan& plan) {
                      q.total_before, q.total_after,
                      q.tolerates_after == 0 ? "none" : std::to_string(q.tolerates_after),
                      before.tolerates()),
-         "`clusterctl node promote NAME` or a further manager makes up for it", ""});
+         "to restore the tolerance, run `clusterctl node promote NAME` or commission another "
+         "manager",
+         ""});
   }
 }
 

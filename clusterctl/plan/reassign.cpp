@@ -1,7 +1,7 @@
-// promote, demote, and update of group or capabilities: a commissioned node carries other services
-// afterwards, maybe with another role. check → observe → for each node, one after the other:
-// [observe] → [step-down] → [cleanup of what it loses] → site → verify; at the end observe, if
-// members changed. What it loses is cleaned with the old role, what it gets is made with the new.
+// Plans promote, demote, and updates that change the group or capabilities.
+// The stages are check → observe, then for one node at a time [observe] → [step-down] → [cleanup] →
+// site → verify, and a last observe if members changed. Lost services are cleaned up under the old
+// role, and new ones are installed under the new role.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -32,7 +32,7 @@ class Reassign {
         makes_(kind_of(request_.kind).makes) {}
 
   Result<Plan> make() {
-    targets_ = context_.named(problems_, plan_.warnings);
+    targets_ = context_.named(problems_);
     if (targets_.empty() && problems_.empty()) {
       problems_.add(Code::kInvalid,
                     Problem{"no_nodes", "no nodes are named",
@@ -44,7 +44,7 @@ class Reassign {
     }
     if (problems_.empty()) {
       for (const Node* node : targets_) moves_.push_back(move_of(*node));
-      if (check_way()) {
+      if (check_manager_access()) {
         check_rules();
         check_members();
       }
@@ -59,7 +59,7 @@ class Reassign {
   void find_group();
   void check_node(const Node& node);
   Move move_of(const Node& node) const;
-  bool check_way();
+  bool check_manager_access();
   void check_rules();
   void check_members();
   void fill();
@@ -105,9 +105,9 @@ void Reassign::find_group() {
       Code::kInvalid,
       Problem{
           "wrong_role",
-          group_.empty()
-              ? fmt::format("no host group makes a {}", fleet::word(wanted))
-              : fmt::format("{} with these capabilities makes no {}", group_, fleet::word(wanted)),
+          group_.empty() ? fmt::format("no host group has the role {}", fleet::word(wanted))
+                         : fmt::format("{} with these capabilities does not have the role {}",
+                                       group_, fleet::word(wanted)),
           "`clusterctl node update NAME --host-group=GROUP` changes the group without regard to "
           "the role",
           ""});
@@ -139,7 +139,7 @@ void Reassign::check_node(const Node& node) {
         Code::kConflict,
         Problem{"has_role", fmt::format("{} is a {} already", node.name, fleet::word(role)),
                 node.status.lifecycle == fleet::Lifecycle::kMaintenance
-                    ? fmt::format("`clusterctl node update {}` puts it in order", node.name)
+                    ? fmt::format("`clusterctl node update {}` repairs it", node.name)
                     : "`clusterctl node ls` shows the roles",
                 node.name});
     return;
@@ -151,8 +151,7 @@ void Reassign::check_node(const Node& node) {
                   Problem{"carries_registry",
                           fmt::format("{} carries the registry ({}), which makes it a worker",
                                       node.name, join(now, ", ")),
-                          "promote another node, or name the capabilities it shall have with "
-                          "--capabilities",
+                          "promote another node, or give its new capabilities with --capabilities",
                           node.name});
   }
 }
@@ -161,25 +160,26 @@ Move Reassign::move_of(const Node& node) const {
   const fleet::Applied& applied = *node.status.applied;
   Move m;
   m.node = &node;
-  m.wish = spec_values_of(node);
-  // What it was given for another group says nothing about this one.
+  m.desired = spec_values_of(node);
+  // Capabilities that were set for another group do not carry over.
   const bool other = !group_.empty() && group_ != applied.host_group;
-  m.wish.host_group = group_.empty() ? applied.host_group : group_;
-  m.wish.capabilities =
+  m.desired.host_group = group_.empty() ? applied.host_group : group_;
+  m.desired.capabilities =
       other || !request_.capabilities.empty() ? request_.capabilities : node.spec.capabilities;
-  const Names capabilities = catalog_.capabilities_for(m.wish.host_group, m.wish.capabilities);
+  const Names capabilities =
+      catalog_.capabilities_for(m.desired.host_group, m.desired.capabilities);
   m.from = role_of(catalog_, node).value_or(Role::kWorker);
-  m.to = catalog_.role(m.wish.host_group, capabilities);
+  m.to = catalog_.role(m.desired.host_group, capabilities);
   m.before = applied.services;
   m.after = catalog_.services_for(
-      m.wish.host_group, capabilities,
-      effective_vars(context_.snapshot(), catalog_, node, m.wish.host_group, request_.vars));
+      m.desired.host_group, capabilities,
+      effective_vars(context_.snapshot(), catalog_, node, m.desired.host_group, request_.vars));
   return m;
 }
 
-// A manager must be left through which it is done. False: there would be none at all, and what else
-// speaks against it follows from that.
-bool Reassign::check_way() {
+// Checks that a manager remains to work through. Returns false if none would be left at all, since
+// any further problem would only follow from that.
+bool Reassign::check_manager_access() {
   std::set<std::string> leaving;
   for (const Move& m : moves_) {
     if (m.leaves()) leaving.insert(m.node->id);
@@ -203,8 +203,8 @@ bool Reassign::check_way() {
   if (peer_ || alone) return true;
   const NodeList others = context_.managers(ids_of(targets_));
   Problem why = fleet::no_manager_to_ask(
-      others, "no manager outside the request answers through which it could be done");
-  if (others.empty()) why.hint = "take the nodes in several requests";
+      others, "this needs a manager outside the request, and none answers");
+  if (others.empty()) why.hint = "split the nodes over several requests";
   problems_.add(Code::kConflict, std::move(why));
   return true;
 }
@@ -212,9 +212,9 @@ bool Reassign::check_way() {
 void Reassign::check_rules() {
   std::vector<Candidate> candidates;
   for (const Move& m : moves_) {
-    candidates.push_back(
-        candidate_for(context_, *m.node, m.wish.host_group,
-                      catalog_.capabilities_for(m.wish.host_group, m.wish.capabilities), m.after));
+    candidates.push_back(candidate_for(
+        context_, *m.node, m.desired.host_group,
+        catalog_.capabilities_for(m.desired.host_group, m.desired.capabilities), m.after));
   }
   fleet::Findings findings = check_placement(
       placement_for(context_, candidates, context_.managers(ids_of(targets_)), peer_));
@@ -243,7 +243,7 @@ void Reassign::fill() {
   for (const Move& m : moves_) {
     const std::string& id = m.node->id;
     plan_.targets.push_back(id);
-    plan_.work.changes[id] = m.wish;
+    plan_.work.changes[id] = m.desired;
     const bool manager = m.from == Role::kManager || m.to == Role::kManager;
     plan_.work.roles[id] = manager ? Role::kManager : Role::kWorker;
   }

@@ -24,15 +24,15 @@ class Reboot {
   explicit Reboot(const Context& context)
       : context_(context),
         targets_(maintenance_targets(context, {Lifecycle::kAllocated, Lifecycle::kMaintenance},
-                                     problems_, warnings_)),
-        leaving_(context, targets_, false) {}
+                                     problems_)),
+        outage_(context, targets_, false) {}
 
   Result<Plan> make() {
-    leaving_.check_states(problems_);
+    outage_.check_states(problems_);
     if (problems_.empty()) {
-      check_way(context_, targets_, problems_);
+      check_manager_access(context_, targets_, problems_);
       check_reachable();
-      leaving_.check_dangers(problems_, warnings_, quorum_);
+      outage_.check_risks(problems_, warnings_, quorum_);
     }
     auto batches = cut();
     if (!problems_.empty()) return problems_.refuse("nothing is rebooted");
@@ -40,12 +40,12 @@ class Reboot {
     plan_.warnings = std::move(warnings_);
     plan_.quorum = std::move(quorum_);
     leave_for_later(batches, plan_);
-    bool seen = !leaving_.managers().empty();  // the first batch follows an observation
-    if (seen) plan_.stages.push_back(leaving_.observe());
+    bool seen = !outage_.managers().empty();  // the first batch follows an observation
+    if (seen) plan_.stages.push_back(outage_.observe());
     for (const NodeList& batch : batches) {
       ++number_;
       const bool manager = plan_.work.roles[batch[0]->id] == fleet::Role::kManager;
-      if (manager && !seen) add(leaving_.observe());
+      if (manager && !seen) add(outage_.observe());
       seen = false;
       add_batch(batch);
     }
@@ -56,7 +56,7 @@ class Reboot {
   // Unlike maintenance, a reboot needs the node itself.
   void check_reachable() {
     for (const Node* node : targets_) {
-      if (!Leaving::is_lost(*node)) continue;
+      if (!OutagePlanner::is_lost(*node)) continue;
       problems_.add(
           Code::kConflict,
           Problem{"unreachable", fmt::format("{} does not answer", node->name),
@@ -65,10 +65,10 @@ class Reboot {
     }
   }
 
-  // Batches as they leave, those that stay in maintenance apart.
+  // Splits the batches so that nodes that remain in maintenance are separate from the others.
   std::vector<NodeList> cut() const {
     std::vector<NodeList> out;
-    for (const NodeList& batch : leaving_.batches()) {
+    for (const NodeList& batch : outage_.batches()) {
       NodeList mine, theirs;
       for (const Node* node : batch) (stays_in_maintenance(*node) ? theirs : mine).push_back(node);
       for (NodeList* part : {&theirs, &mine}) {
@@ -95,12 +95,12 @@ class Reboot {
 
   void add_batch(const NodeList& batch) {
     const bool stays = stays_in_maintenance(*batch[0]);
-    const NodeList handing = stays ? NodeList{} : leaving_.handing_over(batch);
-    if (!stays) add(leaving_.availability(stage_name::kDrain, batch, Availability::kDrain));
+    const NodeList handing = stays ? NodeList{} : outage_.handing_over(batch);
+    if (!stays) add(outage_.availability(stage_name::kDrain, batch, Availability::kDrain));
     if (!handing.empty()) {
       add(handover_stage(context_.snapshot(), context_.catalog(), "handover", ids_of(handing),
                          false));
-      add(leaving_.observe());
+      add(outage_.observe());
     }
     add(on_nodes("reboot", batch));
     add(on_nodes(stage_name::kVerify, batch));
@@ -124,7 +124,7 @@ class Reboot {
   std::vector<Problem> warnings_;
   std::map<std::string, QuorumView> quorum_;
   NodeList targets_;
-  Leaving leaving_;
+  OutagePlanner outage_;
   Plan plan_;
   int number_ = 0;
 };

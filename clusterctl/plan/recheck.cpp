@@ -1,4 +1,4 @@
-// The quorum rules of a plan once more, on what the managers have just been seen to be.
+// Repeats the quorum checks of a plan on a fresh observation of the managers.
 #include "plan/context.h"
 #include "plan/kinds.h"
 
@@ -15,20 +15,20 @@ NodeList targets_of(const Context& context, const Plan& plan) {
   return out;
 }
 
-// What the plan makes of its targets, as they are now.
+// Returns the current role of each target, with its planned role and services.
 std::vector<Reassigned> moves_of(const Context& context, const Plan& plan) {
   const catalog::Catalog& catalog = context.catalog();
   std::vector<Reassigned> out;
   for (const Node* node : targets_of(context, plan)) {
     const std::string& id = node->id;
-    const auto wish = plan.work.changes.find(id);
-    if (wish == plan.work.changes.end()) continue;
+    const auto desired = plan.work.changes.find(id);
+    if (desired == plan.work.changes.end()) continue;
     Reassigned r;
     r.node = node;
     r.before = role_of(catalog, *node).value_or(fleet::Role::kWorker);
-    r.after =
-        catalog.role(wish->second.host_group,
-                     catalog.capabilities_for(wish->second.host_group, wish->second.capabilities));
+    r.after = catalog.role(
+        desired->second.host_group,
+        catalog.capabilities_for(desired->second.host_group, desired->second.capabilities));
     for (const Stage& stage : plan.stages) {
       const auto services = stage.services.find(id);
       if (stage.name == stage_name::kSite && stage.nodes == std::vector<std::string>{id} &&
@@ -95,7 +95,7 @@ std::vector<Problem> recheck_update(const Context& context, const Plan& plan) {
                                       : recheck_stopping(context, plan);
 }
 
-// Two halves, one after the other: only planning both again tells.
+// The second half of a replacement depends on the first, so both are planned again.
 std::vector<Problem> recheck_pair(const Context& context, const Plan&) {
   return quorum_problems(make_plan(context.snapshot(), context.catalog(), context.request()));
 }

@@ -1,7 +1,7 @@
-// replace: one node takes the place of another. One that lives is removed when the new one is
-// verified; one that is powered off for good goes first, because nobody should be added while a
-// member is missing. Both halves are planned as what they are, a commission and a decommission, the
-// second on the fleet as the first leaves it.
+// Plans replace as a commission and a decommission, the second on the predicted result of the
+// first.
+// A running node is removed after its replacement is verified. A powered-off node is removed first,
+// because no member should be added while another is missing.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -44,20 +44,20 @@ class Replace {
   void keep(Result<Plan> half, Plan& into);
   void add(std::vector<Stage> stages, int batch);
   const Node* successor() const;
-  SpecChange wish() const;
+  SpecChange desired() const;
 
   const Context& context_;
   const Request& request_;
   const catalog::Catalog& catalog_;
-  const bool dead_;  // nobody will ever answer there
+  const bool dead_;  // the old node is permanently powered off
   fleet::Problems problems_;
   const Node *old_ = nullptr, *new_ = nullptr;
-  bool joins_ = false, leaves_ = false;  // what is left to do
+  bool joins_ = false, leaves_ = false;  // the halves that remain to be done
   Plan in_, out_, plan_;
 };
 
-// What the old node was given; when it has left already, what is still wanted of it.
-SpecChange given_of(const Node& node) {
+// Returns the old node's applied group and capabilities, or its spec if it has already left.
+SpecChange inherited_spec(const Node& node) {
   SpecChange out = spec_values_of(node);
   if (!node.status.applied) return out;
   out.host_group = node.status.applied->host_group;
@@ -77,13 +77,13 @@ void Replace::find() {
   new_ = taken(fleet.find(request_.with));
   if (old_ && old_ == new_) {
     problems_.add(Code::kInvalid,
-                  Problem{"same_node", fmt::format("{} cannot take its own place", old_->name),
+                  Problem{"same_node", fmt::format("{} cannot replace itself", old_->name),
                           "`clusterctl node replace OLD --with NEW`", old_->name});
   }
 }
 
-// Who was put into the old one's place and is still there. That a node is like the old one says
-// nothing: so is every other one of its group.
+// Returns the node that took the old one's place, if it still exists. It is found by its recorded
+// id, because all nodes of a group look alike.
 const Node* Replace::successor() const {
   const auto it = context_.snapshot().nodes.find(old_->status.successor);
   return it != context_.snapshot().nodes.end() && it->second.status.applied ? &it->second : nullptr;
@@ -92,7 +92,7 @@ const Node* Replace::successor() const {
 void Replace::check_pair() {
   leaves_ = is_commissioned(*old_);
   joins_ = successor() != new_;
-  if (given_of(*old_).host_group.empty()) {
+  if (inherited_spec(*old_).host_group.empty()) {
     problems_.add(
         Code::kConflict,
         Problem{"no_group", fmt::format("{} has no host group to take over", old_->name),
@@ -104,19 +104,19 @@ void Replace::check_pair() {
                           fmt::format("{} is {}: there is nothing to replace", old_->name,
                                       fleet::word(old_->status.lifecycle)),
                           fmt::format("`clusterctl node commission {} --host-group={}`", new_->name,
-                                      given_of(*old_).host_group),
+                                      inherited_spec(*old_).host_group),
                           old_->name});
   } else if (!leaves_ && !joins_) {
     problems_.add(
         Code::kConflict,
         Problem{"replaced",
                 fmt::format("{} has left and {} is in its place", old_->name, new_->name),
-                fmt::format("`clusterctl node rm {}` forgets it", old_->name), old_->name});
+                fmt::format("`clusterctl node rm {}` removes its record", old_->name), old_->name});
   } else if (leaves_ && joins_ && successor()) {
     problems_.add(
         Code::kConflict,
         Problem{"replaced",
-                fmt::format("{} has the place of {} already, which only has to leave",
+                fmt::format("{} has already replaced {}, which only needs to be decommissioned",
                             successor()->name, old_->name),
                 fmt::format("`clusterctl node decommission {}`", old_->name), old_->name});
   } else if (const auto* gone = find_condition(old_->status, fleet::condition::kReplaced);
@@ -124,9 +124,9 @@ void Replace::check_pair() {
     problems_.add(
         Code::kConflict,
         Problem{"replaced", fmt::format("{} has left, and {}", old_->name, gone->reason),
-                fmt::format("name the node whose place {0} shall take; `clusterctl node commission "
-                            "{0} --host-group={1}` makes it one more",
-                            new_->name, given_of(*old_).host_group),
+                fmt::format("name the node that {0} should replace, or add it as an extra node: "
+                            "`clusterctl node commission {0} --host-group={1}`",
+                            new_->name, inherited_spec(*old_).host_group),
                 old_->name});
   }
   if (leaves_ && !dead_ && old_->status.presence == fleet::Presence::kDisappeared) {
@@ -150,7 +150,7 @@ void Replace::check_pair() {
 }
 
 Request Replace::joining() const {
-  const SpecChange given = given_of(*old_);
+  const SpecChange given = inherited_spec(*old_);
   Request r = request_;
   r.kind = kind_name::kCommission;
   r.nodes = {new_->name};
@@ -159,7 +159,7 @@ Request Replace::joining() const {
   r.availability = given.availability;
   r.level = "state";
   r.with.clear();
-  // These words are about the old one. Force is also about other members that are missing.
+  // `powered_off` describes the old node. `force` is kept: it also covers other missing members.
   r.powered_off = false;
   return r;
 }
@@ -173,7 +173,7 @@ Request Replace::leaving() const {
   return r;
 }
 
-// Problems of both halves.
+// Stores a planned half in `into`, or collects its problems.
 void Replace::keep(Result<Plan> half, Plan& into) {
   if (half) {
     into = std::move(*half);
@@ -193,14 +193,14 @@ void Replace::plan_halves() {
     if (problems_.empty() && out_.stages.empty()) {
       problems_.add(Code::kConflict,
                     Problem{"no_survivor",
-                            fmt::format("no manager is left that could forget {} and admit {}",
+                            fmt::format("no manager is left that could remove {} and admit {}",
                                         old_->name, new_->name),
                             fmt::format("`clusterctl node decommission {} --force "
                                         "--i-have-powered-it-off`, then commission a new cluster",
                                         old_->name),
                             old_->name});
     }
-    Plan gone;  // also when that half was refused: the other one is looked at all the same
+    Plan gone;  // lets the other half be checked even if this one was refused
     gone.kind = kind_name::kDecommission;
     gone.targets = {old_->id};
     if (joins_) keep(make_plan(fleet_after(now, catalog_, gone), catalog_, joining()), in_);
@@ -211,9 +211,9 @@ void Replace::plan_halves() {
   keep(make_plan(joins_ ? fleet_after(now, catalog_, in_) : now, catalog_, leaving()), out_);
 }
 
-SpecChange Replace::wish() const {
+SpecChange Replace::desired() const {
   SpecChange out = in_.work.changes.at(new_->id);
-  // What it was given itself describes the machine, and stays.
+  // The new node's own labels describe its machine, so they take precedence.
   std::map<std::string, std::string> labels = new_->spec.labels;
   labels.insert(old_->spec.labels.begin(), old_->spec.labels.end());
   out.labels = std::move(labels);
@@ -227,7 +227,7 @@ SpecChange Replace::wish() const {
 
 void Replace::add(std::vector<Stage> stages, int batch) {
   for (Stage& s : stages) {
-    // Nothing is changed before the check has passed, whoever goes first.
+    // The check precedes both batches, so that nothing changes before it has passed.
     if (s.name != stage_name::kCheck) s.batch = batch;
     plan_.stages.push_back(std::move(s));
   }
@@ -240,9 +240,9 @@ void Replace::join_halves() {
   if (joins_) {
     plan_.targets.push_back(new_->id);
     plan_.work.parts[new_->id] = kind_name::kCommission;
-    plan_.work.changes[new_->id] = wish();
+    plan_.work.changes[new_->id] = desired();
     plan_.work.undo_cleanup = in_.work.undo_cleanup;
-    // It was the other one that somebody has drained, maybe only to replace it.
+    // The availability is inherited, and the old node may have been drained only to replace it.
     if (const auto wanted = plan_.work.changes[new_->id].availability;
         wanted != fleet::Availability::kActive)
       plan_.warnings.push_back(gets_no_work(*new_, wanted));
@@ -279,7 +279,7 @@ void Replace::join_halves() {
     add(std::move(in_.stages), 1);
     add(std::move(out_.stages), joins_ ? 2 : 1);
   }
-  // The other half makes up for what the one loses.
+  // The commission restores the tolerance that the decommission loses.
   std::erase_if(plan_.warnings, [](const Problem& p) { return p.code == "less_tolerance"; });
   warn_about_loss(plan_);
 }

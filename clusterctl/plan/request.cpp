@@ -1,4 +1,4 @@
-// A job request: its form, before anything of the fleet is looked at.
+// Parses and validates a job request without regard to the fleet.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -13,7 +13,7 @@
 #include "fleet/words.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
-#include "plan/request_fit.h"
+#include "plan/request_fields.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -82,13 +82,14 @@ void read_rolling(fleet::Problems& problems, const Json& body, Request& r) {
     r.max_unavailable = given->is_string()           ? given->get<std::string>()
                         : given->is_number_integer() ? dump_json(*given)
                                                      : "?";
-    if (!budget(r.max_unavailable, 100)) bad("max_unavailable", "a number from 1, or \"10%\"");
+    if (!budget(r.max_unavailable, 100))
+      bad("max_unavailable", "a number of at least 1, or a percentage such as \"10%\"");
   }
   if (const auto given = body.find("max_failures"); given != body.end()) {
     const bool fits = given->is_number_integer() && given->get<int64_t>() >= 1 &&
                       given->get<int64_t>() <= static_cast<int64_t>(kMaxNodes);
     if (fits) r.max_failures = given->get<int>();
-    if (!fits) bad("max_failures", "a number from 1");
+    if (!fits) bad("max_failures", "a number of at least 1");
   }
   r.drain = problems.take(get_string(body, "drain", "auto"));
   one_of(problems, r.drain, {"auto", "always", "never"}, "unknown_word", "value of drain");
@@ -100,7 +101,7 @@ void read_rolling(fleet::Problems& problems, const Json& body, Request& r) {
   }
 }
 
-// Names of one kind: words, each once, sorted.
+// Reads a list of words, sorts it and removes duplicates.
 std::vector<std::string> read_words(fleet::Problems& problems, const Json& body, const char* key,
                                     std::string_view one, const Problem& too_many) {
   std::vector<std::string> words = problems.take(get_strings(body, key));
@@ -134,13 +135,13 @@ void read_services(fleet::Problems& problems, const Json& body, Request& r) {
                  Problem{"bad_version",
                          fmt::format("{} is not a version of {}",
                                      fleet::shown(version->get_ref<const std::string&>()), service),
-                         "it begins with a number, e.g. \"20.10.24\"", ""});
+                         "a version begins with a number, e.g. \"20.10.24\"", ""});
   } else {
     r.version = version->get<std::string>();
   }
 }
 
-// One line for people: why, and for whom.
+// Reads one line of free text.
 std::string read_line(fleet::Problems& problems, const Json& body, const char* key,
                       size_t longest) {
   std::string text = problems.take(get_string(body, key));
@@ -155,7 +156,7 @@ std::string read_line(fleet::Problems& problems, const Json& body, const char* k
   return "";
 }
 
-void read_stay(fleet::Problems& problems, const Json& body, Request& r) {
+void read_maintenance_fields(fleet::Problems& problems, const Json& body, Request& r) {
   r.reason = read_line(problems, body, "reason", 500);
   r.owner = read_line(problems, body, "owner", 100);
   r.lasts = read_duration(problems, body, "for");
@@ -229,8 +230,8 @@ Result<Request> parse_request(const Json& body) {
   read_rolling(problems, body, r);
   r.with = problems.take(get_string(body, "with"));
   r.take_vars = problems.take(get_bool(body, "take_vars"));
-  read_stay(problems, body, r);
-  if (problems.empty()) check_fit(problems, r);
+  read_maintenance_fields(problems, body, r);
+  if (problems.empty()) check_request_fields(problems, r);
   if (!problems.empty()) return problems.refuse("the request is refused");
   return r;
 }
@@ -272,13 +273,13 @@ Request pinned(const Request& request, const Plan& plan, const fleet::Snapshot& 
   Request out = request;
   const Kind& kind = kind_of(request.kind);
   if (kind.targets == Targets::kManagers) return out;
-  if (kind.targets == Targets::kPair) {  // one and the other, by their names
+  if (kind.targets == Targets::kPair) {
     for (std::string* ref : {&out.nodes[0], &out.with}) {
       if (const auto node = snapshot.find(*ref)) *ref = (*node)->name;
     }
     return out;
   }
-  // With names the group is what the nodes get; else it was how they were found.
+  // A group that only selected the nodes must go: next to names, it would reassign them.
   if (kind.group_selects && !reassigns(out)) out.host_group.clear();
   out.nodes.clear();
   out.selector.clear();

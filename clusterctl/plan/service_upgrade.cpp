@@ -1,7 +1,7 @@
-// service-upgrade: one service gets another version on every node that carries it, in the order
-// that the catalog says (field `upgrade`). The nodes are worked on as in an update (update.cpp);
-// what is added here is the version: whether it may follow the one that is there, and the wish for
-// it, which a node that fails loses again.
+// Plans service-upgrade, which changes the version of one service on every node that runs it.
+// The catalog's field `upgrade` gives the order, and update.cpp builds the batches. This file
+// checks the version step and puts the version into each spec; a node that fails gets its old one
+// back.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -14,15 +14,15 @@
 namespace clusterctl::plan {
 namespace {
 
-// The version that was last seen of the service on this node; "": not known.
+// Returns the last observed version of the service on this node, or "" if it is unknown.
 std::string seen_version(const Node& node, const std::string& service) {
   const auto it = node.status.services.find(service);
   return it == node.status.services.end() ? "" : it->second.version;
 }
 
-// "3.2" when going from `from` to `to` leaves out that minor version; "": it leaves out none. The
-// last minor version before another major one is not known here: the service's own check knows it.
-std::string left_out(std::string_view from, std::string_view to) {
+// Returns the first minor version that the upgrade skips, such as "3.2", or "" if it skips none.
+// Only the service's own check knows the last minor version of a major release.
+std::string skipped_minor(std::string_view from, std::string_view to) {
   auto a = version_numbers(from), b = version_numbers(to);
   if (a.empty() || b.empty()) return "";
   a.resize(2);
@@ -59,7 +59,7 @@ class ServiceUpgrade {
   const Context& context_;
   const Request& request_;
   const std::string& name_;
-  const catalog::Service* service_;  // nullptr: unknown, which the plan of the work reports
+  const catalog::Service* service_;  // nullptr if unknown; plan_rolling reports that
   fleet::Problems problems_;
 };
 
@@ -71,18 +71,19 @@ void ServiceUpgrade::check_variable() {
       if (!s.version_variable.empty()) with.push_back(s.name);
     }
     problems_.add(Code::kInvalid,
-                  Problem{"no_version", fmt::format("{} has no version to choose", name_),
+                  Problem{"no_version", fmt::format("{} has no selectable version", name_),
                           "services that have one: " + join(with, ", "), ""});
   } else if (request_.vars.contains(service_->version_variable)) {
-    problems_.add(Code::kInvalid, Problem{"not_for_kind",
-                                          fmt::format("\"vars\" holds {}, which \"version\" is for",
-                                                      service_->version_variable),
-                                          "leave it out of the variables", ""});
+    problems_.add(Code::kInvalid,
+                  Problem{"not_for_kind",
+                          fmt::format("\"vars\" contains {}, which is set by \"version\"",
+                                      service_->version_variable),
+                          "leave it out of the variables", ""});
   }
 }
 
-// Asked of every node that carries the service, whether it is one of the targets or not: members of
-// two versions that do not fit are no better for having been upgraded apart.
+// Checks every node that runs the service, not only the targets: incompatible versions must not
+// meet even when nodes are upgraded in separate jobs.
 void ServiceUpgrade::check_steps() {
   const std::string& wanted = request_.version;
   for (const Node* node : context_.commissioned({})) {
@@ -94,15 +95,15 @@ void ServiceUpgrade::check_steps() {
           Problem{"downgrade",
                   fmt::format("{} on {} is {}, and {} is older", name_, node->name, now, wanted),
                   fmt::format("give {} or a newer version", now), node->name});
-    } else if (const std::string minor = left_out(now, wanted);
+    } else if (const std::string minor = skipped_minor(now, wanted);
                service_->steps == "minor" && !minor.empty()) {
-      problems_.add(Code::kConflict,
-                    Problem{"minor_left_out",
-                            fmt::format("{} on {} is {}, and {} leaves out {}", name_, node->name,
-                                        now, wanted, minor),
-                            fmt::format("`clusterctl service upgrade {} --version {}.PATCH` first",
-                                        name_, minor),
-                            node->name});
+      problems_.add(
+          Code::kConflict,
+          Problem{
+              "minor_left_out",
+              fmt::format("{} on {} is {}, and {} skips {}", name_, node->name, now, wanted, minor),
+              fmt::format("`clusterctl service upgrade {} --version {}.PATCH` first", name_, minor),
+              node->name});
     }
   }
 }
@@ -114,10 +115,10 @@ void ServiceUpgrade::finish(Plan& plan) const {
       n == 1 ? context_.snapshot().nodes.at(plan.targets[0]).name : fmt::format("{} nodes", n));
   for (const std::string& id : plan.targets) {
     const Node& node = context_.snapshot().nodes.at(id);
-    SpecChange wish = spec_values_of(node);
-    wish.versions = node.spec.versions;
-    (*wish.versions)[name_] = request_.version;
-    plan.work.changes[id] = std::move(wish);
+    SpecChange desired = spec_values_of(node);
+    desired.versions = node.spec.versions;
+    (*desired.versions)[name_] = request_.version;
+    plan.work.changes[id] = std::move(desired);
   }
 }
 

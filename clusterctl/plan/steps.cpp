@@ -20,7 +20,7 @@ using fleet::Node;
 using fleet::NodeSpec;
 using fleet::Role;
 
-// The order of the steps: what adds capacity first, what takes it away last.
+// Steps that add capacity run first, and steps that remove capacity run last.
 enum Rank { kCommission, kPromote, kUpdate, kActivate, kPause, kDrain, kDemote, kDecommission };
 
 class Steps {
@@ -32,8 +32,9 @@ class Steps {
   void add(const Target& t) {
     const auto it = around_.snapshot.nodes.find(t.id);
     const Node& node = it == around_.snapshot.nodes.end() ? out_.after.nodes.at(t.id) : it->second;
-    if (t.leaves) return want(kDecommission, node, {{"kind", kind_name::kDecommission}}, true);
-    if (!is_commissioned(node)) return fresh(node, t.spec);
+    if (t.leaves)
+      return add_to_step(kDecommission, node, {{"kind", kind_name::kDecommission}}, true);
+    if (!is_commissioned(node)) return add_uncommissioned(node, t.spec);
     if (t.spec.acceptance != node.spec.acceptance) {
       return problem(Code::kConflict, "needs_job", node.name,
                      "its acceptance cannot be changed while it is commissioned",
@@ -42,16 +43,16 @@ class Steps {
     const bool out_of_service = t.spec.allocation != fleet::Allocation::kInService;
     if (out_of_service && (t.spec.allocation != node.spec.allocation ||
                            node.status.lifecycle == Lifecycle::kCancelled))
-      return want(kDecommission, node, {{"kind", kind_name::kDecommission}});
-    if (node.status.lifecycle == Lifecycle::kProvisioning) return fresh(node, t.spec);
+      return add_to_step(kDecommission, node, {{"kind", kind_name::kDecommission}});
+    if (node.status.lifecycle == Lifecycle::kProvisioning) return add_uncommissioned(node, t.spec);
     if (node.status.lifecycle == Lifecycle::kCancelled) {
-      return warn("unfinished", node, "its removal was begun and has not ended well",
+      return warn("unfinished", node, "its decommission was started but has not succeeded",
                   fmt::format("`clusterctl node decommission {}`", node.name));
     }
-    serving(node, t);
+    add_in_service(node, t);
   }
 
-  // Each is planned on the fleet as those before it leave it.
+  // Plans each step on the predicted result of the steps before it.
   void make() {
     fleet::Snapshot fleet = out_.after;
     for (auto& [key, group] : groups_) {
@@ -60,7 +61,7 @@ class Steps {
       add_options(body);
       auto request = parse_request(body);
       if (!request) {
-        cannot(group, body, request.error());
+        report_refusal(group, body, request.error());
         continue;
       }
       auto plan = make_plan(fleet, around_.catalog, *request);
@@ -82,7 +83,7 @@ class Steps {
     bool removes = false;
   };
 
-  void fresh(const Node& node, const NodeSpec& spec) {
+  void add_uncommissioned(const Node& node, const NodeSpec& spec) {
     if (spec.allocation != fleet::Allocation::kInService ||
         spec.acceptance != fleet::Acceptance::kAccepted)
       return;
@@ -91,16 +92,15 @@ class Steps {
                   "put it into one of: " + join(around_.catalog.host_group_names(), ", "));
     }
     if (const auto* gone = find_condition(node.status, fleet::condition::kReplaced)) {
-      return warn(
-          "left_out", node, fmt::format("is not commissioned again: {}", gone->reason),
-          fmt::format("`clusterctl node rm {0}` forgets it, `clusterctl node commission {0}` "
-                      "makes it one more",
-                      node.name));
+      return warn("left_out", node, fmt::format("is not commissioned again: {}", gone->reason),
+                  fmt::format("`clusterctl node rm {0}` removes its record, `clusterctl node "
+                              "commission {0}` adds it as an extra node",
+                              node.name));
     }
-    want(kCommission, node, {{"kind", kind_name::kCommission}});
+    add_to_step(kCommission, node, {{"kind", kind_name::kCommission}});
   }
 
-  void serving(const Node& node, const Target& t) {
+  void add_in_service(const Node& node, const Target& t) {
     const bool regroups =
         t.spec.host_group != node.spec.host_group || t.spec.capabilities != node.spec.capabilities;
     if (regroups) regroup(node, t.spec);
@@ -108,7 +108,7 @@ class Steps {
     if (!regroups && outdated(node)) update(node);
   }
 
-  // Through the kind of work that makes it what it shall be.
+  // Chooses update, promote or demote, depending on how the role changes.
   void regroup(const Node& node, const NodeSpec& spec) {
     const auto role = [&](const NodeSpec& s) {
       return around_.catalog.role(s.host_group,
@@ -121,10 +121,13 @@ class Steps {
     body["host_group"] = spec.host_group;
     if (!spec.capabilities.empty()) {
       body["capabilities"] = spec.capabilities;
-    } else if (spec.host_group == node.spec.host_group) {  // back to those of the group
+    } else if (spec.host_group == node.spec.host_group) {  // back to the group's defaults
       body["capabilities"] = around_.catalog.capabilities_for(spec.host_group, {});
     }
-    want(from == to ? kUpdate : to == Role::kManager ? kPromote : kDemote, node, std::move(body));
+    add_to_step(from == to             ? kUpdate
+                : to == Role::kManager ? kPromote
+                                       : kDemote,
+                node, std::move(body));
   }
 
   void reschedule(const Node& node, Availability to) {
@@ -132,10 +135,10 @@ class Steps {
                                             kind_name::kDrain};
     static constexpr Rank kRank[] = {kActivate, kPause, kDrain};
     const auto i = static_cast<size_t>(to);
-    want(kRank[i], node, {{"kind", kKind[i]}});
+    add_to_step(kRank[i], node, {{"kind", kKind[i]}});
   }
 
-  // What was verified there is not what is wanted, or the last attempt to bring it there failed.
+  // Returns true if the node was never verified, has drifted, or failed its last update.
   bool outdated(const Node& node) const {
     if (!node.status.applied) return true;
     return !drift_of(out_.after, around_.catalog, out_.after.nodes.at(node.id)).empty() ||
@@ -145,20 +148,20 @@ class Steps {
 
   void update(const Node& node) {
     if (!node.status.applied) {
-      return warn("unfinished", node, "carries nothing that was verified",
+      return warn("unfinished", node, "has no verified services",
                   fmt::format("`clusterctl node decommission {}`", node.name));
     }
     if (node.status.presence == fleet::Presence::kDisappeared) {
       return warn("left_out", node, "does not answer and is not updated",
                   fmt::format("`clusterctl node check {}`, then apply again", node.name));
     }
-    want(kUpdate, node, {{"kind", kind_name::kUpdate}});
+    add_to_step(kUpdate, node, {{"kind", kind_name::kUpdate}});
   }
 
-  void want(Rank rank, const Node& node, Json body, bool removes = false) {
+  void add_to_step(Rank rank, const Node& node, Json body, bool removes = false) {
     if (const auto it = around_.busy.find(node.id); it != around_.busy.end()) {
       return warn("busy", node,
-                  fmt::format("job {} ({}) works on it: nothing further is planned for it",
+                  fmt::format("job {} ({}) is working on it: nothing further is planned for it",
                               it->second.job, it->second.kind),
                   fmt::format("clusterctl job wait {}, then apply again", it->second.job));
     }
@@ -176,13 +179,13 @@ class Steps {
   void add_options(Json& body) const {
     const Kind& kind = kind_of(body["kind"].get_ref<const std::string&>());
     for (const auto& [key, value] : wanted_.options.items()) {
-      const auto field = field_named(key);  // none: every kind has it
+      const auto field = field_named(key);  // nullopt: every kind accepts it
       if (!field || kind.from_apply.has(*field)) body[key] = value;
     }
   }
 
-  // There is no kind of work for this change (yet).
-  void cannot(const Group& group, const Json& body, const Error& error) {
+  // Reports a refused request: either an option is invalid or no kind of job can make the change.
+  void report_refusal(const Group& group, const Json& body, const Error& error) {
     const bool options =
         error.problems.empty() ||
         std::none_of(error.problems.begin(), error.problems.end(), [](const Problem& p) {
@@ -190,10 +193,11 @@ class Steps {
         });
     if (options) return problems_.add(error);
     for (const std::string& name : group.names) {
-      problem(Code::kConflict, "needs_job", name,
-              fmt::format("is commissioned, and {} cannot make it what the document says",
-                          body["kind"].get<std::string>()),
-              fmt::format("`clusterctl node decommission {}`, then apply again", name));
+      problem(
+          Code::kConflict, "needs_job", name,
+          fmt::format("is commissioned, and {} cannot make the change that the document asks for",
+                      body["kind"].get<std::string>()),
+          fmt::format("`clusterctl node decommission {}`, then apply again", name));
     }
   }
 

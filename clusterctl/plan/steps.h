@@ -1,4 +1,5 @@
-// The jobs that bring the nodes of a document where they shall be. Internal to this room.
+// Plans the jobs that bring the nodes of a fleet document to their desired state.
+// Internal to this room.
 #pragma once
 
 #include <string>
@@ -9,14 +10,14 @@
 
 namespace clusterctl::plan {
 
-// A node that the document speaks of.
+// A node that the document names or removes.
 struct Target {
   std::string id;
-  fleet::NodeSpec spec;  // as wanted, with what only a job may change
-  bool leaves = false;   // it shall be gone; it is commissioned
+  fleet::NodeSpec spec;  // the desired spec, including fields that only a job may change
+  bool leaves = false;   // the node must be decommissioned and removed
 };
 
-// Fills `steps` and warnings of `out`, whose `after` holds the changed records.
+// Adds steps and warnings to `out`. `out.after` must already hold the changed records.
 void add_steps(const Surroundings& around, const Wanted& wanted, const std::vector<Target>& targets,
                Difference& out, fleet::Problems& problems);
 

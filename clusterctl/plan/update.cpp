@@ -1,9 +1,10 @@
-// update, and the work of service-upgrade: converge without tearing down. check → observe →
-// batches; a batch is [drain] → site (or upgrade) → verify → [restore]. Managers are batches of
-// one, each after an observation of its own; then workers, never more than the budget at once. What
-// is between the batches (the gate) is job/rolling.h. Narrowed to some services, only these are
-// checked, converged and verified (all of a node that is not in order is verified).
-// A service whose own tool orders its nodes (catalog, `upgrade`) gets one batch for all of these.
+// Plans update and the batches of service-upgrade, which converge nodes that stay in the cluster.
+// Managers go one at a time, each after an observation. Workers follow in batches within the
+// budget. update_stages.h lists the stages, and job/rolling.h has the checks between batches.
+//
+// If the request names services, only those are checked, converged and verified, except that an
+// unhealthy node is verified in full. Nodes that a service's own tool upgrades (`upgrade` in the
+// catalog) form a single batch.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -76,9 +77,9 @@ class Update {
   const WorkerState workers_;
   fleet::Problems problems_;
   NodeList targets_;            // in the order of work
-  NodeList managers_, others_;  // of the targets; members of any majority are with the managers
+  NodeList managers_, others_;  // the targets; all quorum members count as managers
   std::vector<NodeList> batches_;
-  bool by_tool_ = false;  // the tool of the service takes the nodes of the first batch in its order
+  bool by_tool_ = false;  // the service's own tool upgrades the first batch
   Plan plan_;
 };
 
@@ -103,7 +104,7 @@ void Update::check_services() {
 
 void Update::find_targets() {
   if (!request_.nodes.empty()) {
-    targets_ = context_.named(problems_, plan_.warnings);
+    targets_ = context_.named(problems_);
     return;
   }
   for (const Node* node : context_.selected(problems_)) {
@@ -153,7 +154,7 @@ void Update::check_targets() {
   }
 }
 
-// What is not wanted any more is removed. A service that counts its members would end like that.
+// An update removes services that are no longer desired. That must not happen to a quorum member.
 void Update::check_members(const Node& node) {
   const auto after = services_.after(node);
   for (const std::string& name : node.status.applied->services) {
@@ -161,12 +162,13 @@ void Update::check_members(const Node& node) {
     if (!service || !service->quorum_members || contains(after, name)) continue;
     problems_.add(
         Code::kConflict,
-        Problem{"ends_membership",
-                fmt::format("the variables of {} take {} away, and an update ends no "
-                            "membership",
-                            node.name, name),
-                fmt::format("set them back, or `clusterctl node decommission {}`", node.name),
-                node.name});
+        Problem{
+            "ends_membership",
+            fmt::format("the variables of {} would remove {}, but an update cannot remove a member",
+                        node.name, name),
+            fmt::format("restore the variables, or run `clusterctl node decommission {}`",
+                        node.name),
+            node.name});
   }
 }
 
@@ -175,40 +177,41 @@ void Update::check_members(const Node& node) {
 void Update::check_versions(const Node& node) {
   for (const auto& [name, seen] : node.status.services) {
     const catalog::Service* service = catalog_.service(name);
-    if (!service || service->upgrade == "node" || !services_.is_meant(name)) continue;
-    const std::string wanted = fleet::var_text(services_.vars(node), service->version_variable);
-    const bool newer = is_older(seen.version, wanted);
-    if (!newer && !is_older(wanted, seen.version)) continue;
+    if (!service || service->upgrade == "node" || !services_.covers(name)) continue;
+    const std::string desired = fleet::var_text(services_.vars(node), service->version_variable);
+    const bool newer = is_older(seen.version, desired);
+    if (!newer && !is_older(desired, seen.version)) continue;
     if (!contains(services_.after(node), name)) continue;
     problems_.add(
         Code::kConflict,
         Problem{
             "version_differs",
-            fmt::format("{} on {} is {}, and an update cannot make it {}", name, node.name,
-                        seen.version, wanted),
-            newer ? fmt::format("`clusterctl service upgrade {} --version {}` first", name, wanted)
+            fmt::format("{} on {} is {}, and an update cannot change it to {}", name, node.name,
+                        seen.version, desired),
+            newer ? fmt::format("`clusterctl service upgrade {} --version {}` first", name, desired)
                   : fmt::format("set {} to {}", service->version_variable, seen.version),
             node.name});
   }
 }
 
-// Some services alone: only where everything else is in order.
+// An update of only some services requires the rest of the node to be intact.
 void Update::check_narrowed(const Node& node) {
   if (has_condition(node.status, fleet::condition::kDirty)) {
     problems_.add(
         Code::kConflict,
-        Problem{"not_in_order",
-                fmt::format("{} is not in order: a piece of work on it broke off", node.name),
-                fmt::format("`clusterctl node update {}` updates all of it", node.name),
-                node.name});
+        Problem{
+            "not_in_order",
+            fmt::format("{} needs a full update: an earlier job on it did not finish", node.name),
+            fmt::format("`clusterctl node update {}` updates all of its services", node.name),
+            node.name});
     return;
   }
-  const auto wanted = services_.wanted(node), after = services_.after(node);
+  const auto desired = services_.desired(node), after = services_.after(node);
   for (const std::string& name : after) {
-    if (!services_.is_meant(name)) continue;
+    if (!services_.covers(name)) continue;
     for (const std::string& need :
          catalog_.needs_of(*catalog_.service(name), services_.vars(node))) {
-      if (!contains(wanted, need) || contains(after, need)) continue;
+      if (!contains(desired, need) || contains(after, need)) continue;
       problems_.add(
           Code::kConflict,
           Problem{
@@ -233,7 +236,7 @@ void Update::sort_targets() {
     const bool votes = role_of(catalog_, *node) == Role::kManager || context_.is_member(*node);
     (votes ? managers_ : others_).push_back(node);
   }
-  // Those that are out of use anyway go first: repairing them costs nobody anything.
+  // Workers that are already unavailable go first, since they use none of the budget.
   std::stable_partition(others_.begin(), others_.end(),
                         [&](const Node* n) { return workers_.unavailable.count(n->id) != 0; });
   targets_ = managers_;
@@ -264,15 +267,16 @@ void Update::check_managers() {
   problems_.add(Code::kConflict, fleet::no_manager_to_ask(all, "no manager answers"));
 }
 
-// Who orders the nodes: we (node), or the tool of the service: all, or all but the workers.
+// Returns the catalog's upgrade order. With "node" the plan orders all nodes. The service's tool
+// orders all nodes with "cluster", and the managers with "cluster-then-workers".
 std::string_view Update::order() const {
   const catalog::Service* service =
       request_.version.empty() ? nullptr : catalog_.service(request_.services[0]);
   return service ? std::string_view(service->upgrade) : "node";
 }
 
-// The tool of the service takes this node in an order of its own. Workers that are members of a
-// majority wait for their turn as other workers do, but go one by one.
+// Returns true if the service's own tool upgrades this node. With "cluster-then-workers", workers
+// that are quorum members follow later like other workers, but one at a time.
 bool Update::is_for_tool(const Node& node) const {
   if (order() == "cluster-then-workers") return role_of(catalog_, node) == Role::kManager;
   return order() == "cluster";
@@ -292,11 +296,11 @@ void Update::cut_batches() {
 
 void Update::cut_workers() {
   if (others_.empty()) return;
-  const std::string& wanted = request_.max_unavailable.empty()
-                                  ? context_.snapshot().cluster.max_unavailable
-                                  : request_.max_unavailable;
-  const int may = budget(wanted, static_cast<int>(workers_.all.size())).value_or(1);
-  // Away now, and afterwards still: not in this request, or drained because that is wanted.
+  const std::string& desired = request_.max_unavailable.empty()
+                                   ? context_.snapshot().cluster.max_unavailable
+                                   : request_.max_unavailable;
+  const int may = budget(desired, static_cast<int>(workers_.all.size())).value_or(1);
+  // These workers remain unavailable: they are outside the request or deliberately drained.
   std::set<std::string> stay_away = workers_.unavailable;
   for (const Node* node : others_) {
     if (last_availability(*node) != Availability::kDrain) stay_away.erase(node->id);
@@ -319,7 +323,7 @@ void Update::cut_workers() {
                   fmt::format("no worker may go down: {} of {} {} unavailable already ({}), and "
                               "max_unavailable is {}",
                               away.size(), workers_.all.size(), away.size() == 1 ? "is" : "are",
-                              some_names(away), wanted),
+                              some_names(away), desired),
                   "bring them back, update only them, or allow more with --max-unavailable", ""});
       return;
     }

@@ -14,7 +14,7 @@ using fleet::Availability;
 
 namespace {
 
-bool in_order(const Node* node) {
+bool is_intact(const Node* node) {
   const auto& conditions = node->status.conditions;
   return node->status.lifecycle == fleet::Lifecycle::kAllocated &&
          std::all_of(conditions.begin(), conditions.end(), [](const fleet::Condition& c) {
@@ -29,15 +29,15 @@ void UpdateStages::begin(const NodeList& targets) {
   plan_.stages.push_back(stage(stage_name::kObserve, context_.managers()));
 }
 
-// Only when something may stop the whole node: a service that does is there, and what was applied
-// is not what is wanted now, or the node is not in order.
-bool UpdateStages::shall_drain(const Node& node) const {
+// By default a node is drained only if an updated service may disrupt the whole node, and the node
+// has a pending change or a condition.
+bool UpdateStages::should_drain(const Node& node) const {
   if (request_.drain == "never" || !context_.is_scheduled(node)) return false;
   if (last_availability(node) == Availability::kDrain) return false;
   if (request_.drain == "always") return true;
   const auto services = services_.after(node);
   const bool disrupts = std::any_of(services.begin(), services.end(), [&](const std::string& s) {
-    return services_.is_meant(s) && context_.catalog().service(s)->disrupts == "node";
+    return services_.covers(s) && context_.catalog().service(s)->disrupts == "node";
   });
   const fleet::Applied& applied = *node.status.applied;
   const bool differs = !request_.vars.empty() || !node.status.conditions.empty() ||
@@ -55,14 +55,14 @@ Stage UpdateStages::stage(const std::string& name, const NodeList& nodes) const 
   if (name != stage_name::kObserve) {
     for (const Node* node : nodes) out.services[node->id] = services_.after(*node);
   }
-  // The others of a node in good order are what they were verified to be, which need not be what is
-  // wanted now. Where something failed or was away, all of it has to be seen well.
+  // On a healthy node the other services are skipped: they were verified before, and may differ
+  // from the desired state. After a failure or an absence, all services are verified.
   const bool all =
       name == stage_name::kObserve ||
-      (name == stage_name::kVerify && !std::all_of(nodes.begin(), nodes.end(), in_order));
+      (name == stage_name::kVerify && !std::all_of(nodes.begin(), nodes.end(), is_intact));
   if (!all) out.vars.only_services = request_.services;
-  // What every node needs for anything at all is looked at whatever is meant.
-  if (name == stage_name::kCheck && !request_.services.empty() && !services_.is_meant("base"))
+  // Every service depends on `base`, so it is always checked.
+  if (name == stage_name::kCheck && !request_.services.empty() && !services_.covers("base"))
     out.vars.only_services.insert(out.vars.only_services.begin(), "base");
   return out;
 }
@@ -71,7 +71,7 @@ std::map<std::string, Availability> UpdateStages::to_drain(const NodeList& batch
   std::map<std::string, Availability> out;
   const bool place = context_.others_take_work(ids_of(batch));
   for (const Node* node : batch) {
-    if (!shall_drain(*node)) continue;
+    if (!should_drain(*node)) continue;
     if (place) {
       out[node->id] = Availability::kDrain;
     } else {
@@ -100,7 +100,7 @@ void UpdateStages::add_batch_of_tool(const NodeList& batch) {
   for (size_t i = 1; i < batch.size(); ++i) {
     const std::string& id = batch[i]->id;
     upgrade.about.push_back(id);
-    // The run brings images there, where no registry has them.
+    // The run copies images to these nodes if no registry has them.
     if (!contains(upgrade.peers, id)) upgrade.peers.push_back(id);
     upgrade.services[id] = services_.after(*batch[i]);
   }
@@ -108,9 +108,9 @@ void UpdateStages::add_batch_of_tool(const NodeList& batch) {
   add(stage(stage_name::kVerify, batch), number);
 }
 
-void UpdateStages::add_batch(const NodeList& batch, bool watched) {
+void UpdateStages::add_batch(const NodeList& batch, bool observe_first) {
   const int number = next_batch();
-  if (watched) add(stage(stage_name::kObserve, context_.managers()), number);
+  if (observe_first) add(stage(stage_name::kObserve, context_.managers()), number);
   const auto drain = to_drain(batch);
   if (!drain.empty()) {
     Stage s =
@@ -119,11 +119,11 @@ void UpdateStages::add_batch(const NodeList& batch, bool watched) {
     add(std::move(s), number);
   }
   for (const Node* node : batch) {
-    // Not wanted any more, or left by a change of its role that broke off.
-    const auto strays = context_.strays(*node, services_.after(*node));
-    if (strays.empty()) continue;
+    // Remove services that are no longer desired or that an aborted role change left behind.
+    const auto leftover_services = context_.leftover_services(*node, services_.after(*node));
+    if (leftover_services.empty()) continue;
     Stage s = stage(stage_name::kCleanup, {node});
-    s.services[node->id] = strays;
+    s.services[node->id] = leftover_services;
     s.vars.leaving = {node->name};
     add(std::move(s), number);
   }

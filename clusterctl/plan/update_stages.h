@@ -1,6 +1,6 @@
-// The stages of an update: a check and an observation, then for each batch
-// [drain] → site (upgrade, when a service gets another version) → verify → [restore]. Internal to
-// this room; belongs to the planning call.
+// Builds the stages of a rolling update or service upgrade.
+// After check and observe, each batch runs [drain] → site or upgrade → verify → [restore]. Internal
+// to this room; used only during the planning call.
 #pragma once
 
 #include <map>
@@ -18,9 +18,9 @@ class UpdateStages {
       : context_(context), request_(context.request()), services_(services), plan_(plan) {}
 
   void begin(const NodeList& targets);
-  // `watched`: an observation of its own comes first.
-  void add_batch(const NodeList& batch, bool watched);
-  // One command on the first node changes all of them.
+  // With `observe_first`, the batch starts with an observe stage of its own.
+  void add_batch(const NodeList& batch, bool observe_first);
+  // Adds a batch that the service's own tool upgrades with one command on the first node.
   void add_batch_of_tool(const NodeList& batch);
 
  private:
@@ -28,7 +28,7 @@ class UpdateStages {
   Stage convergence(const NodeList& nodes) const;
   void add(Stage stage, int batch);
   int next_batch() const { return plan_.stages.empty() ? 1 : plan_.stages.back().batch + 1; }
-  bool shall_drain(const Node& node) const;
+  bool should_drain(const Node& node) const;
   std::map<std::string, fleet::Availability> to_drain(const NodeList& batch);
 
   const Context& context_;

@@ -6,16 +6,16 @@
 
 namespace clusterctl::plan {
 
-bool UpdatedServices::is_meant(const std::string& service) const {
+bool UpdatedServices::covers(const std::string& service) const {
   return named_.empty() || contains(named_, service);
 }
 
 bool UpdatedServices::concerns(const Node& node) const {
-  const auto meant = [&](const std::string& service) { return is_meant(service); };
+  const auto covered = [&](const std::string& service) { return covers(service); };
   const auto& before = node.status.applied->services;
   const auto later = after(node);
-  return std::any_of(before.begin(), before.end(), meant) ||
-         std::any_of(later.begin(), later.end(), meant);
+  return std::any_of(before.begin(), before.end(), covered) ||
+         std::any_of(later.begin(), later.end(), covered);
 }
 
 Json UpdatedServices::vars(const Node& node) const {
@@ -23,7 +23,7 @@ Json UpdatedServices::vars(const Node& node) const {
                         node.status.applied->host_group, context_.request().vars);
 }
 
-std::vector<std::string> UpdatedServices::wanted(const Node& node) const {
+std::vector<std::string> UpdatedServices::desired(const Node& node) const {
   const fleet::Applied& applied = *node.status.applied;
   return context_.catalog().services_for(
       applied.host_group,
@@ -31,11 +31,11 @@ std::vector<std::string> UpdatedServices::wanted(const Node& node) const {
 }
 
 std::vector<std::string> UpdatedServices::after(const Node& node) const {
-  auto all = wanted(node);
+  auto all = desired(node);
   if (named_.empty()) return all;
   std::vector<std::string> out;
   for (const catalog::Service& s : context_.catalog().services()) {
-    if (contains(is_meant(s.name) ? all : node.status.applied->services, s.name))
+    if (contains(covers(s.name) ? all : node.status.applied->services, s.name))
       out.push_back(s.name);
   }
   return out;

@@ -1,5 +1,5 @@
-// What an update means for the services of a node: it concerns all of them, or only those that the
-// request names. Internal to this room; belongs to the planning call.
+// Works out which services of a node an update covers: all, or those that the request names.
+// Internal to this room; used only during the planning call.
 #pragma once
 
 #include <string>
@@ -14,16 +14,16 @@ class UpdatedServices {
   explicit UpdatedServices(const Context& context)
       : context_(context), named_(context.request().services) {}
 
-  // Does the update concern this service, where it is?
-  bool is_meant(const std::string& service) const;
-  // It carries a service that is meant, or will: one that goes counts like one that comes.
+  // Returns true if the update covers this service.
+  bool covers(const std::string& service) const;
+  // Returns true if the node runs a covered service before or after the update.
   bool concerns(const Node& node) const;
-  // Variables of the node, with those of the request.
+  // Returns the node's effective variables, including those of the request.
   Json vars(const Node& node) const;
-  // What it would carry if everything were updated: variables may have brought or taken away
-  // services since it was applied.
-  std::vector<std::string> wanted(const Node& node) const;
-  // What it carries when it is done. The services that are not meant stay as they are.
+  // Returns the node's services after a full update. Changed variables may have added or removed
+  // some since the last one.
+  std::vector<std::string> desired(const Node& node) const;
+  // Returns the node's services after this update. Services that it does not cover are unchanged.
   std::vector<std::string> after(const Node& node) const;
 
  private:

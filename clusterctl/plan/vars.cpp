@@ -9,7 +9,7 @@
 namespace clusterctl::plan {
 namespace {
 
-void lay_over(Json& under, const Json& over) {
+void overlay(Json& under, const Json& over) {
   if (!over.is_object()) return;
   for (const auto& [name, value] : over.items()) under[name] = value;
 }
@@ -19,9 +19,9 @@ void lay_over(Json& under, const Json& over) {
 Json operator_vars(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                    const fleet::Node& node, std::string_view host_group) {
   Json vars = Json::object();
-  lay_over(vars, snapshot.globals);
-  if (const catalog::HostGroup* group = catalog.host_group(host_group)) lay_over(vars, group->vars);
-  lay_over(vars, node.spec.vars);
+  overlay(vars, snapshot.globals);
+  if (const catalog::HostGroup* group = catalog.host_group(host_group)) overlay(vars, group->vars);
+  overlay(vars, node.spec.vars);
   for (const auto& [name, version] : node.spec.versions) {
     const catalog::Service* service = catalog.service(name);
     if (service && !service->version_variable.empty()) vars[service->version_variable] = version;
@@ -33,8 +33,8 @@ Json effective_vars(const fleet::Snapshot& snapshot, const catalog::Catalog& cat
                     const fleet::Node& node, std::string_view host_group,
                     const Json& request_vars) {
   Json vars = catalog.defaults().is_object() ? catalog.defaults() : Json::object();
-  lay_over(vars, operator_vars(snapshot, catalog, node, host_group));
-  lay_over(vars, request_vars);
+  overlay(vars, operator_vars(snapshot, catalog, node, host_group));
+  overlay(vars, request_vars);
   return vars;
 }
 
@@ -57,7 +57,7 @@ std::vector<fleet::View> observe_members(const fleet::Snapshot& snapshot,
                                          const catalog::Catalog& catalog) {
   std::vector<fleet::View> out;
   for (const std::string& service : catalog.quorum_services()) {
-    // What a capability brings has its members wherever it is, everything else on the managers.
+    // A service selected by a capability has members on any node; the others only on managers.
     const bool by_capability = catalog.service(service)->members_by_capability();
     out.push_back(fleet::observe(snapshot, service, [&](const fleet::Node& node) {
       return by_capability || role_of(catalog, node) == fleet::Role::kManager;

@@ -1,5 +1,5 @@
-// What a fleet should be (docs/apply.md), and what separates it from what is: changed records, and
-// the jobs that bring nodes there. Pure: snapshot, catalog and time are arguments. Any thread.
+// Compares a desired fleet with the actual one, and lists the record changes and jobs needed.
+// See docs/apply.md. Pure: snapshot, catalog and time are arguments. Any thread.
 #pragma once
 
 #include <functional>
@@ -13,12 +13,13 @@
 
 namespace clusterctl::plan {
 
-// How what is said of a node becomes its spec.
+// Says how a node's entry in the document is combined with its current spec.
 enum class Reading {
-  kDocument,  // of an inventory: variables, labels and versions are exactly those given (labels and
-              // versions only when given at all), other fields change when given
-  kChanges,   // a merge patch
-  kWhole      // the whole spec, of an earlier revision
+  // An inventory entry. It always replaces the variables, and replaces labels and versions if it
+  // has any. Other fields change only if they are given.
+  kDocument,
+  kChanges,  // a merge patch
+  kWhole     // a complete spec from an earlier revision
 };
 
 struct WantedNode {
@@ -26,18 +27,18 @@ struct WantedNode {
   Json spec = Json::object();  // secrets as references
 };
 
-// One document. Its form is checked by difference().
+// A document that describes the desired fleet. difference() validates it.
 struct Wanted {
   Reading reading = Reading::kDocument;
   std::vector<WantedNode> nodes;    // each name once, in any order
-  std::optional<Json> globals;      // all variables; absent: they stay
-  std::vector<std::string> remove;  // names of nodes that shall be gone; kWhole: only with prune
-  bool prune = false;               // kDocument: nodes that are not named shall be gone as well
+  std::optional<Json> globals;      // replaces all globals if present
+  std::vector<std::string> remove;  // names of nodes to remove; kWhole also needs `prune`
+  bool prune = false;               // kDocument: also remove the nodes that are not listed
   bool work = true;                 // false: only records change
-  Json options = Json::object();    // of the jobs: see kStepOptions
+  Json options = Json::object();    // options for the jobs; see kStepOptions
 };
 
-// Fields of a job request that a plan passes on to those of its jobs that know them.
+// The request fields that a fleet plan passes on to its jobs, subject to Kind::from_apply.
 inline const std::vector<std::string> kStepOptions{
     "max_unavailable", "max_failures", "drain",           "allow_outage", "force",          "level",
     "keep_on_failure", "timeout",      "silence_timeout", "deadline",     "controller_host"};
@@ -46,36 +47,36 @@ inline const std::vector<std::string> kStepOptions{
 // references.
 struct FieldChange {
   std::string field;
-  Json from, to;  // null: not there
+  Json from, to;  // null if absent
 };
 
 struct NodeDifference {
   std::string id, name;
   enum class What { kAdd, kChange, kRemove } what = What::kChange;
   std::vector<FieldChange> fields;  // sorted
-  bool record = false;              // the record changes in the commit that applies it
+  bool record = false;              // applying the plan changes the record at once
 };
 
-// One job of a plan, in the order in which they run.
+// One job of a fleet plan. Steps run in the order in which they are listed.
 struct Step {
   Request request;
   Plan plan;
-  bool removes = false;  // nodes that end well are removed from the fleet
+  bool removes = false;  // nodes that succeed are removed from the fleet
 };
 
-// What a job that has not ended does with a node.
+// The unfinished job that holds a node.
 struct Busy {
   std::string job, kind;
 };
 
 struct Difference {
-  std::vector<NodeDifference> nodes;  // by name; without those that stay as they are
-  std::vector<FieldChange> globals;   // by name
+  std::vector<NodeDifference> nodes;  // sorted by name; unchanged nodes are omitted
+  std::vector<FieldChange> globals;   // sorted by name
   std::vector<Step> steps;
-  std::vector<std::string> missing;  // names of nodes that the document does not have and that stay
-  size_t unchanged = 0;              // named, nothing to do
-  // Names of nodes that differ and stay as they are for now: nothing may be done there. A warning
-  // says why.
+  // Names of nodes that are kept although the document omits them.
+  std::vector<std::string> missing;
+  size_t unchanged = 0;  // the number of listed nodes that need no change
+  // Names of nodes that differ but cannot be changed now. A warning gives the reason.
   std::vector<std::string> left_out;
   std::vector<Problem> warnings;
   std::set<std::string> affected;  // names of nodes whose record changes or that a step works on
@@ -87,11 +88,11 @@ struct Surroundings {
   const fleet::Snapshot& snapshot;
   const catalog::Catalog& catalog;
   std::map<std::string, Busy> busy;           // by node id
-  std::map<std::string, std::string> new_id;  // by name, for every node that is not there yet
+  std::map<std::string, std::string> new_id;  // ids for the nodes to add, by name
   Time now{};
 };
 
-// All problems of all nodes, or what differs.
+// Returns the difference, or an error with all problems of all nodes.
 Result<Difference> difference(const Surroundings& around, const Wanted& wanted);
 
 Json to_json(const Difference& difference);

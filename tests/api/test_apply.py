@@ -169,7 +169,7 @@ def test_group_of_a_commissioned_node_needs_work_that_is_there_or_is_refused(dae
     document["all"]["children"]["service-worker"]["hosts"]["w1"]["clusterctl_capabilities"] = ["storage"]
     before = records(daemon)
     done = daemon.cli("apply", "-f", write(daemon, document), "--yes", "--records-only")
-    assert done.returncode == 65 and "need work" in done.stderr
+    assert done.returncode == 65 and "needs a job" in done.stderr
     assert records(daemon) == before
 
 

@@ -153,7 +153,7 @@ def test_force_steps_over_warnings_only(workers):
 def test_others_leave_a_node_in_maintenance_alone(cluster, command):
     ok(cluster.cli("node", "maintenance", "enter", "w1", "--reason", "fans"))
     told = unchanged(cluster, "node", *command)
-    assert "w1 is in maintenance since" in told and "fans" in told and "node maintenance exit w1" in told
+    assert "w1 has been in maintenance since" in told and "fans" in told and "node maintenance exit w1" in told
 
 
 def test_an_update_of_one_in_maintenance_leaves_it_there(cluster):

@@ -84,8 +84,8 @@ def test_only_what_stops_the_node_drains_it(cluster):
     ({"services": ["ectd"]}, 400, ["there is no service ectd", "did you mean etcd", "base, docker, registry, etcd, "]),
     ({"services": ["netplugin"], "nodes": ["m1"]}, 400, ["there is no service netplugin", "base, docker, registry, etcd, "]),
     ({"services": ["etcd"], "nodes": ["w1"]}, 409, ["w1 does not carry etcd", "it carries: base, docker, swarm"]),
-    ({"services": ["etcd"], "nodes": ["m1"], "host_group": "service-worker"}, 400, ["means nothing for update"]),
-    ({"services": ["etcd"], "nodes": ["m1"], "capabilities": ["service-worker"]}, 400, ["means nothing for update"]),
+    ({"services": ["etcd"], "nodes": ["m1"], "host_group": "service-worker"}, 400, ["does not apply to update"]),
+    ({"services": ["etcd"], "nodes": ["m1"], "capabilities": ["service-worker"]}, 400, ["does not apply to update"]),
     ({"services": ["etcd"], "host_group": "service-worker"}, 404, ["no commissioned node carries etcd"]),
     ({"services": []}, 400, ["is an empty list"]),
     ({"services": "etcd"}, 400, ["services"]),
@@ -104,7 +104,7 @@ def test_what_makes_no_sense_is_refused_and_changes_nothing(cluster, body, statu
 def test_other_kinds_know_no_services(cluster):
     for kind in ("commission", "decommission", "check", "drain", "promote"):
         answer = cluster.send("POST", "/v1/jobs", {"kind": kind, "nodes": ["w1"], "services": ["docker"]})
-        assert answer.status == 400 and "means nothing for " + kind in answer.body
+        assert answer.status == 400 and "does not apply to " + kind in answer.body
 
 
 def test_a_node_that_failed_is_verified_as_a_whole(cluster):

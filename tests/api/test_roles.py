@@ -287,7 +287,7 @@ def test_a_replaced_node_stays_out_until_it_is_named(spare):
         said = spare.cli("plan", "-f", str(path))
         assert said.returncode == 0 and "nothing to do" in said.stdout and "n9 has taken its place" in said.stdout, said
     refused = unchanged(spare, lambda: spare.cli("node", "commission", "--host-group", "service-master", "--yes"))
-    assert refused.returncode == 65 and "no accepted node that is not commissioned" in refused.stderr, refused
+    assert refused.returncode == 65 and "no accepted, uncommissioned node" in refused.stderr, refused
     spare.commission("m2")
     assert is_manager(spare, "m2")
 

@@ -73,7 +73,7 @@ def test_what_fails_is_wanted_as_it_was_and_can_be_gone_on_with(cluster):
 
 @pytest.mark.parametrize("body, status, words", [
     ({"services": ["docker"], "version": "19.03"}, 409, ["docker on m1 is 20.10.24, and 19.03 is older"]),
-    ({"services": ["swarm"], "version": "24.0"}, 400, ["swarm has no version to choose", "docker, etcd"]),
+    ({"services": ["swarm"], "version": "24.0"}, 400, ["swarm has no selectable version", "docker, etcd"]),
     ({"services": ["dokcer"], "version": "24.0"}, 400, ["there is no service dokcer", "did you mean docker"]),
     ({"services": ["docker"], "version": 24.1}, 400, ["numbers lose digits"]),
     ({"services": ["docker"], "version": "latest"}, 400, ["latest", "begins with a number"]),
@@ -81,7 +81,7 @@ def test_what_fails_is_wanted_as_it_was_and_can_be_gone_on_with(cluster):
     ({"services": ["docker"]}, 400, ["service upgrade NAME --version VERSION"]),
     ({"services": ["docker", "etcd"], "version": "24.0"}, 400, ["takes one service"]),
     ({"version": "24.0"}, 400, ["takes one service"]),
-    ({"services": ["docker"], "version": "24.0", "host_group": "service-worker", "nodes": ["m1"]}, 400, ["means nothing for service-upgrade"]),
+    ({"services": ["docker"], "version": "24.0", "host_group": "service-worker", "nodes": ["m1"]}, 400, ["does not apply to service-upgrade"]),
     ({"services": ["docker"], "version": "24.0", "vars": {"docker_version": "25.0"}}, 400, ["docker_version"]),
 ])
 def test_what_cannot_be_is_refused_before_anything_runs(cluster, body, status, words):
@@ -157,6 +157,6 @@ def test_who_ran_a_tool_that_failed_is_looked_at_as_well(workers):
 def test_no_minor_version_is_left_out_where_that_counts(cluster):
     with_own_catalog(cluster, lambda services: services["etcd"].update(steps="minor"))
     done = upgrade(cluster, "etcd", "--version", "3.6")
-    assert done.returncode == 65 and "etcd on m1 is 3.4.23, and 3.6 leaves out 3.5" in done.stderr
+    assert done.returncode == 65 and "etcd on m1 is 3.4.23, and 3.6 skips 3.5" in done.stderr
     assert "clusterctl service upgrade etcd --version 3.5" in done.stderr
     assert upgrade(cluster, "etcd", "--version", "3.5").returncode == 0

@@ -154,7 +154,7 @@ TEST_F(MaintenanceTest, ExitVerifiesFirstAndGivesBackWhatWasThere) {
               ElementsAre("transition"));
   const auto none = plan({{"kind", "maintenance-exit"}, {"host_group", "service-worker"}});
   ASSERT_FALSE(none);
-  EXPECT_EQ(none.error().problems[0].message, "no node that fits is in maintenance");
+  EXPECT_EQ(none.error().problems[0].message, "no matching node is in maintenance");
 }
 
 TEST_F(MaintenanceTest, RebootGoesThroughMaintenance) {

@@ -201,10 +201,10 @@ TEST(PlacementProperties, EveryStateHasAWayOut) {
   const std::set<Event> asked{Event::kCommission, Event::kMaintain, Event::kDecommission};
   for (Lifecycle from : kAll) {
     std::set<Lifecycle> reached{from};
-    bool can_ask = false;
+    bool is_usable_peer = false;
     for (const fleet::Transition& t : fleet::transitions())
-      can_ask = can_ask || (t.from == from && asked.count(t.event));
-    EXPECT_TRUE(can_ask) << static_cast<int>(from);
+      is_usable_peer = is_usable_peer || (t.from == from && asked.count(t.event));
+    EXPECT_TRUE(is_usable_peer) << static_cast<int>(from);
     for (int step = 0; step < 6; ++step) {
       for (const fleet::Transition& t : fleet::transitions()) {
         if (reached.count(t.from)) reached.insert(t.to);

@@ -51,9 +51,9 @@ TEST_F(ReassignTest, PromoteIsOrderedAndNamesTheNewMemberOnlyWhenItJoins) {
   EXPECT_EQ(stage(p, "site")->vars.managers, (Names{"m1", "m2", "m3", "w1"}));
   EXPECT_EQ(stage(p, "site")->vars.initiator, "");
   EXPECT_NE(stage(p, "site")->vars.peer, "w1");
-  const SpecChange& wish = p.work.changes.at(fleet_["w1"].id);
-  EXPECT_EQ(wish.host_group, "service-master");
-  EXPECT_TRUE(wish.capabilities.empty()) << "those of the group";
+  const SpecChange& desired = p.work.changes.at(fleet_["w1"].id);
+  EXPECT_EQ(desired.host_group, "service-master");
+  EXPECT_TRUE(desired.capabilities.empty()) << "those of the group";
   EXPECT_EQ(p.quorum.at("etcd").total_after, 4);
   EXPECT_EQ(p.work.roles.at(fleet_["w1"].id), Role::kManager)
       << "it takes the lock of the managers";

@@ -161,13 +161,13 @@ TEST_F(Registry, ItsNodesAreUpdatedOneByOne) {
       plan({{"kind", "update"}, {"nodes", {"r1", "r2", "r3"}}, {"max_unavailable", "3"}});
   ASSERT_TRUE(p) << p.error().line();
   std::map<int, size_t> sizes;
-  std::map<int, bool> watched;
+  std::map<int, bool> observe_first;
   for (const Stage& s : p->stages) {
     if (s.name == "site") sizes[s.batch] += s.nodes.size();
-    if (s.name == "observe" && s.batch > 0) watched[s.batch] = true;
+    if (s.name == "observe" && s.batch > 0) observe_first[s.batch] = true;
   }
   EXPECT_EQ(sizes, (std::map<int, size_t>{{1, 1}, {2, 1}, {3, 1}}));
-  EXPECT_TRUE(watched[2] && watched[3]) << "looked at again before each further one";
+  EXPECT_TRUE(observe_first[2] && observe_first[3]) << "looked at again before each further one";
 }
 
 TEST_F(Registry, ItsNodesAreNoControllersForTheToolThatUpgradesUcp) {
@@ -216,9 +216,9 @@ TEST_F(Registry, TheControllersOwnMachineByAddressOrMachineId) {
   EXPECT_EQ(refused(request), Codes{});
   f_["n1"].status.hardware.emplace().machine_id = "abc";
   EXPECT_EQ(refused(request), Codes{"own_host"});
-  Json meant = request;
-  meant["controller_host"] = true;
-  EXPECT_EQ(refused(meant), Codes{});
+  Json covered = request;
+  covered["controller_host"] = true;
+  EXPECT_EQ(refused(covered), Codes{});
 }
 
 }  // namespace

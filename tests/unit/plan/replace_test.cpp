@@ -115,14 +115,15 @@ TEST_F(ReplaceTest, TheNewNodeGetsWhatTheOldOneHad) {
   fleet_["new"].spec.labels = {{"rack", "r2"}};
   fleet_["new"].spec.vars = {{"b", 2}};
   Json body = replace("w1", "new");
-  SpecChange wish = accepted(body).work.changes.at(fleet_["new"].id);
-  EXPECT_EQ(wish.host_group, "service-worker");
-  EXPECT_EQ(wish.availability, fleet::Availability::kPause);
-  EXPECT_EQ(*wish.labels, (std::map<std::string, std::string>{{"tier", "gold"}, {"rack", "r2"}}));
-  EXPECT_FALSE(wish.vars) << "variables belong to the machine, unless asked for";
+  SpecChange desired = accepted(body).work.changes.at(fleet_["new"].id);
+  EXPECT_EQ(desired.host_group, "service-worker");
+  EXPECT_EQ(desired.availability, fleet::Availability::kPause);
+  EXPECT_EQ(*desired.labels,
+            (std::map<std::string, std::string>{{"tier", "gold"}, {"rack", "r2"}}));
+  EXPECT_FALSE(desired.vars) << "variables belong to the machine, unless asked for";
   body["take_vars"] = true;
-  wish = accepted(body).work.changes.at(fleet_["new"].id);
-  EXPECT_EQ(*wish.vars, (Json{{"a", 1}, {"b", 2}}));
+  desired = accepted(body).work.changes.at(fleet_["new"].id);
+  EXPECT_EQ(*desired.vars, (Json{{"a", 1}, {"b", 2}}));
 }
 
 TEST_F(ReplaceTest, GoingOnTakesOnlyTheHalfThatIsLeft) {

@@ -5,11 +5,11 @@
 namespace clusterctl::plan {
 namespace {
 
-std::vector<std::string> problems(const Json& body) {
+std::vector<std::string> problems(const Json& body, Code code = Code::kInvalid) {
   const auto r = parse_request(body);
   std::vector<std::string> out;
   if (r) return out;
-  EXPECT_TRUE(r.error().code == Code::kInvalid || r.error().code == Code::kTooLarge);
+  EXPECT_EQ(r.error().code, code);
   for (const Problem& p : r.error().problems) out.push_back(p.code);
   return out;
 }
@@ -113,7 +113,8 @@ TEST(Request, HostileInputIsRefusedNotCrashedOn) {
     if (value.is_object()) continue;
     EXPECT_FALSE(parse_request(value));
   }
-  EXPECT_EQ(problems({{"kind", "check"}, {"vars", {{"x", std::string(400 << 10, 'x')}}}}),
+  EXPECT_EQ(problems({{"kind", "check"}, {"vars", {{"x", std::string(400 << 10, 'x')}}}},
+                     Code::kTooLarge),
             Codes{"vars_too_large"});
 }
 

@@ -115,10 +115,10 @@ TEST_F(ServiceUpgradeTest, TheVersionIsWantedOfEachNodeBesideOthers) {
   fleet_["m1"].spec.versions = {{"docker", "3.1"}, {"etcd", "3.1"}};
   const Plan p = accepted(upgrade("etcd", "3.2"));
   EXPECT_EQ(p.work.changes.size(), 3U) << "only managers carry it";
-  const SpecChange& wish = p.work.changes.at(fleet_["m1"].id);
-  EXPECT_EQ(*wish.versions,
+  const SpecChange& desired = p.work.changes.at(fleet_["m1"].id);
+  EXPECT_EQ(*desired.versions,
             (std::map<std::string, std::string>{{"docker", "3.1"}, {"etcd", "3.2"}}));
-  EXPECT_EQ(wish.host_group, "service-master");
+  EXPECT_EQ(desired.host_group, "service-master");
 }
 
 TEST_F(ServiceUpgradeTest, AnOlderVersionIsRefused) {

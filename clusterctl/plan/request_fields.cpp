@@ -1,4 +1,4 @@
-#include "plan/request_fit.h"
+#include "plan/request_fields.h"
 
 #include <fmt/format.h>
 
@@ -10,30 +10,30 @@ namespace {
 void refuse_field(fleet::Problems& problems, const Request& r, std::string_view name,
                   std::string_view hint) {
   problems.add(Code::kInvalid,
-               Problem{"not_for_kind", fmt::format("\"{}\" means nothing for {}", name, r.kind),
+               Problem{"not_for_kind", fmt::format("\"{}\" does not apply to {}", name, r.kind),
                        std::string(hint), ""});
 }
 
-// A field that would be ignored is a misunderstanding.
+// Refuses a field that the kind would ignore, since the user expects it to have an effect.
 void check_field(fleet::Problems& problems, const Request& r, bool given, Field field,
                  std::string_view hint) {
   if (given && !kind_of(r.kind).takes.has(field))
     refuse_field(problems, r, field_name(field), hint);
 }
 
-void check_stay(fleet::Problems& problems, const Request& r) {
+void check_maintenance_fields(fleet::Problems& problems, const Request& r) {
   const bool stay = kind_of(r.kind).stay != Stay::kNone;
-  check_field(problems, r, !r.owner.empty(), Field::kOwner,
-              "it says for whom nodes go into maintenance");
+  check_field(problems, r, !r.owner.empty(), Field::kOwner, "it names the owner of a maintenance");
   check_field(problems, r, r.until || r.lasts, r.until ? Field::kUntil : Field::kFor,
-              "it is when maintenance should be over");
+              "it sets the expected end of a maintenance");
   check_field(problems, r, r.keep_on_failure, Field::kKeepOnFailure,
-              "what failed is put back, or stays in maintenance");
-  check_field(problems, r, stay && !r.vars.empty(), Field::kVars, "nothing is converged");
+              "a node that fails is restored, or stays in maintenance");
+  check_field(problems, r, stay && !r.vars.empty(), Field::kVars,
+              "this kind of job applies no configuration");
   if (r.until && r.lasts) {
     problems.add(Code::kInvalid,
-                 Problem{"until_and_for", "\"until\" and \"for\" exclude each other",
-                         "give the end, or how long", ""});
+                 Problem{"until_and_for", "\"until\" and \"for\" cannot be combined",
+                         "give either an end time or a duration", ""});
   }
 }
 
@@ -43,14 +43,15 @@ void check_rolling(fleet::Problems& problems, const Request& r) {
               "it belongs to update, drain, maintenance-enter and reboot");
   check_field(problems, r, r.max_failures != 1, Field::kMaxFailures, "it belongs to update");
   check_field(problems, r, r.drain != "auto", Field::kDrain, "it belongs to update");
-  check_field(problems, r, !r.services.empty(), Field::kServices, "it narrows an update");
+  check_field(problems, r, !r.services.empty(), Field::kServices,
+              "it limits an update to some services");
   if (reassigns(r) && !r.services.empty()) {
-    refuse_field(problems, r, "services",
-                 "another group or other capabilities concern all services of a node; give one or "
-                 "the other");
+    refuse_field(
+        problems, r, "services",
+        "a change of group or capabilities affects all services of a node; give one or the other");
   }
   check_field(problems, r, r.deadline.has_value(), Field::kDeadline,
-              "it is how long a drain may take");
+              "it limits how long a drain may take");
   if (kind.group_selects && !kind.regroups && !r.host_group.empty() && !r.nodes.empty()) {
     refuse_field(
         problems, r, "host_group",
@@ -67,7 +68,7 @@ void check_pair(fleet::Problems& problems, const Request& r) {
       (r.nodes.size() == 1 && !r.with.empty() && r.selector.empty()))
     return;
   problems.add(Code::kInvalid,
-               Problem{"replace_form", "replace takes one node and the one that takes its place",
+               Problem{"replace_form", "replace needs exactly one node and its replacement",
                        "`clusterctl node replace OLD --with NEW`", ""});
 }
 
@@ -91,24 +92,24 @@ void check_capabilities(fleet::Problems& problems, const Request& r) {
 
 }  // namespace
 
-void check_fit(fleet::Problems& problems, const Request& r) {
+void check_request_fields(fleet::Problems& problems, const Request& r) {
   const bool pair = kind_of(r.kind).targets == Targets::kPair;
   check_capabilities(problems, r);
   check_pair(problems, r);
   check_field(problems, r, r.availability.has_value(), Field::kAvailability,
               "only commission takes it");
   check_field(problems, r, !r.host_group.empty(), Field::kHostGroup,
-              pair ? "the node gets the group of the other one"
+              pair ? "the new node inherits the group of the old one"
                    : "name the nodes, or select them by label");
   check_field(problems, r, r.level != "state", Field::kLevel,
-              "it is how thoroughly decommission cleans");
+              "it sets how thoroughly decommission cleans");
   check_field(problems, r, r.powered_off, Field::kPoweredOff,
               "it belongs to decommission and replace with force");
   check_field(problems, r, r.controller_host, Field::kControllerHost,
               "only commission puts a machine into service");
   check_upgrade(problems, r);
   check_rolling(problems, r);
-  check_stay(problems, r);
+  check_maintenance_fields(problems, r);
   if (r.powered_off && !r.force) {
     problems.add(
         Code::kInvalid,
@@ -117,7 +118,7 @@ void check_fit(fleet::Problems& problems, const Request& r) {
   }
   if (!r.nodes.empty() && !r.selector.empty()) {
     problems.add(Code::kInvalid,
-                 Problem{"nodes_and_selector", "\"nodes\" and \"selector\" exclude each other",
+                 Problem{"nodes_and_selector", "\"nodes\" and \"selector\" cannot be combined",
                          "name the nodes, or select them", ""});
   }
 }

@@ -1,5 +1,4 @@
-// Through whom a stage reaches the cluster, when it is to begin: a plan may be older than the
-// fleet.
+// Refreshes the managers, peer and endpoint of a stage, since the fleet may have changed.
 #include <algorithm>
 
 #include "base/strings.h"
@@ -8,19 +7,19 @@
 namespace clusterctl::plan {
 namespace {
 
-class Way {
+class StageRefresher {
  public:
-  Way(Stage& stage, const Context& context, const std::set<std::string>& own)
+  StageRefresher(Stage& stage, const Context& context, const std::set<std::string>& own)
       : stage_(stage),
         context_(context),
         own_(own),
         managers_(context.managers()),
-        tells_(!stage.about.empty() && !converges(stage)) {}
+        acts_for_others_(!stage.about.empty() && !converges(stage)) {}
 
   void renew() {
     if (!stage_.vars.peer.empty()) choose_peer();
     const auto gone = [&](const std::string& id) { return !own_.count(id) && !serves(id); };
-    if (!tells_) std::erase_if(stage_.nodes, gone);
+    if (!acts_for_others_) std::erase_if(stage_.nodes, gone);
     std::erase_if(stage_.peers, gone);
     const size_t before = stage_.vars.managers.size();
     std::erase_if(stage_.vars.managers, [&](const std::string& name) {
@@ -39,17 +38,17 @@ class Way {
   void choose_peer() {
     std::string& peer = stage_.vars.peer;
     const Node* now = context_.snapshot().by_name(peer);
-    if (now && (own_.count(now->id) || serves(now->id)) && context_.can_ask(*now)) return;
-    const auto& concerned = tells_ ? stage_.about : stage_.nodes;
+    if (now && (own_.count(now->id) || serves(now->id)) && context_.is_usable_peer(*now)) return;
+    const auto& concerned = acts_for_others_ ? stage_.about : stage_.nodes;
     const std::set<std::string> except(concerned.begin(), concerned.end());
     const Node* other = context_.peer(except);
-    if (!other) {  // one that does not answer may still do; one that is gone cannot
+    if (!other) {  // an unreachable peer may still work, a removed one cannot
       if (!now) peer.clear();
       return;
     }
     peer = other->name;
     stage_.services[other->id] = context_.services_of(*other);
-    if (tells_) {
+    if (acts_for_others_) {
       stage_.nodes = {other->id};
       std::erase(stage_.peers, other->id);
     } else if (!contains(stage_.peers, other->id)) {
@@ -57,7 +56,7 @@ class Way {
     }
   }
 
-  // It may have been the address of one that left.
+  // The endpoint may have been the address of a manager that has left.
   void renew_endpoint() {
     NodeList left;
     for (const std::string& name : stage_.vars.managers)
@@ -75,8 +74,8 @@ class Way {
   const Context& context_;
   const std::set<std::string>& own_;
   const NodeList managers_;
-  // Its node is only told about others (forget), and so can be another one.
-  const bool tells_;
+  // The stage only acts on behalf of other nodes (forget), so any manager can be its target.
+  const bool acts_for_others_;
 };
 
 }  // namespace
@@ -84,7 +83,7 @@ class Way {
 void renew_way(Stage& stage, const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                const Request& request, const std::set<std::string>& own) {
   const Context context(snapshot, catalog, request);
-  Way(stage, context, own).renew();
+  StageRefresher(stage, context, own).renew();
 }
 
 }  // namespace clusterctl::plan
