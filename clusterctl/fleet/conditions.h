@@ -1,5 +1,6 @@
-// The conditions that a node can have, as one table (conditions.cpp).
-// A node has at most one condition of each type, sorted by type. Pure; any thread.
+// The table of node conditions: their meaning, severity and hint, and what clears them.
+// The rows are in conditions.cpp. A node has at most one condition of each type, sorted by type.
+// Pure; any thread.
 #pragma once
 
 #include <span>
@@ -62,11 +63,11 @@ const Condition* find_condition(const NodeStatus& status, std::string_view type)
 inline bool has_condition(const NodeStatus& status, std::string_view type) {
   return find_condition(status, type) != nullptr;
 }
-// Something of a cluster may be left on the machine.
+// Returns true if parts of a cluster may be left on the machine.
 inline bool owes_cleanup(const NodeStatus& status) {
   return has_condition(status, condition::kDirty) || has_condition(status, condition::kNotCleaned);
 }
-// False when it was there already with the same reason and job; `since` then stays.
+// Returns false, and keeps `since`, if the condition is already set with the same reason and job.
 bool set_condition(NodeStatus& status, std::string_view type, std::string_view reason,
                    std::string_view job, Time now);
 bool clear_condition(NodeStatus& status, std::string_view type);

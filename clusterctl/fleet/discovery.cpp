@@ -19,7 +19,7 @@ bool lives(const Node& node) {
   return node.status.presence == Presence::kDiscovered;
 }
 
-// A report that says nothing by which machines are told apart fits whoever has the name.
+// Returns true only if evidence shows two machines. Without evidence, the name decides.
 bool apart(const Identity& seen, const Node& node) {
   return compare_nodes(seen, known_identity(node)) == Likeness::kDifferent;
 }
@@ -50,7 +50,7 @@ void move_to(Node& node, const std::string& addr, Time now) {
   set_presence(node, Presence::kDiscovered, now);
 }
 
-// One report, worked off.
+// Processes one report of a discovered machine.
 class Discovery {
  public:
   Discovery(Snapshot& fleet, const Sighting& s, const std::function<std::string()>& new_id,
@@ -58,7 +58,7 @@ class Discovery {
       : fleet_(fleet), s_(s), new_id_(new_id), now_(now), changed_(changed) {}
 
   Recognized run() {
-    const auto found = alike(fleet_, s_, "");
+    const auto found = matching_nodes(fleet_, s_, "");
     if (found.size() > 1) return several(found);
     if (virtual_addrs(fleet_).count(canonical_addr(s_.addr))) return at_virtual(found);
     if (found.size() == 1) return known(found[0]->id);
@@ -75,7 +75,7 @@ class Discovery {
     return {finding, id, std::move(message)};
   }
 
-  // They are in conflict already. The one at this address is alive.
+  // The matching nodes are already in conflict. The one at the reported address is alive.
   Recognized several(const std::vector<const Node*>& found) {
     std::vector<std::string> names;
     for (const Node* n : found) {
@@ -108,8 +108,8 @@ class Discovery {
     const Identity before = known_identity(n);
     const bool shared = serial_is_shared(fleet_, before, s_.identity);
     const LikenessRow& row = compare(before, s_.identity, shared);
-    back_at_its_address(n, row.likeness);
-    judge(n, row, s_.identity, "", now_);
+    clear_address_claim(n, row.likeness);
+    apply_comparison(n, row, s_.identity, "", now_);
     if (const Condition* c = find_condition(n.status, condition::kHardwareReplaced))
       return answer(Finding::kReplaced, n.id, c->reason);
     return answer(finding, n.id, std::move(message));
@@ -117,36 +117,38 @@ class Discovery {
 
   std::string name_note(const Node& n) const {
     if (s_.name.empty() || name_is_taken(fleet_, s_.name)) return "known as " + n.name;
-    return fmt::format("known as {}; `clusterctl node rename {} {}` takes its new name over",
-                       n.name, n.name, s_.name);
+    return fmt::format("known as {}; `clusterctl node rename {} {}` adopts its new name", n.name,
+                       n.name, s_.name);
   }
 
-  // Whoever holds the virtual address is alive, and that is all it says: each manager may be there.
+  // Any manager may hold the virtual address, so the report only shows that the sender is alive.
   Recognized at_virtual(const std::vector<const Node*>& found) {
     const Node* holder = found.empty() ? by_label(fleet_, s_.name) : found[0];
     const std::string where = s_.addr + " is the virtual address of the cluster";
     if (!holder || (found.empty() && apart(s_.identity, *holder)))
-      return answer(Finding::kIgnored, "", where + ": report the machine's own");
+      return answer(Finding::kIgnored, "", where + ": report the machine's own address");
     if (holder->spec.acceptance == Acceptance::kRejected) return known(holder->id);
     seen(node(holder->id));
     return answer(Finding::kKnown, holder->id, fmt::format("known as {}; {}", holder->name, where));
   }
 
-  // The machine of a node, at another address.
+  // Handles a known machine that is reported at another address.
   Recognized elsewhere(Node& n) {
     const Node* owner = fleet_.by_addr(s_.addr, n.id);
     if (lives(n) || owner) {
       changed_.insert(n.id);
       n.status.elsewhere = Elsewhere{s_.addr, s_.name, now_};
-      if (owner && changed_places(n)) {
-        return judged(n, Finding::kMoved,
-                      fmt::format("{} is at {} now: nodes have changed places", n.name, s_.addr));
+      if (owner && swapped_addresses(n)) {
+        return judged(
+            n, Finding::kMoved,
+            fmt::format("{} is at {} now: nodes have swapped addresses", n.name, s_.addr));
       }
-      return answer(Finding::kConflict, n.id,
-                    owner ? fmt::format("this is {} by its identity, at the address of {}", n.name,
-                                        owner->name)
-                          : fmt::format("this is {} by its identity, which answers at {} as well",
-                                        n.name, n.spec.addr));
+      return answer(
+          Finding::kConflict, n.id,
+          owner ? fmt::format("this machine has the identity of {} but the address of {}", n.name,
+                              owner->name)
+                : fmt::format("this machine has the identity of {}, which answers at {} as well",
+                              n.name, n.spec.addr));
     }
     const std::string from = n.spec.addr;
     changed_.insert(n.id);
@@ -154,9 +156,9 @@ class Discovery {
     return judged(n, Finding::kMoved, fmt::format("{} has moved from {}", n.name, from));
   }
 
-  // Machines of which each is where the next one was: they have moved, all at once. Each report has
-  // to be newer than the last sight of its node at the old address.
-  bool changed_places(const Node& first) {
+  // Detects a cycle of machines that swapped addresses, and moves them all at once. Each report
+  // must be newer than the last sighting of its node at the old address.
+  bool swapped_addresses(const Node& first) {
     std::map<std::string, std::string> to;  // node -> its new address
     for (const Node* n = &first; to.count(n->id) == 0;) {
       const auto& other = n->status.elsewhere;
@@ -165,7 +167,7 @@ class Discovery {
       n = fleet_.by_addr(other->addr, n->id);
       if (!n) return false;
       if (n == &first) break;
-      if (to.count(n->id) != 0) return false;  // a ring of others
+      if (to.count(n->id) != 0) return false;  // a cycle that does not include `first`
     }
     for (const auto& [id, addr] : to) {
       changed_.insert(id);
@@ -174,10 +176,10 @@ class Discovery {
     return true;
   }
 
-  // The address of a node, and nothing that says it is this node.
+  // Handles a report that matches a node's address but not its identity.
   Recognized at_address(const Node& there) {
     Node& n = node(there.id);
-    // Name and address have stayed: all that a report can show of a blade that was exchanged.
+    // A replaced blade shows up with the same name and address but another identity.
     if (!apart(s_.identity, n) || same_name(n.name, s_.name)) return known(n.id);
     changed_.insert(n.id);
     n.status.elsewhere = Elsewhere{s_.addr, s_.name, now_};
@@ -186,7 +188,7 @@ class Discovery {
         fmt::format("{} is the address of {}, which is another machine", s_.addr, n.name));
   }
 
-  // A machine that is told from the owner of its name gets a name of its own: nobody is overlooked.
+  // If another machine has the name, this derives a new one, so that no machine is dropped.
   std::string free_name(const std::string& new_id) const {
     if (!name_is_taken(fleet_, s_.name)) return s_.name;
     if (!has_evidence(s_.identity)) return "";
@@ -196,7 +198,7 @@ class Discovery {
     suffixes.push_back(new_id);
     for (const std::string& suffix : suffixes) {
       if (suffix.empty()) continue;
-      std::string name = name_with(s_.name, suffix);
+      std::string name = name_with_suffix(s_.name, suffix);
       if (check_name(name) && !name_is_taken(fleet_, name)) return name;
     }
     return "node-" + new_id;
@@ -207,15 +209,16 @@ class Discovery {
     const std::string new_id = new_id_();
     wanted.name = free_name(new_id);
     if (wanted.name.empty()) {
-      return answer(Finding::kIgnored, "",
-                    fmt::format("the name {} fits several nodes and the report says nothing else: "
-                                "report the full name, or the serial number",
-                                s_.name));
+      return answer(
+          Finding::kIgnored, "",
+          fmt::format(
+              "the name {} matches several nodes: report the full name or the serial number",
+              s_.name));
     }
     wanted.spec.addr = s_.addr;
     auto made = add_node(fleet_, wanted, new_id, now_);
     if (!made) return answer(Finding::kIgnored, "", made.error().message);
-    learn(*made, s_.identity);
+    merge_identity(*made, s_.identity);
     set_presence(*made, Presence::kDiscovered, now_);
     changed_.insert(made->id);
     const std::string id = made->id;
@@ -231,8 +234,8 @@ class Discovery {
   std::set<std::string>& changed_;
 };
 
-// A machine that only has the name or the address of the node. One with both is the node on other
-// hardware.
+// Returns true for another machine with either the node's name or its address. A machine with both
+// is the node on new hardware.
 bool is_stranger(const Sighting& s, const Node& node) {
   const bool there = same_addr(node.spec.addr, s.addr), named = same_name(node.name, s.name);
   if (there && named) return false;
@@ -241,11 +244,11 @@ bool is_stranger(const Sighting& s, const Node& node) {
          (there && other && same_addr(other->addr, s.addr) && same_name(other->name, s.name));
 }
 
-// What it did to the node, if anything, is over; the node itself is where it was.
+// Ends any conflict that the other machine caused. The node's presence does not change.
 Recognized stranger_gone(const Sighting& s, Node& node, std::set<std::string>& changed) {
   const auto& other = node.status.elsewhere;
   if (!other || !same_addr(other->addr, s.addr))
-    return {Finding::kIgnored, node.id, fmt::format("it is another machine than {}", node.name)};
+    return {Finding::kIgnored, node.id, fmt::format("this machine is not {}", node.name)};
   node.status.elsewhere.reset();
   changed.insert(node.id);
   return {Finding::kKnown, node.id,
@@ -284,14 +287,14 @@ Recognized discovered(Snapshot& fleet, const Sighting& sighting,
 
 Recognized disappeared(Snapshot& fleet, const Sighting& s, Time now,
                        std::set<std::string>& changed) {
-  const auto found = alike(fleet, s, "");
+  const auto found = matching_nodes(fleet, s, "");
   const auto there = std::find_if(found.begin(), found.end(), [&](const Node* n) {
     return !s.addr.empty() && same_addr(n->spec.addr, s.addr);
   });
   const Node* node = there != found.end() ? *there : found.empty() ? nullptr : found[0];
   if (!node) node = fleet.by_addr(s.addr);
   if (!node) node = by_label(fleet, s.name);
-  if (!node) return {Finding::kIgnored, "", "no node is known by this"};
+  if (!node) return {Finding::kIgnored, "", "no node matches this report"};
   Node& n = fleet.nodes.at(node->id);
   if (found.empty() && is_stranger(s, n)) return stranger_gone(s, n, changed);
   if (!s.addr.empty() && !same_addr(n.spec.addr, s.addr)) {
@@ -299,7 +302,8 @@ Recognized disappeared(Snapshot& fleet, const Sighting& s, Time now,
       return {Finding::kIgnored, n.id, fmt::format("{} is at {}", n.name, n.spec.addr)};
     n.status.elsewhere.reset();
     changed.insert(n.id);
-    return {Finding::kKnown, n.id, fmt::format("the other machine like {} is gone", n.name)};
+    return {Finding::kKnown, n.id,
+            fmt::format("the other machine with the identity of {} is gone", n.name)};
   }
   record_presence(fleet, n.id, Presence::kDisappeared, now, changed);
   return {Finding::kKnown, n.id, "known as " + n.name};

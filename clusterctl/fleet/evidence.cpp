@@ -16,14 +16,14 @@ void refuse(Problems& problems, std::string message, std::string hint) {
 std::string read_serial(const std::string& given, const std::string& place, Problems& problems) {
   if (!is_plain_evidence(given)) {
     refuse(problems,
-           fmt::format("{}.serial {} is no plain text of at most {} characters", place,
+           fmt::format("{}.serial {} is not plain text of at most {} characters", place,
                        shown(given), kMaxEvidence),
            "letters, digits, spaces and - _ . , : ; / + # ( ) [ ]");
   }
   return given;
 }
 
-// In one spelling. What vendors write where there is none is kept as it is: silence.
+// Normalises the UUID. A vendor placeholder is kept, and later counts as no evidence.
 std::string read_uuid(const std::string& given, const std::string& place, Problems& problems) {
   if (std::string uuid = normal_uuid(given); !uuid.empty()) return uuid;
   if (given.empty() || is_placeholder(given)) return lower(given);

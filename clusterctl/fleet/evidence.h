@@ -1,5 +1,5 @@
-// What machines say of themselves, read from a request: bounded, plain text, or refused. Pure; any
-// thread.
+// Parses and validates the serial number, UUID and MAC addresses that a machine reports.
+// Pure; any thread.
 #pragma once
 
 #include <string>
@@ -13,10 +13,10 @@ namespace clusterctl::fleet {
 inline constexpr size_t kMaxEvidence = 128;  // characters of a serial
 inline constexpr size_t kMaxCards = 64;
 
-// Text of machines that may be kept and shown: printable, nothing that could be a template.
+// Returns true if the text is safe to store and show: short, printable and free of template syntax.
 bool is_plain_evidence(std::string_view text);
-// "serial", "uuid" and "macs" of `machine`, the last two in one spelling; what is none is noted in
-// `problems`, never dropped.
+// Reads "serial", "uuid" and "macs" from `machine`, and normalises the last two. Invalid values are
+// added to `problems`, never dropped silently.
 Identity parse_evidence(const Json& machine, const std::string& place, Problems& problems);
 
 }  // namespace clusterctl::fleet

@@ -11,7 +11,7 @@
 namespace clusterctl::fleet {
 namespace {
 
-// What vendors write where a value is missing; lower case, without spaces around it.
+// Vendors write these in place of a missing value. They are in lower case and trimmed.
 constexpr std::array<std::string_view, 30> kPlaceholders{
     "to be filled by o.e.m.",
     "to be filled by o.e.m",
@@ -66,8 +66,7 @@ bool all_hex(std::string_view text) {
   return text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
 }
 
-// The first three fields of a UUID with their bytes the other way round: programs disagree about
-// the order.
+// Reverses the bytes in the first three fields of a UUID, since programs disagree on their order.
 std::string swapped(const std::string& uuid) {
   std::string out = uuid;
   const auto turn = [&out](size_t begin, size_t length) {
@@ -132,7 +131,7 @@ Likeness likeness_of(const Match serial, const Identity& a, const Identity& b) {
       .likeness;
 }
 
-// Neither UUID nor MAC addresses can be compared: what is left may belong to several machines.
+// Returns true if neither UUID nor MAC addresses can be compared. Other evidence may be shared.
 bool no_hardware_of_its_own(const Identity& a, const Identity& b) {
   return match_uuids(usable_uuid(a.uuid), usable_uuid(b.uuid)) == Match::kUnknown &&
          match_macs(a.macs, b.macs) == Match::kUnknown;
@@ -143,7 +142,8 @@ bool is_expected_as(const Node& node, const Sighting& machine) {
   if (!machine.addr.empty() && same_addr(node.spec.addr, machine.addr)) return true;
   const std::string serial = usable_serial(machine.identity.serial);
   const std::string own = node.status.hardware ? lower(node.status.hardware->host_name) : "";
-  return may_be_called(node.name, machine.name, serial) || may_be_called(own, machine.name, serial);
+  return names_may_match(node.name, machine.name, serial) ||
+         names_may_match(own, machine.name, serial);
 }
 
 }  // namespace
@@ -301,12 +301,12 @@ Identity known_identity(const Node& node) {
   return {};
 }
 
-std::vector<const Node*> alike(const Snapshot& snapshot, const Sighting& machine,
-                               std::string_view except) {
+std::vector<const Node*> matching_nodes(const Snapshot& snapshot, const Sighting& machine,
+                                        std::string_view except) {
   std::vector<const Node*> out;
   const Identity& identity = machine.identity;
   if (!has_evidence(identity)) return out;
-  // Looked for only when a serial is equal, which it hardly ever is.
+  // This is computed only when a serial matches, which is rare.
   std::optional<bool> shared;
   const std::string serial = usable_serial(identity.serial);
   for (const auto& [id, node] : snapshot.nodes) {

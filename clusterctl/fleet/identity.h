@@ -1,7 +1,7 @@
-// Which machine is this? Decided from evidence, never from a name: serial number, system UUID, MAC
-// addresses and SSH host key. The rules are one table (likeness_table), shown in docs/identity.md.
-// Values that many machines share (placeholders of vendors, the serial of an enclosure) are no
-// evidence. Pure, any thread.
+// Compares machines by serial number, system UUID, MAC addresses and SSH host key.
+// A name alone never identifies a machine, and neither do shared values such as vendor placeholders
+// or the serial of an enclosure. The rules are in likeness_table and docs/identity.md. Pure; any
+// thread.
 #pragma once
 
 #include <string>
@@ -12,17 +12,17 @@
 
 namespace clusterctl::fleet {
 
-// A machine as it presents itself or is reported.
+// A report about a machine, from the machine itself or from a monitor.
 struct Sighting {
   std::string name;  // its label; normalised
   std::string addr;
   Identity identity;
 };
 
-// How one piece of evidence of two sides compares; kUnknown: one side has none.
+// The result of comparing one piece of evidence. kUnknown means that one side lacks it.
 enum class Match { kEqual, kDiffers, kUnknown };
 
-// What two sets of evidence say about the machines behind them.
+// The result of comparing two identities.
 enum class Likeness {
   kSame,         // one machine
   kReinstalled,  // one machine with a new operating system: another host key
@@ -32,52 +32,53 @@ enum class Likeness {
 };
 std::string_view word(Likeness likeness);
 
-// One row: '=' equal, '!' differs, '?' unknown, '*' whatever. The first row that fits decides.
+// One comparison rule: '=' equal, '!' different, '?' unknown, '*' any. The first match decides.
 struct LikenessRow {
   std::string_view serial, uuid, macs, host_key;
   Likeness likeness;
   std::string_view meaning;
 };
 const std::vector<LikenessRow>& likeness_table();
-// The row for these four.
+// Returns the first row that matches.
 const LikenessRow& likeness_row(Match serial, Match uuid, Match macs, Match host_key);
 
-// What vendors write where a value is missing, in any case.
+// Returns true for text that vendors use in place of a missing value. Case is ignored.
 bool is_placeholder(std::string_view text);
-// One spelling: "4c4c4544-0031-…" of a UUID in braces, as URN or without dashes; "00:25:b5:…" of an
-// address with other separators or none, of 6, 8 or 20 octets. "" when it is not one.
+// These return the canonical form ("4c4c4544-0031-…", "00:25:b5:…"), or "" for invalid text. A UUID
+// may have braces, a URN prefix or no dashes. A MAC address has 6, 8 or 20 octets, with or without
+// separators.
 std::string normal_uuid(std::string_view text);
 std::string normal_mac(std::string_view text);
-// "" for what is no evidence: empty, placeholders of vendors, all the same character. Else the
-// spelling to compare.
+// These return the form to compare, or "" if the value identifies nothing: it is empty, a vendor
+// placeholder, or one repeated character.
 std::string usable_serial(std::string_view serial);
 std::string usable_uuid(std::string_view uuid);
 std::string usable_mac(std::string_view mac);
 
-// What was accepted of a node with what is seen now at its address, where its pinned host key has
-// answered. `ignore_serial`: it is known to be shared (shared_serial).
+// Compares a node's accepted identity with the one now seen at its address, where its pinned host
+// key has answered. Pass `ignore_serial` if the serial is shared (see shared_serial).
 const LikenessRow& compare(const Identity& a, const Identity& b, bool ignore_serial = false);
-// Two nodes, or a node with a machine that reports itself. Host keys count only where no evidence
-// of hardware can be compared: machines made from one image have the same.
+// Compares two nodes, or a node with a reported machine. Host keys count only if no hardware
+// evidence can be compared, because machines cloned from one image share them.
 Likeness compare_nodes(const Identity& a, const Identity& b, bool ignore_serial = false);
-// Everything that was accepted of a machine is seen again. Silence about a piece confirms nothing:
-// only the serial and the UUID together make the MAC addresses unnecessary.
+// Returns true if `seen` repeats all accepted hardware evidence; a missing value confirms nothing.
+// MAC addresses are not needed if both serial and UUID match.
 bool confirms(const Identity& accepted, const Identity& seen);
-// The serial of an enclosure, or of nothing: nodes that carry it are told apart by UUID or MAC
-// addresses, or more than two carry it.
+// Returns true if the serial does not identify one machine: more than two nodes have it, or two
+// that differ in UUID or MAC addresses.
 bool shared_serial(const Snapshot& snapshot, std::string_view serial);
 
-// There is something in it by which a machine can be known again.
+// Returns true if the identity has at least one usable value.
 bool has_evidence(const Identity& identity);
-// What was seen of a node, with the host key that is pinned now.
+// Combines observed hardware with the currently pinned host key.
 Identity identity_of(const Hardware& hardware, const std::string& host_key);
-// As accepted; what was seen if nothing was accepted yet; empty.
+// Returns the accepted identity, or else the observed one, or else an empty one.
 Identity known_identity(const Node& node);
 
-// The nodes that are, by what is known of them, this machine (compare_nodes: kSame, kReinstalled or
-// kReplaced), without the node `except` (id). By name. What machines of one enclosure or of one
-// image share, the serial or the host key, is enough only where the name or the address fits too.
-std::vector<const Node*> alike(const Snapshot& snapshot, const Sighting& machine,
-                               std::string_view except);
+// Returns the nodes that are this machine (kSame, kReinstalled or kReplaced), sorted by name and
+// without the id `except`. A serial or host key alone may be shared within an enclosure or image,
+// so it counts only if the name or address matches too.
+std::vector<const Node*> matching_nodes(const Snapshot& snapshot, const Sighting& machine,
+                                        std::string_view except);
 
 }  // namespace clusterctl::fleet

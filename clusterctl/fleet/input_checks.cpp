@@ -39,7 +39,7 @@ bool all_valid_utf8(const Json& value) {
   return true;
 }
 
-// Neither a file nor a command line can hold one.
+// Neither a file nor a command line can hold a NUL character.
 bool holds_nul(const Json& value) {
   const auto has = [](const std::string& text) { return text.find('\0') != std::string::npos; };
   if (value.is_string()) return has(value.get_ref<const std::string&>());
@@ -65,8 +65,7 @@ Status check_name(std::string_view name) {
   constexpr std::string_view kTaken[] = {"all", "ungrouped", "active", "last"};
   const bool taken = std::find(std::begin(kTaken), std::end(kTaken), name) != std::end(kTaken);
   if (taken || is_loopback(name)) {
-    return bad("reserved_name",
-               fmt::format("{} is not a node name: it means something else", shown(name)),
+    return bad("reserved_name", fmt::format("{} is not a node name: it is reserved", shown(name)),
                "choose another name");
   }
   if (is_name(name)) return {};
@@ -106,7 +105,7 @@ Status check_label(std::string_view key, std::string_view value) {
                "or digit");
   }
   if (value.size() > 256 || has_control(value) || !valid_utf8(value)) {
-    return bad("bad_label", fmt::format("the value of label \"{}\" is not usable", key),
+    return bad("bad_label", fmt::format("the value of label \"{}\" is invalid", key),
                "at most 256 bytes of UTF-8 on one line");
   }
   return {};
@@ -145,13 +144,13 @@ Status check_ssh_port(int64_t port) {
 Status check_ssh_jump(std::string_view jump) {
   if (jump.empty() || read_login(jump)) return {};
   return bad("bad_ssh_jump", fmt::format("ssh.jump {} is not a jump host", shown(jump)),
-             "user@host:port, where user and port may be missing and IPv6 stands in []");
+             "[user@]host[:port], with an IPv6 address in brackets");
 }
 
 namespace {
 
-// Options that choose how a connection is made and can start no program and read no file of the
-// controller: whoever may change a node must not thereby become root on the controller.
+// These options cannot start a program or read a file on the controller. Permission to change a
+// node must not give root access to the controller.
 const std::vector<std::string>& harmless_ssh_options() {
   static const std::vector<std::string> kOptions{"AddressFamily",
                                                  "BindAddress",
@@ -174,7 +173,7 @@ const std::vector<std::string>& harmless_ssh_options() {
   return kOptions;
 }
 
-// "Name=value"; ssh itself does not mind case and also takes "Name value".
+// Accepts "Name=value" and "Name value" in any case, as ssh does.
 bool harmless_ssh_option(const std::string& option) {
   const size_t end = option.find_first_of("= \t");
   if (end == std::string::npos) return false;
@@ -194,7 +193,7 @@ Status check_ssh_extra_args(const std::vector<std::string>& args) {
   for (size_t i = 0; i < args.size(); ++i) {
     const std::string& arg = args[i];
     if (arg.empty() || arg.size() > 1024 || has_control(arg) || !valid_utf8(arg)) {
-      return bad("bad_ssh_args", fmt::format("ssh.extra_args: {} is not usable", shown(arg)),
+      return bad("bad_ssh_args", fmt::format("ssh.extra_args: {} is invalid", shown(arg)),
                  "one argument of ssh per entry, 1 to 1024 bytes on one line");
     }
     if (arg == "-4" || arg == "-6" || arg == "-C") continue;
@@ -203,7 +202,7 @@ Status check_ssh_extra_args(const std::vector<std::string>& args) {
     if (harmless_ssh_option(option)) continue;
     return bad("bad_ssh_args", fmt::format("ssh.extra_args: {} is not allowed", shown(arg)),
                "-4, -6, -C, or -o with one of: " + join(harmless_ssh_options(), ", ") +
-                   "; a way through another machine is ssh.jump");
+                   "; for a jump host, use ssh.jump");
   }
   return {};
 }
@@ -238,7 +237,7 @@ Status check_vars(const Json& vars, std::string_view what, size_t max_bytes) {
     }
     if (holds_nul(value)) {
       return bad("bad_value", fmt::format("{}: {} holds a NUL character", what, name),
-                 "leave it out: no file and no command line can hold one");
+                 "remove it: it cannot be passed in a file or on a command line");
     }
   }
   if (dump_json(vars).size() > max_bytes) {

@@ -1,8 +1,8 @@
-// Checks names, addresses, ssh settings and variables of a node at every entry, by the rules of
-// base/names.h. Pure, any thread.
+// Validates the names, addresses, SSH settings and variables of nodes, wherever they are entered.
+// The rules are those of base/names.h. Pure; any thread.
 //
-// Each check answers with an Error (kInvalid, reason "bad_…") that shows the value, what is allowed
-// and, where it can, a fix.
+// A failed check returns an Error (usually kInvalid, "bad_…") that shows the value, what is allowed
+// and, if possible, a fix.
 #pragma once
 
 #include <string>
@@ -29,14 +29,14 @@ Status check_ssh_user(std::string_view user);
 Status check_ssh_port(int64_t port);
 Status check_ssh_jump(std::string_view jump);
 Status check_ssh_extra_args(const std::vector<std::string>& args);
-// "type base64", a comment behind it is dropped; the result is what to store.
+// Returns the key as it is stored: "type base64", without a trailing comment.
 Result<std::string> check_host_key(std::string_view key);
 
-// Variables: an object whose names are identifiers, with bounded size and depth and valid UTF-8.
-// Which names are reserved is the business of the ansible room.
+// Checks for an object with identifiers as keys, valid UTF-8, and limited size and depth. The
+// ansible room checks for reserved names.
 Status check_vars(const Json& vars, std::string_view what, size_t max_bytes);
 
-// A text of others inside one of our lines: one line, at most 60 bytes, in quotes.
+// Quotes untrusted text for a message, reduced to one line of at most 60 bytes.
 std::string shown(std::string_view text);
 
 }  // namespace clusterctl::fleet

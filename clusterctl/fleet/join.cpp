@@ -36,7 +36,7 @@ void read_host_keys(const Json& body, Announcement& out, Problems& problems) {
     if (std::string key = problems.take(check_host_key(keys[i])); !key.empty())
       out.host_keys.push_back(std::move(key));
   }
-  // The one that SSH servers prefer.
+  // Pin the key type that SSH servers prefer.
   for (const std::string_view type : {"ssh-ed25519 ", "ecdsa-", "ssh-rsa ", ""}) {
     const auto it = std::find_if(out.host_keys.begin(), out.host_keys.end(),
                                  [&](const std::string& key) { return key.starts_with(type); });
@@ -46,8 +46,8 @@ void read_host_keys(const Json& body, Announcement& out, Problems& problems) {
   }
 }
 
-void read_labels(const Json& wish, Requested& out, Problems& problems) {
-  const Json labels = problems.take(get_object(wish, "labels"));
+void read_labels(const Json& requested, Requested& out, Problems& problems) {
+  const Json labels = problems.take(get_object(requested, "labels"));
   if (!labels.is_object()) return;
   if (labels.size() > kMaxListItems)
     problems.add(Code::kInvalid, Problem{"too_many_labels", "too many labels",
@@ -65,30 +65,30 @@ void read_labels(const Json& wish, Requested& out, Problems& problems) {
   }
 }
 
-Requested read_wish(const Json& body, Problems& problems) {
+Requested read_join_requests(const Json& body, Problems& problems) {
   Requested out;
   out.os = trim(problems.take(get_string(body, "os")));
   if (!is_plain_evidence(out.os))
     problems.add(
         Code::kInvalid,
         Problem{"bad_evidence", fmt::format("os: {} is not plain text", shown(out.os)), "", ""});
-  const Json wish = problems.take(get_object(body, "requested"));
-  if (!wish.is_object()) return out;
-  problems.take(check_keys(wish, {"host_group", "capabilities", "labels"}, "requested"));
-  out.host_group = problems.take(get_string(wish, "host_group"));
+  const Json requested = problems.take(get_object(body, "requested"));
+  if (!requested.is_object()) return out;
+  problems.take(check_keys(requested, {"host_group", "capabilities", "labels"}, "requested"));
+  out.host_group = problems.take(get_string(requested, "host_group"));
   if (!out.host_group.empty()) problems.take(check_word(out.host_group, "host group"));
-  out.capabilities = problems.take(get_strings(wish, "capabilities"));
+  out.capabilities = problems.take(get_strings(requested, "capabilities"));
   if (out.capabilities.size() > kMaxListItems) {
     problems.add(Code::kInvalid, Problem{"too_many_capabilities", "too many capabilities",
                                          fmt::format("at most {}", kMaxListItems), ""});
     out.capabilities.resize(kMaxListItems);
   }
   for (const std::string& c : out.capabilities) problems.take(check_word(c, "capability"));
-  read_labels(wish, out, problems);
+  read_labels(requested, out, problems);
   return out;
 }
 
-// One announcement, worked off.
+// Processes one announcement.
 class Joining {
  public:
   Joining(Snapshot& fleet, const Announcement& a, const std::function<std::string()>& new_id,
@@ -100,10 +100,10 @@ class Joining {
       return refuse(
           "own_host",
           fmt::format("{} is an address of the machine that the controller runs on", a_.addr),
-          "give this machine's own with --addr; the controller's machine becomes a node "
-          "by `clusterctl cluster init --node NAME`");
+          "give this machine's own address with --addr; to make the controller's machine a node, "
+          "use `clusterctl cluster init --node NAME`");
     }
-    const auto found = alike(fleet_, {a_.name, a_.addr, a_.identity}, "");
+    const auto found = matching_nodes(fleet_, {a_.name, a_.addr, a_.identity}, "");
     if (found.size() > 1) {
       std::vector<std::string> names;
       for (const Node* n : found) names.push_back(n->name);
@@ -111,8 +111,8 @@ class Joining {
                     fmt::format("this machine has the identity of {}", join(names, " and ")),
                     "an operator has to tell them apart first: clusterctl node ls");
     }
-    if (found.size() == 1) return again(fleet_.nodes.at(found[0]->id));
-    if (Node* named = of_this_name_and_addr()) return again(*named);
+    if (found.size() == 1) return rejoin(fleet_.nodes.at(found[0]->id));
+    if (Node* named = of_this_name_and_addr()) return rejoin(*named);
     return make();
   }
 
@@ -121,7 +121,7 @@ class Joining {
     return fail(Code::kConflict, std::move(reason), std::move(message), std::move(hint));
   }
 
-  // Somebody put it into the inventory before; nothing is known of its machine yet.
+  // Finds a node that was added in advance and whose machine is not known yet.
   Node* of_this_name_and_addr() {
     for (auto& [id, node] : fleet_.nodes) {
       if (fleet::same_name(node.name, a_.name) &&
@@ -132,20 +132,21 @@ class Joining {
     return nullptr;
   }
 
-  // The machine of a node, by its identity. It may come back, not change what was pinned.
-  Result<Admission> again(Node& n) {
+  // Handles a known machine. It may join again, but cannot change its pinned key or identity.
+  Result<Admission> rejoin(Node& n) {
     if (n.spec.acceptance == Acceptance::kRejected)
-      return refuse("rejected", fmt::format("{} was rejected", n.name),
-                    fmt::format("an operator may decide anew: clusterctl node accept {}", n.name));
+      return refuse(
+          "rejected", fmt::format("{} was rejected", n.name),
+          fmt::format("an operator can still accept it: clusterctl node accept {}", n.name));
     const std::string& pinned = n.spec.ssh.host_key;
     if (!pinned.empty() &&
         std::find(a_.host_keys.begin(), a_.host_keys.end(), pinned) == a_.host_keys.end()) {
       return refuse(
           "host_key_changed",
-          fmt::format("this is node {} by its identity, but it has another SSH host key", n.name),
-          fmt::format("if it was installed anew, an operator says so: clusterctl node "
-                      "forget-hostkey {}",
-                      n.name));
+          fmt::format("this machine has the identity of node {}, but another SSH host key", n.name),
+          fmt::format(
+              "if it was reinstalled, an operator must run: clusterctl node forget-hostkey {}",
+              n.name));
     }
     const Identity known = known_identity(n);
     const Likeness likeness =
@@ -154,8 +155,8 @@ class Joining {
       return refuse("hardware_replaced",
                     fmt::format("this is node {} on other hardware (serial {} → {})", n.name,
                                 shown(known.serial), shown(a_.identity.serial)),
-                    fmt::format("an operator looks and confirms it: clusterctl node check {0}, "
-                                "then clusterctl node confirm-hardware {0}",
+                    fmt::format("an operator must confirm it: clusterctl node check {0}, then "
+                                "clusterctl node confirm-hardware {0}",
                                 n.name));
     }
     const bool moves = canonical_addr(n.spec.addr) != canonical_addr(a_.addr);
@@ -163,25 +164,26 @@ class Joining {
       if (auto ok = may_move(n); !ok) return fail(ok.error());
     }
     take_over(n, moves);
-    return Admission{moves ? Finding::kMoved : Finding::kKnown, n.id, told(n, moves)};
+    return Admission{moves ? Finding::kMoved : Finding::kKnown, n.id, rejoin_message(n, moves)};
   }
 
   Status may_move(const Node& n) const {
     if (auto ok = check_own_addr(virtual_addrs(fleet_), a_.addr); !ok) return ok;
     if (const Node* owner = fleet_.by_addr(a_.addr, n.id)) {
-      return refuse("addr_taken",
-                    fmt::format("{} is the address of node {}, and this is node {} by its identity",
-                                a_.addr, owner->name, n.name),
-                    "give this machine's own address with --addr");
+      return refuse(
+          "addr_taken",
+          fmt::format("{} is the address of node {}, but this machine has the identity of node {}",
+                      a_.addr, owner->name, n.name),
+          "give this machine's own address with --addr");
     }
     const bool gone = n.status.presence == Presence::kDisappeared ||
                       (n.status.presence == Presence::kUnknown && !is_commissioned(n));
     if (gone) return {};
-    return refuse(
-        "identity_conflict",
-        fmt::format("this is node {} by its identity, which is known at {}", n.name, n.spec.addr),
-        fmt::format("if it has moved, an operator says so: clusterctl node move {} {}", n.name,
-                    a_.addr));
+    return refuse("identity_conflict",
+                  fmt::format("this machine has the identity of node {}, which is known at {}",
+                              n.name, n.spec.addr),
+                  fmt::format("if it has moved, an operator must run: clusterctl node move {} {}",
+                              n.name, a_.addr));
   }
 
   void take_over(Node& n, bool moves) {
@@ -200,26 +202,26 @@ class Joining {
     record(n);
   }
 
-  // What a run has seen of the machine is worth more than what it says: an announcement changes
-  // the identity only as long as there is nothing else to go by.
+  // Facts from a run are more reliable than the machine's own claims, so an announcement changes
+  // the identity only while there are none.
   void record(Node& n) {
     if (!n.status.hardware && !is_commissioned(n)) {
       Identity seen = a_.identity;
       if (!n.spec.ssh.host_key.empty()) seen.host_key = n.spec.ssh.host_key;
-      learn(n, seen);
+      merge_identity(n, seen);
     }
     set_presence(n, Presence::kDiscovered, now_);
     n.status.requested = a_.requested;
     ++n.resource_version;
   }
 
-  std::string told(const Node& n, bool moves) const {
+  std::string rejoin_message(const Node& n, bool moves) const {
     std::string out = moves ? fmt::format("this is node {}, at {} now", n.name, a_.addr)
                             : fmt::format("this is node {} already", n.name);
     if (same_name(n.name, a_.name)) return out;
     const Node* other = fleet_.by_name(a_.name);
     return out + (other ? fmt::format("; {} is another node's name", a_.name)
-                        : fmt::format("; `clusterctl node rename {} {}` takes its new name over",
+                        : fmt::format("; `clusterctl node rename {} {}` adopts its new name",
                                       n.name, a_.name));
   }
 
@@ -265,7 +267,7 @@ Result<Announcement> parse_announcement(const Json& body) {
   problems.take(check_addr(out.addr));
   if (is_loopback(out.addr))
     problems.add(Code::kInvalid,
-                 Problem{"bad_addr", fmt::format("{} is every machine itself", out.addr),
+                 Problem{"bad_addr", fmt::format("{} is a loopback address", out.addr),
                          "give the address by which the controller reaches it", ""});
   out.user = problems.take(get_string(body, "user", kManagementUser));
   if (out.user.empty()) out.user = kManagementUser;
@@ -278,7 +280,7 @@ Result<Announcement> parse_announcement(const Json& body) {
   }
   out.identity = parse_evidence(body, "the announcement", problems);
   read_host_keys(body, out, problems);
-  out.requested = read_wish(body, problems);
+  out.requested = read_join_requests(body, problems);
   if (!problems.empty()) return problems.refuse("nothing is recorded");
   return out;
 }

@@ -1,7 +1,7 @@
-// A machine that announces itself with a join token: what it says is read strictly, and compared
-// with what is known. It may become a node, or be one again; it can never take over what belongs to
-// another machine, replace a pinned host key, or give itself a role. What it asks for is kept apart
-// (Requested). The rules are in docs/join.md. Pure, any thread.
+// Validates and admits a machine that announces itself with a join token.
+// The machine becomes a new node or is matched to its existing one. It can never take another
+// machine's name or address, replace a pinned host key, or give itself a role: its requests are
+// stored separately, in Requested. See docs/join.md. Pure; any thread.
 #pragma once
 
 #include <functional>
@@ -18,25 +18,26 @@ inline constexpr std::string_view kManagementUser = "clusterctl";
 
 struct Announcement {
   std::string name, addr;
-  std::string user;  // for SSH: where the machine puts the controller's key
+  std::string user;  // the SSH account that holds the controller's key
   int ssh_port = 22;
-  Identity identity;                   // host_key: the one that would be pinned
-  std::vector<std::string> host_keys;  // all it has
+  Identity identity;                   // its host_key is the key to pin
+  std::vector<std::string> host_keys;  // all host keys of the machine
   Requested requested;                 // without token, secret and time
 };
 
-// Body of POST /v1/join; "token" and "dry_run" are not looked at. All problems at once.
+// Parses the body of POST /v1/join and reports all problems. It ignores "token" and "dry_run".
 Result<Announcement> parse_announcement(const Json& body);
 
-// What became of it: a node, and how it was found.
+// The result of a successful join.
 struct Admission {
   Finding finding = Finding::kNew;  // kNew, kKnown or kMoved
   std::string node;                 // id
   std::string message;              // one line
 };
 
-// kConflict when the machine is, by its identity, somebody it must not be, or claims a name or an
-// address of another one; then `fleet` is not to be used. `new_id` as in discovered().
+// Adds or updates the machine's node. Fails with kConflict if its identity is refused or it claims
+// another node's name or address; the caller must then discard `fleet`. `new_id` and `changed` work
+// as in discovered().
 Result<Admission> join_machine(Snapshot& fleet, const Announcement& machine,
                                const std::function<std::string()>& new_id, Time now,
                                std::set<std::string>& changed);

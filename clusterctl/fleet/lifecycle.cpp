@@ -10,19 +10,19 @@ namespace {
 
 using enum Lifecycle;
 
-// What an operator can do with a node in this state.
-std::string way_on(const Node& node, Event event) {
+// Returns a hint with the commands that are possible in the node's state.
+std::string next_step_hint(const Node& node, Event event) {
   const std::string& n = node.name;
   if (event == Event::kDecommission && !is_commissioned(node)) {
     return fmt::format(
-        "there is nothing to take out of service: `clusterctl node rm {0}` forgets it, `clusterctl "
-        "node commission {0}` puts it into service",
+        "there is nothing to take out of service: `clusterctl node rm {0}` removes its record, "
+        "`clusterctl node commission {0}` puts it into service",
         n);
   }
   if (event == Event::kMaintain && node.status.lifecycle == kCancelled) {
     return fmt::format(
-        "`clusterctl node decommission {0}` ends what was begun, then `clusterctl "
-        "node commission {0}`",
+        "`clusterctl node decommission {0}` finishes the removal; then run `clusterctl node "
+        "commission {0}`",
         n);
   }
   switch (node.status.lifecycle) {
@@ -37,8 +37,7 @@ std::string way_on(const Node& node, Event event) {
     case kMaintenance:
       return fmt::format(
           "`clusterctl node maintenance exit {0}` puts it back into service, `clusterctl node "
-          "update "
-          "{0}` goes on with an update, `clusterctl node decommission {0}` takes it out of the "
+          "update {0}` resumes an update, `clusterctl node decommission {0}` takes it out of the "
           "cluster",
           n);
     case kCancelled:
@@ -71,8 +70,8 @@ const std::vector<Transition>& transitions() {
       {kMaintenance, Event::kDecommission, kCancelled, false},
       {kProvisioning, Event::kDecommission, kCancelled,
        false},                                                // left over from an interrupted job
-      {kCancelled, Event::kDecommission, kCancelled, false},  // again
-      // A commission broke off and could not be cleaned: it may be a member all the same.
+      {kCancelled, Event::kDecommission, kCancelled, false},  // retry
+      // After an aborted commission whose cleanup failed, the node may still be a member.
       {kUnallocated, Event::kDecommission, kCancelled, false, true},
       {kCancelled, Event::kDecommissioned, kDecommissioned, false},
       {kCancelled, Event::kDecommissionFailed, kCancelled, false},
@@ -113,21 +112,21 @@ Result<Lifecycle> next(const Node& node, Event event) {
   const NodeStatus& status = node.status;
   for (const Transition& t : transitions()) {
     if (t.from != status.lifecycle || t.event != event) continue;
-    if (t.only_owing && !owes_cleanup(status)) continue;
+    if (t.only_if_unclean && !owes_cleanup(status)) continue;
     if (!t.to_previous) return t.to;
-    // An earlier attempt may have taken half of the node away: then it is not what it was before.
+    // If an earlier attempt removed part of the node, it cannot return to its previous state.
     for (const Condition& c : status.conditions) {
       if (c.type == condition::kNotCleaned) return t.to;
     }
     return status.previous.value_or(t.to);
   }
-  return fail(Code::kConflict, "transition",
-              event == Event::kMaintain && !is_commissioned(node)
-                  ? fmt::format("{} is {} and serves nothing that could be changed", node.name,
-                                word(status.lifecycle))
-                  : fmt::format("{} is {}, which allows no {}", node.name, word(status.lifecycle),
-                                event_name(event)),
-              way_on(node, event));
+  return fail(
+      Code::kConflict, "transition",
+      event == Event::kMaintain && !is_commissioned(node)
+          ? fmt::format("{} is {} and has no services to change", node.name, word(status.lifecycle))
+          : fmt::format("{} is {}, which does not allow {}", node.name, word(status.lifecycle),
+                        event_name(event)),
+      next_step_hint(node, event));
 }
 
 }  // namespace clusterctl::fleet

@@ -1,8 +1,8 @@
-// The lifecycle of a node as one table of data: which event leads from where to where. Pure, any
-// thread.
+// The lifecycle of a node, as a table of transitions between states.
+// Pure; any thread.
 //
-// Every busy state has a way out: Provisioning by commission or decommission again, Maintenance by
-// resume, exit or decommission, Cancelled by decommission again or by force.
+// Every busy state has an exit: Provisioning by another commission or a decommission; Maintenance
+// by resume, exit or decommission; Cancelled by another decommission, forced if necessary.
 #pragma once
 
 #include <string_view>
@@ -16,7 +16,7 @@ namespace clusterctl::fleet {
 enum class Event {
   kCommission,             // a commission job took the node
   kCommissioned,           // verified
-  kCommissionFailed,       // and cleaned; the caller sets Dirty if cleanup failed
+  kCommissionFailed,       // the caller sets Dirty if the cleanup failed too
   kMaintain,               // update, upgrade, promote, demote, maintenance
   kMaintained,             // verified
   kMaintenanceFailed,      // stays a member; the caller sets Failed
@@ -31,14 +31,14 @@ struct Transition {
   Lifecycle from;
   Event event;
   Lifecycle to;
-  bool to_previous;         // back to status.previous when that was another state, else to `to`
-  bool only_owing = false;  // only a node that owes a cleanup (conditions.h)
+  bool to_previous;              // return to status.previous if it is set, instead of `to`
+  bool only_if_unclean = false;  // applies only if the node needs a cleanup (conditions.h)
 };
 
 const std::vector<Transition>& transitions();
 std::string_view event_name(Event event);
 
-// Where `event` leads. kConflict "transition" says what is possible from here and by which command.
+// Returns the state after `event`, or kConflict "transition" with the commands that are possible.
 Result<Lifecycle> next(const Node& node, Event event);
 
 }  // namespace clusterctl::fleet

@@ -1,5 +1,6 @@
-// Finds many nodes of one snapshot, with the answers of Snapshot::by_name and find, but without
-// going through all nodes each time. The snapshot must outlive it. Pure; any thread.
+// An index for looking up many nodes of one snapshot by name.
+// It gives the same answers as Snapshot::by_name and find without scanning all nodes each time. The
+// snapshot must outlive it. Pure; any thread.
 #pragma once
 
 #include <string_view>

@@ -12,7 +12,7 @@ bool same_name(std::string_view a, std::string_view b) {
   return a == b || is_short_for(a, b) || is_short_for(b, a);
 }
 
-std::string name_with(const std::string& name, std::string suffix) {
+std::string name_with_suffix(const std::string& name, std::string suffix) {
   constexpr size_t kMaxName = 63;
   suffix = lower(suffix);
   for (char& c : suffix) {
@@ -41,11 +41,12 @@ std::string label_with_serial(const std::string& label, std::string_view serial)
   return out;
 }
 
-bool may_be_called(const std::string& a, const std::string& b, const std::string& serial) {
+bool names_may_match(const std::string& a, const std::string& b, const std::string& serial) {
   if (a.empty() || b.empty()) return false;
   if (same_name(a, b)) return true;
   const auto made_of = [&serial](const std::string& whole, const std::string& plain) {
-    return same_name(whole, name_with(plain, serial)) || whole == label_with_serial(plain, serial);
+    return same_name(whole, name_with_suffix(plain, serial)) ||
+           whole == label_with_serial(plain, serial);
   };
   return !serial.empty() && (made_of(a, b) || made_of(b, a));
 }

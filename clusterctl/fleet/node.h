@@ -1,6 +1,5 @@
-// The node record: what the operator wants (spec), what was seen (status). Plain values without
-// behaviour; copying is cheap enough for thousands. JSON in node_json.h. No I/O, no threads, no
-// clock.
+// The node record: its desired state (spec) and its observed state (status).
+// These are plain values, cheap enough to copy by the thousand. node_json.h converts them to JSON.
 #pragma once
 
 #include <cstdint>
@@ -51,16 +50,17 @@ struct NodeSpec {
   bool operator==(const NodeSpec&) const = default;
 };
 
-// What was last verified. Placement and quorum read this, never spec.
+// The configuration that was last verified. Placement and quorum read this, never the spec.
 struct Applied {
   std::string host_group;
   std::vector<std::string> capabilities;
   Availability availability = Availability::kActive;
   std::map<std::string, std::string> versions;
   std::vector<std::string> services;  // in provisioning order
-  std::string vars_fingerprint;       // of what the operator set and the catalog version; nothing
-                                      // derived from other nodes
-  // What tells the difference later (plan/drift.h); stored, never shown.
+  // A digest of the operator's variables and the catalog version. It covers nothing derived from
+  // other nodes.
+  std::string vars_fingerprint;
+  // Drift detection compares these digests (plan/drift.h). They are stored but never shown.
   std::map<std::string, std::string> vars;     // variable -> digest of its value
   std::map<std::string, std::string> catalog;  // service -> digest of its entry
   bool operator==(const Applied&) const = default;
@@ -77,8 +77,7 @@ struct Member {
   bool operator==(const Member&) const = default;
 };
 
-// The verify fact of one service on one node (docs/run-contract.md section 3) and when it was
-// taken.
+// The state of one service on one node, as `verify` reported it (docs/run-contract.md, section 3).
 struct ServiceStatus {
   std::string version;
   bool healthy = false;
@@ -88,50 +87,49 @@ struct ServiceStatus {
   std::vector<Member> members;
   std::string endpoint;
   Time observed{};
-  std::optional<Time> certificate_ends;  // of the one that the service shows, where it has one
+  std::optional<Time> certificate_ends;  // expiry of the service's certificate, if it has one
   bool operator==(const ServiceStatus&) const = default;
 };
 
 struct Hardware {
   std::string vendor, model, serial, uuid, machine_id, series, os, os_version, arch, kernel,
       host_name;
-  std::string chassis, slot;      // serial of the enclosure and the place in it, where readable
-  std::vector<std::string> macs;  // of its network cards: lower case, sorted
+  std::string chassis, slot;      // the enclosure's serial and the slot in it, if readable
+  std::vector<std::string> macs;  // lower case, sorted
   int64_t cpus = 0;
   int64_t memory_mb = 0;
   bool operator==(const Hardware&) const = default;
 };
 
-// By what the machine of a node is known again: as it was accepted, which may differ from what was
-// seen last (fleet/identity.h). Placeholders stand here as they were reported.
+// The evidence that identifies a node's machine (fleet/identity.h). The accepted identity may
+// differ from the last observed one. Placeholders are kept as they were reported.
 struct Identity {
   std::string serial, uuid, host_key;
   std::vector<std::string> macs;
   bool operator==(const Identity&) const = default;
 };
 
-// Where a machine with this node's identity was reported besides its own address.
+// A conflicting report: this node's identity at another address, or another machine at its own.
 struct Elsewhere {
   std::string addr, name;
   Time since{};
   bool operator==(const Elsewhere&) const = default;
 };
 
-// What a machine said and asked for when it joined (fleet/join.h). Only a wish: nothing of it
-// counts before an operator grants it.
+// The settings that a machine asked for when it joined (fleet/join.h). They have no effect until an
+// operator grants them.
 struct Requested {
   std::string host_group;
   std::vector<std::string> capabilities;
   std::map<std::string, std::string> labels;
-  std::string os;     // "debian 12", in its own words
-  std::string token;  // id of the join token, 8 characters; tells in the list of tokens who made it
-  std::string leave_digest;  // of the secret by which it may leave again; stored, never shown
+  std::string os;            // as the machine reported it: "debian 12"
+  std::string token;         // the join token's 8-character id; the token list shows its creator
+  std::string leave_digest;  // digest of the secret that lets it leave; stored, never shown
   Time since{};
   bool operator==(const Requested&) const = default;
 };
 
-// type: Dirty, Failed, NeedsVerification, IdentityConflict, HardwareReplaced, Drifted, Interrupted,
-// NotCleaned, Pending, MaintenanceOverdue, LeaveRequested.
+// A notable state of a node. conditions.h lists the types.
 struct Condition {
   std::string type;
   std::string reason;  // one line
@@ -140,16 +138,16 @@ struct Condition {
   bool operator==(const Condition&) const = default;
 };
 
-// A stay out of service that somebody asked for: maintenance-enter, or a reboot while it lasts.
-// Gone when the node is back in service.
+// The record of a requested maintenance or a running reboot. It is removed when the node returns to
+// service.
 struct Maintenance {
-  std::string kind;    // the kind of job that began it: what ends it
+  std::string kind;    // the kind of job that began it, which decides how it ends
   std::string reason;  // one line
-  std::string owner;   // who asked, or for whom
+  std::string owner;   // the person responsible
   std::string job;     // the job that began it
   Time since{};
-  std::optional<Time> until;                    // when it should be over; nothing happens then
-  Availability before = Availability::kActive;  // what the way back gives to the scheduler
+  std::optional<Time> until;  // the expected end; maintenance never ends by itself
+  Availability before = Availability::kActive;  // restored at the end
   bool operator==(const Maintenance&) const = default;
 };
 
@@ -163,13 +161,13 @@ struct NodeStatus {
   std::optional<Hardware> hardware;
   std::optional<Identity> identity;
   std::optional<Elsewhere> elsewhere;
-  std::optional<Requested> requested;      // of a machine that joined by itself
+  std::optional<Requested> requested;      // set if the machine joined by itself
   std::vector<Condition> conditions;       // at most one of each type, sorted by type
   std::optional<Maintenance> maintenance;  // only in Lifecycle::kMaintenance and kCancelled
-  std::string successor;  // id of the node that has taken its place; stored, told by Replaced
+  std::string successor;  // id of its replacement; users see the condition Replaced instead
   // Path of the Python that Ansible used there last; stored, never shown. Empty: not known.
   std::string interpreter;
-  // Runs that broke off here and may have left processes: ended before anything else happens there.
+  // Aborted runs that may have left processes on the node. These are killed before any other work.
   std::vector<std::string> fence_runs;  // sorted, the newest last
   bool operator==(const NodeStatus&) const = default;
 };

@@ -1,6 +1,6 @@
-// The node record as JSON: on the wire (docs/rest.md), in the store (the same with "v"), and what
-// clients may send. Everything that comes from outside is checked here, all problems at once. Pure,
-// any thread.
+// Converts node records to and from JSON, for the API and the store.
+// The stored form adds "v" and internal fields. Client input is validated here, and all problems
+// are reported at once. Pure; any thread.
 #pragma once
 
 #include <string>
@@ -14,8 +14,7 @@
 
 namespace clusterctl::fleet {
 
-// `role`: "manager", "worker" or "" when the node has no group; the catalog knows it (see
-// role_word).
+// `role` comes from the catalog: "manager", "worker", or "" if the node has no group.
 Json to_json(const Node& node, std::string_view role);
 Json to_json(const NodeSpec& spec);
 Json to_json(const NodeStatus& status);
@@ -28,14 +27,14 @@ Json to_json(const Requested& requested);
 Json to_json(const Applied& applied);
 Json to_json(const Condition& condition);
 
-// For the store. node_from_json reads back every field; kInternal "damaged" names what is wrong
-// with a record.
+// node_from_json reads back every field that to_store writes. For a bad record it fails with
+// kInternal "damaged" and names the fault.
 inline constexpr int kNodeVersion = 1;
 Json to_store(const Node& node);
 Result<Node> node_from_json(const Json& record);
 
-// A `spec` object from outside; unknown keys are refused with the nearest known one. Absent fields
-// have their defaults. Capabilities come out sorted and without repetitions.
+// Parses a client's `spec`. It refuses unknown keys and suggests the nearest known one. Absent
+// fields get their defaults, and capabilities are sorted and deduplicated.
 Result<NodeSpec> parse_spec(const Json& spec);
 
 // Body of POST /v1/nodes: {"name", "spec"}.
@@ -51,11 +50,11 @@ Result<NewNode> parse_new_node(const Json& body);
 struct SpecPatch {
   NodeSpec spec;                       // after the patch
   std::vector<std::string> changed;    // fields of spec whose value differs, sorted
-  std::vector<std::string> needs_job;  // those of them that need work on this (commissioned) node
+  std::vector<std::string> needs_job;  // changed fields that need a job on a commissioned node
 };
 Result<SpecPatch> apply_spec_patch(const Node& node, const Json& body);
 
-// kConflict "needs_job" with one problem per field and the commands to run, or success.
+// Fails with kConflict "needs_job" if any field needs one. Each problem names the command to run.
 Status check_patch(const Node& node, const SpecPatch& patch);
 
 }  // namespace clusterctl::fleet

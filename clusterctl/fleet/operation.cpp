@@ -19,9 +19,9 @@ bool bump(Node& node, bool changed) {
   return changed;
 }
 
-// `node move`: the address alone is the operator's word on where the machine is. Among other fields
-// it is what was read before.
-bool says_only_where(const Json& patch) {
+// A patch with only the address (`node move`) confirms where the machine is. Among other fields,
+// the address may just repeat what the client read earlier.
+bool sets_only_addr(const Json& patch) {
   const auto spec = patch.find("spec");
   return spec != patch.end() && spec->is_object() && spec->size() == 1 && spec->contains("addr");
 }
@@ -52,7 +52,7 @@ Status check_unique(const Snapshot& snapshot, std::string_view name, const std::
   if (const Node* other = snapshot.by_addr(addr, except)) {
     return fail(Code::kConflict, "addr_taken",
                 fmt::format("{} is the address of node {}", addr, other->name),
-                fmt::format("choose another address; when {0} has left it, `clusterctl node move "
+                fmt::format("choose another address; if {0} has moved, run `clusterctl node move "
                             "{0} ADDRESS` first",
                             other->name));
   }
@@ -100,7 +100,7 @@ Result<bool> patch_node(const Snapshot& snapshot, Node& node, const Json& body, 
   bool changed = set_spec(node, std::move(patch->spec));
   if (canonical_addr(addr) != canonical_addr(node.spec.addr)) {
     note_move(node, addr, now);
-  } else if (node.status.elsewhere && says_only_where(body)) {
+  } else if (node.status.elsewhere && sets_only_addr(body)) {
     node.status.elsewhere.reset();
     changed = bump(node, true);
   }
@@ -119,7 +119,7 @@ Status apply_event(Node& node, Event event) {
 
 bool set_applied(Node& node, Applied applied) {
   bool changed = node.status.applied != applied;
-  // What it carries no longer, after a demotion, has nothing to tell.
+  // Drop the reports of services that the node no longer runs, as after a demotion.
   changed |= std::erase_if(node.status.services, [&](const auto& entry) {
                const auto& services = applied.services;
                return std::find(services.begin(), services.end(), entry.first) == services.end();

@@ -81,16 +81,17 @@ void ports(const Placement& p, Findings& out) {
     std::map<int, const PortUse*> taken;
     for (const PortUse& use : c.ports) {
       if (use.port < 1 || use.port > 65535) {
-        out.refuse("bad_port", c,
-                   fmt::format("{}: the variable {} holds no port", c.node->name, use.variable),
-                   "1 to 65535");
+        out.refuse(
+            "bad_port", c,
+            fmt::format("{}: the variable {} is not a valid port", c.node->name, use.variable),
+            "1 to 65535");
         continue;
       }
       const auto [it, fresh] = taken.emplace(use.port, &use);
       if (fresh) continue;
       const std::string movable = use.variable.empty() ? it->second->variable : use.variable;
       out.refuse("port_conflict", c,
-                 fmt::format("{}: {} and {} both want port {}", c.node->name, name(*it->second),
+                 fmt::format("{}: {} and {} both use port {}", c.node->name, name(*it->second),
                              name(use), use.port),
                  movable.empty() ? "put the services on different nodes"
                                  : fmt::format("set {} to a free port", movable));
@@ -111,8 +112,8 @@ std::set<std::string> healthy_services(const Placement& p) {
   return out;
 }
 
-// A worker's own half of a service that managers run says nothing about the service: a manager has
-// to carry it, healthy, or come in the same request.
+// A worker's part of a managed service proves nothing. The service must be healthy on a manager, or
+// be installed on one by the same request.
 bool managers_are_healthy(const Placement& p, const std::string& service) {
   const auto manager = [&](const Node* node) {
     const auto it = node->status.services.find(service);
@@ -140,12 +141,12 @@ void check_need(const Placement& p, const Candidate& c, const std::string& servi
   if (managed && is_carried(p, need)) {
     out.refuse(
         "unhealthy_service", c,
-        fmt::format("{}: {} needs {}, and no manager that answers has it healthy", c.node->name,
+        fmt::format("{}: {} needs {}, which is not healthy on any reachable manager", c.node->name,
                     service, need),
         fmt::format("`clusterctl node verify {}` says what is wrong with it", p.managers[0]->name));
   } else {
     out.refuse("missing_service", c,
-               fmt::format("{}: {} needs {}, which is nowhere healthy in the cluster", c.node->name,
+               fmt::format("{}: {} needs {}, which is not healthy on any node", c.node->name,
                            service, need),
                fmt::format("commission a node that carries {} first", need));
   }
@@ -233,7 +234,10 @@ const std::vector<Rule>& placement_rules() {
        {"forbidden_together", "missing_service", "unhealthy_service"},
        together},
       {"versions", {"number_as_version", "unknown_service"}, check_versions},
-      {"versions that go together", {"version_missing", "version_too_old"}, check_fitting, true},
+      {"versions that go together",
+       {"version_missing", "version_too_old"},
+       check_version_compatibility,
+       true},
       {"providers", {"unknown_provider"}, check_providers, true},
       {"number of managers", {"even_managers", "many_managers"}, manager_count},
       {"number of registry nodes", {"even_registry"}, check_registry_count},
@@ -249,8 +253,9 @@ std::vector<std::string> rule_variables() {
 Findings check_placement(const Placement& placement, Rules rules) {
   Findings out;
   for (const Rule& rule : placement_rules()) {
-    const bool asked = rules == Rules::kAll || (rules == Rules::kOfValues && rule.of_values) ||
-                       (rules == Rules::kOfMachines && rule.of_machines);
+    const bool asked = rules == Rules::kAll ||
+                       (rules == Rules::kVariables && rule.reads_variables) ||
+                       (rules == Rules::kHardware && rule.reads_hardware);
     if (asked) rule.check(placement, out);
   }
   return out;

@@ -1,6 +1,6 @@
-// Placement rules: what may be put on which machine. Each rule is one function in a list, with a
-// code, a message, a hint and a row in docs/placement.md. Pure, any thread. What only the catalog
-// knows comes in as plain data.
+// The table of placement rules, which decide what may be installed on which machine.
+// Each rule is a function with codes, messages, hints and a row in docs/placement.md. Catalog facts
+// are passed in as plain data. Pure; any thread.
 #pragma once
 
 #include <map>
@@ -19,30 +19,30 @@ namespace clusterctl::fleet {
 
 struct PortUse {
   std::string service;
-  std::string variable;  // moves the port; empty: fixed
-  int port = 0;          // 0: the variable holds no port
+  std::string variable;  // overrides the port; empty if the port is fixed
+  int port = 0;          // 0 if the variable is not a valid port
 };
 
 // The variable that selects the version of a service.
 struct VersionUse {
   std::string service, variable;
-  bool required = false;  // there is no version to take when nobody chose one
+  bool required = false;  // the service has no default version
 };
 
-// A service that needs another one to be new enough: from which version of its own on -> which
-// version of the other.
-struct Least {
+// The minimum version of `other` that `service` needs. `since` maps a version of `service` to the
+// minimum that applies from that version on.
+struct MinVersion {
   std::string service, other;
   std::map<std::string, std::string> since;
 };
 
-// A node as it would be.
+// A target node as it would be after the request.
 struct Candidate {
   const Node* node = nullptr;
   std::string host_group;
   std::vector<std::string> capabilities;  // effective
   Role role = Role::kWorker;
-  bool group_manages = false;  // its group is one of managers, whatever its role
+  bool group_manages = false;  // its host group is a manager group, whatever its own role
   Json vars = Json::object();  // effective
   std::vector<std::string> services;
   std::vector<std::pair<std::string, std::string>>
@@ -51,15 +51,15 @@ struct Candidate {
       forbids;  // service -> a service that must not be on the node
   std::vector<PortUse> ports;
   std::vector<VersionUse> version_variables;
-  std::vector<Least> least;
+  std::vector<MinVersion> least;
   std::vector<std::string> unknown_services;  // named in spec.versions, not in the catalog
-  // Variables whose values keep away the registry that its capabilities ask for.
+  // Variables whose values disable the registry that the node's capabilities ask for.
   std::vector<std::string> registry_unmet;
-  int64_t memory_mb = 0;  // least memory of its services together
+  int64_t memory_mb = 0;  // the minimum for all of its services together
 };
 
-// A node that is commissioned, matters for the rules and is not in the request.
-struct Standing {
+// A commissioned node outside the request that the rules need to know about.
+struct ExistingNode {
   const Node* node = nullptr;  // has been verified
   Json vars = Json::object();  // effective
 };
@@ -67,16 +67,16 @@ struct Standing {
 struct Placement {
   const Snapshot* snapshot = nullptr;
   std::vector<Candidate> candidates;
-  std::vector<const Node*> managers;    // commissioned managers that stay, not in the request
-  const Node* peer = nullptr;           // one of them that answers
-  std::vector<Standing> standing = {};  // those managers, and every node of the registry
-  std::set<std::string> managed_services = {};                   // that managers run for workers
-  std::set<std::string> vip_services = {};                       // that hold the virtual address
-  RegistryCapabilities registry = {};                            // as the catalog names them
-  std::vector<std::string> registry_services = {};               // which they bring
-  std::map<std::string, std::vector<std::string>> choices = {};  // variable -> words it may hold
-  bool own_host_meant = false;  // the operator said that the controller's own machine is meant
-  bool looked_at = false;       // `check` has just seen the machines of the candidates
+  std::vector<const Node*> managers;        // commissioned managers that stay, not in the request
+  const Node* peer = nullptr;               // a reachable one of them, or nullptr
+  std::vector<ExistingNode> existing = {};  // those managers, and every node of the registry
+  std::set<std::string> managed_services = {};      // services that managers run for workers
+  std::set<std::string> vip_services = {};          // services that hold the virtual address
+  RegistryCapabilities registry = {};               // as the catalog names them
+  std::vector<std::string> registry_services = {};  // services that those capabilities select
+  std::map<std::string, std::vector<std::string>> choices = {};  // variable -> allowed values
+  bool own_host_allowed = false;  // the operator allows the controller's own machine as a target
+  bool just_checked = false;      // `check` has just inspected the candidates' machines
 };
 
 struct Findings {
@@ -88,18 +88,18 @@ struct Findings {
 
 enum class Rules {
   kAll,
-  kOfValues,   // for nodes that stay what they are and where they are: their variables may change
-  kOfMachines  // when more is known of the machines than before
+  kVariables,  // only rules about variables, for nodes that keep their group and role
+  kHardware    // only rules about hardware, after the machines were inspected
 };
 
 struct Rule {
   std::string_view name;
-  std::vector<std::string_view> codes;  // of what it can say
+  std::vector<std::string_view> codes;  // the problems and warnings that it can report
   void (*check)(const Placement&, Findings&);
-  bool of_values = false, of_machines = false;  // what it goes by besides
+  bool reads_variables = false, reads_hardware = false;  // the subsets (Rules) that include it
 };
 const std::vector<Rule>& placement_rules();
-// Variables that only the rules go by: no role declares them.
+// Returns the variables that only the rules read and that no role declares.
 std::vector<std::string> rule_variables();
 
 Findings check_placement(const Placement& placement, Rules rules = Rules::kAll);

@@ -15,8 +15,8 @@ constexpr const char* kVariable = "ucp_bootstrap_node_name";
 
 OwnBy own_host_by(const OwnHost& own, const Node& node) {
   const std::string addr = canonical_addr(node.spec.addr);
-  // What leads to this machine on any host; the rest of 127.0.0.0/8 may be a forwarded port or a
-  // machine inside this one, and shows itself by its machine id.
+  // These addresses always lead to this machine. The rest of 127.0.0.0/8 may be a forwarded port or
+  // a guest, so the machine id decides there.
   if (own.addresses.count(addr) || addr == "0.0.0.0" || addr == "::") return OwnBy::kAddress;
   if (!is_ip(addr) && is_loopback(addr)) return OwnBy::kAddress;
   const bool same = !own.machine_id.empty() && node.status.hardware &&
@@ -25,7 +25,7 @@ OwnBy own_host_by(const OwnHost& own, const Node& node) {
 }
 
 std::string own_host_hint(OwnBy by, const std::string& name) {
-  const std::string meant = "correct the address, or say that it is meant: --controller-host";
+  const std::string meant = "correct the address, or confirm it with --controller-host";
   if (by != OwnBy::kMachineId) return meant;
   return fmt::format(
       "{}; if it is another machine, made from the same image: {}, and "
@@ -33,11 +33,11 @@ std::string own_host_hint(OwnBy by, const std::string& name) {
       meant, new_machine_id(name), name);
 }
 
-// Docker is restarted there and firewall rules change: whoever wants that says so.
+// A commission restarts Docker and changes firewall rules, so the operator must confirm it.
 void check_own_host(const Placement& p, Findings& out) {
-  if (p.own_host_meant) return;
+  if (p.own_host_allowed) return;
   for (const Candidate& c : p.candidates) {
-    // One that is in service was meant when it was commissioned.
+    // A node in service was confirmed when it was commissioned.
     const OwnBy by = own_host_by(p.snapshot->own_host, *c.node);
     if (c.node->status.applied || by == OwnBy::kNothing) continue;
     out.refuse(
@@ -48,15 +48,15 @@ void check_own_host(const Placement& p, Findings& out) {
   }
 }
 
-// A variable that Ansible would look for at the top and find nowhere fails the run late.
+// Catches a misplaced or wrong variable now, since it would fail the run only late.
 void check_first_manager(const Placement& p, Findings& out) {
   for (const Candidate& c : p.candidates) {
     const auto env = c.vars.find("env");
     if (env != c.vars.end() && env->is_object() && env->contains(kVariable)) {
-      out.refuse("misplaced_variable", c,
-                 fmt::format("{}: {} stands inside env, where nothing looks for it", c.node->name,
-                             kVariable),
-                 fmt::format("set {} itself, beside env", kVariable));
+      out.refuse(
+          "misplaced_variable", c,
+          fmt::format("{}: {} is inside env, where it has no effect", c.node->name, kVariable),
+          fmt::format("set {} at the top level, next to env", kVariable));
     }
     const auto value = c.vars.find(kVariable);
     if (value == c.vars.end() || value->is_null()) continue;
@@ -66,7 +66,7 @@ void check_first_manager(const Placement& p, Findings& out) {
     if (!node) {
       std::string hint = "`clusterctl node ls` shows the names";
       if (const Node* other = p.snapshot->by_addr(name))
-        hint = "that is the address of " + other->name + ": a node is named by its name";
+        hint = "that is the address of " + other->name + ": use the node's name";
       out.refuse("unknown_first_manager", c,
                  fmt::format("{}: {} names {}, and there is no such node", c.node->name, kVariable,
                              shown(name)),
@@ -76,11 +76,12 @@ void check_first_manager(const Placement& p, Findings& out) {
       for (const Candidate& other : p.candidates)
         comes = comes || (other.node == node && other.role == Role::kManager);
       if (comes) continue;
-      out.refuse("first_manager_missing", c,
-                 fmt::format("{} would begin the cluster, and {} names {}, which is no manager of "
-                             "this request",
-                             c.node->name, kVariable, name),
-                 fmt::format("name {} as well, or change {}", name, kVariable));
+      out.refuse(
+          "first_manager_missing", c,
+          fmt::format(
+              "{} would found the cluster, but {} names {}, which is not a manager in this request",
+              c.node->name, kVariable, name),
+          fmt::format("name {} as well, or change {}", name, kVariable));
     }
   }
 }

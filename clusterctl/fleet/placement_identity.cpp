@@ -48,10 +48,10 @@ std::string serial_of(const Node& node) {
   return node.status.hardware ? usable_serial(node.status.hardware->serial) : "";
 }
 
-// Two nodes with one serial number. Blades share that of their enclosure, virtual machines that of
-// their host: what else is known tells them apart. Else, different machine ids are two
-// installations. When both answer they are two machines; when one has disappeared it is most likely
-// the same machine, installed again.
+// Decides whether two nodes with the same serial may be one machine. Blades share the serial of
+// their enclosure and virtual machines that of their host, so other evidence comes first. Different
+// machine ids mean two machines if both answer, but most likely a reinstallation if one has
+// disappeared.
 bool may_be_one_machine(const Node& a, const Node& b) {
   if (compare_nodes(known_identity(a), known_identity(b)) == Likeness::kDifferent) return false;
   return machine_id_of(a).empty() || machine_id_of(b).empty() ||
@@ -62,8 +62,8 @@ bool may_be_one_machine(const Node& a, const Node& b) {
 
 std::string new_machine_id(const std::string& name) {
   return fmt::format(
-      "give {} a machine id of its own: there, as root, `rm -f /etc/machine-id "
-      "/var/lib/dbus/machine-id; systemd-machine-id-setup`, then reboot",
+      "give {} a machine id of its own: run `rm -f /etc/machine-id /var/lib/dbus/machine-id; "
+      "systemd-machine-id-setup` on it as root, then reboot",
       name);
 }
 
@@ -89,13 +89,15 @@ void check_machine_ids(const Placement& p, Findings& out) {
     const std::string& name = clash.candidate->node->name;
     const std::string message =
         fmt::format("{} {} the same machine id as {}: were they made from one image?", name,
-                    p.looked_at ? "has" : "had, when it was last looked at,", clash.other->name);
-    if (p.looked_at) {
-      out.refuse("same_machine_id", *clash.candidate, message,
-                 fmt::format("{}; or `clusterctl node check {}`, if that one has got a new one",
-                             new_machine_id(name), clash.other->name));
+                    p.just_checked ? "has" : "had, at its last check,", clash.other->name);
+    if (p.just_checked) {
+      out.refuse(
+          "same_machine_id", *clash.candidate, message,
+          fmt::format("{}; or run `clusterctl node check {}` if that node already has a new id",
+                      new_machine_id(name), clash.other->name));
     } else {
-      out.warn("same_machine_id", name, message, "`check` looks again before anything is changed");
+      out.warn("same_machine_id", name, message,
+               "the job checks this again before it changes anything");
     }
   }
 }

@@ -1,5 +1,5 @@
-// The placement rules about which machine a node is: two nodes with one name, one address, one
-// machine id or one serial number. Pure, any thread.
+// Placement rules against nodes that share a name, address, machine id or serial number.
+// Pure; any thread.
 #pragma once
 
 #include <string>
@@ -8,14 +8,14 @@
 
 namespace clusterctl::fleet {
 
-// Names and addresses.
+// Checks that names and addresses are unique.
 void check_distinct(const Placement& placement, Findings& out);
-// Machines that were made from one image share the machine id until they get one of their own. What
-// is known before `check` has looked may be out of date: it is a warning then.
+// Detects clones of one image that still share a machine id. It only warns until `check` has
+// inspected the machines, because the stored ids may be out of date.
 void check_machine_ids(const Placement& placement, Findings& out);
 void check_serials(const Placement& placement, Findings& out);
 
-// How a machine gets a machine id of its own.
+// Returns a hint on how to give the machine a new machine id.
 std::string new_machine_id(const std::string& name);
 
 }  // namespace clusterctl::fleet

@@ -25,18 +25,18 @@ bool is_healthy(const Node& node, const std::vector<std::string>& services) {
 
 }  // namespace
 
-std::vector<const Standing*> standing_registry(const Placement& p) {
-  std::vector<const Standing*> out;
-  for (const Standing& s : p.standing) {
+std::vector<const ExistingNode*> existing_registry(const Placement& p) {
+  std::vector<const ExistingNode*> out;
+  for (const ExistingNode& s : p.existing) {
     if (p.registry.carried(s.node->status.applied->capabilities)) out.push_back(&s);
   }
   return out;
 }
 
-std::vector<std::string> with_variable_forms(const Node& node, std::vector<std::string> given,
-                                             const std::vector<std::string>& group_default,
-                                             const Json& vars, const Json& own_vars,
-                                             const RegistryCapabilities& registry) {
+std::vector<std::string> with_implied_capabilities(const Node& node, std::vector<std::string> given,
+                                                   const std::vector<std::string>& group_default,
+                                                   const Json& vars, const Json& own_vars,
+                                                   const RegistryCapabilities& registry) {
   if (registry.carried(given)) return given;
   const Json* replica = find_var(own_vars, "dtr_replica");
   const bool controller = var_text(vars, "dtr_bootstrap_node_name") == node.name;
@@ -45,7 +45,7 @@ std::vector<std::string> with_variable_forms(const Node& node, std::vector<std::
   if (meant.empty()) return given;  // the catalog knows no registry
   if (given.empty()) {
     given = group_default;
-    // Nobody asked for what the registry excludes.
+    // Drop the group's defaults that conflict with the registry.
     std::erase_if(given, [&](const std::string& c) { return contains(registry.forbidden, c); });
   }
   given.push_back(meant);
@@ -55,7 +55,7 @@ std::vector<std::string> with_variable_forms(const Node& node, std::vector<std::
 
 void check_registry(const Placement& p, Findings& out) {
   std::string first;
-  for (const Standing* s : standing_registry(p)) {
+  for (const ExistingNode* s : existing_registry(p)) {
     if (contains(s->node->status.applied->capabilities, p.registry.controller))
       first = s->node->name;
   }
@@ -76,58 +76,59 @@ void check_registry(const Placement& p, Findings& out) {
                  "name one of the two");
     }
     if (c.group_manages && p.registry.carried(c.capabilities)) {
-      out.warn("joins_as_worker", c.node->name,
-               fmt::format("{} joins as a worker although its group is {}: a node of the registry "
-                           "is no manager",
-                           c.node->name, c.host_group),
-               "`--host-group=service-worker` says the same");
+      out.warn(
+          "joins_as_worker", c.node->name,
+          fmt::format(
+              "{} joins as a worker although its group is {}: a registry node cannot be a manager",
+              c.node->name, c.host_group),
+          "`--host-group=service-worker` makes this explicit");
     }
     if (!controller) continue;
     if (!first.empty()) {
-      out.refuse("second_dtr_controller", c,
-                 fmt::format("{} would be a second {}; {} is it", c.node->name,
-                             p.registry.controller, first),
-                 fmt::format("further registry nodes are `--capabilities={}`", p.registry.replica));
+      out.refuse(
+          "second_dtr_controller", c,
+          fmt::format("{} would be a second {}; {} is the first", c.node->name,
+                      p.registry.controller, first),
+          fmt::format("add further registry nodes with `--capabilities={}`", p.registry.replica));
     }
     first = c.node->name;
   }
 }
 
-// That the registry's own needs are met (ucp) is the rule of the catalog's `needs`; a replica needs
-// another registry node besides.
+// A replica needs another registry node. The catalog's `needs` covers dependencies such as ucp.
 void check_registry_cluster(const Placement& p, Findings& out) {
-  const auto standing = standing_registry(p);
-  const bool healthy = std::any_of(standing.begin(), standing.end(), [&](const Standing* s) {
+  const auto existing = existing_registry(p);
+  const bool healthy = std::any_of(existing.begin(), existing.end(), [&](const ExistingNode* s) {
     return is_healthy(*s->node, p.registry_services);
   });
   const bool comes = std::any_of(p.candidates.begin(), p.candidates.end(), [&](const Candidate& c) {
     return contains(c.capabilities, p.registry.controller);
   });
-  if (healthy || (comes && standing.empty())) return;
+  if (healthy || (comes && existing.empty())) return;
   for (const Candidate& c : p.candidates) {
     if (!contains(c.capabilities, p.registry.replica) ||
         contains(c.capabilities, p.registry.controller))
       continue;
-    if (standing.empty()) {
+    if (existing.empty()) {
       out.refuse("no_registry", c,
-                 fmt::format("{} would be a replica of a registry that is not there", c.node->name),
+                 fmt::format("{} would be a replica, but there is no registry", c.node->name),
                  fmt::format("commission a {0} first, or name one in the same request: `clusterctl "
                              "node commission NAME --host-group=service-worker --capabilities={0}`",
                              p.registry.controller));
     } else {
-      const std::string& other = standing[0]->node->name;
-      out.refuse("registry_unhealthy", c,
-                 fmt::format("{} has to join the registry through a healthy node of it, and none "
-                             "is: {}",
-                             c.node->name, other),
-                 fmt::format("bring {0} back, then `clusterctl node verify {0}`", other));
+      const std::string& other = existing[0]->node->name;
+      out.refuse(
+          "registry_unhealthy", c,
+          fmt::format("{} needs a healthy registry node to join through, and none is healthy: {}",
+                      c.node->name, other),
+          fmt::format("bring {0} back, then `clusterctl node verify {0}`", other));
     }
   }
 }
 
 namespace {
 
-// Who the controller of the registry is, by name.
+// Checks dtr_bootstrap_node_name, which names the registry's controller.
 void check_bootstrap(const Placement& p, Findings& out) {
   const bool registry =
       std::any_of(p.candidates.begin(), p.candidates.end(),
@@ -146,8 +147,8 @@ void check_bootstrap(const Placement& p, Findings& out) {
                    hint);
       } else if (&c == &p.candidates.front()) {
         out.warn("unused_registry_variable", "",
-                 fmt::format("dtr_bootstrap_node_name names {}, and there is no such node; no node "
-                             "of this request is of the registry",
+                 fmt::format("dtr_bootstrap_node_name names {}, and there is no such node; this "
+                             "request has no registry node",
                              shown(name)),
                  hint);
       }
@@ -155,16 +156,18 @@ void check_bootstrap(const Placement& p, Findings& out) {
     }
     if (contains(c.capabilities, p.registry.controller) && name != c.node->name) {
       out.refuse("registry_contradiction", c,
-                 fmt::format("{} is named as {}, dtr_bootstrap_node_name says {}", c.node->name,
-                             p.registry.controller, name),
+                 fmt::format("{} has the capability {}, but dtr_bootstrap_node_name says {}",
+                             c.node->name, p.registry.controller, name),
                  fmt::format("make it {}, or set dtr_bootstrap_node_name to its name",
                              p.registry.replica));
     }
     if (contains(c.capabilities, p.registry.replica) && name == c.node->name) {
-      out.refuse("registry_contradiction", c,
-                 fmt::format("{} is named as {}, dtr_bootstrap_node_name makes it the controller",
-                             c.node->name, p.registry.replica),
-                 "drop one of the two");
+      out.refuse(
+          "registry_contradiction", c,
+          fmt::format(
+              "{} has the capability {}, but dtr_bootstrap_node_name makes it the controller",
+              c.node->name, p.registry.replica),
+          "drop one of the two");
     }
   }
 }
@@ -176,11 +179,10 @@ void check_registry_variables(const Placement& p, Findings& out) {
   if (p.candidates.empty()) return;
   if (const Json* everywhere = find_var(p.snapshot->globals, "dtr_replica");
       everywhere && *everywhere != false) {
-    return out.refuse("dtr_replica_everywhere", p.candidates.front(),
-                      "dtr_replica is set for every node: each of them would be of the registry",
-                      fmt::format("set it as a variable of the nodes that are meant, or "
-                                  "`--capabilities={}`",
-                                  p.registry.replica));
+    return out.refuse(
+        "dtr_replica_everywhere", p.candidates.front(),
+        "dtr_replica is set globally, which would make every node a registry node",
+        fmt::format("set it only on the replicas, or use `--capabilities={}`", p.registry.replica));
   }
   for (const Candidate& c : p.candidates) {
     const Json* value = find_var(c.vars, "dtr_replica");
@@ -193,12 +195,12 @@ void check_registry_variables(const Placement& p, Findings& out) {
                  "without quotes: dtr_replica: true");
     } else if (*value == true && !replica) {
       out.refuse("registry_contradiction", c,
-                 fmt::format("{} has dtr_replica: true and is named as {}", c.node->name,
+                 fmt::format("{} has dtr_replica: true but the capability {}", c.node->name,
                              p.registry.controller),
                  "drop one of the two");
     } else if (*value == false && replica) {
       out.refuse("registry_contradiction", c,
-                 fmt::format("{} has dtr_replica: false and is named as {}", c.node->name,
+                 fmt::format("{} has dtr_replica: false but the capability {}", c.node->name,
                              p.registry.replica),
                  "drop one of the two");
     }
@@ -210,17 +212,17 @@ void check_registry_provider(const Placement& p, Findings& out) {
     if (!p.registry.carried(c.capabilities) || c.registry_unmet != std::vector{kProvider}) continue;
     out.refuse(
         "registry_not_made", c,
-        fmt::format("{} shall carry the registry ({}), and registry_provider is {}: nothing "
-                    "would make one there",
+        fmt::format("{} would carry the registry ({}), but registry_provider is {}, so none would "
+                    "be installed",
                     c.node->name, join(c.capabilities, ", "), shown(var_text(c.vars, kProvider))),
-        "a registry of your own needs no node here: choose other capabilities, or "
-        "`clusterctl global set registry_provider-`");
+        "an external registry needs no node: choose other capabilities, or `clusterctl global set "
+        "registry_provider-`");
   }
 }
 
 namespace {
 
-// Engines take "registry/x" for a folder of Docker's own registry: a name needs a point or a port.
+// Engines read "registry/x" as a path on Docker Hub, so a registry's name needs a dot or a port.
 bool begins_image_names(std::string_view address) {
   const auto place = read_login(address);
   if (!place || !place->user.empty()) return false;
@@ -236,11 +238,10 @@ void check_registry_address(const Placement& p, Findings& out) {
     const bool carries = std::any_of(p.registry_services.begin(), p.registry_services.end(),
                                      [&](const std::string& s) { return contains(c.services, s); });
     if (address.empty() && carries) {
-      out.refuse("registry_address_missing", c,
-                 fmt::format("{} would carry the registry, and registry_address does not say under "
-                             "which address nodes reach it",
-                             c.node->name),
-                 kSetAddress);
+      out.refuse(
+          "registry_address_missing", c,
+          fmt::format("{} would carry the registry, but registry_address is not set", c.node->name),
+          kSetAddress);
     } else if (!address.empty() && !begins_image_names(address)) {
       out.refuse("bad_registry_address", c,
                  fmt::format("{}: registry_address {} is not HOST.DOMAIN or HOST:PORT",
@@ -253,7 +254,7 @@ void check_registry_address(const Placement& p, Findings& out) {
 void check_registry_count(const Placement& p, Findings& out) {
   int fresh = 0;
   for (const Candidate& c : p.candidates) fresh += p.registry.carried(c.capabilities) ? 1 : 0;
-  const int total = static_cast<int>(standing_registry(p).size()) + fresh;
+  const int total = static_cast<int>(existing_registry(p).size()) + fresh;
   if (fresh == 0 || total % 2 != 0) return;
   out.warn("even_registry", "",
            fmt::format("{} registry nodes tolerate the loss of {}, no more than {} do", total,

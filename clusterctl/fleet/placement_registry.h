@@ -1,5 +1,5 @@
-// The placement rules of registry nodes and of the variables that say the same in another way: who
-// may be one, what must be there, under which address it is reached. Pure, any thread.
+// Placement rules for registry nodes: their capabilities, prerequisites, address and variables.
+// Pure; any thread.
 #pragma once
 
 #include <string>
@@ -9,24 +9,29 @@
 
 namespace clusterctl::fleet {
 
-// Registry nodes that are commissioned and not in the request.
-std::vector<const Standing*> standing_registry(const Placement& placement);
+// Returns the commissioned registry nodes outside the request.
+std::vector<const ExistingNode*> existing_registry(const Placement& placement);
 
-// What a node carries when `given` was said for it (empty: nothing) and its variables speak as
-// well: `dtr_bootstrap_node_name` with its name makes it the registry's controller, `dtr_replica:
-// true` a replica. A given capability of the registry is not changed; whether it contradicts the
-// variables is a rule below. `own_vars`: those of the node and the request, without globals. The
-// result replaces `given`.
-std::vector<std::string> with_variable_forms(const Node& node, std::vector<std::string> given,
-                                             const std::vector<std::string>& group_default,
-                                             const Json& vars, const Json& own_vars,
-                                             const RegistryCapabilities& registry);
+// Returns the capabilities `given`, plus the one that variables imply: `dtr_bootstrap_node_name`
+// names the registry's controller, and `dtr_replica: true` makes a replica. An explicit registry
+// capability is kept; check_registry_variables reports contradictions. `own_vars` holds the
+// variables of the node and the request, without globals.
+std::vector<std::string> with_implied_capabilities(const Node& node, std::vector<std::string> given,
+                                                   const std::vector<std::string>& group_default,
+                                                   const Json& vars, const Json& own_vars,
+                                                   const RegistryCapabilities& registry);
 
-void check_registry(const Placement& placement, Findings& out);            // who may be one
-void check_registry_cluster(const Placement& placement, Findings& out);    // what must be there
-void check_registry_provider(const Placement& placement, Findings& out);   // that it is made here
-void check_registry_address(const Placement& placement, Findings& out);    // where it is reached
-void check_registry_variables(const Placement& placement, Findings& out);  // contradictions
-void check_registry_count(const Placement& placement, Findings& out);      // warnings
+// Checks that capabilities are compatible and that there is only one registry controller.
+void check_registry(const Placement& placement, Findings& out);
+// Checks that each replica has a healthy registry to join.
+void check_registry_cluster(const Placement& placement, Findings& out);
+// Checks that registry_provider lets a registry be installed.
+void check_registry_provider(const Placement& placement, Findings& out);
+// Checks that registry_address is valid, and is set where it is needed.
+void check_registry_address(const Placement& placement, Findings& out);
+// Checks that the variables do not contradict the capabilities.
+void check_registry_variables(const Placement& placement, Findings& out);
+// Warns about an even number of registry nodes.
+void check_registry_count(const Placement& placement, Findings& out);
 
 }  // namespace clusterctl::fleet

@@ -12,7 +12,7 @@
 namespace clusterctl::fleet {
 namespace {
 
-// Where images are kept, by the value of dtr_storage.
+// A storage type, as dtr_storage names it.
 struct Storage {
   std::string_view word;
   bool shared;
@@ -52,18 +52,19 @@ bool is_blade(const Node& node) {
   return node.status.hardware && node.status.hardware->series == "b-series";
 }
 
-// Images on the node's own disk; `total`: nodes that the registry would have.
+// Checks storage on the node's own disk. `total` is the resulting number of registry nodes.
 void check_local(const Candidate& c, size_t total, Findings& out) {
   const std::string machine = c.node->name + seen_machine(*c.node);
   if (is_blade(*c.node)) {
-    out.refuse("local_storage_on_blade", c,
-               fmt::format("{} is a blade, whose disk is no place for images: dtr_storage is local",
-                           machine),
-               std::string(kShared) + ", or choose a rack server");
+    out.refuse(
+        "local_storage_on_blade", c,
+        fmt::format(
+            "{} is a blade and must not keep images on its own disk, but dtr_storage is local",
+            machine),
+        std::string(kShared) + ", or choose a rack server");
   } else if (total > 1) {
     out.refuse("storage_not_shared", c,
-               fmt::format("{}: {} registry nodes need storage that they share, dtr_storage is "
-                           "local",
+               fmt::format("{}: {} registry nodes need shared storage, but dtr_storage is local",
                            c.node->name, total),
                kShared);
   } else {
@@ -78,15 +79,15 @@ void check_local(const Candidate& c, size_t total, Findings& out) {
 }  // namespace
 
 void check_registry_storage(const Placement& p, Findings& out) {
-  const auto standing = standing_registry(p);
+  const auto existing = existing_registry(p);
   std::vector<const Candidate*> fresh;
   for (const Candidate& c : p.candidates) {
     if (p.registry.carried(c.capabilities)) fresh.push_back(&c);
   }
   if (fresh.empty()) return;
-  const Json& vars_before = standing.empty() ? fresh[0]->vars : standing[0]->vars;
+  const Json& vars_before = existing.empty() ? fresh[0]->vars : existing[0]->vars;
   const std::string before = storage_of(vars_before);
-  const std::string& other = standing.empty() ? fresh[0]->node->name : standing[0]->node->name;
+  const std::string& other = existing.empty() ? fresh[0]->node->name : existing[0]->node->name;
   for (const Candidate* c : fresh) {
     const std::string word = storage_of(c->vars);
     const Storage* storage = known_storage(word);
@@ -102,7 +103,7 @@ void check_registry_storage(const Placement& p, Findings& out) {
                              other, before),
                  "set dtr_storage once for all nodes of the registry, as a global");
     } else if (!storage->shared) {
-      check_local(*c, standing.size() + fresh.size(), out);
+      check_local(*c, existing.size() + fresh.size(), out);
     }
   }
 }

@@ -1,5 +1,6 @@
-// The placement rules of the place where the registry keeps images: known, the same on all of its
-// nodes, and no disk that is lost with a blade. Pure, any thread.
+// Placement rules for the registry's image storage.
+// The storage must be a known type and the same on all registry nodes. A local disk is refused on
+// blades and for more than one node. Pure; any thread.
 #pragma once
 
 #include "fleet/placement.h"

@@ -12,8 +12,7 @@
 namespace clusterctl::fleet {
 namespace {
 
-// The version that a service of the node has or gets: what was chosen, else what was seen there.
-// Empty: nobody knows.
+// Returns the service's chosen version, or else the observed one, or "" if neither is known.
 std::string version_of(const Candidate& c, const std::string& service) {
   for (const VersionUse& use : c.version_variables) {
     if (use.service != service) continue;
@@ -23,9 +22,8 @@ std::string version_of(const Candidate& c, const std::string& service) {
   return seen == c.node->status.services.end() ? "" : seen->second.version;
 }
 
-// The oldest version of another service that this one works with, once it has `version` itself.
-// Empty: any.
-std::string least_of(const Least& least, const std::string& version) {
+// Returns the minimum version of the other service that `version` needs, or "" if any will do.
+std::string min_version_of(const MinVersion& least, const std::string& version) {
   std::string from, wanted;
   if (version_numbers(version).empty()) return wanted;
   for (const auto& [since, other] : least.since) {
@@ -42,7 +40,7 @@ void check_versions(const Placement& p, Findings& out) {
   for (const Candidate& c : p.candidates) {
     for (const VersionUse& use : c.version_variables) {
       const auto it = c.vars.find(use.variable);
-      if (it == c.vars.end() || !it->is_number_float()) continue;  // 27 is the text 27
+      if (it == c.vars.end() || !it->is_number_float()) continue;  // integers lose no digits
       out.refuse("number_as_version", c,
                  fmt::format("{}: {} is the number {}, and numbers lose digits", c.node->name,
                              use.variable, dump_json(*it)),
@@ -50,29 +48,29 @@ void check_versions(const Placement& p, Findings& out) {
     }
     for (const std::string& service : c.unknown_services) {
       out.refuse("unknown_service", c,
-                 fmt::format("{}: spec.versions names {}, which has no version to choose",
+                 fmt::format("{}: spec.versions names {}, which has no selectable version",
                              c.node->name, shown(service)),
                  "remove it from spec.versions");
     }
   }
 }
 
-void check_fitting(const Placement& p, Findings& out) {
+void check_version_compatibility(const Placement& p, Findings& out) {
   for (const Candidate& c : p.candidates) {
     for (const VersionUse& use : c.version_variables) {
       if (!use.required || !var_text(c.vars, use.variable).empty()) continue;
       out.refuse("version_missing", c,
-                 fmt::format("{} would carry {}, and {} does not say which version", c.node->name,
-                             use.service, use.variable),
+                 fmt::format("{} would carry {}, but {} is not set", c.node->name, use.service,
+                             use.variable),
                  fmt::format("`clusterctl global set {}=VERSION`", use.variable));
     }
-    for (const Least& least : c.least) {
+    for (const MinVersion& least : c.least) {
       const std::string mine = version_of(c, least.service), there = version_of(c, least.other);
-      const std::string wanted = least_of(least, mine);
+      const std::string wanted = min_version_of(least, mine);
       if (wanted.empty() || !is_older(there, wanted)) continue;
       out.refuse("version_too_old", c,
-                 fmt::format("{}: {} {} needs {} {} or newer, and it is {}", c.node->name,
-                             least.service, shown(mine), least.other, wanted, shown(there)),
+                 fmt::format("{}: {} {} needs {} {} or newer, not {}", c.node->name, least.service,
+                             shown(mine), least.other, wanted, shown(there)),
                  fmt::format("choose a newer {}, or an older {}", least.other, least.service));
     }
   }

@@ -1,12 +1,16 @@
-// The placement rules of versions, and of variables that only hold certain words. Pure, any thread.
+// Placement rules for service versions and for variables with a fixed set of values.
+// Pure; any thread.
 #pragma once
 
 #include "fleet/placement.h"
 
 namespace clusterctl::fleet {
 
-void check_versions(const Placement& placement, Findings& out);   // how they are written
-void check_fitting(const Placement& placement, Findings& out);    // that they go together
-void check_providers(const Placement& placement, Findings& out);  // one of the known words
+// Refuses versions written as decimal numbers, and versions of services that have none.
+void check_versions(const Placement& placement, Findings& out);
+// Checks that required versions are set and are compatible with each other.
+void check_version_compatibility(const Placement& placement, Findings& out);
+// Checks that each variable in Placement::choices has an allowed value.
+void check_providers(const Placement& placement, Findings& out);
 
 }  // namespace clusterctl::fleet

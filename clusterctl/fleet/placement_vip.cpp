@@ -28,7 +28,7 @@ void refuse_taken(const Candidate& c, const std::string& vip, const Node& owner,
   out.refuse("vip_taken", c, c.node->name + ": " + taken(vip, owner), kSetFree);
 }
 
-// The address itself: an IP, inside the control subnet, nobody's.
+// Checks that the address is an IP address inside the control subnet that no node uses.
 void check_address(const Placement& p, const Candidate& c, const std::string& vip, Findings& out) {
   if (!is_ip(vip)) {
     return out.refuse(
@@ -56,16 +56,16 @@ void check_address(const Placement& p, const Candidate& c, const std::string& vi
   }
 }
 
-// Managers that are there already: one address for all, and each of them able to hold it.
-void check_standing(const Placement& p, const Candidate& c, Findings& out) {
+// Checks that the existing managers have the same address and are able to hold it.
+void check_existing_managers(const Placement& p, const Candidate& c, Findings& out) {
   const std::string vip = var_text(c.vars, "service_vip");
-  for (const Standing& s : p.standing) {
+  for (const ExistingNode& s : p.existing) {
     if (std::find(p.managers.begin(), p.managers.end(), s.node) == p.managers.end()) continue;
     if (var_text(s.vars, "service_vip") != vip) {
       out.refuse(
           "vip_differs", c,
           fmt::format("{} and {} have different values of service_vip", s.node->name, c.node->name),
-          "set it once for all: " + kSet);
+          "set it globally: " + kSet);
     }
     for (const std::string& service : c.services) {
       const auto& there = s.node->status.applied->services;
@@ -101,19 +101,19 @@ void check_vip(const Placement& p, Findings& out) {
       check_address(p, c, var_text(c.vars, "service_vip"), out);
     } else if (managers > 1 && var_text(c.vars, "vip_provider") != "external") {
       out.refuse("vip_required", c,
-                 fmt::format("{}: {} managers need one address for all, service_vip is not set",
+                 fmt::format("{}: {} managers need a shared address, but service_vip is not set",
                              c.node->name, managers),
                  kSet +
-                     ", or `clusterctl global set vip_provider=external` when a load balancer "
-                     "stands in front of them");
+                     ", or `clusterctl global set vip_provider=external` if they are behind a load "
+                     "balancer");
     }
-    if (!first) check_standing(p, c, out);
+    if (!first) check_existing_managers(p, c, out);
     if (!first) first = &c;
     if (var_text(c.vars, "service_vip") != var_text(first->vars, "service_vip")) {
       out.refuse("vip_differs", c,
                  fmt::format("{} and {} have different values of service_vip", first->node->name,
                              c.node->name),
-                 "set it once for all: " + kSet);
+                 "set it globally: " + kSet);
     }
   }
 }

@@ -7,8 +7,8 @@
 namespace clusterctl::fleet {
 namespace {
 
-// Smaller is graver.
-int gravity(Code code) {
+// A smaller number is more severe.
+int severity_rank(Code code) {
   switch (code) {
     case Code::kInternal:
       return 0;
@@ -47,8 +47,9 @@ void Problems::add(const Error& error, const std::string& node) {
 }
 
 tl::unexpected<Error> Problems::refuse(const std::string& what) const {
-  const auto worst = std::min_element(codes_.begin(), codes_.end(),
-                                      [](Code a, Code b) { return gravity(a) < gravity(b); });
+  const auto worst = std::min_element(codes_.begin(), codes_.end(), [](Code a, Code b) {
+    return severity_rank(a) < severity_rank(b);
+  });
   const Problem& first = problems_[static_cast<size_t>(worst - codes_.begin())];
   Error error{*worst, first.code, first.message, first.hint, problems_};
   if (!first.node.empty() && first.message.find(first.node) == std::string::npos) {

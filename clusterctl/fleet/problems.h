@@ -1,4 +1,5 @@
-// Collects every reason why something is refused, then refuses once. Passive, one thread.
+// Collects all problems of a request, so that one refusal can report them together.
+// Not thread-safe.
 #pragma once
 
 #include <string>
@@ -10,10 +11,10 @@ namespace clusterctl::fleet {
 
 class Problems {
  public:
-  // `node`: the name of the node it concerns; empty: the request as a whole.
+  // `node` names the affected node. It is empty for a problem of the whole request.
   void add(Code code, Problem problem);
   void add(const Error& error, const std::string& node = "");
-  // The value of a Result, or its default with the problem noted.
+  // Returns the value of `result`, or records its error and returns a default value.
   template <typename T>
   T take(Result<T> result, const std::string& node = "") {
     if (result) return std::move(*result);
@@ -26,8 +27,9 @@ class Problems {
 
   bool empty() const { return problems_.empty(); }
   const std::vector<Problem>& list() const { return problems_; }
-  // All of them as one Error: the gravest code (form, then unknown names, then state of the fleet,
-  // then placement), the message and the reason of its first problem. Must not be empty.
+  // Combines the problems into one Error; there must be at least one. The first of the most severe
+  // problems supplies code, reason and message. Severity falls from invalid form through unknown
+  // names and fleet state to placement.
   tl::unexpected<Error> refuse(const std::string& what) const;
 
  private:

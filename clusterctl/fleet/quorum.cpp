@@ -26,15 +26,14 @@ std::string state(const StepCase& c) {
   return out;
 }
 
-// How to get back to a healthy set of members. The view may be older than what the operator did
-// since: verify renews it.
+// Returns a hint on how to restore the members. It suggests verify, since the view may be stale.
 std::string repair(const StepCase& c) {
   if (!c.in_maintenance.empty())
     return fmt::format("`clusterctl node maintenance exit {}` first", join(c.in_maintenance, " "));
-  if (!c.along.empty()) return "one after the other";
+  if (!c.along.empty()) return "take the nodes one after the other";
   const auto known = std::find_if(c.missing.begin(), c.missing.end(), is_name);
   if (known == c.missing.end())
-    return "`clusterctl node verify` looks again, `clusterctl status` shows the members";
+    return "`clusterctl node verify` checks again, `clusterctl status` shows the members";
   return fmt::format(
       "bring {0} back and run `clusterctl node verify {0}`, or take it out: `clusterctl node "
       "decommission {0} "
@@ -52,7 +51,7 @@ std::optional<Problem> lost_already(const StepCase& c, std::string_view verb) {
   return problem(c,
                  fmt::format("{} cannot be {}: {} has lost its majority, {} must answer", c.node,
                              verb, c.service, majority(c.count.total)),
-                 "bring members back first, then `clusterctl node verify` looks again");
+                 "bring members back first, then run `clusterctl node verify`");
 }
 
 std::optional<Problem> check_add(const StepCase& c) {
@@ -61,7 +60,7 @@ std::optional<Problem> check_add(const StepCase& c) {
   return problem(c,
                  fmt::format("{} should not be added while a member of {} is {}", c.node, c.service,
                              c.count.reachable == c.count.total ? "in maintenance" : "missing"),
-                 repair(c) + "; or add it all the same with --force");
+                 repair(c) + "; or add it anyway with --force");
 }
 
 std::optional<Problem> check_remove(const StepCase& c) {
@@ -88,7 +87,7 @@ std::optional<Problem> check_disrupt(const StepCase& c) {
     return problem(c,
                    fmt::format("{} stops while {} is worked on: {} cannot spare one", c.service,
                                c.node, members(c.count.total)),
-                   "three managers can spare one; or accept it with --allow-outage");
+                   "use at least three managers, or accept the outage with --allow-outage");
   }
   if (c.sure() - 1 >= majority(c.count.total)) return std::nullopt;
   return problem(
@@ -104,7 +103,7 @@ std::optional<Problem> check_step(const StepCase& c) {
   switch (c.step) {
     case Step::kFirst:
       if (c.count.total == 0) return std::nullopt;
-      return problem(c, fmt::format("{} cannot begin a cluster: there is one", c.node),
+      return problem(c, fmt::format("{} cannot found a cluster: one already exists", c.node),
                      "add it as a further manager");
     case Step::kAdd:
       return check_add(c);
@@ -115,7 +114,6 @@ std::optional<Problem> check_step(const StepCase& c) {
     case Step::kDisrupt:
       return check_disrupt(c);
     case Step::kFree:
-    case Step::kEverything:
       return std::nullopt;
   }
   return std::nullopt;
@@ -134,8 +132,6 @@ Count after(Step step, Count c) {
       return {c.total, std::max(0, c.reachable - 1)};
     case Step::kFree:
       return c;
-    case Step::kEverything:
-      return {0, 0};
   }
   return c;
 }

@@ -1,8 +1,8 @@
-// Majorities: who the voting members of a quorum service are, and which step may be taken now. Pure
-// arithmetic on the last observation; any thread.
+// Finds the voting members of a quorum service and decides which membership changes are safe.
+// It is pure arithmetic on the last observation; any thread.
 //
-// T = voting members by last observation whatever their lifecycle, H = those of them that answer,
-// q(T) = T/2 + 1.
+// `total` counts the voting members whatever their lifecycle state, and `reachable` those of them
+// that answer.
 #pragma once
 
 #include <functional>
@@ -25,7 +25,7 @@ constexpr int majority(int total) {
 struct Count {
   int total = 0;
   int reachable = 0;
-  // Members that may fail without losing the majority; never negative.
+  // Returns how many more members may fail without losing the majority; never negative.
   int tolerates() const {
     return total == 0 || reachable < majority(total) ? 0 : reachable - majority(total);
   }
@@ -34,7 +34,7 @@ struct Count {
 
 // A voting member as last seen.
 struct SeenMember {
-  std::string node;  // id of its node record; empty: a stranger
+  std::string node;  // node id; empty if the member is not in the fleet
   std::string name;
   std::string id;  // member id in the service
   bool reachable = false;
@@ -44,7 +44,7 @@ struct SeenMember {
 struct View {
   std::string service;
   std::vector<SeenMember> members;  // sorted by name
-  std::optional<Time> observed;     // empty: never observed, reckoned from applied and presence
+  std::optional<Time> observed;     // empty if the view is inferred from `applied` and presence
 
   Count count() const;
   const SeenMember* of(std::string_view node_id) const;
@@ -52,35 +52,34 @@ struct View {
   std::vector<std::string> missing() const;  // names of members that do not answer
 };
 
-// Taken from the member list of a serving node (else of any commissioned one), one that answers
-// before others, then a healthy report before others, of those the freshest. Without any list, the
-// commissioned nodes for which `is_manager` (by what was applied) holds are the members. A member
-// whose node has disappeared, or whose own report is newer and unhealthy, does not answer. Learners
-// and workers do not vote.
+// Builds the view from the best reported member list. In this order, it prefers nodes in service to
+// other commissioned ones, then reachable nodes, healthy reports and newer reports. Without any
+// list, the members are the commissioned nodes that run the service and satisfy `is_manager`.
+// A member is unreachable if its node has disappeared or its own report is newer and unhealthy.
+// Learners and workers do not vote.
 View observe(const Snapshot& snapshot, const std::string& service,
              const std::function<bool(const Node&)>& is_manager);
 
-// It stood among the voting members of a service when it last reported them.
+// Returns true if the node's last report of any service lists it as a voting member.
 bool has_vote(const Node& node);
 
-// What a node reports of a service, with members corrected.
+// A node's service report with a corrected member list.
 struct CorrectedReport {
   std::string node, service;
   ServiceStatus status;
 };
-// Nodes that have given up their vote, by id, each with the services where it still has one.
+// Maps the id of each node that has given up a vote to the services in which it still votes.
 using GivenUp = std::map<std::string, std::set<std::string>>;
-// Reports that still count such nodes.
+// Returns corrected copies of the reports that still list those nodes as voters.
 std::vector<CorrectedReport> without_votes(const Snapshot& snapshot, const GivenUp& given_up);
 
 enum class Step {
-  kFirst,       // the first manager of a new cluster
-  kAdd,         // a further manager
-  kRemove,      // remove or demote one that answers
-  kRemoveDead,  // remove one that will never answer
-  kDisrupt,     // upgrade, reboot, maintenance: it stops for a while
+  kFirst,       // found a cluster with its first manager
+  kAdd,         // add a manager
+  kRemove,      // remove or demote a reachable member
+  kRemoveDead,  // remove a member that is permanently down
+  kDisrupt,     // stop a member temporarily: upgrade, reboot, maintenance
   kFree,        // drain, pause, activate
-  kEverything,  // every commissioned node in one request
 };
 
 struct StepCase {
@@ -92,17 +91,17 @@ struct StepCase {
   bool allow_outage = false;
   bool others_stay = false;          // commissioned nodes remain that are not in the request
   std::vector<std::string> missing;  // names of members that do not answer, for the message
-  // Names of other members that answer and may stop at any moment: those in maintenance, and those
-  // that this request stops as well. What takes a member away must be safe without them too.
+  // Names of other reachable members that may stop at any moment: those in maintenance, and those
+  // that this request stops too. A step must be safe without them.
   std::vector<std::string> in_maintenance, along;
   int sure() const {
     return count.reachable - static_cast<int>(in_maintenance.size() + along.size());
   }
 };
 
-// nullopt: allowed. Else a Problem "quorum" with the numbers, what would break and what to do.
+// Returns nullopt if the step is safe, or else a problem "quorum" with the counts and a hint.
 std::optional<Problem> check_step(const StepCase& c);
-// The count once the step is done (kDisrupt: while it lasts).
+// Returns the count after the step, or during it for kDisrupt.
 Count after(Step step, Count count);
 
 }  // namespace clusterctl::fleet

@@ -17,11 +17,11 @@
 namespace clusterctl::fleet {
 namespace {
 
-std::string look(const Node& node) {
+std::string verify_hint(const Node& node) {
   return fmt::format("`clusterctl node verify {}` says whether it still works", node.name);
 }
 
-// "serial A → B", of the pieces that differ.
+// Describes the values that differ, as in "serial A → B".
 std::string difference(const Identity& known, const Identity& seen) {
   std::vector<std::string> out;
   const auto add = [&](std::string_view what, const std::string& a, const std::string& b) {
@@ -34,7 +34,7 @@ std::string difference(const Identity& known, const Identity& seen) {
   return out.empty() ? "other network cards" : join(out, ", ");
 }
 
-// Everything by which a node may be known: as accepted and as seen.
+// Returns the node's accepted identity, and the observed one if it differs.
 std::vector<Identity> identities(const Node& node) {
   std::vector<Identity> out{known_identity(node)};
   if (node.status.hardware) {
@@ -47,7 +47,7 @@ std::vector<Identity> identities(const Node& node) {
 std::vector<const Node*> twins(const Snapshot& fleet, const Node& node) {
   std::vector<const Node*> out;
   for (const Identity& mine : identities(node)) {
-    for (const Node* other : alike(fleet, {node.name, node.spec.addr, mine}, node.id)) {
+    for (const Node* other : matching_nodes(fleet, {node.name, node.spec.addr, mine}, node.id)) {
       if (std::find(out.begin(), out.end(), other) == out.end()) out.push_back(other);
     }
   }
@@ -78,11 +78,10 @@ std::string conflict_reason(const Node& node, const std::vector<const Node*>& tw
 
 }  // namespace
 
-bool learn(Node& node, const Identity& seen) {
-  if (has_condition(node.status, condition::kHardwareReplaced))
-    return false;  // nobody said yes yet
+bool merge_identity(Node& node, const Identity& seen) {
+  if (has_condition(node.status, condition::kHardwareReplaced)) return false;  // not confirmed yet
   Identity known = node.status.identity.value_or(Identity{});
-  // A placeholder is silence: a machine whose firmware forgot its serial is known by it still.
+  // Placeholders are ignored, so a machine whose firmware lost its serial keeps the accepted one.
   if (!usable_serial(seen.serial).empty()) known.serial = seen.serial;
   if (!usable_uuid(seen.uuid).empty()) known.uuid = seen.uuid;
   if (!seen.host_key.empty()) known.host_key = seen.host_key;
@@ -97,8 +96,8 @@ bool serial_is_shared(const Snapshot& fleet, const Identity& a, const Identity& 
   return shared_serial(fleet, a.serial) || shared_serial(fleet, b.serial);
 }
 
-bool judge(Node& node, const LikenessRow& row, const Identity& seen, const std::string& job,
-           Time now) {
+bool apply_comparison(Node& node, const LikenessRow& row, const Identity& seen,
+                      const std::string& job, Time now) {
   switch (row.likeness) {
     case Likeness::kReplaced:
     case Likeness::kDifferent:
@@ -110,18 +109,18 @@ bool judge(Node& node, const LikenessRow& row, const Identity& seen, const std::
     case Likeness::kReinstalled:
       if (is_commissioned(node)) {
         set_condition(node, condition::kNeedsVerification,
-                      fmt::format("{}: was it installed anew? {}", row.meaning, look(node)), job,
-                      now);
+                      fmt::format("{}: was it installed anew? {}", row.meaning, verify_hint(node)),
+                      job, now);
       }
       [[fallthrough]];
     case Likeness::kSame:
     case Likeness::kUnknown:
       break;
   }
-  // A report that is silent about what differed says nothing about it.
+  // A report that omits the value that differed does not clear the condition.
   const bool cleared = confirms(node.status.identity.value_or(Identity{}), seen) &&
                        clear_condition(node, condition::kHardwareReplaced);
-  return learn(node, seen) || cleared;
+  return merge_identity(node, seen) || cleared;
 }
 
 void recognize_facts(Snapshot& fleet, const std::string& id, const std::string& job, Time now,
@@ -129,17 +128,17 @@ void recognize_facts(Snapshot& fleet, const std::string& id, const std::string& 
   Node& node = fleet.nodes.at(id);
   if (!node.status.hardware) return;
   const Identity seen = identity_of(*node.status.hardware, node.spec.ssh.host_key);
-  // What was accepted, not what was just recorded.
+  // Use only the accepted identity: known_identity could return the facts just recorded.
   const Identity known = node.status.identity.value_or(Identity{});
   const bool may_be =
       !evidence || evidence->of_serial(known.serial) || evidence->of_serial(seen.serial);
   const bool shared = may_be && serial_is_shared(fleet, known, seen);
   const LikenessRow& row = compare(known, seen, shared);
-  if (judge(node, row, seen, job, now)) changed.insert(id);
-  if (back_at_its_address(node, row.likeness)) changed.insert(id);
+  if (apply_comparison(node, row, seen, job, now)) changed.insert(id);
+  if (clear_address_claim(node, row.likeness)) changed.insert(id);
 }
 
-bool back_at_its_address(Node& node, Likeness likeness) {
+bool clear_address_claim(Node& node, Likeness likeness) {
   const bool its_own = likeness == Likeness::kSame || likeness == Likeness::kReinstalled ||
                        !has_evidence(known_identity(node));
   if (!its_own || !stranger_there(node)) return false;
@@ -149,7 +148,7 @@ bool back_at_its_address(Node& node, Likeness likeness) {
 
 void settle_conflicts(Snapshot& fleet, const std::set<std::string>& ids, Time now,
                       std::set<std::string>& changed) {
-  constexpr size_t kMany = 10;  // comparing so many with the whole fleet takes longer
+  constexpr size_t kMany = 10;  // beyond this, the index is faster than scanning the fleet
   std::optional<SharedEvidence> evidence;
   if (ids.size() > kMany) evidence.emplace(fleet);
   const auto twins_of = [&](const Node& node) {
@@ -165,7 +164,7 @@ void settle_conflicts(Snapshot& fleet, const std::set<std::string>& ids, Time no
   for (const auto& [id, node] : fleet.nodes) {
     if (has_condition(node.status, condition::kIdentityConflict)) affected.insert(id);
   }
-  // Being alike is judged from both sides, so that nobody is in conflict with one who is not.
+  // Record both directions, so that conflicts are always mutual.
   std::map<std::string, std::set<std::string>> partners;
   for (const std::string& id : affected) {
     const auto it = fleet.nodes.find(id);
@@ -197,21 +196,21 @@ Status confirm_hardware(Snapshot& fleet, const std::string& id, Time now,
   const Condition* asked = find_condition(node.status, condition::kHardwareReplaced);
   if (!asked) {
     return fail(Code::kConflict, "nothing_to_confirm",
-                fmt::format("nothing says that the hardware of {} was replaced", node.name),
-                fmt::format("`clusterctl node check {}` looks at it", node.name));
+                fmt::format("no hardware replacement was detected on {}", node.name),
+                fmt::format("`clusterctl node check {}` inspects its hardware", node.name));
   }
   const Identity known = known_identity(node);
   Identity seen{"", "", node.spec.ssh.host_key, {}};
   if (node.status.hardware) seen = identity_of(*node.status.hardware, node.spec.ssh.host_key);
-  // Only a monitor has reported it so far: what it is comes with the next look.
+  // If only a monitor has reported the new hardware, the next check supplies its identity.
   if (compare(known, seen).likeness == Likeness::kSame) seen = {"", "", node.spec.ssh.host_key, {}};
   node.status.identity = std::move(seen);
   if (is_commissioned(node)) {
     set_condition(node, condition::kNeedsVerification,
-                  fmt::format("its hardware was replaced: {}", look(node)), "", now);
+                  fmt::format("its hardware was replaced: {}", verify_hint(node)), "", now);
   }
   clear_condition(node, condition::kHardwareReplaced);
-  if (stranger_there(node)) node.status.elsewhere.reset();  // it belongs here now
+  if (stranger_there(node)) node.status.elsewhere.reset();  // that machine is now the node
   changed.insert(id);
   return {};
 }
@@ -220,7 +219,7 @@ void note_move(Node& node, const std::string& from, Time now) {
   node.status.elsewhere.reset();
   if (!is_commissioned(node)) return;
   std::string mend = fmt::format("`clusterctl node update {}`", node.name);
-  if (has_vote(node)) {  // a member of a quorum does not join anew with an update
+  if (has_vote(node)) {  // an update does not make a quorum member rejoin
     mend = fmt::format("`clusterctl node decommission {0}`, `clusterctl node commission {0}`",
                        node.name);
   }
@@ -254,14 +253,13 @@ Status rename_node(Snapshot& fleet, const std::string& id, const std::string& na
 std::string conflict_hint(const Node& node) {
   if (stranger_there(node)) {
     return fmt::format(
-        "`clusterctl node check {0}` sees which machine is there; when it is its own, "
-        "`clusterctl node move {0} {1}` says so as well",
+        "`clusterctl node check {0}` finds out which machine is there; if you know it is the right "
+        "one, confirm with `clusterctl node move {0} {1}`",
         node.name, node.spec.addr);
   }
   if (const auto& other = node.status.elsewhere) {
     return fmt::format(
-        "`clusterctl node move {0} {1}` or `clusterctl node move {0} {2}` says where "
-        "it is",
+        "confirm its address with `clusterctl node move {0} {1}` or `clusterctl node move {0} {2}`",
         node.name, node.spec.addr, other->addr);
   }
   return fmt::format(
@@ -281,8 +279,8 @@ Problem no_manager_to_ask(const std::vector<const Node*>& managers, std::string 
   }
   if (first) {
     return {"no_reachable_manager",
-            fmt::format("no run goes through a manager whose identity is in doubt "
-                        "(IdentityConflict: {}), and no other one answers",
+            fmt::format("a manager whose identity is in doubt cannot be used (IdentityConflict: "
+                        "{}), and no other one answers",
                         join(doubtful, ", ")),
             conflict_hint(*first), ""};
   }

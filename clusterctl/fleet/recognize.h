@@ -1,6 +1,5 @@
-// What a report about a machine means for the fleet: which node it is, or that it is a new one, or
-// that two machines claim one identity. Works on a copy of the fleet that its caller owns; the
-// caller commits what has changed. Pure, any thread.
+// Matches reports about machines to nodes, and detects moves, new hardware and identity conflicts.
+// The functions change the caller's copy of the fleet, and the caller commits it. Pure; any thread.
 #pragma once
 
 #include <functional>
@@ -15,12 +14,12 @@
 namespace clusterctl::fleet {
 
 enum class Finding {
-  kKnown,     // a node of the fleet, where it is expected
-  kMoved,     // a node, at a new address that it has now
-  kReplaced,  // a node on other hardware: somebody has to confirm it
-  kNew,       // a node was made
-  kConflict,  // not told apart from a node that answers elsewhere: nothing was made or moved
-  kIgnored    // unknown and gone, or rejected
+  kKnown,     // a known node at its expected address
+  kMoved,     // a known node whose address was updated
+  kReplaced,  // a known node on new hardware, which an operator must confirm
+  kNew,       // a node was created
+  kConflict,  // the report conflicts with a node; nothing was created or moved
+  kIgnored    // the report has no effect, e.g. because the node was rejected
 };
 std::string_view word(Finding finding);
 
@@ -30,55 +29,59 @@ struct Recognized {
   std::string message;  // one line
 };
 
-// A label as every comparison uses it: lower case, no spaces around it, no dot at its end.
+// Normalises a label for comparison: lower case, trimmed, without a final dot.
 std::string normal_label(std::string_view label);
 
-// `new_id` is asked when a node has to be made. Changed nodes are noted in `changed` (ids).
+// These process one report and add the ids of changed nodes to `changed`. `new_id` supplies the id
+// of a new node.
 Recognized discovered(Snapshot& fleet, const Sighting& sighting,
                       const std::function<std::string()>& new_id, Time now,
                       std::set<std::string>& changed);
 Recognized disappeared(Snapshot& fleet, const Sighting& sighting, Time now,
                        std::set<std::string>& changed);
 
-// The prober's word about one node. A node that went away while its machine was reported elsewhere
-// has moved there. `answered`: when it was seen last.
+// Records a probe result. If the node disappeared while its machine was reported at another free
+// address, it moves there. `answered` is the time of its last answer.
 void record_presence(Snapshot& fleet, const std::string& id, Presence presence, Time now,
                      std::set<std::string>& changed, std::optional<Time> answered = std::nullopt);
 
-// What `seen` means for the node when `row` says how it compares with what was accepted: sets or
-// clears HardwareReplaced, raises NeedsVerification, takes over what is new. True: it has changed.
-bool judge(Node& node, const LikenessRow& row, const Identity& seen, const std::string& job,
-           Time now);
-// What is new fills in; what was accepted stays where the report is silent.
-bool learn(Node& node, const Identity& seen);
-// The node's machine is seen where it is expected: whoever reported that address is not there any
-// more. `likeness`: of the machine that is there. True: it has changed.
-bool back_at_its_address(Node& node, Likeness likeness);
+// Acts on `row`, the comparison of `seen` with the accepted identity: sets or clears
+// HardwareReplaced, sets NeedsVerification, and merges new evidence. Returns true on a change.
+bool apply_comparison(Node& node, const LikenessRow& row, const Identity& seen,
+                      const std::string& job, Time now);
+// Merges the usable values of `seen` into the accepted identity, unless replaced hardware awaits
+// confirmation. Returns true on a change.
+bool merge_identity(Node& node, const Identity& seen);
+// Forgets that another machine reported the node's address, if `likeness` shows that the node's own
+// machine is there. Returns true on a change.
+bool clear_address_claim(Node& node, Likeness likeness);
 bool serial_is_shared(const Snapshot& fleet, const Identity& a, const Identity& b);
 
-// After the facts of `node` (hardware, host key) were recorded: compares with what was accepted.
-// `evidence`: of this fleet, for whoever asks about many nodes.
+// Compares the node's newly recorded hardware and host key with its accepted identity. Pass the
+// fleet's `evidence` to speed up calls for many nodes.
 void recognize_facts(Snapshot& fleet, const std::string& id, const std::string& job, Time now,
                      std::set<std::string>& changed, const SharedEvidence* evidence = nullptr);
 
-// Sets and clears IdentityConflict of `ids`, of those that are alike, and of those that have it.
+// Recomputes IdentityConflict for `ids`, for nodes with the same identity, and for nodes that have
+// the condition.
 void settle_conflicts(Snapshot& fleet, const std::set<std::string>& ids, Time now,
                       std::set<std::string>& changed);
 
-// The operator says that the hardware seen now is this node's.
+// Accepts the last observed hardware as the node's identity.
 Status confirm_hardware(Snapshot& fleet, const std::string& id, Time now,
                         std::set<std::string>& changed);
 
-// Its address is another one now: what managers have recorded of it is old.
+// Records a change of address. A commissioned node gets NeedsVerification, because other members
+// may still have the old address.
 void note_move(Node& node, const std::string& from, Time now);
-// Another name of an uncommissioned node. kConflict "commissioned", "name_taken"; kInvalid.
+// Renames an uncommissioned node. Fails with kInvalid, or kConflict "commissioned" or "name_taken".
 Status rename_node(Snapshot& fleet, const std::string& id, const std::string& name,
                    std::set<std::string>& changed);
 
-// What ends the IdentityConflict of `node`.
+// Returns a hint on how to resolve the node's IdentityConflict.
 std::string conflict_hint(const Node& node);
-// None of `managers` can be worked through: they do not answer (`silent` says what for), or they
-// are in conflict.
+// Returns the problem "no_reachable_manager". Its message is `silent`, unless an identity conflict
+// is what rules out a reachable manager.
 Problem no_manager_to_ask(const std::vector<const Node*>& managers, std::string silent);
 // Returns the doubt about the identity of this node that forbids changing it, if there is one.
 // A node that `leaves` the cluster need not have its new hardware confirmed.

@@ -1,5 +1,5 @@
-// The capabilities that have to do with the registry, by the names that the catalog gives them.
-// Plain data, any thread.
+// The names that the catalog gives to the registry's capabilities.
+// Plain data; any thread.
 #pragma once
 
 #include <algorithm>
@@ -11,17 +11,17 @@
 namespace clusterctl::fleet {
 
 struct RegistryCapabilities {
-  std::string controller;              // the node that begins the registry; empty: there is none
-  std::string replica;                 // a further node of it
-  std::vector<std::string> forbidden;  // may not be on a node of the registry
+  std::string controller;  // marks the node that founds the registry; empty without a registry
+  std::string replica;     // marks the other registry nodes
+  std::vector<std::string> forbidden;  // not allowed on a registry node
 
-  // True when a node with these capabilities is of the registry.
+  // Returns true if these capabilities make a node a registry node.
   bool carried(const std::vector<std::string>& capabilities) const {
     return std::any_of(capabilities.begin(), capabilities.end(), [this](const std::string& c) {
       return !c.empty() && (c == controller || c == replica);
     });
   }
-  // The first of them that the registry excludes; empty: none.
+  // Returns the first of these capabilities that is forbidden, or "".
   std::string excluded(const std::vector<std::string>& capabilities) const {
     const auto it = std::find_if(capabilities.begin(), capabilities.end(),
                                  [this](const std::string& c) { return contains(forbidden, c); });

@@ -1,4 +1,5 @@
-// Label selectors: "k=v,k2!=v2,k3,!k4", all of which must hold. Pure, any thread.
+// Parses and matches label selectors such as "k=v,k2!=v2,k3,!k4".
+// All terms must match. Pure; any thread.
 #pragma once
 
 #include <map>

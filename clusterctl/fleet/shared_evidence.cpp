@@ -10,7 +10,7 @@
 namespace clusterctl::fleet {
 namespace {
 
-// The same for a UUID with the bytes of its first fields in another order (identity.cpp).
+// Returns a key that is equal for both byte orders of a UUID (identity.cpp).
 std::string unordered_uuid(const std::string& uuid) {
   std::vector<std::string> bytes;
   for (const size_t at : {0, 2, 4, 6, 9, 11, 14, 16}) bytes.push_back(uuid.substr(at, 2));
@@ -20,7 +20,7 @@ std::string unordered_uuid(const std::string& uuid) {
   return out + uuid.substr(18);
 }
 
-// Every piece of hardware evidence by itself. `kinds`: a bit for each kind that there is.
+// Returns each piece of hardware evidence, and sets one bit in `kinds` for each kind found.
 std::set<std::string> pieces_of(const Identity& identity, unsigned& kinds) {
   std::set<std::string> out;
   if (const std::string serial = usable_serial(identity.serial); !serial.empty()) {
@@ -56,7 +56,7 @@ Evidence evidence_of(const Node& node) {
   for (const Identity& identity : all) {
     unsigned kinds = 0;
     out.pieces.merge(pieces_of(identity, kinds));
-    // The kinds that each of them has: only those can be compared for certain.
+    // Only the kinds that both identities have are certain to be comparable.
     out.kinds = &identity == all.data() ? kinds : out.kinds & kinds;
     if (!identity.host_key.empty()) out.host_keys.insert(identity.host_key);
   }

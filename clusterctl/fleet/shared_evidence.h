@@ -1,5 +1,6 @@
-// Which nodes have any evidence in common with another one (fleet/identity.h). Only they can be one
-// machine, so that in a fleet of thousands hardly any have to be compared. Pure; any thread.
+// An index of the nodes that share identity evidence with another node (fleet/identity.h).
+// Only these can be the same machine, so few comparisons remain even among thousands of nodes.
+// Pure; any thread.
 #pragma once
 
 #include <set>
@@ -12,11 +13,11 @@ namespace clusterctl::fleet {
 
 class SharedEvidence {
  public:
-  // By what was accepted of the nodes and what was seen of them.
+  // Indexes both the accepted and the observed identity of each node.
   explicit SharedEvidence(const Snapshot& fleet);
-  // False: no other node can be the same machine.
+  // Returns false if no other node can be the same machine.
   bool of_node(const std::string& id) const { return nodes_.count(id) != 0; }
-  // False: no two nodes have this serial.
+  // Returns true if several nodes have this serial.
   bool of_serial(std::string_view serial) const;
 
  private:

@@ -65,7 +65,7 @@ Result<const Node*> Snapshot::find(std::string_view id_or_name) const {
   std::vector<std::string> candidates;
   for (const Node* node : found) candidates.push_back(fmt::format("{} ({})", node->id, node->name));
   return fail(Code::kInvalid, "ambiguous",
-              fmt::format("{} fits {} nodes", shown(id_or_name), found.size()),
+              fmt::format("{} matches {} nodes", shown(id_or_name), found.size()),
               "give the whole name, or more of the id: " + join(candidates, ", "));
 }
 

@@ -1,5 +1,5 @@
-// The fleet at one moment, as planning and readers see it. Immutable once published; shared by
-// pointer, read without locks.
+// A snapshot of the whole fleet: nodes, global variables and cluster settings.
+// It is immutable once published, so threads share it by pointer and read it without locks.
 #pragma once
 
 #include <map>
@@ -21,20 +21,20 @@ struct Cluster {
   std::string name = "default";
   std::string accept_policy = "always";  // "always" or "manual"
   std::string max_unavailable = "1";     // workers: number or percentage
-  std::string drift_policy = "ask";      // "never", "ask" or "auto": what Drifted leads to
+  std::string drift_policy = "ask";      // the response to drift: "never", "ask" or "auto"
   uint64_t version = 1;                  // grows with every change; the ETag
   bool operator==(const Cluster&) const = default;
 };
 
-// A node that was removed while it owed a cleanup; see tombstone.h.
+// A node that was removed while it still needed a cleanup; see tombstone.h.
 struct Tombstone {
-  std::string id, name, addr;  // of the removed record
+  std::string id, name, addr;  // copied from the removed record
   std::string uuid, machine_id;
-  std::string reason;  // why it owes a cleanup
+  std::string reason;  // why it needs a cleanup
   Time since{};
 };
 
-// The machine the controller runs on, found out at its start; not stored.
+// The machine that the controller runs on. It is detected at startup and not stored.
 struct OwnHost {
   std::set<std::string> addresses;  // canonical spelling, and host names
   std::string machine_id;
@@ -47,20 +47,20 @@ struct Snapshot {
   Cluster cluster;
   std::map<std::string, Tombstone> tombstones;  // by the id of the removed node
   OwnHost own_host;
-  // Most nodes stopped answering at once: it is the controller that is cut off. What is known of
-  // their presence is from before. Not stored.
+  // Set when most nodes stopped answering at once, which suggests that the controller is cut off.
+  // Presence values then date from before this time. It is not stored.
   std::optional<Time> isolated_since;
-  std::map<std::string, std::string> secret_digests;  // of their values, by name; never shown
+  std::map<std::string, std::string> secret_digests;  // name -> digest of the value; never shown
 
   const Node* by_name(std::string_view name) const;
-  // In any spelling of the address; the node with the id `except` is passed over.
+  // Accepts any spelling of the address, and skips the node with the id `except`.
   const Node* by_addr(std::string_view addr, std::string_view except = "") const;
   std::vector<const Node*> sorted() const;  // by name, as lists show them
-  // Id, unambiguous id prefix of at least 4 characters, or name in any spelling (fleet/names.h);
-  // a name without domain finds the only node with that first label. kNotFound or kInvalid
-  // ("ambiguous", listing the candidates).
+  // Finds a node by id, by a unique id prefix of at least 4 characters, or by name (fleet/names.h).
+  // A name without a domain must match only one node. Fails with kNotFound, or with kInvalid
+  // "ambiguous" and the candidates.
   Result<const Node*> find(std::string_view id_or_name) const;
-  // The same for what takes a node away: of an id at least 8 characters (base/host_name.h).
+  // Works like find, but an id prefix needs at least 8 characters (base/host_name.h).
   Result<const Node*> find_to_remove(std::string_view id_or_name) const;
 };
 

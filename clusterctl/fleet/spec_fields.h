@@ -1,5 +1,5 @@
-// The fields of a node's spec, as one table (spec_fields.cpp).
-// The table says how a field is read and stored, and when it may change. Pure; any thread.
+// The table of a node's spec fields: how each is read and stored, and when it may change.
+// The rows are in spec_fields.cpp. Pure; any thread.
 #pragma once
 
 #include <map>

@@ -1,4 +1,4 @@
-// What clients may send about a node: POST and PATCH bodies.
+// Parses the bodies of POST and PATCH requests for nodes.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -67,7 +67,7 @@ Result<SpecPatch> apply_spec_patch(const Node& node, const Json& body) {
   const auto patch = get_object(body, "spec");
   if (!patch) return fail(patch.error());
   Problems problems;
-  // Before merging: a null of an unknown name would vanish unnoticed.
+  // Check before merging, which would silently drop an unknown key whose value is null.
   check_each_key(problems, *patch, spec_field_names(), "spec");
   if (!problems.empty()) return problems.refuse("the node cannot be changed");
   Json merged = to_json(node.spec);
@@ -116,13 +116,12 @@ Status check_patch(const Node& node, const SpecPatch& patch) {
     }
     error.problems.push_back(
         {"needs_job",
-         fmt::format("{} of {} cannot be changed while it is {}: it needs work on the node", field,
+         fmt::format("{} of {} cannot be changed while it is {}: the change needs a job", field,
                      node.name, word(node.status.lifecycle)),
          std::move(hint), node.name});
   }
-  error.message =
-      fmt::format("{} of {} cannot be changed while it is {}: it needs work on the node",
-                  join(patch.needs_job, ", "), node.name, word(node.status.lifecycle));
+  error.message = fmt::format("{} of {} cannot be changed while it is {}: the change needs a job",
+                              join(patch.needs_job, ", "), node.name, word(node.status.lifecycle));
   error.hint = error.problems[0].hint;
   return fail(std::move(error));
 }

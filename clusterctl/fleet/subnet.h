@@ -1,5 +1,5 @@
-// Address arithmetic for placement: is an address inside a network? IPv4 and IPv6. Pure, any
-// thread.
+// An IPv4 or IPv6 subnet, for checking whether an address lies inside it.
+// Pure; any thread.
 #pragma once
 
 #include <array>
@@ -10,11 +10,10 @@ namespace clusterctl::fleet {
 
 class Subnet {
  public:
-  // "10.0.0.0/24", "fd00::/64", also with host bits set ("10.0.0.7/24"); nullopt when it is nothing
-  // of the kind.
+  // Parses "10.0.0.0/24" or "fd00::/64". Host bits may be set. Returns nullopt for invalid text.
   static std::optional<Subnet> parse(std::string_view cidr);
   bool contains(std::string_view ip) const;
-  // The network or broadcast address of an IPv4 network that has them: no host can have it.
+  // Returns true for the network or broadcast address of an IPv4 subnet, which no host can use.
   bool is_edge(std::string_view ip) const;
 
  private:

@@ -10,7 +10,7 @@
 namespace clusterctl::fleet {
 namespace {
 
-// Both known: equal or not. Otherwise it says nothing.
+// Compares two values, or returns nullopt if either is unknown.
 std::optional<bool> same(const std::string& a, const std::string& b) {
   if (a.empty() || b.empty()) return std::nullopt;
   return a == b;

@@ -1,5 +1,5 @@
-// What is kept of a node that was removed from the inventory although it still owes a cleanup: by
-// this it is recognised when it comes back under another record. Pure; any thread.
+// Tombstones remember nodes that were removed without a cleanup, in case their machines return.
+// Pure; any thread.
 #pragma once
 
 #include <optional>
@@ -10,15 +10,15 @@
 
 namespace clusterctl::fleet {
 
-// nullopt: the node owes nothing.
+// Returns nullopt if the node needs no cleanup.
 std::optional<Tombstone> tombstone_of(const Node& node, Time now);
 
-// The tombstone of the installation on this node, or nullptr. What is left lies on its disk, so the
-// machine id decides when both are known: a machine that was installed again owes nothing. Without
-// it the system's UUID, then the name and the address.
+// Returns the tombstone that matches this node, or nullptr. The machine id decides if both sides
+// have one, because a reinstalled machine has no leftovers on its disk. Otherwise the system UUID
+// decides, and failing that the name or address.
 const Tombstone* find_tombstone(const Snapshot& snapshot, const Node& node);
 
-// Marks a node that is not commissioned and has a tombstone. True when that was news.
+// Sets NotCleaned on an uncommissioned node that has a tombstone. Returns true on a change.
 bool mark_returned(const Snapshot& snapshot, Node& node, Time now);
 
 Json to_json(const Tombstone& tombstone);

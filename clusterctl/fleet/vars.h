@@ -1,4 +1,5 @@
-// Looking into a node's effective variables. Pure, any thread.
+// Looks up values in a node's effective variables.
+// Pure; any thread.
 #pragma once
 
 #include <string>
@@ -8,9 +9,9 @@
 
 namespace clusterctl::fleet {
 
-// nullptr: not set, or null.
+// Returns nullptr if the variable is unset or null.
 const Json* find_var(const Json& vars, std::string_view name);
-// Its text, or "" when it is not set.
+// Returns the value as text, or "" if the variable is unset.
 std::string var_text(const Json& vars, std::string_view name);
 
 }  // namespace clusterctl::fleet

@@ -1,4 +1,4 @@
-// Who the voting members are, by the last observation.
+// Derives the voting members of a service from the last observation.
 #include <algorithm>
 #include <map>
 #include <tuple>
@@ -41,13 +41,14 @@ class Matcher {
     }
   }
   const Node* match(const Member& m) const {
-    if (const Node* node = look(by_id_, m.id)) return node;
-    if (const Node* node = look(by_name_, lower(m.name))) return node;
-    return look(by_addr_, host_of(m.addr));
+    if (const Node* node = lookup(by_id_, m.id)) return node;
+    if (const Node* node = lookup(by_name_, lower(m.name))) return node;
+    return lookup(by_addr_, host_of(m.addr));
   }
 
  private:
-  static const Node* look(const std::map<std::string, const Node*>& index, const std::string& key) {
+  static const Node* lookup(const std::map<std::string, const Node*>& index,
+                            const std::string& key) {
     const auto it = index.find(key);
     return key.empty() || it == index.end() ? nullptr : it->second;
   }
@@ -59,22 +60,22 @@ const ServiceStatus* report(const Node& node, const std::string& service) {
   return it == node.status.services.end() ? nullptr : &it->second;
 }
 
-// Names of strangers come from machines: never into a command that someone may copy.
+// Names of unknown members are untrusted. The suffix keeps them out of suggested commands.
 std::string stranger(const Member& m) {
   const std::string& said = m.name.empty() ? m.id : m.name;
   return (is_name(said) ? said : shown(said)) + " (unknown here)";
 }
 
-// Whose member list counts: a node that was verified and serves, else any that is commissioned.
-// What a node reports that is not commissioned (a failed attempt) may be a cluster of its own.
+// Ranks a node's member list: verified nodes in service first, then other commissioned ones. An
+// uncommissioned node is ignored, since a failed attempt may have left it in a cluster of its own.
 int rank(const Node& node) {
   const Lifecycle l = node.status.lifecycle;
   const bool serves = l == Lifecycle::kAllocated || l == Lifecycle::kMaintenance;
   return serves && node.status.applied ? 2 : is_commissioned(node) ? 1 : 0;
 }
 
-// The member list to believe: of nodes that answer before others (what a node said before it
-// disappeared may be long untrue), of those a healthy report before others, of those the freshest.
+// Returns the most reliable member list. After rank, it prefers reachable nodes (the lists of
+// others may be stale), then healthy reports, then newer ones.
 const ServiceStatus* freshest(const Snapshot& snapshot, const std::string& service) {
   const ServiceStatus* best = nullptr;
   std::tuple<int, bool, bool, Time> best_key;

@@ -1,5 +1,5 @@
-// Tells by the reports of other members that a member is gone: a machine whose engine was stopped
-// reports nothing itself. Pure; one thread.
+// Finds unreachable members of a service from the reports of the other members.
+// A machine whose engine has stopped reports nothing itself. Pure; one thread.
 #pragma once
 
 #include <map>
@@ -15,19 +15,19 @@ class Witness {
   // The snapshot must outlive it.
   explicit Witness(const Snapshot& snapshot);
 
-  // By the freshest healthy report that lists this member: it was not reachable.
-  bool misses(std::string_view service, std::string_view member_id) const;
-  // The same, and the node's own report of that service is older.
+  // Returns true if the newest healthy report that lists this member calls it unreachable.
+  bool is_unreachable(std::string_view service, std::string_view member_id) const;
+  // Returns true if, in addition, that report is newer than the node's own.
   bool misses_since(const Node& node, const std::string& service) const;
 
  private:
-  struct Word {
+  struct Report {
     bool reachable = true;
     Time observed{};
   };
-  const Word* find(std::string_view service, std::string_view member_id) const;
+  const Report* find(std::string_view service, std::string_view member_id) const;
 
-  std::map<std::pair<std::string_view, std::string_view>, Word> words_;
+  std::map<std::pair<std::string_view, std::string_view>, Report> reports_;
 };
 
 }  // namespace clusterctl::fleet

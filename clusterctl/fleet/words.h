@@ -1,5 +1,5 @@
-// The words of the domain's enums, exactly as they stand on the wire and on disk: one table per
-// enum, read in both directions. Pure, any thread.
+// Converts the enums of a node to and from their spelling in the API and the store.
+// Each enum has one table for both directions. Pure; any thread.
 #pragma once
 
 #include <array>
@@ -80,7 +80,7 @@ constexpr std::string_view word(E value) {
   return "?";
 }
 
-// Exact spelling only.
+// Accepts only the exact spelling.
 template <typename E>
 constexpr std::optional<E> from_word(std::string_view text) {
   for (const auto& [e, known] : Words<E>::kTable) {
@@ -97,7 +97,8 @@ std::vector<std::string> all_words() {
   return out;
 }
 
-// Busy or in service: its membership counts, its name is fixed, it cannot be deleted.
+// A commissioned node is busy or in service. Its membership counts, and it cannot be renamed or
+// deleted.
 constexpr bool is_commissioned(Lifecycle l) {
   return l != Lifecycle::kUnallocated && l != Lifecycle::kDecommissioned;
 }

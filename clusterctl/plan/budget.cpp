@@ -19,7 +19,8 @@ bool is_away(const fleet::Witness& managers, const catalog::Catalog& catalog,
   for (const auto& [name, status] : node.status.services) {
     if (!status.healthy) return true;
     const catalog::Service* service = catalog.service(name);
-    if (service && service->schedules && managers.misses(name, status.member_id)) return true;
+    if (service && service->schedules && managers.is_unreachable(name, status.member_id))
+      return true;
   }
   return false;
 }

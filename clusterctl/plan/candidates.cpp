@@ -70,7 +70,7 @@ fleet::Placement placement_for(const Context& context,
                                const NodeList& staying, const Node* peer) {
   const catalog::Catalog& catalog = context.catalog();
   fleet::Placement placement{&context.snapshot(), candidates, staying, peer};
-  placement.own_host_meant = context.request().controller_host;
+  placement.own_host_allowed = context.request().controller_host;
   placement.registry = catalog.registry();
   for (const catalog::Service* s : catalog.registry_services())
     placement.registry_services.push_back(s->name);
@@ -87,7 +87,7 @@ fleet::Placement placement_for(const Context& context,
     const bool matters = placement.registry.carried(node->status.applied->capabilities) ||
                          role_of(catalog, *node) == fleet::Role::kManager;
     if (matters) {
-      placement.standing.push_back({node, effective_vars(context.snapshot(), catalog, *node,
+      placement.existing.push_back({node, effective_vars(context.snapshot(), catalog, *node,
                                                          node->status.applied->host_group)});
     }
   }

@@ -142,7 +142,7 @@ void Commission::add_candidate(const Node& node) {
   c.vars = effective_vars(context_.snapshot(), catalog_, node, c.host_group, request_.vars);
   Json own_vars = node.spec.vars;
   for (const auto& [name, value] : request_.vars.items()) own_vars[name] = value;
-  const auto given = fleet::with_variable_forms(
+  const auto given = fleet::with_implied_capabilities(
       node, !request_.capabilities.empty() || !own ? request_.capabilities : node.spec.capabilities,
       catalog_.capabilities_for(c.host_group, {}), c.vars, own_vars, catalog_.registry());
   plan_.work.changes[node.id] = {c.host_group, given,

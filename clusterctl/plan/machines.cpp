@@ -23,7 +23,7 @@ std::vector<Problem> check_machines(
         catalog.capabilities_for(place.host_group, place.capabilities), carried->second));
   }
   fleet::Placement placement = placement_for(context, candidates, {}, nullptr);
-  placement.looked_at = true;
+  placement.just_checked = true;
   // Registry capabilities place no demands on a machine where no registry is installed.
   for (fleet::Candidate& c : placement.candidates) {
     const bool installs =
@@ -31,7 +31,7 @@ std::vector<Problem> check_machines(
                     [&](const std::string& s) { return contains(c.services, s); });
     if (!installs) c.capabilities.clear();
   }
-  return check_placement(placement, fleet::Rules::kOfMachines).problems.list();
+  return check_placement(placement, fleet::Rules::kHardware).problems.list();
 }
 
 }  // namespace clusterctl::plan

@@ -253,7 +253,7 @@ void Update::check_rules() {
   }
   fleet::Findings findings = check_placement(
       placement_for(context_, candidates, context_.managers(ids_of(targets_)), nullptr),
-      fleet::Rules::kOfValues);
+      fleet::Rules::kVariables);
   for (const Problem& p : findings.problems.list()) problems_.add(Code::kRefused, p);
   plan_.warnings.insert(plan_.warnings.end(), findings.warnings.begin(), findings.warnings.end());
 }

@@ -31,8 +31,8 @@ def site(stopped):
 
 # (code, what the command line says, request, variables of the request)
 REFUSALS = [
-    ("version_missing", "ucp_version does not say which version", WORKER, {"ucp_version": ""}),
-    ("version_missing", "dtr_version does not say which version", REGISTRY, {"dtr_version": ""}),
+    ("version_missing", "ucp_version is not set", WORKER, {"ucp_version": ""}),
+    ("version_missing", "dtr_version is not set", REGISTRY, {"dtr_version": ""}),
     ("version_too_old", "needs docker 19.03 or newer", WORKER, {"docker_version": "18.09.9"}),
     ("registry_address_missing", "registry_address", REGISTRY, {"registry_address": ""}),
     ("bad_registry_address", "HOST:PORT", REGISTRY, {"registry_address": "https://registry.example.com"}),
@@ -40,7 +40,7 @@ REFUSALS = [
     ("unknown_provider", "did you mean \"external\"?", WORKER, {"registry_provider": "extrenal"}),
     ("unknown_storage", "one of: local", REGISTRY, {"dtr_storage": "nsf"}),
     ("port_conflict", "dtr_http_port", REGISTRY, {"dtr_http_port": 443}),
-    ("port_conflict", "ucp and dtr (dtr_https_port) both want port 12376", REGISTRY, {"dtr_https_port": 12376}),
+    ("port_conflict", "ucp and dtr (dtr_https_port) both use port 12376", REGISTRY, {"dtr_https_port": 12376}),
     ("bad_port", "1 to 65535", REGISTRY, {"dtr_https_port": 0}),
     ("no_registry", "dtr-controller", REPLICA, {}),
     ("ucp_with_dtr", "ucp-controller", dict(WORKER, capabilities=["dtr-controller", "ucp-controller"]), {}),

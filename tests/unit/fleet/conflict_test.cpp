@@ -189,7 +189,7 @@ RC_GTEST_PROP(RecognizeProperty, ConflictsAreMutualAndBlock, ()) {
   settle_conflicts(fleet.snapshot(), changed, at(1), changed);
   for (const auto& [id, node] : fleet.snapshot().nodes) {
     const auto twins =
-        alike(fleet.snapshot(), {node.name, node.spec.addr, known_identity(node)}, id);
+        matching_nodes(fleet.snapshot(), {node.name, node.spec.addr, known_identity(node)}, id);
     RC_ASSERT(twins.empty() != has_condition(node.status, "IdentityConflict"));
     RC_ASSERT(twins.empty() != identity_block(node, false).has_value());
     for (const Node* t : twins) RC_ASSERT(has_condition(t->status, "IdentityConflict"));

@@ -213,7 +213,7 @@ TEST(Identity, ASerialOfSeveralNodesIsShared) {
   fleet.snapshot().nodes.begin()->second.status.identity->macs = {kMacA};
   fleet.node("n2").status.identity = Identity{"ch", kUuidB, "", {}};
   EXPECT_TRUE(shared_serial(fleet.snapshot(), "CH")) << "told apart by their UUIDs";
-  EXPECT_TRUE(alike(fleet.snapshot(), {"n1", "", {"CH", "", "", {}}}, "").empty());
+  EXPECT_TRUE(matching_nodes(fleet.snapshot(), {"n1", "", {"CH", "", "", {}}}, "").empty());
   fleet.node("n2").status.identity = Identity{"CH", "", "", {}};
   fleet.add("n3").status.identity = Identity{"CH", "", "", {}};
   EXPECT_TRUE(shared_serial(fleet.snapshot(), "CH")) << "three";
@@ -223,7 +223,7 @@ TEST(Identity, MachinesOfOneImageAreNotOneMachine) {
   FleetBuilder fleet;
   fleet.add("n1").status.identity = Identity{"SA1", "", "k1", {kMacA}};
   const auto found = [&](const std::string& name, const std::string& addr, const Identity& i) {
-    return alike(fleet.snapshot(), {name, addr, i}, "").size();
+    return matching_nodes(fleet.snapshot(), {name, addr, i}, "").size();
   };
   EXPECT_EQ(found("n1", "", {"", "", "k1", {kMacB}}), 0u);
   EXPECT_EQ(found("n1", "", {"", "", "k1", {}}), 1u) << "the key, and the name fits";
@@ -237,7 +237,7 @@ TEST(Identity, ASerialAloneNeedsTheNameOrTheAddress) {
   n1.status.identity = Identity{"CH 1", kUuidA, "", {kMacA}};
   n1.status.hardware.emplace().host_name = "Blade1.example.com";
   const auto found = [&](const std::string& name, const Identity& i) {
-    return alike(fleet.snapshot(), {name, "10.0.9.9", i}, "").size();
+    return matching_nodes(fleet.snapshot(), {name, "10.0.9.9", i}, "").size();
   };
   for (const char* own : {"n1", "n1.example.com", "n1-ch-1", "blade1", "blade1-ch-1"})
     EXPECT_EQ(found(own, {"CH 1", "", "", {}}), 1u) << own;

@@ -34,14 +34,14 @@ TEST(Names, ShortAndFull) {
 }
 
 TEST(Names, OneMachineWithAndWithoutItsSerial) {
-  EXPECT_EQ(name_with("web.example.com", "SB2"), "web-sb2.example.com");
+  EXPECT_EQ(name_with_suffix("web.example.com", "SB2"), "web-sb2.example.com");
   EXPECT_EQ(label_with_serial("node1", " FCH 7/2"), "node1-fch-7-2");
   EXPECT_EQ(label_with_serial("node1", ""), "node1");
   for (const char* own : {"web", "web.example.com"}) {
     for (const char* other : {"web", "web.example.com", "web-fch-7", "web-fch-7.example.com"})
-      EXPECT_TRUE(may_be_called(own, other, "fch 7")) << own << " " << other;
+      EXPECT_TRUE(names_may_match(own, other, "fch 7")) << own << " " << other;
     for (const char* other : {"db", "web2", "web-fch-8", ""})
-      EXPECT_FALSE(may_be_called(own, other, "fch 7")) << own << " " << other;
+      EXPECT_FALSE(names_may_match(own, other, "fch 7")) << own << " " << other;
   }
 }
 

@@ -102,7 +102,7 @@ TEST_F(PlacementTest, IdentitiesAreUnique) {
   EXPECT_EQ(codes(), Codes{}) << "empty values are not equal";
   fleet_["n1"].status.hardware->machine_id = fleet_["m1"].status.hardware->machine_id = "abc";
   EXPECT_EQ(codes(), Codes{"warning same_machine_id"}) << "that may have changed";
-  input_.looked_at = true;
+  input_.just_checked = true;
   EXPECT_EQ(codes(), Codes{"same_machine_id"});
   fleet_["m1"].status.lifecycle = Lifecycle::kDecommissioned;
   EXPECT_EQ(codes(), Codes{}) << "only commissioned ones count";
@@ -269,7 +269,7 @@ TEST_F(PlacementTest, Ports) {
   c.ports = {{"ucp", "ucp_controller_port", 443}, {"dtr", "dtr_https_port", 443}};
   EXPECT_EQ(codes(), Codes{"port_conflict"});
   const Problem p = check_placement(input_).problems.list()[0];
-  EXPECT_EQ(p.message, "n1: ucp (ucp_controller_port) and dtr (dtr_https_port) both want port 443");
+  EXPECT_EQ(p.message, "n1: ucp (ucp_controller_port) and dtr (dtr_https_port) both use port 443");
   EXPECT_EQ(p.hint, "set dtr_https_port to a free port");
   c.ports = {{"ucp", "ucp_controller_port", 0}};
   EXPECT_EQ(codes(), Codes{"bad_port"});

@@ -65,7 +65,6 @@ TEST(Quorum, TheTableOfRules) {
       {Step::kDisrupt, 5, 4, true, true, true, true},
       {Step::kDisrupt, 5, 3, false, false, false, false},
       {Step::kFree, 3, 0, true, true, true, true},
-      {Step::kEverything, 3, 0, true, true, true, true},
   };
   for (const Row& row : rows) {
     const std::string what = "step " + std::to_string(static_cast<int>(row.step)) +
