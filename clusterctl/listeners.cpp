@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/process.h"
 #include "base/this_host.h"
+#include "controller/core.h"
 
 namespace clusterctl {
 namespace {
@@ -102,7 +103,7 @@ api::AuthOptions Listeners::auth_options(const controller::Controller& controlle
   out.group = http::find_group(unix_group_);
   out.clock = &clock_;
   out.find_token = [&controller](const std::string& id) -> std::optional<access::ApiToken> {
-    const auto state = controller.state();
+    const auto state = controller.core().state();
     const auto found = state->tokens.find(id);
     if (found == state->tokens.end()) return std::nullopt;
     return found->second;

@@ -21,10 +21,11 @@
 #include "base/strings.h"
 #include "base/this_host.h"
 #include "controller/controller.h"
+#include "controller/core.h"
 #include "controller/log_keeper.h"
 #include "controller/notifications.h"
 #include "controller/own_files.h"
-#include "controller/watch.h"
+#include "controller/presence.h"
 #include "daemon_config.h"
 #include "fleet/input_checks.h"
 #include "fleet/placement.h"
@@ -89,7 +90,7 @@ class Daemon {
     if (log_keeper_) log_keeper_->stop();
     if (controller_) controller_->stop();
     // The notifier stops last: no more events are appended, so nothing calls its wake function.
-    if (notify_events_ != 0) controller_->events().unsubscribe(notify_events_);
+    if (notify_events_ != 0) controller_->core().events().unsubscribe(notify_events_);
     notify_events_ = 0;
     notify_thread_.reset();
   }
@@ -227,7 +228,7 @@ class Daemon {
     ::unlink(backup::restored_marker(config_.state_dir).c_str());
     ::unlink(new_cluster_file(config_.state_dir).c_str());  // there is a cluster now
     log_keeper_ = std::make_unique<controller::LogKeeper>(
-        *controller_,
+        controller_->core(),
         controller::LogLimits{static_cast<size_t>(config_.log_keep_jobs), config_.log_keep_days,
                               static_cast<uint64_t>(config_.log_max_bytes)});
     log_keeper_->start();
@@ -245,8 +246,8 @@ class Daemon {
     auto dialer = monitor::make_socket_dialer();
     if (!dialer) return fail(dialer.error());
     dialer_ = std::move(*dialer);
-    watch_ = std::make_unique<controller::Watch>(*controller_);
-    prober_ = std::make_unique<monitor::Prober>(std::move(options), *watch_, *dialer_, clock_);
+    prober_ = std::make_unique<monitor::Prober>(std::move(options), controller_->presence(),
+                                                *dialer_, clock_);
     prober_thread_ = std::make_unique<monitor::ProberThread>(*prober_, *dialer_);
     return {};
   }
@@ -257,14 +258,14 @@ class Daemon {
     options.chance = make_random_source();
     notify::TransportOptions transport;
     transport.user_agent = std::string("clusterctl/") + CLUSTERCTL_VERSION;
-    notifications_ = std::make_unique<controller::Notifications>(*controller_);
+    notifications_ = std::make_unique<controller::Notifications>(controller_->core());
     transport_ = notify::make_curl_transport(std::move(transport));
     ledger_ = std::make_unique<notify::FileLedger>(config_.state_dir / "notifications.json");
     notifier_ = std::make_unique<notify::Notifier>(std::move(options), std::move(config_.receivers),
                                                    *notifications_, *transport_, *ledger_, clock_);
     if (auto ok = notifier_->start(); !ok) return ok;
     notify_thread_ = std::make_unique<notify::NotifyThread>(*notifier_, *transport_);
-    notify_events_ = controller_->events().subscribe([this] { notify_thread_->wake(); });
+    notify_events_ = controller_->core().events().subscribe([this] { notify_thread_->wake(); });
     return {};
   }
 
@@ -296,7 +297,6 @@ class Daemon {
   std::unique_ptr<controller::Controller> controller_;
   std::unique_ptr<controller::LogKeeper> log_keeper_;
   std::unique_ptr<monitor::Dialer> dialer_;
-  std::unique_ptr<controller::Watch> watch_;
   std::unique_ptr<monitor::Prober> prober_;
   std::unique_ptr<monitor::ProberThread> prober_thread_;
   std::unique_ptr<controller::Notifications> notifications_;

@@ -1,6 +1,8 @@
 // Routes for the cluster as a whole.
 #include "api/resources.h"
+#include "controller/cluster_settings.h"
 #include "controller/cluster_views.h"
+#include "controller/core.h"
 #include "controller/views.h"
 #include "http/body.h"
 #include "http/paging.h"
@@ -12,9 +14,9 @@ namespace {
 using controller::Controller;
 
 Json status(const Controller& c, const notify::Notifier* notifier, const About& about) {
-  Json out = controller::status_view(*c.state(), c.catalog(), c.clock().now());
+  Json out = controller::status_view(*c.core().state(), c.core().catalog(), c.core().clock().now());
   std::vector<Problem> more;
-  if (const auto trouble = c.store_trouble())
+  if (const auto trouble = c.core().store_trouble())
     more.push_back({trouble->reason, trouble->message, trouble->hint, ""});
   if (notifier) {
     for (Problem& p : notifier->problems()) more.push_back(std::move(p));
@@ -33,9 +35,9 @@ Response answer(const fleet::Cluster& cluster, const Controller& c) {
                          {"max_unavailable", cluster.max_unavailable},
                          {"drift_policy", cluster.drift_policy},
                          {"version", cluster.version},
-                         {"host_groups", c.catalog().host_group_names()},
-                         {"capabilities", c.catalog().capabilities()},
-                         {"ssh_public_key", c.settings().ssh_public_key}})
+                         {"host_groups", c.core().catalog().host_group_names()},
+                         {"capabilities", c.core().catalog().capabilities()},
+                         {"ssh_public_key", c.core().settings().ssh_public_key}})
       .with("ETag", http::etag(static_cast<int64_t>(cluster.version)));
 }
 
@@ -54,8 +56,9 @@ void add_cluster_routes(Router& router, Controller& c, const notify::Notifier* n
                              "receivers", false);
       },
       http::paged());
-  router.get("/v1/cluster",
-             [&c](const Request&) -> Result<Response> { return answer(c.fleet()->cluster, c); });
+  router.get("/v1/cluster", [&c](const Request&) -> Result<Response> {
+    return answer(c.core().fleet()->cluster, c);
+  });
   router.patch("/v1/cluster",
                [&c](const Request& r) -> Result<Response> {
                  auto body = http::json_body(r);
@@ -64,7 +67,7 @@ void add_cluster_routes(Router& router, Controller& c, const notify::Notifier* n
                  if (!versions) return fail(versions.error());
                  const auto dry_run = r.query_bool("dry_run");
                  if (!dry_run) return fail(dry_run.error());
-                 auto cluster = c.patch_cluster(*body, *versions, *dry_run);
+                 auto cluster = c.cluster_settings().patch(*body, *versions, *dry_run);
                  if (!cluster) return fail(cluster.error());
                  return answer(*cluster, c);
                },
@@ -72,20 +75,20 @@ void add_cluster_routes(Router& router, Controller& c, const notify::Notifier* n
   router.get(
       "/v1/managers",
       [&c](const Request& r) {
-        return http::page_of(r, controller::managers_view(*c.state(), c.catalog()), "managers",
-                             true);
+        return http::page_of(r, controller::managers_view(*c.core().state(), c.core().catalog()),
+                             "managers", true);
       },
       http::paged());
   router.get(
       "/v1/services",
       [&c](const Request& r) {
-        return http::page_of(r, controller::services_view(*c.state(), c.catalog()), "services",
-                             false);
+        return http::page_of(r, controller::services_view(*c.core().state(), c.core().catalog()),
+                             "services", false);
       },
       http::paged());
   router.get("/v1/inventory", [&c](const Request&) -> Result<Response> {
-    return Response::json(
-        controller::inventory_view(*c.state(), c.catalog(), c.settings().run_defaults.pki_dir));
+    return Response::json(controller::inventory_view(*c.core().state(), c.core().catalog(),
+                                                     c.core().settings().run_defaults.pki_dir));
   });
 }
 

@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "api/resources.h"
+#include "controller/core.h"
 #include "http/paging.h"
 
 namespace clusterctl::api {
@@ -125,7 +126,7 @@ Result<Response> events(Controller& c, const std::shared_ptr<EventTopic>& topic,
     return Response::sse(std::make_unique<FleetEvents>(topic, static_cast<uint64_t>(since)));
   const auto asked = http::read_page(r, 1000, 10000);
   if (!asked) return fail(asked.error());
-  const auto page = c.events().since(static_cast<uint64_t>(since), asked->limit);
+  const auto page = c.core().events().since(static_cast<uint64_t>(since), asked->limit);
   Json out{{"events", Json::array()}, {"last", page.last}};
   for (const controller::Event& e : page.events) out["events"].push_back(controller::to_json(e));
   if (!page.events.empty() && page.events.back().seq < page.last)
@@ -137,7 +138,7 @@ Result<Response> events(Controller& c, const std::shared_ptr<EventTopic>& topic,
 }  // namespace
 
 void add_event_routes(Router& router, Controller& c) {
-  const auto topic = std::make_shared<EventTopic>(c.events());
+  const auto topic = std::make_shared<EventTopic>(c.core().events());
   router.get(
       "/v1/events", [&c, topic](const Request& r) { return events(c, topic, r); },
       http::paged({"since", "follow"}));

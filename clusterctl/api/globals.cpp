@@ -1,6 +1,9 @@
+#include "controller/globals.h"
+
 #include <algorithm>
 
 #include "api/resources.h"
+#include "controller/core.h"
 #include "fleet/conditions.h"
 #include "http/body.h"
 #include "http/problem.h"
@@ -11,7 +14,7 @@ namespace {
 using controller::Controller;
 
 Response answer(const Controller& c, const std::vector<Problem>& warnings = {}) {
-  const auto now = c.state();
+  const auto now = c.core().state();
   const auto drifted =
       std::count_if(now->fleet->nodes.begin(), now->fleet->nodes.end(), [](const auto& entry) {
         return fleet::has_condition(entry.second.status, fleet::condition::kDrifted);
@@ -33,7 +36,7 @@ Result<Response> change(Controller& c, const Request& r, bool merge) {
   }
   const auto versions = http::if_match(r);
   if (!versions) return fail(versions.error());
-  auto warnings = c.set_globals((*body)["vars"], merge, *versions, {r.identity.name});
+  auto warnings = c.globals().set((*body)["vars"], merge, *versions, {r.identity.name});
   if (!warnings) return fail(warnings.error());
   return answer(c, *warnings);
 }

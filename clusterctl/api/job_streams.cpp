@@ -7,6 +7,7 @@
 #include "api/job_log.h"
 #include "api/resources.h"
 #include "base/strings.h"
+#include "controller/jobs.h"
 #include "job/job_json.h"
 
 namespace clusterctl::api {
@@ -270,7 +271,7 @@ class TaskEvents final : public RunWalker {
 Result<StreamRequest> read_request(const Controller& c, const std::shared_ptr<JobTails>& tails,
                                    const char* file, const Request& r) {
   StreamRequest out;
-  const auto job = c.find_job(r.param("id"));
+  const auto job = c.jobs().find(r.param("id"));
   if (!job) return fail(job.error());
   out.tails = tails;
   out.job = (*job)->id;
@@ -307,7 +308,7 @@ Response follow_text(std::shared_ptr<JobTails> tails, std::string job,
 }
 
 void add_job_stream_routes(Router& router, Controller& c) {
-  const auto tails = std::make_shared<JobTails>(c);
+  const auto tails = std::make_shared<JobTails>(c.core());
   router.get("/v1/jobs/{id}/log",
              [&c, tails](const Request& r) -> Result<Response> {
                if (auto gone = log_expired(c, r.param("id"))) return std::move(*gone);

@@ -33,7 +33,7 @@ std::optional<std::chrono::milliseconds> JobTail::poll() const {
 }
 
 std::shared_ptr<const job::Job> JobTail::job() const {
-  const auto now = c_.state();
+  const auto now = core_.state();
   const auto it = now->jobs.find(job_);
   return it == now->jobs.end() ? nullptr : it->second;
 }
@@ -47,7 +47,7 @@ bool JobTail::changed() {
     }
   }
   struct stat info{};
-  if (!now.run.empty() && ::stat((c_.run_dir(now.run) / file_).c_str(), &info) == 0)
+  if (!now.run.empty() && ::stat((core_.run_dir(now.run) / file_).c_str(), &info) == 0)
     now.size = static_cast<uint64_t>(info.st_size);
   const bool news = seen_ != now;
   seen_ = std::move(now);
@@ -56,7 +56,7 @@ bool JobTail::changed() {
 
 std::string JobTail::read(const std::string& run, uint64_t offset, bool finished,
                           size_t longest) const {
-  Fd fd(::open((c_.run_dir(run) / file_).c_str(), O_RDONLY | O_CLOEXEC));
+  Fd fd(::open((core_.run_dir(run) / file_).c_str(), O_RDONLY | O_CLOEXEC));
   if (!fd.valid()) return "";
   std::string out(kStep, '\0');
   for (;;) {
@@ -88,7 +88,7 @@ std::shared_ptr<JobTail> JobTails::get(const std::string& job, const std::string
   std::weak_ptr<JobTail>& place = tails_[{job, file}];
   std::shared_ptr<JobTail> tail = place.lock();
   if (tail) return tail;
-  tail = std::make_shared<JobTail>(c_, job, file);
+  tail = std::make_shared<JobTail>(core_, job, file);
   place = tail;
   std::erase_if(tails_, [](const auto& entry) { return entry.second.expired(); });
   return tail;

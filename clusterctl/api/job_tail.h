@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "api/http_types.h"
-#include "controller/controller.h"
+#include "controller/core.h"
 
 namespace clusterctl::api {
 
@@ -23,8 +23,8 @@ struct Chunk {
 
 class JobTail final : public http::Topic {
  public:
-  JobTail(const controller::Controller& controller, std::string job, std::string file)
-      : c_(controller), job_(std::move(job)), file_(std::move(file)) {}
+  JobTail(const controller::Core& core, std::string job, std::string file)
+      : core_(core), job_(std::move(job)), file_(std::move(file)) {}
 
   std::optional<std::chrono::milliseconds> poll() const override;
   bool changed() override;
@@ -47,7 +47,7 @@ class JobTail final : public http::Topic {
     bool operator==(const Seen&) const = default;
   };
 
-  const controller::Controller& c_;
+  const controller::Core& core_;
   const std::string job_, file_;
   std::optional<Seen> seen_;
   std::deque<std::pair<std::pair<std::string, uint64_t>, Chunk>> chunks_;
@@ -56,11 +56,11 @@ class JobTail final : public http::Topic {
 // Hands out one shared JobTail for each job and file that is being followed.
 class JobTails {
  public:
-  explicit JobTails(const controller::Controller& controller) : c_(controller) {}
+  explicit JobTails(const controller::Core& core) : core_(core) {}
   std::shared_ptr<JobTail> get(const std::string& job, const std::string& file);
 
  private:
-  const controller::Controller& c_;
+  const controller::Core& core_;
   std::map<std::pair<std::string, std::string>, std::weak_ptr<JobTail>> tails_;
 };
 

@@ -3,6 +3,8 @@
 #include <memory>
 
 #include "api/resources.h"
+#include "controller/core.h"
+#include "controller/jobs.h"
 #include "controller/log_keeper.h"
 #include "http/problem.h"
 #include "job/timeline.h"
@@ -10,8 +12,8 @@
 namespace clusterctl::api {
 
 std::optional<Response> log_expired(const controller::Controller& c, const std::string& ref) {
-  const auto job = c.find_job(ref);
-  if (!job || !controller::log_expired(c, **job)) return std::nullopt;
+  const auto job = c.jobs().find(ref);
+  if (!job || !controller::log_expired(c.core(), **job)) return std::nullopt;
   const Error error{
       Code::kNotFound,
       "log_expired",
@@ -26,9 +28,9 @@ std::optional<Response> log_expired(const controller::Controller& c, const std::
 
 void add_job_timeline_routes(Router& router, controller::Controller& c) {
   auto timelines = std::make_shared<job::Timelines>(
-      [&c](const std::string& run) { return c.run_dir(run); }, c.clock());
+      [&c](const std::string& run) { return c.core().run_dir(run); }, c.core().clock());
   router.get("/v1/jobs/{id}/timeline", [&c, timelines](const Request& r) -> Result<Response> {
-    const auto job = c.find_job(r.param("id"));
+    const auto job = c.jobs().find(r.param("id"));
     if (!job) return fail(job.error());
     if (auto gone = log_expired(c, r.param("id"))) return std::move(*gone);
     return Response::json(timelines->of(**job));

@@ -1,9 +1,13 @@
+#include "controller/jobs.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
 
 #include "api/resources.h"
 #include "base/strings.h"
+#include "controller/core.h"
+#include "controller/job_control.h"
 #include "controller/resumable.h"
 #include "http/body.h"
 #include "http/paging.h"
@@ -23,8 +27,8 @@ std::optional<job::Conflict> waiting_of(const job::Job& job,
 }
 
 Response answer(const job::Job& job, const Controller& c, int status = 200) {
-  const auto now = c.state();
-  return Response::json(Resumable(*now).view(job, waiting_of(job, c.waiting(*now))), status)
+  const auto now = c.core().state();
+  return Response::json(Resumable(*now).view(job, waiting_of(job, c.jobs().waiting(*now))), status)
       .with("ETag", http::etag(static_cast<int64_t>(job.resource_version)));
 }
 
@@ -50,14 +54,14 @@ Result<Response> list(const Controller& c, const Request& request) {
   const std::string node_ref = request.query_string("node");
   if (auto ok = known(state, job::state_words(), "state"); !ok) return fail(ok.error());
   if (auto ok = known(kind, plan::kind_names(), "kind"); !ok) return fail(ok.error());
-  const auto now = c.state();
+  const auto now = c.core().state();
   std::string node_id;
   if (!node_ref.empty()) {
     const auto node = now->fleet->find(node_ref);
     if (!node) return fail(node.error());
     node_id = (*node)->id;
   }
-  const auto waiting = c.waiting(*now);
+  const auto waiting = c.jobs().waiting(*now);
   Resumable resumable(*now);
   Json out{{"jobs", Json::array()}};
   auto it = page->after.empty() ? now->jobs.rbegin()
@@ -83,7 +87,7 @@ Result<Response> create_job(Controller& c, const Request& request) {
   if (!key) return fail(key.error());
   const auto versions = http::if_match(request);
   if (!versions) return fail(versions.error());
-  auto accepted = c.create_job(*body, request.identity.name, key->value_or(""), *versions);
+  auto accepted = c.jobs().create(*body, request.identity.name, key->value_or(""), *versions);
   if (!accepted) return fail(accepted.error());
   if (!accepted->job) return Response::json({{"plan", accepted->plan}});
   return accepted_answer(*accepted, c);
@@ -95,7 +99,7 @@ Result<Response> cancel(Controller& c, const Request& request) {
   if (auto ok = check_keys(*body, {"now"}, "a cancel request"); !ok) return fail(ok.error());
   const auto now = get_bool(*body, "now");
   if (!now) return fail(now.error());
-  auto job = c.cancel_job(request.param("id"), *now);
+  auto job = c.job_control().cancel(request.param("id"), *now);
   if (!job) return fail(job.error());
   return answer(*job, c, 202);
 }
@@ -104,7 +108,7 @@ Result<Response> pause(Controller& c, const Request& request) {
   auto body = http::json_body(request, true);
   if (!body) return fail(body.error());
   if (auto ok = check_keys(*body, {}, "a pause request"); !ok) return fail(ok.error());
-  auto job = c.pause_job(request.param("id"));
+  auto job = c.job_control().pause(request.param("id"));
   if (!job) return fail(job.error());
   return answer(*job, c, 202);
 }
@@ -118,8 +122,8 @@ Result<Response> continued(Controller& c, const Request& request, const Json& bo
   what.limits = *limits;
   const auto key = http::idempotency_key(request);
   if (!key) return fail(key.error());
-  auto accepted =
-      c.continue_job(request.param("id"), what, *dry_run, request.identity.name, key->value_or(""));
+  auto accepted = c.job_control().continue_job(request.param("id"), what, *dry_run,
+                                               request.identity.name, key->value_or(""));
   if (!accepted) return fail(accepted.error());
   if (!accepted->job) return Response::json({{"plan", accepted->plan}, {"nodes", accepted->nodes}});
   return accepted_answer(*accepted, c);
@@ -161,7 +165,7 @@ void add_job_routes(Router& router, Controller& c) {
       http::paged({"state", "kind", "node"}));
   router.post_idempotent("/v1/jobs", [&c](const Request& r) { return create_job(c, r); });
   router.get("/v1/jobs/{id}", [&c](const Request& r) -> Result<Response> {
-    const auto job = c.find_job(r.param("id"));
+    const auto job = c.jobs().find(r.param("id"));
     if (!job) return fail(job.error());
     return answer(**job, c);
   });

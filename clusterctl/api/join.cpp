@@ -4,6 +4,9 @@
 #include <memory>
 
 #include "api/resources.h"
+#include "controller/core.h"
+#include "controller/join_requests.h"
+#include "controller/join_tokens.h"
 #include "fleet/words.h"
 #include "http/body.h"
 #include "http/paging.h"
@@ -48,20 +51,20 @@ std::string next_command(const fleet::Node& node) {
 Result<Response> take_join(Controller& c, http::RateLimit& limit, const Request& r) {
   const auto body = unauthenticated_body(limit, r);
   if (!body) return fail(body.error());
-  const auto joined = c.join_machine(*body);
+  const auto joined = c.join_requests().join(*body);
   if (!joined) return fail(joined.error());
   const fleet::Node& node = joined->node;
-  const auto fleet = c.fleet();
-  Json out{
-      {"node", node.name},
-      {"id", node.id},
-      {"finding", fleet::word(joined->admission.finding)},
-      {"message", joined->admission.message},
-      {"acceptance", fleet::word(node.spec.acceptance)},
-      {"user", node.spec.ssh.user.empty() ? c.settings().run_defaults.user : node.spec.ssh.user},
-      {"public_key", c.settings().ssh_public_key},
-      {"cluster", {{"id", fleet->cluster.id}, {"name", fleet->cluster.name}}},
-      {"next", next_command(node)}};
+  const auto fleet = c.core().fleet();
+  Json out{{"node", node.name},
+           {"id", node.id},
+           {"finding", fleet::word(joined->admission.finding)},
+           {"message", joined->admission.message},
+           {"acceptance", fleet::word(node.spec.acceptance)},
+           {"user", node.spec.ssh.user.empty() ? c.core().settings().run_defaults.user
+                                               : node.spec.ssh.user},
+           {"public_key", c.core().settings().ssh_public_key},
+           {"cluster", {{"id", fleet->cluster.id}, {"name", fleet->cluster.name}}},
+           {"next", next_command(node)}};
   if (!joined->leave_secret.empty()) out["leave_secret"] = joined->leave_secret;
   return Response::json(out);
 }
@@ -69,13 +72,13 @@ Result<Response> take_join(Controller& c, http::RateLimit& limit, const Request&
 Result<Response> take_leave(Controller& c, http::RateLimit& limit, const Request& r) {
   const auto body = unauthenticated_body(limit, r);
   if (!body) return fail(body.error());
-  const auto left = c.leave_machine(*body);
+  const auto left = c.join_requests().leave(*body);
   if (!left) return fail(left.error());
   return Response::json({{"left", *left}}, *left ? 200 : 202);
 }
 
 Json shown_token(const Controller& c, const controller::JoinToken& token) {
-  return to_json(token, c.clock().now());
+  return to_json(token, c.core().clock().now());
 }
 
 }  // namespace
@@ -96,7 +99,7 @@ void add_join_routes(Router& router, Controller& c, const PackageOffer& packages
       "/v1/join-tokens",
       [&c](const Request& r) -> Result<Response> {
         Json tokens = Json::array();
-        const auto now = c.state();
+        const auto now = c.core().state();
         for (const auto& [id, token] : now->join_tokens) tokens.push_back(shown_token(c, token));
         return http::page_of(r, {{"tokens", std::move(tokens)}}, "tokens", true, "id");
       },
@@ -105,7 +108,7 @@ void add_join_routes(Router& router, Controller& c, const PackageOffer& packages
     if (auto ok = may_manage_tokens(r); !ok) return fail(ok.error());
     auto body = http::json_body(r, true);
     if (!body) return fail(body.error());
-    const auto made = c.create_join_token(*body, {r.identity.name});
+    const auto made = c.join_tokens().create(*body, {r.identity.name});
     if (!made) return fail(made.error());
     Json out = shown_token(c, made->token);
     out["token"] = made->text;
@@ -115,7 +118,7 @@ void add_join_routes(Router& router, Controller& c, const PackageOffer& packages
   router.del("/v1/join-tokens/{id}", [&c](const Request& r) -> Result<Response> {
     if (auto ok = may_manage_tokens(r); !ok) return fail(ok.error());
     if (auto ok = http::no_body(r); !ok) return fail(ok.error());
-    const auto token = c.revoke_join_token(r.param("id"), {r.identity.name});
+    const auto token = c.join_tokens().revoke(r.param("id"), {r.identity.name});
     if (!token) return fail(token.error());
     return Response::json(shown_token(c, *token));
   });

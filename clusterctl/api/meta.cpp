@@ -1,6 +1,7 @@
 #include "api/meters.h"
 #include "api/openapi.h"
 #include "api/resources.h"
+#include "controller/core.h"
 
 namespace clusterctl::api {
 
@@ -18,7 +19,7 @@ void add_meta_routes(Router& router, Controller& c, About about) {
   // The listeners open only after recovery, so a daemon that answers is ready as long as its store
   // accepts writes.
   router.get("/readyz", [&c](const Request&) -> Result<Response> {
-    if (auto trouble = c.store_trouble()) return fail(std::move(*trouble));
+    if (auto trouble = c.core().store_trouble()) return fail(std::move(*trouble));
     return Response::text("ready\n");
   });
 }

@@ -4,6 +4,8 @@
 
 #include "api/exposition.h"
 #include "base/this_process.h"
+#include "controller/core.h"
+#include "controller/jobs.h"
 #include "fleet/conditions.h"
 #include "fleet/words.h"
 #include "plan/kinds.h"
@@ -118,7 +120,7 @@ void open_job_numbers(Exposition& out, const Controller& c, const State& now) {
 
   std::map<std::string, size_t> waiting{
       {"node", 0}, {"managers", 0}, {"plan", 0}, {"parallel_runs", 0}};
-  for (const auto& [id, conflict] : c.waiting(now)) ++waiting[conflict.reason];
+  for (const auto& [id, conflict] : c.jobs().waiting(now)) ++waiting[conflict.reason];
   out.gauge("clusterctl_jobs_waiting", "Blocked jobs, by reason.");
   for (const auto& [reason, n] : waiting) out.sample(static_cast<double>(n), {{"reason", reason}});
 
@@ -127,7 +129,7 @@ void open_job_numbers(Exposition& out, const Controller& c, const State& now) {
   out.gauge("clusterctl_job_queue_oldest_wait_seconds",
             "Waiting time of the oldest job that has not begun.");
   const std::chrono::duration<double> wait =
-      oldest ? std::max(c.clock().now() - *oldest, std::chrono::milliseconds(0))
+      oldest ? std::max(c.core().clock().now() - *oldest, std::chrono::milliseconds(0))
              : std::chrono::milliseconds(0);
   out.sample(wait.count());
   out.gauge("clusterctl_runs_running", "Playbook runs that have begun and not ended.");
@@ -135,7 +137,7 @@ void open_job_numbers(Exposition& out, const Controller& c, const State& now) {
 }
 
 void ended_job_numbers(Exposition& out, const Controller& c) {
-  auto numbers = c.counters().numbers();
+  auto numbers = c.core().counters().numbers();
   for (const std::string& kind : plan::kind_names()) {
     for (const char* state : kFinalStates) numbers.ended_jobs.try_emplace({kind, state}, 0);
     numbers.job_time.try_emplace(kind);
@@ -156,9 +158,9 @@ void ended_job_numbers(Exposition& out, const Controller& c) {
 
 void store_numbers(Exposition& out, const Controller& c, const Meters& meters) {
   out.gauge("clusterctl_store_trouble", "1 while the store rejects writes.");
-  out.sample(c.store_trouble() ? 1 : 0);
+  out.sample(c.core().store_trouble() ? 1 : 0);
   out.counter("clusterctl_fleet_events_total", "Total number of fleet events.");
-  out.sample(static_cast<double>(c.events().last()));
+  out.sample(static_cast<double>(c.core().events().last()));
   if (!meters.store) return;
   const auto numbers = meters.store();
   out.histogram("clusterctl_store_commit_duration_seconds", "Duration of durable commits.");
@@ -223,7 +225,7 @@ void process_numbers(Exposition& out, const Controller& c, const About& about) {
   out.sample(p->cpu_seconds);
   gauge("process_start_time_seconds", "When the daemon started, Unix time.", p->started);
   gauge("clusterctl_uptime_seconds", "Time since the daemon started.",
-        std::max(0.0, seconds_of(c.clock().now()) - p->started));
+        std::max(0.0, seconds_of(c.core().clock().now()) - p->started));
   gauge("process_resident_memory_bytes", "Resident memory.", static_cast<double>(p->resident));
   gauge("process_virtual_memory_bytes", "Virtual memory.", static_cast<double>(p->virtual_size));
   gauge("process_threads", "Threads.", static_cast<double>(p->threads));
@@ -236,12 +238,12 @@ void process_numbers(Exposition& out, const Controller& c, const About& about) {
 
 std::string render_metrics(const Controller& c, const About& about,
                            const notify::Notifier* notifier, const Meters& meters) {
-  const auto now = c.state();
+  const auto now = c.core().state();
   Exposition out;
   process_numbers(out, c, about);
   node_numbers(out, *now->fleet);
-  service_numbers(out, *now->fleet, c.catalog());
-  quorum_numbers(out, *now->fleet, c.catalog());
+  service_numbers(out, *now->fleet, c.core().catalog());
+  quorum_numbers(out, *now->fleet, c.core().catalog());
   open_job_numbers(out, c, *now);
   ended_job_numbers(out, c);
   store_numbers(out, c, meters);

@@ -1,6 +1,8 @@
 // Routes for reports from monitors, and for confirming a node's hardware or renaming it.
 #include "api/node_json_cache.h"
 #include "api/resources.h"
+#include "controller/nodes.h"
+#include "controller/presence.h"
 #include "http/body.h"
 
 namespace clusterctl::api {
@@ -11,7 +13,7 @@ using controller::Controller;
 Result<Response> take_event(Controller& c, const Request& request) {
   auto body = http::json_body(request);
   if (!body) return fail(body.error());
-  const auto seen = c.monitor_event(*body);
+  const auto seen = c.presence().report(*body);
   if (!seen) return fail(seen.error());
   Json nodes = Json::array();
   for (const controller::Seen& s : *seen) {
@@ -35,7 +37,7 @@ void add_monitor_routes(Router& router, Controller& c) {
                 if (!versions) return fail(versions.error());
                 const auto dry_run = r.query_bool("dry_run");
                 if (!dry_run) return fail(dry_run.error());
-                const auto node = c.confirm_hardware(r.param("n"), *versions, *dry_run);
+                const auto node = c.nodes().confirm_hardware(r.param("n"), *versions, *dry_run);
                 if (!node) return fail(node.error());
                 return node_answer(*node, c);
               },
@@ -48,7 +50,7 @@ void add_monitor_routes(Router& router, Controller& c) {
                 if (!versions) return fail(versions.error());
                 const auto dry_run = r.query_bool("dry_run");
                 if (!dry_run) return fail(dry_run.error());
-                const auto node = c.rename_node(r.param("n"), *body, *versions, *dry_run);
+                const auto node = c.nodes().rename(r.param("n"), *body, *versions, *dry_run);
                 if (!node) return fail(node.error());
                 return node_answer(*node, c);
               },

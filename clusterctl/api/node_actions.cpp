@@ -4,6 +4,8 @@
 
 #include "api/resources.h"
 #include "base/strings.h"
+#include "controller/core.h"
+#include "controller/nodes.h"
 #include "fleet/problems.h"
 #include "http/body.h"
 #include "http/paging.h"
@@ -44,8 +46,8 @@ Result<Response> patch(Controller& c, const Request& r, const std::vector<std::s
       spec[field] = (*body)[field];
     }
   }
-  auto node = c.patch_node(r.param("n"), {{"spec", std::move(spec)}}, *versions,
-                           {r.identity.name, std::move(*reason)});
+  auto node = c.nodes().patch(r.param("n"), {{"spec", std::move(spec)}}, *versions,
+                              {r.identity.name, std::move(*reason)});
   if (!node) return fail(node.error());
   return node_answer(*node, c);
 }
@@ -55,7 +57,7 @@ Result<Response> history(const Controller& c, const Request& r) {
   if (!page) return fail(page.error());
   const auto after = http::number_cursor(*page);
   if (!after) return fail(after.error());
-  const auto now = c.state();
+  const auto now = c.core().state();
   const auto node = now->fleet->find(r.param("n"));
   if (!node) return fail(node.error());
   Json out{{"node", (*node)->name}, {"history", Json::array()}};

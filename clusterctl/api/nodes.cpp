@@ -1,3 +1,5 @@
+#include "controller/nodes.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -6,6 +8,8 @@
 #include "api/node_json_cache.h"
 #include "api/resources.h"
 #include "base/strings.h"
+#include "controller/core.h"
+#include "controller/unknown_words.h"
 #include "fleet/node_json.h"
 #include "fleet/selector.h"
 #include "fleet/words.h"
@@ -76,7 +80,7 @@ Result<Response> list(const Controller& c, NodeJsonCache& texts, const Request& 
   if (!filter) return fail(filter.error());
   const auto page = http::read_page(request, 10000, 10000);
   if (!page) return fail(page.error());
-  const auto fleet = c.fleet();
+  const auto fleet = c.core().fleet();
   const bool whole = !filter->any && page->after.empty() && fleet->nodes.size() <= page->limit;
   if (whole) return Response::json(texts.all(fleet));
   std::vector<const fleet::Node*> nodes;
@@ -97,8 +101,9 @@ Result<Response> list(const Controller& c, NodeJsonCache& texts, const Request& 
 Response changed_answer(const fleet::Node& node, const Controller& c, const Json& body,
                         int status) {
   const Json spec = get_object(body, "spec").value_or(Json::object());
-  const auto warnings = c.warnings_of(get_object(spec, "vars").value_or(Json::object()));
-  Json out = view(node, c.catalog());
+  const auto warnings = controller::unknown_variables(
+      get_object(spec, "vars").value_or(Json::object()), c.core().variables().known);
+  Json out = view(node, c.core().catalog());
   if (!warnings.empty()) out["warnings"] = http::warnings_json(warnings);
   return Response::json(out, status)
       .with("ETag", http::etag(static_cast<int64_t>(node.resource_version)));
@@ -107,13 +112,13 @@ Response changed_answer(const fleet::Node& node, const Controller& c, const Json
 }  // namespace
 
 Response node_answer(const fleet::Node& node, const Controller& c) {
-  return Response::json(view(node, c.catalog()))
+  return Response::json(view(node, c.core().catalog()))
       .with("ETag", http::etag(static_cast<int64_t>(node.resource_version)));
 }
 
 void add_node_routes(Router& router, Controller& c) {
   const auto texts = std::make_shared<NodeJsonCache>(
-      [&c](const fleet::Node& node) { return dump_json(view(node, c.catalog())); });
+      [&c](const fleet::Node& node) { return dump_json(view(node, c.core().catalog())); });
   router.get(
       "/v1/nodes", [&c, texts](const Request& r) { return list(c, *texts, r); },
       http::paged({"lifecycle", "host_group", "presence", "capability", "selector"}));
@@ -123,14 +128,14 @@ void add_node_routes(Router& router, Controller& c) {
     const auto key = http::idempotency_key(r);
     if (!key) return fail(key.error());
     controller::Idempotency idempotency{key->value_or("")};
-    auto node = c.add_node(*body, {r.identity.name}, &idempotency);
+    auto node = c.nodes().add(*body, {r.identity.name}, &idempotency);
     if (!node) return fail(node.error());
     return http::replayed(
         idempotency.repeated,
         changed_answer(*node, c, *body, 201).with("Location", "/v1/nodes/" + node->id));
   });
   router.get("/v1/nodes/{n}", [&c](const Request& r) -> Result<Response> {
-    const auto fleet = c.fleet();
+    const auto fleet = c.core().fleet();
     const auto node = fleet->find(r.param("n"));
     if (!node) return fail(node.error());
     return node_answer(**node, c);
@@ -140,7 +145,7 @@ void add_node_routes(Router& router, Controller& c) {
     if (!body) return fail(body.error());
     const auto versions = http::if_match(r);
     if (!versions) return fail(versions.error());
-    auto node = c.patch_node(r.param("n"), *body, *versions, {r.identity.name});
+    auto node = c.nodes().patch(r.param("n"), *body, *versions, {r.identity.name});
     if (!node) return fail(node.error());
     return changed_answer(*node, c, *body, 200);
   });
@@ -148,7 +153,7 @@ void add_node_routes(Router& router, Controller& c) {
     if (auto ok = http::no_body(r); !ok) return fail(ok.error());
     const auto versions = http::if_match(r);
     if (!versions) return fail(versions.error());
-    if (auto done = c.remove_node(r.param("n"), *versions, {r.identity.name}); !done)
+    if (auto done = c.nodes().remove(r.param("n"), *versions, {r.identity.name}); !done)
       return fail(done.error());
     return Response::no_content();
   });

@@ -1,5 +1,9 @@
+#include "controller/plans.h"
+
 #include "api/resources.h"
 #include "base/time.h"
+#include "controller/core.h"
+#include "controller/jobs.h"
 #include "http/body.h"
 #include "http/paging.h"
 #include "job/job_json.h"
@@ -29,7 +33,7 @@ Result<Response> create_plan(Controller& c, const Request& request) {
   const auto key = http::idempotency_key(request);
   if (!key) return fail(key.error());
   controller::Idempotency idempotency{key->value_or("")};
-  auto plan = c.create_plan(*body, request.identity.name, &idempotency);
+  auto plan = c.plans().create(*body, request.identity.name, &idempotency);
   if (!plan) return fail(plan.error());
   if (!plan->contains("id")) return Response::json(*plan);
   return http::replayed(idempotency.repeated,
@@ -43,10 +47,10 @@ Result<Response> apply(Controller& c, const Request& request) {
   if (auto ok = check_keys(*body, {}, "an apply request"); !ok) return fail(ok.error());
   const auto key = http::idempotency_key(request);
   if (!key) return fail(key.error());
-  auto applied = c.apply_plan(request.param("id"), request.identity.name, key->value_or(""));
+  auto applied = c.plans().apply(request.param("id"), request.identity.name, key->value_or(""));
   if (!applied) return fail(applied.error());
-  const auto now = c.state();
-  const auto waiting = c.waiting(*now);
+  const auto now = c.core().state();
+  const auto waiting = c.jobs().waiting(*now);
   Json jobs = Json::array();
   for (const std::string& id : applied->jobs) {
     const auto it = now->jobs.find(id);
@@ -67,7 +71,7 @@ Result<Response> revisions(const Controller& c, const Request& request) {
   if (!page) return fail(page.error());
   const auto after = http::number_cursor(*page);
   if (!after) return fail(after.error());
-  const auto now = c.state();
+  const auto now = c.core().state();
   const bool none = now->revisions.empty();
   Json out{{"revisions", Json::array()},
            {"current", none ? 0 : now->revisions.rbegin()->first},
@@ -83,7 +87,7 @@ Result<Response> revisions(const Controller& c, const Request& request) {
 Result<Response> plans(const Controller& c, const Request& request) {
   const auto page = http::read_page_by_id(request, 100, 1000);
   if (!page) return fail(page.error());
-  const auto now = c.state();
+  const auto now = c.core().state();
   Json out{{"plans", Json::array()}};
   auto it = page->after.empty() ? now->plans.rbegin()
                                 : std::make_reverse_iterator(now->plans.lower_bound(page->after));
@@ -99,7 +103,7 @@ void add_plan_routes(Router& router, Controller& c) {
   router.post_idempotent("/v1/plans", [&c](const Request& r) { return create_plan(c, r); });
   router.get("/v1/plans", [&c](const Request& r) { return plans(c, r); }, http::paged());
   router.get("/v1/plans/{id}", [&c](const Request& r) -> Result<Response> {
-    const auto plan = c.find_plan(r.param("id"));
+    const auto plan = c.plans().find(r.param("id"));
     if (!plan) return fail(plan.error());
     return Response::json(view(**plan));
   });

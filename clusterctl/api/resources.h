@@ -10,6 +10,7 @@
 #include "api/http_types.h"
 #include "api/join_package.h"
 #include "controller/controller.h"
+#include "fleet/node.h"
 #include "notify/notifier.h"
 
 namespace clusterctl::api {

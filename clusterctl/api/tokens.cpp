@@ -1,7 +1,10 @@
 // Named tokens: GET and POST /v1/tokens, DELETE /v1/tokens/{t}.
+#include "controller/tokens.h"
+
 #include <algorithm>
 
 #include "api/resources.h"
+#include "controller/core.h"
 #include "http/body.h"
 #include "http/paging.h"
 
@@ -23,7 +26,7 @@ void add_token_routes(Router& router, Controller& c) {
       "/v1/tokens",
       [&c](const Request& r) -> Result<Response> {
         Json list = Json::array();
-        const auto state = c.state();
+        const auto state = c.core().state();
         for (const auto& [id, token] : state->tokens) list.push_back(access::token_view(token));
         std::sort(list.begin(), list.end(),
                   [](const Json& a, const Json& b) { return a["name"] < b["name"]; });
@@ -34,7 +37,7 @@ void add_token_routes(Router& router, Controller& c) {
     if (auto ok = may_manage_tokens(r); !ok) return fail(ok.error());
     auto body = http::json_body(r);
     if (!body) return fail(body.error());
-    auto made = c.create_token(*body, r.identity.name);
+    auto made = c.tokens().create(*body, r.identity.name);
     if (!made) return fail(made.error());
     Json out = access::token_view(made->token);
     out["token"] = made->text;
@@ -43,7 +46,7 @@ void add_token_routes(Router& router, Controller& c) {
   router.del("/v1/tokens/{t}", [&c](const Request& r) -> Result<Response> {
     if (auto ok = may_manage_tokens(r); !ok) return fail(ok.error());
     if (auto ok = http::no_body(r); !ok) return fail(ok.error());
-    if (auto ok = c.revoke_token(r.param("t"), r.identity.name); !ok) return fail(ok.error());
+    if (auto ok = c.tokens().revoke(r.param("t"), r.identity.name); !ok) return fail(ok.error());
     return Response::no_content();
   });
 }

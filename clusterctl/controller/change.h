@@ -7,13 +7,14 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "access/api_token.h"
 #include "controller/event_log.h"
 #include "controller/history.h"
 #include "controller/idempotency.h"
-#include "controller/join_token.h"
+#include "controller/join_token_record.h"
 #include "controller/removed_machines.h"
 #include "controller/revision.h"
 #include "controller/stored_plan.h"
@@ -44,6 +45,11 @@ struct Change {
   // Filled by the writer when it commits.
   std::optional<Revision> revision = std::nullopt;
   std::set<uint64_t> forgotten_revisions = {};
+
+  // `node` is a name and `job` an id; either may be empty.
+  void add_event(std::string type, std::string node, std::string job, std::string message) {
+    events.push_back({0, {}, std::move(type), std::move(node), std::move(job), std::move(message)});
+  }
 };
 
 // What readers see: immutable, shared by pointer.

@@ -1,13 +1,20 @@
-// The cluster's drift policy `auto`: work that is begun without being asked for, to bring nodes to
-// what is wanted. One job for a cause: what it could not change it leaves to people.
+#include "controller/drift_policy.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
+#include <string_view>
+#include <utility>
+#include <vector>
 
 #include "base/log.h"
-#include "controller/controller.h"
+#include "controller/change.h"
+#include "controller/core.h"
+#include "controller/job_queue.h"
 #include "fleet/conditions.h"
+#include "fleet/node.h"
+#include "job/job.h"
 #include "plan/kinds.h"
 #include "plan/plan.h"
 
@@ -16,14 +23,13 @@ namespace {
 
 constexpr std::string_view kInitiator = "drift-policy";
 
-// Somebody has to look at such a node first.
 bool needs_people(const fleet::Node& node) {
   return std::ranges::any_of(node.status.conditions, [](const fleet::Condition& condition) {
     return fleet::condition_type(condition.type).severity == fleet::Severity::kNeedsOperator;
   });
 }
 
-// A job that waits, works, or was begun for this very cause.
+// Checks whether the node is in an unfinished job, or already had a job for this cause.
 bool tried(const State& state, const fleet::Node& node, const fleet::Condition& cause) {
   return std::any_of(state.jobs.begin(), state.jobs.end(), [&](const auto& entry) {
     const job::Job& job = *entry.second;
@@ -32,7 +38,7 @@ bool tried(const State& state, const fleet::Node& node, const fleet::Condition& 
   });
 }
 
-std::vector<std::string> due(const State& state, std::string_view type) {
+std::vector<std::string> due_nodes(const State& state, std::string_view type) {
   std::vector<std::string> out;
   for (const auto& [id, node] : state.fleet->nodes) {
     const fleet::Condition* cause = fleet::find_condition(node.status, type);
@@ -57,8 +63,8 @@ bool somebody_paused(const State& state) {
 
 }  // namespace
 
-void Controller::follow_drift_policy() {
-  const auto now = state();
+void DriftPolicy::queue_due_jobs(Edit& edit) {
+  const auto now = edit.state();
   if (now->fleet->cluster.drift_policy != "auto" || now->fleet->isolated_since ||
       somebody_paused(*now))
     return;
@@ -69,26 +75,27 @@ void Controller::follow_drift_policy() {
   for (const auto& [kind, condition] : kWork) {
     plan::Request request;
     request.kind = kind;
-    request.nodes = due(*now, condition);
+    request.nodes = due_nodes(*now, condition);
     if (request.nodes.empty()) continue;
-    auto plan = plan::make_plan(*now->fleet, deps_.catalog, request);
+    auto plan = plan::make_plan(*now->fleet, edit.core().catalog(), request);
     if (!plan) {
       refused = fmt::format("{} of {}: {}", kind, request.nodes.front(), plan.error().line());
       // What stands against the managers need not hold up the workers.
       std::erase_if(request.nodes, [&](const std::string& name) {
-        return plan::role_of(deps_.catalog, *now->fleet->by_name(name)) == fleet::Role::kManager;
+        return plan::role_of(edit.core().catalog(), *now->fleet->by_name(name)) ==
+               fleet::Role::kManager;
       });
       if (request.nodes.empty()) continue;
-      plan = plan::make_plan(*now->fleet, deps_.catalog, request);
+      plan = plan::make_plan(*now->fleet, edit.core().catalog(), request);
       if (!plan) continue;
     }
-    const auto job =
-        accept(plan::pinned(request, *plan, *now->fleet), *plan, Origin{std::string(kInitiator)});
+    const auto job = commit_new_job(edit, plan::pinned(request, *plan, *now->fleet), *plan,
+                                    Origin{std::string(kInitiator)});
     if (!job) refused = job.error().line();
   }
-  if (!refused.empty() && refused != auto_refused_)
+  if (!refused.empty() && refused != last_refusal_.get(edit))
     log::warn("the drift policy begins no work: {}", refused);
-  auto_refused_ = refused;
+  last_refusal_.get(edit) = refused;
 }
 
 }  // namespace clusterctl::controller

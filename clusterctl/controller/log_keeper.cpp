@@ -62,14 +62,14 @@ LogLimits limits_after(LogLimits limits, std::chrono::milliseconds uptime) {
   return limits;
 }
 
-bool log_expired(const Controller& controller, const job::Job& job) {
+bool log_expired(const Core& core, const job::Job& job) {
   if (!job::is_final(job.state)) return false;
   bool any = false;
   for (const job::StageStatus& s : job.stages) {
     if (s.run.empty() || !s.started) continue;  // never begun: there was no log
     any = true;
     std::error_code ec;
-    if (fs::exists(controller.run_dir(s.run), ec)) return false;
+    if (fs::exists(core.run_dir(s.run), ec)) return false;
   }
   return any;
 }
@@ -87,7 +87,7 @@ void LogKeeper::loop(std::stop_token stop) {
   std::condition_variable_any wake;
   auto looked = std::chrono::steady_clock::time_point();
   while (!stop.stop_requested()) {
-    const auto state = controller_.state();
+    const auto state = core_.state();
     const auto ended = static_cast<size_t>(
         std::count_if(state->jobs.begin(), state->jobs.end(),
                       [](const auto& entry) { return job::is_final(entry.second->state); }));
@@ -97,7 +97,7 @@ void LogKeeper::loop(std::stop_token stop) {
       looked = now;
       sweep();
     }
-    if (const auto trouble = controller_.store_trouble(); trouble && trouble->reason == "no_space")
+    if (const auto trouble = core_.store_trouble(); trouble && trouble->reason == "no_space")
       make_room();
     std::unique_lock lock(mutex);
     wake.wait_for(lock, stop, kTick, [] { return false; });
@@ -108,12 +108,11 @@ std::vector<KeptLog> LogKeeper::kept(const State& state) {
   std::vector<KeptLog> out;
   std::map<std::string, uint64_t> sizes;
   for (const auto& [id, job] : state.jobs) {
-    if (!job::is_final(job->state) || runs_of(*job).empty() || log_expired(controller_, *job))
-      continue;
+    if (!job::is_final(job->state) || runs_of(*job).empty() || log_expired(core_, *job)) continue;
     const auto known = sizes_.find(id);
     uint64_t bytes = known == sizes_.end() ? 0 : known->second;
     if (known == sizes_.end()) {
-      for (const std::string& run : runs_of(*job)) bytes += size_of(controller_.run_dir(run));
+      for (const std::string& run : runs_of(*job)) bytes += size_of(core_.run_dir(run));
     }
     sizes[id] = bytes;
     out.push_back({id, job->ended.value_or(job->created), bytes});
@@ -123,11 +122,11 @@ std::vector<KeptLog> LogKeeper::kept(const State& state) {
 }
 
 void LogKeeper::sweep() {
-  const auto state = controller_.state();
+  const auto state = core_.state();
   const auto uptime = std::chrono::duration_cast<std::chrono::milliseconds>(
       std::chrono::steady_clock::now() - begun_);
   const LogLimits limits = limits_after(limits_, uptime);
-  for (const std::string& id : logs_to_drop(kept(*state), limits, controller_.clock().now())) {
+  for (const std::string& id : logs_to_drop(kept(*state), limits, core_.clock().now())) {
     const auto job = state->jobs.find(id);
     if (job == state->jobs.end()) continue;
     drop(*job->second);
@@ -138,7 +137,7 @@ void LogKeeper::sweep() {
 
 // The oldest log that is worth it; the next one at the next look, should it not have been enough.
 void LogKeeper::make_room() {
-  const auto state = controller_.state();
+  const auto state = core_.state();
   auto logs = kept(*state);
   std::erase_if(logs, [](const KeptLog& log) { return log.bytes == 0; });
   const auto oldest =
@@ -155,13 +154,13 @@ void LogKeeper::make_room() {
 // removed with the next one.
 void LogKeeper::drop(const job::Job& job) {
   for (const std::string& run : runs_of(job)) {
-    const fs::path dir = controller_.run_dir(run);
+    const fs::path dir = core_.run_dir(run);
     const fs::path away = dir.parent_path() / (std::string(kDropped) + run);
     std::error_code ec;
     fs::rename(dir, away, ec);
   }
   std::error_code ec;
-  const fs::path runs = controller_.run_dir("x").parent_path();
+  const fs::path runs = core_.run_dir("x").parent_path();
   for (const auto& entry : fs::directory_iterator(runs, ec)) {
     std::error_code gone;
     if (entry.path().filename().string().starts_with(kDropped)) fs::remove_all(entry.path(), gone);

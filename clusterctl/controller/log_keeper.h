@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "base/clock.h"
-#include "controller/controller.h"
+#include "controller/core.h"
 
 namespace clusterctl::controller {
 
@@ -39,14 +39,13 @@ std::vector<std::string> logs_to_drop(std::vector<KeptLog> logs, const LogLimits
 LogLimits limits_after(LogLimits limits, std::chrono::milliseconds uptime);
 
 // True when the runs of an ended job are no longer there. Any thread.
-bool log_expired(const Controller& controller, const job::Job& job);
+bool log_expired(const Core& core, const job::Job& job);
 
 // A thread of its own, because removing gigabytes takes time: looks after every end of a job, and
 // every ten minutes.
 class LogKeeper {
  public:
-  LogKeeper(const Controller& controller, LogLimits limits)
-      : controller_(controller), limits_(limits) {}
+  LogKeeper(const Core& core, LogLimits limits) : core_(core), limits_(limits) {}
 
   void start();
   void stop();
@@ -59,7 +58,7 @@ class LogKeeper {
   std::vector<KeptLog> kept(const State& state);
   void drop(const job::Job& job);
 
-  const Controller& controller_;
+  const Core& core_;
   LogLimits limits_;
   const std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();
   std::map<std::string, uint64_t> sizes_;  // of ended jobs, which do not change; one thread

@@ -46,7 +46,7 @@ Json about(const fleet::Node& node) {
 }  // namespace
 
 notify::Source::Page Notifications::since(uint64_t seq, size_t limit) const {
-  const EventLog::Page page = c_.events().since(seq, limit);
+  const EventLog::Page page = core_.events().since(seq, limit);
   Page out;
   out.last = page.last;
   out.lost_to = page.gap_to;
@@ -55,10 +55,10 @@ notify::Source::Page Notifications::since(uint64_t seq, size_t limit) const {
 }
 
 std::optional<Json> Notifications::describe(uint64_t seq) const {
-  const EventLog::Page page = c_.events().since(seq - 1, 1);
+  const EventLog::Page page = core_.events().since(seq - 1, 1);
   if (page.events.empty() || page.events.front().seq != seq) return std::nullopt;
   const Event& event = page.events.front();
-  const auto state = c_.state();
+  const auto state = core_.state();
   const fleet::Cluster& cluster = state->fleet->cluster;
   Json out{{"event", to_json(event)}, {"cluster", {{"id", cluster.id}, {"name", cluster.name}}}};
   // Both as they are now: a repetition may say more than the first attempt did.

@@ -2,21 +2,21 @@
 // thread.
 #pragma once
 
-#include "controller/controller.h"
+#include "controller/core.h"
 #include "notify/notifier.h"
 
 namespace clusterctl::controller {
 
 class Notifications final : public notify::Source {
  public:
-  explicit Notifications(Controller& controller) : c_(controller) {}
+  explicit Notifications(const Core& core) : core_(core) {}
 
   Page since(uint64_t seq, size_t limit) const override;
   std::optional<Json> describe(uint64_t seq) const override;
-  std::string fleet_id() const override { return c_.fleet()->cluster.id; }
+  std::string fleet_id() const override { return core_.fleet()->cluster.id; }
 
  private:
-  Controller& c_;
+  const Core& core_;
 };
 
 }  // namespace clusterctl::controller

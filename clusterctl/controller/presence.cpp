@@ -1,9 +1,12 @@
-// Who is there: reports of monitors and the findings of the prober, into the store.
-#include <fmt/format.h>
+#include "controller/presence.h"
+
+#include <algorithm>
 
 #include "base/log.h"
-#include "base/strings.h"
-#include "controller/controller.h"
+#include "controller/core.h"
+#include "controller/node_records.h"
+#include "fleet/identity.h"
+#include "fleet/node.h"
 #include "fleet/recognize.h"
 
 namespace clusterctl::controller {
@@ -17,108 +20,107 @@ bool only_presence(fleet::Node before, const fleet::Node& after) {
 
 }  // namespace
 
-// Each machine by itself, so that the events of one that came and went stand in that order. `fleet`
-// is what is stored with `change` applied to it.
-void Controller::work_off(Report& report, fleet::Snapshot& fleet, Change& change) {
-  const Time now = deps_.clock.now();
-  const auto new_id = [this] { return deps_.ids.node_id(); };
+Result<std::vector<Seen>> Presence::report(const Json& body) {
+  auto report = parse_report(body, core_.catalog());
+  if (!report) return fail(report.error());
+  reports_.push(&*report);
+  Edit edit(core_);
+  if (!report->processed) {
+    // Nobody has worked it off: everything that waits goes into one commit.
+    const std::vector<Report*> all = reports_.take_all();
+    edit.change.what = "reported by a monitor";
+    fleet::Snapshot fleet = *edit.state()->fleet;
+    for (Report* r : all) process(edit, *r, fleet);
+    const Status done = edit.commit();
+    for (Report* r : all) {
+      r->result = done;
+      r->processed = true;
+    }
+  }
+  if (!report->result) return fail(report->result.error());
+  return std::move(report->seen);
+}
+
+// Handles one machine at a time, so that its events keep their order. `fleet` is the stored fleet
+// with the edit's change applied.
+void Presence::process(Edit& edit, Report& report, fleet::Snapshot& fleet) {
+  const Time now = edit.now();
+  const auto new_id = [this] { return core_.ids().node_id(); };
   for (const fleet::Sighting& s : report.machines) {
     std::set<std::string> changed;
     const fleet::Recognized found = report.discovered
                                         ? fleet::discovered(fleet, s, new_id, now, changed)
                                         : fleet::disappeared(fleet, s, now, changed);
     Seen seen{s.name, "", found.node, found.finding, found.message};
-    const bool damped = !found.node.empty() && !admit(found.node, fleet, change, changed);
-    if (damped) seen.message += "; it comes and goes: stored in a moment";
+    const bool delayed = !found.node.empty() && !admit(edit, found.node, fleet, changed);
+    if (delayed) seen.message += "; it comes and goes: stored in a moment";
     if (const auto it = fleet.nodes.find(found.node); it != fleet.nodes.end())
       seen.node = it->second.name;
     report.seen.push_back(std::move(seen));
-    take_changed(fleet, std::move(changed), change);
+    put_changed_nodes(edit, fleet, std::move(changed));
   }
 }
 
-// The node as it was before the report that is being worked off; nullptr: it is new.
-const fleet::Node* Controller::before(const Change& change, const std::string& id) const {
-  if (const auto it = change.nodes.find(id); it != change.nodes.end()) return &it->second;
-  const auto it = state()->fleet->nodes.find(id);
-  return it == state()->fleet->nodes.end() ? nullptr : &it->second;
-}
-
-// False: only its presence has changed, too often; that is taken back and kept for later.
-bool Controller::admit(const std::string& id, fleet::Snapshot& fleet, const Change& change,
-                       std::set<std::string>& changed) {
+// Returns false if only the node's presence has changed and the node is flapping. The change is
+// then reverted in `fleet` and kept for commit_delayed().
+bool Presence::admit(Edit& edit, const std::string& id, fleet::Snapshot& fleet,
+                     std::set<std::string>& changed) {
   fleet::Node& node = fleet.nodes.at(id);
-  const fleet::Node* old = before(change, id);
+  const fleet::Node* old = latest_record(edit, id);
   if (!old || !only_presence(*old, node)) return true;
   // Also a report of what is stored counts when another state is held back.
-  if (old->status.presence == node.status.presence && !flap_limit_.flaps(id)) {
+  if (old->status.presence == node.status.presence && !flap_limit_.get(edit).flaps(id)) {
     changed.erase(id);  // nothing but the time
     node = *old;
     return true;
   }
-  if (flap_limit_.admit(id, node.status.presence, deps_.clock.now())) return true;
+  if (flap_limit_.get(edit).admit(id, node.status.presence, edit.now())) return true;
   node = *old;
   changed.erase(id);
   return false;
 }
 
-// Conflicts are settled, then everything that has changed goes into `change` with its events.
-void Controller::take_changed(fleet::Snapshot& fleet, std::set<std::string> changed,
-                              Change& change) const {
-  if (changed.empty()) return;
-  fleet::settle_conflicts(fleet, changed, deps_.clock.now(), changed);
-  for (const std::string& id : changed) {
-    const fleet::Node& node = fleet.nodes.at(id);
-    if (const fleet::Node* old = before(change, id)) {
-      add_events(change, *old, node, "");
-    } else {
-      change.events.push_back({0, {}, "node.added", node.name, "", node.spec.addr});
-    }
-    change.nodes[id] = node;
-  }
+std::shared_ptr<const fleet::Snapshot> Presence::fleet() const {
+  return core_.fleet();
 }
 
-Status Controller::record_presence(const std::vector<monitor::Finding>& found) {
+Status Presence::record(const std::vector<monitor::Finding>& found) {
   // A batch of the store holds 100 operations: a record, an event, and an old event that goes.
   constexpr size_t kNodesACommit = 32;
   for (size_t at = 0; at < found.size(); at += kNodesACommit) {
-    MutexLock lock(mutex_);
-    Change change;
-    change.what = "seen by the monitor";
-    fleet::Snapshot fleet = *state()->fleet;
+    Edit edit(core_);
+    edit.change.what = "seen by the monitor";
+    fleet::Snapshot fleet = *edit.state()->fleet;
     for (size_t i = at; i < std::min(found.size(), at + kNodesACommit); ++i) {
       const monitor::Finding& f = found[i];
       std::set<std::string> changed;
-      fleet::record_presence(fleet, f.node, f.presence, deps_.clock.now(), changed, f.answered);
-      if (fleet.nodes.count(f.node)) admit(f.node, fleet, change, changed);
-      take_changed(fleet, std::move(changed), change);
+      fleet::record_presence(fleet, f.node, f.presence, edit.now(), changed, f.answered);
+      if (fleet.nodes.count(f.node)) admit(edit, f.node, fleet, changed);
+      put_changed_nodes(edit, fleet, std::move(changed));
     }
-    if (auto done = commit(std::move(change)); !done) return done;
+    if (auto done = edit.commit(); !done) return done;
   }
   return {};
 }
 
-void Controller::settle_flapping() {
-  const auto due = flap_limit_.due(deps_.clock.now());
-  if (due.empty()) return;
-  Change change;
-  fleet::Snapshot fleet = *state()->fleet;
-  for (const auto& [id, presence] : due) {
-    std::set<std::string> changed;
-    fleet::record_presence(fleet, id, presence, deps_.clock.now(), changed);
-    take_changed(fleet, std::move(changed), change);
-  }
-  if (auto done = commit(std::move(change)); !done)
-    log::warn("presence of nodes cannot be stored: {}", done.error().line());
+Status Presence::isolated(std::optional<Time> since, const std::string& message) {
+  Edit edit(core_);
+  edit.change.isolated_since = since;
+  edit.change.add_event(since ? "monitor.isolated" : "monitor.connected", "", "", message);
+  return edit.commit();
 }
 
-Status Controller::set_isolated(std::optional<Time> since, const std::string& message) {
-  MutexLock lock(mutex_);
-  Change change;
-  change.isolated_since = since;
-  change.events.push_back(
-      {0, {}, since ? "monitor.isolated" : "monitor.connected", "", "", message});
-  return commit(std::move(change));
+void Presence::commit_delayed(Edit& edit) {
+  const auto due = flap_limit_.get(edit).due(edit.now());
+  if (due.empty()) return;
+  fleet::Snapshot fleet = *edit.state()->fleet;
+  for (const auto& [id, presence] : due) {
+    std::set<std::string> changed;
+    fleet::record_presence(fleet, id, presence, edit.now(), changed);
+    put_changed_nodes(edit, fleet, std::move(changed));
+  }
+  if (auto done = edit.commit(); !done)
+    log::warn("presence of nodes cannot be stored: {}", done.error().line());
 }
 
 }  // namespace clusterctl::controller

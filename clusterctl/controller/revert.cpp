@@ -1,51 +1,23 @@
-// What was wanted at an earlier revision, from what stood there before each change since.
+#include "controller/revert.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
+#include <optional>
 
-#include "controller/controller.h"
+#include "controller/edit.h"
+#include "controller/revision.h"
 #include "controller/secrets.h"
 #include "fleet/node_json.h"
 #include "fleet/problems.h"
-#include "fleet/words.h"
+#include "store/store.h"
 
 namespace clusterctl::controller {
+namespace {
 
-// What was wanted right after revision `number`: the first record of each node after it says so.
-Result<plan::Wanted> Controller::wanted_at(const State& now, uint64_t number) {
-  const auto& kept = now.revisions;
-  const uint64_t newest = kept.empty() ? 0 : kept.rbegin()->first;
-  const uint64_t oldest = kept.empty() ? 0 : kept.begin()->first - 1;
-  if (number > newest || number < oldest) {
-    return fail(Code::kNotFound, "no_such_revision", fmt::format("there is no revision {}", number),
-                kept.empty()
-                    ? "nothing was changed yet"
-                    : fmt::format("{} to {} are kept: clusterctl revision ls", oldest, newest));
-  }
-  std::map<std::string, Before> then;
-  std::optional<Json> globals;
-  for (auto it = kept.upper_bound(number); it != kept.end(); ++it) {
-    const std::string below = revision_key(it->first) + "/";
-    MutexLock lock(mutex_);
-    auto records = writer_.load(below);
-    if (!records) return fail(records.error());
-    for (const store::Record& record : *records) {
-      auto value = parse_json(record.value, "record " + record.key, 64);
-      if (!value) return fail(value.error());
-      const std::string id = record.key.substr(below.size());
-      if (id == "globals") {
-        if (!globals) globals = value->at("vars");
-      } else {
-        then.try_emplace(id, Before{value->at("name"), value->at("spec")});
-      }
-    }
-  }
-  return wanted_of(now, then, globals);
-}
-
-Result<plan::Wanted> Controller::wanted_of(const State& now,
-                                           const std::map<std::string, Before>& then,
-                                           const std::optional<Json>& globals) const {
+Result<plan::Wanted> desired_state_from(const State& now, const std::map<std::string, Before>& then,
+                                        const std::optional<Json>& globals) {
   plan::Wanted out;
   out.reading = plan::Reading::kWhole;
   fleet::Problems problems;
@@ -79,6 +51,41 @@ Result<plan::Wanted> Controller::wanted_of(const State& now,
   std::sort(out.remove.begin(), out.remove.end());  // as the plan lists them
   if (!problems.empty()) return problems.refuse("nothing is changed");
   return out;
+}
+
+}  // namespace
+
+// Each revision stores the specs that it replaced, so the first record of a node after `number`
+// holds its spec at that time.
+Result<plan::Wanted> desired_state_at(Core& core, const State& now, uint64_t number) {
+  const auto& kept = now.revisions;
+  const uint64_t newest = kept.empty() ? 0 : kept.rbegin()->first;
+  const uint64_t oldest = kept.empty() ? 0 : kept.begin()->first - 1;
+  if (number > newest || number < oldest) {
+    return fail(Code::kNotFound, "no_such_revision", fmt::format("there is no revision {}", number),
+                kept.empty()
+                    ? "nothing was changed yet"
+                    : fmt::format("{} to {} are kept: clusterctl revision ls", oldest, newest));
+  }
+  std::map<std::string, Before> then;
+  std::optional<Json> globals;
+  for (auto it = kept.upper_bound(number); it != kept.end(); ++it) {
+    const std::string below = revision_key(it->first) + "/";
+    Edit edit(core);
+    auto records = core.load_records(edit, below);
+    if (!records) return fail(records.error());
+    for (const store::Record& record : *records) {
+      auto value = parse_json(record.value, "record " + record.key, 64);
+      if (!value) return fail(value.error());
+      const std::string id = record.key.substr(below.size());
+      if (id == "globals") {
+        if (!globals) globals = value->at("vars");
+      } else {
+        then.try_emplace(id, Before{value->at("name"), value->at("spec")});
+      }
+    }
+  }
+  return desired_state_from(now, then, globals);
 }
 
 }  // namespace clusterctl::controller

@@ -56,12 +56,8 @@ void settle_version(const State& now, const catalog::Catalog& catalog, const job
   }
   if (after.globals == now.fleet->globals) return;
   change.globals = std::move(after.globals);
-  change.events.push_back({0,
-                           {},
-                           "globals.updated",
-                           "",
-                           job.id,
-                           fmt::format("{} is {}", variable, job.request.version)});
+  change.add_event("globals.updated", "", job.id,
+                   fmt::format("{} is {}", variable, job.request.version));
 }
 
 }  // namespace clusterctl::controller

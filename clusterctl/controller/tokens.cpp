@@ -1,13 +1,16 @@
-// Named tokens for the API. Who holds one that may write is root on every node, so all changes are
-// events.
+#include "controller/tokens.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <optional>
 
 #include "base/digest.h"
+#include "base/ids.h"
 #include "base/mask.h"
 #include "base/time.h"
-#include "controller/controller.h"
+#include "controller/core.h"
+#include "controller/edit.h"
 #include "fleet/input_checks.h"
 #include "fleet/problems.h"
 
@@ -17,7 +20,7 @@ namespace {
 constexpr size_t kMaxTokens = 1000;
 constexpr size_t kSecretBytes = 20;
 
-// A time, or how long from now on.
+// Reads "expires", which is a time or a duration from now.
 Result<std::optional<Time>> read_end(const Json& body, Time now) {
   auto text = get_string(body, "expires");
   if (!text) return fail(text.error());
@@ -39,23 +42,23 @@ Result<std::optional<Time>> read_end(const Json& body, Time now) {
 
 }  // namespace
 
-Result<Controller::NewToken> Controller::create_token(const Json& body, const std::string& by) {
+Result<NewToken> Tokens::create(const Json& body, const std::string& by) {
   fleet::Problems problems;
   problems.take(check_keys(body, {"name", "expires", "read_only"}, "a token"));
   NewToken out;
-  out.token.created = deps_.clock.now();
+  out.token.created = core_.clock().now();
   out.token.by = by;
   out.token.name = problems.take(get_string(body, "name"));
   problems.take(fleet::check_word(out.token.name, "name of a token"));
   out.token.read_only = problems.take(get_bool(body, "read_only"));
   out.token.expires = problems.take(read_end(body, out.token.created));
   if (!problems.empty()) return problems.refuse("no token is made");
-  out.token.id = deps_.ids.node_id();
+  out.token.id = core_.ids().node_id();
   out.text = access::api_token_text(out.token.id, random_hex(kSecretBytes));
   out.token.digest = sha256_hex(out.text);
 
-  MutexLock lock(mutex_);
-  const auto now = state();
+  Edit edit(core_);
+  const auto now = edit.state();
   const auto taken = std::find_if(now->tokens.begin(), now->tokens.end(), [&](const auto& entry) {
     return entry.second.name == out.token.name;
   });
@@ -68,18 +71,16 @@ Result<Controller::NewToken> Controller::create_token(const Json& body, const st
     return fail(Code::kConflict, "too_many_tokens",
                 fmt::format("there are {} tokens", now->tokens.size()), "revoke some first");
   }
-  Change change;
-  change.tokens[out.token.id] = out.token;
-  change.by = by;
-  change.events.push_back(
-      {0, {}, "token.created", "", "", fmt::format("{} by {}", out.token.name, by)});
-  if (auto done = commit(std::move(change)); !done) return fail(done.error());
+  edit.change.tokens[out.token.id] = out.token;
+  edit.change.by = by;
+  edit.change.add_event("token.created", "", "", fmt::format("{} by {}", out.token.name, by));
+  if (auto done = edit.commit(); !done) return fail(done.error());
   return out;
 }
 
-Status Controller::revoke_token(std::string_view ref, const std::string& by) {
-  MutexLock lock(mutex_);
-  const auto now = state();
+Status Tokens::revoke(std::string_view ref, const std::string& by) {
+  Edit edit(core_);
+  const auto now = edit.state();
   const auto found = std::find_if(now->tokens.begin(), now->tokens.end(), [&](const auto& entry) {
     return entry.first == ref || entry.second.name == ref;
   });
@@ -88,12 +89,10 @@ Status Controller::revoke_token(std::string_view ref, const std::string& by) {
                 fmt::format("there is no token {}", fleet::shown(mask_tokens(ref))),
                 "clusterctl cluster token ls lists them");
   }
-  Change change;
-  change.tokens[found->first] = std::nullopt;
-  change.by = by;
-  change.events.push_back(
-      {0, {}, "token.revoked", "", "", fmt::format("{} by {}", found->second.name, by)});
-  return commit(std::move(change));
+  edit.change.tokens[found->first] = std::nullopt;
+  edit.change.by = by;
+  edit.change.add_event("token.revoked", "", "", fmt::format("{} by {}", found->second.name, by));
+  return edit.commit();
 }
 
 }  // namespace clusterctl::controller

@@ -8,6 +8,7 @@
 #include "api/compat/views.h"
 #include "api/job_log.h"
 #include "base/strings.h"
+#include "controller/core.h"
 #include "fleet/input_checks.h"
 #include "job/timeline.h"
 
@@ -30,7 +31,7 @@ Result<JobPtr> find_job(const Controller& c, const std::string& label) {
     if (label == "last") return job.ended.value_or(Time{}) >= other.ended.value_or(Time{});
     return job.state == job::State::kRunning || other.state != job::State::kRunning;
   };
-  const auto now = c.state();
+  const auto now = c.core().state();
   JobPtr found;
   for (const auto& [id, job] : now->jobs) {
     const bool fits = job::is_final(job->state) == (label == "last");
@@ -62,7 +63,7 @@ std::vector<std::string> log_lines(const Controller& c, const job::Job& job) {
   std::string text;
   for (auto stage = job.stages.rbegin(); stage != job.stages.rend(); ++stage) {
     if (stage->run.empty() || text.size() >= kMaxLogBytes) continue;
-    text = end_of(c.run_dir(stage->run) / "output.log", kMaxLogBytes - text.size()) + text;
+    text = end_of(c.core().run_dir(stage->run) / "output.log", kMaxLogBytes - text.size()) + text;
   }
   std::vector<std::string> lines = split(text, '\n');
   if (!lines.empty() && lines.back().empty()) lines.pop_back();
@@ -82,7 +83,7 @@ std::string task_of(const job::Job& job, const Json& timeline) {
 }
 
 Result<Response> show_node(const Controller& c, const Request& r) {
-  const auto now = c.state();
+  const auto now = c.core().state();
   const auto node = now->fleet->find(r.param("name"));
   if (!node && node.error().code == Code::kNotFound)
     return fail(Code::kNotFound, "no_such_node",
@@ -93,7 +94,7 @@ Result<Response> show_node(const Controller& c, const Request& r) {
 
 Result<Response> show_nodes(const Controller& c) {
   Json out = Json::object();
-  const auto now = c.state();
+  const auto now = c.core().state();
   const Busy busy = busy_nodes(now->jobs);
   for (const auto& [id, node] : now->fleet->nodes) out[node.name] = node_view(node, busy);
   return Response::json(out);
@@ -111,17 +112,17 @@ void add_info_routes(Router& router, Controller& c) {
   router.get("/info/nodes", [&c](const Request&) { return show_nodes(c); });
   router.get("/info/node/{name}", [&c](const Request& r) { return show_node(c, r); });
   router.get("/info/globals", [&c](const Request&) -> Result<Response> {
-    return Response::json({{"extra_vars", c.fleet()->globals}});
+    return Response::json({{"extra_vars", c.core().fleet()->globals}});
   });
   const auto timelines = std::make_shared<job::Timelines>(
-      [&c](const std::string& run) { return c.run_dir(run); }, c.clock());
+      [&c](const std::string& run) { return c.core().run_dir(run); }, c.core().clock());
   router.get("/info/job/{label}", [&c, timelines](const Request& r) -> Result<Response> {
     const auto job = find_job(c, r.param("label"));
     if (!job) return fail(job.error());
     const Json timeline = job::is_final((*job)->state) ? Json::object() : timelines->of(**job);
     return Response::json(job_view(**job, task_of(**job, timeline), log_lines(c, **job)));
   });
-  const auto tails = std::make_shared<JobTails>(c);
+  const auto tails = std::make_shared<JobTails>(c.core());
   router.get("/info/logs/{label}", [&c, tails](const Request& r) -> Result<Response> {
     const auto job = find_job(c, r.param("label"));
     if (!job) return fail(job.error());

@@ -5,6 +5,7 @@
 #include "api/compat/routes.h"
 #include "api/compat/views.h"
 #include "base/strings.h"
+#include "controller/presence.h"
 #include "fleet/input_checks.h"
 #include "fleet/recognize.h"
 
@@ -53,7 +54,7 @@ Result<Response> take_event(Controller& c, const Request& request) {
       nodes.push_back(std::move(*one));
     }
   }
-  const auto seen = c.monitor_event({{"name", lower(*name)}, {"nodes", std::move(nodes)}});
+  const auto seen = c.presence().report({{"name", lower(*name)}, {"nodes", std::move(nodes)}});
   if (!seen) return fail(seen.error());
   return done();
 }

@@ -1,6 +1,7 @@
 // contiv's routes for global variables and the daemon's settings.
 #include "api/compat/request.h"
 #include "api/compat/routes.h"
+#include "controller/globals.h"
 
 namespace clusterctl::api::compat {
 namespace {
@@ -12,7 +13,7 @@ Result<Response> set_globals(Controller& c, const Request& r) {
   const auto body = read_body(r);
   if (!body) return fail(body.error());
   const auto warnings =
-      c.set_globals(body->extra_vars, false, std::nullopt, {r.identity.name, "POST /globals"});
+      c.globals().set(body->extra_vars, false, std::nullopt, {r.identity.name, "POST /globals"});
   if (!warnings) return fail(warnings.error());
   return done();
 }

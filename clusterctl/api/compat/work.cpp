@@ -9,6 +9,8 @@
 #include "api/compat/views.h"
 #include "base/annotations.h"
 #include "base/strings.h"
+#include "controller/core.h"
+#include "controller/jobs.h"
 #include "fleet/input_checks.h"
 #include "fleet/words.h"
 
@@ -107,12 +109,12 @@ Status settle_group(const Nodes& nodes, std::string& group) {
 
 // Returns the equivalent body for POST /v1/jobs.
 Result<Json> job_request(const Controller& c, std::string kind, Body body) {
-  const auto fleet = c.fleet();
+  const auto fleet = c.core().fleet();
   const auto nodes = find_all(*fleet, kind, body.nodes);
   if (!nodes) return fail(nodes.error());
   if (auto ok = check_present(*nodes); !ok) return fail(ok.error());
   if (kind != "decommission") {
-    if (auto ok = check_group(c.catalog(), body.host_group, kind == "commission"); !ok)
+    if (auto ok = check_group(c.core().catalog(), body.host_group, kind == "commission"); !ok)
       return fail(ok.error());
   }
   if (auto ok = check_transitions(*nodes, kind); !ok) return fail(ok.error());
@@ -142,7 +144,7 @@ struct JobGate {
 };
 
 Status check_no_active_job(const Controller& c) {
-  const auto now = c.state();
+  const auto now = c.core().state();
   for (const auto& [id, job] : now->jobs) {
     if (job::is_final(job->state)) continue;
     return fail(Code::kConflict, "active_job",
@@ -164,7 +166,7 @@ Result<Response> work(Controller& c, JobGate& gate, const std::string& kind,
   if (auto ok = check_no_active_job(c); !ok) return fail(ok.error());
   const auto wanted = job_request(c, kind, std::move(*body));
   if (!wanted) return fail(wanted.error());
-  const auto accepted = c.create_job(*wanted, request.identity.name, "");
+  const auto accepted = c.jobs().create(*wanted, request.identity.name, "");
   if (!accepted) return fail(accepted.error());
   return done().with("Location", "/v1/jobs/" + accepted->job->id);
 }
@@ -176,7 +178,7 @@ Result<Response> discover(const Controller& c, const Request& request) {
   if (body->addrs.empty())
     return fail(Code::kInvalid, "no_addrs", "at least one address must be given",
                 R"({"addrs": ["ADDRESS"]})");
-  const auto fleet = c.fleet();
+  const auto fleet = c.core().fleet();
   std::vector<std::string> known;
   for (const std::string& addr : body->addrs) {
     if (!is_ip(addr))

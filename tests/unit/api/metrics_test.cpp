@@ -6,7 +6,9 @@
 #include <time.h>
 
 #include "api/exposition.h"
+#include "controller/core.h"
 #include "controller/fixture.h"
+#include "controller/plans.h"
 #include "fakes/pause.h"
 #include "fakes/sanitized.h"
 
@@ -86,7 +88,7 @@ TEST_F(MetricsTest, SaysWhatWaitsAndForHowLong) {
   runs_.hold = true;
   const auto first = submit({{"kind", "check"}, {"nodes", {"m1"}}});
   ASSERT_TRUE(first);
-  while (c().current(first->id)->state != job::State::kRunning) fakes::pause();
+  while (c().core().job(first->id)->state != job::State::kRunning) fakes::pause();
   const auto second = submit({{"kind", "commission"}, {"nodes", {"m1"}}});
   ASSERT_TRUE(second) << second.error().line();
   clock_.advance(std::chrono::seconds(90));
@@ -135,14 +137,14 @@ TEST_F(MetricsTest, AThousandNodesCostMilliseconds) {
                      {"spec",
                       {{"addr", fmt::format("10.1.{}.{}", i / 200, i % 200 + 1)},
                        {"host_group", i < 3 ? "service-master" : "service-worker"}}}});
-  const auto plan = c().create_plan(
+  const auto plan = c().plans().create(
       {{"changes", {{"nodes", nodes}, {"globals", {{"service_vip", "10.0.0.100"}}}}},
        {"work", false}},
       "test");
   ASSERT_TRUE(plan) << plan.error().line();
-  const auto applied = c().apply_plan(plan->at("id").get<std::string>(), "test");
+  const auto applied = c().plans().apply(plan->at("id").get<std::string>(), "test");
   ASSERT_TRUE(applied) << applied.error().line();
-  ASSERT_EQ(c().fleet()->nodes.size(), kNodes);
+  ASSERT_EQ(c().core().fleet()->nodes.size(), kNodes);
   ASSERT_EQ(run({{"kind", "commission"}, {"nodes", Json::array({"n0", "n1", "n2"})}}).state,
             job::State::kSucceeded);
   double best = 1e9;  // the machine may be busy with something else

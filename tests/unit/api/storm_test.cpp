@@ -12,6 +12,8 @@
 #include "api/resources.h"
 #include "api/service.h"
 #include "base/strings.h"
+#include "controller/controller.h"
+#include "controller/core.h"
 #include "controller/notifications.h"
 #include "fakes/fake_clock.h"
 #include "fakes/fake_runs.h"
@@ -129,7 +131,7 @@ class StormTest : public testing::Test {
   void TearDown() override {
     engine_->stop();
     controller_->stop();
-    controller_->events().unsubscribe(subscription_);
+    controller_->core().events().unsubscribe(subscription_);
     thread_.reset();
   }
 
@@ -140,12 +142,12 @@ class StormTest : public testing::Test {
     receiver.events = {"job.ended", "node.presence", "node.lifecycle"};
     notify::Options options;
     options.first_delay = std::chrono::milliseconds(1);
-    notifications_ = std::make_unique<controller::Notifications>(*controller_);
+    notifications_ = std::make_unique<controller::Notifications>(controller_->core());
     notifier_ = std::make_unique<notify::Notifier>(std::move(options), std::vector{receiver},
                                                    *notifications_, transport_, ledger_, clock_);
     ASSERT_TRUE(notifier_->start());
     thread_ = std::make_unique<notify::NotifyThread>(*notifier_, transport_);
-    subscription_ = controller_->events().subscribe([this] { thread_->wake(); });
+    subscription_ = controller_->core().events().subscribe([this] { thread_->wake(); });
   }
 
   fs::path socket() const { return dir_.path() / "s"; }
@@ -245,7 +247,7 @@ class StormTest : public testing::Test {
     for (;;) {
       std::map<std::string, int> out;
       bool all = true;
-      const auto now = controller_->state();
+      const auto now = controller_->core().state();
       for (const auto& [id, job] : now->jobs) {
         all = all && job::is_final(job->state);
         // What became impossible while it waited is refused when its turn comes.

@@ -1,7 +1,11 @@
 // Plans that are applied: one commit, no secret left behind, revisions kept within their bounds.
 #include <gmock/gmock.h>
 
+#include "controller/core.h"
 #include "controller/fixture.h"
+#include "controller/globals.h"
+#include "controller/nodes.h"
+#include "controller/plans.h"
 #include "controller/stored_plan.h"
 #include "fakes/sanitized.h"
 
@@ -22,7 +26,7 @@ class ApplyTest : public ControllerTest {
     return {{"document", {{"nodes", std::move(list)}}}, {"work", false}};
   }
   std::string planned(const Json& body) {
-    const auto plan = c().create_plan(body, "ann");
+    const auto plan = c().plans().create(body, "ann");
     EXPECT_TRUE(plan) << plan.error().line();
     return plan ? plan->value("id", "") : "";
   }
@@ -41,34 +45,36 @@ TEST_F(ApplyTest, SecretsOfAPlanWaitAndMoveAndNothingOfThemStays) {
   ASSERT_FALSE(plans->empty());
   for (const store::Record& r : *plans) EXPECT_EQ(r.value.find("s3cr3t"), std::string::npos);
   restart();
-  ASSERT_TRUE(c().apply_plan(id, "ann"));
+  ASSERT_TRUE(c().plans().apply(id, "ann"));
   EXPECT_TRUE(keys("secrets/plan.").empty());
   EXPECT_EQ(keys("secrets/node.").size(), 2U);
-  EXPECT_EQ(c().create_plan(document(2, {{"x_password", "s3cr3t"}}), "ann")->at("nothing"), true);
+  EXPECT_EQ(c().plans().create(document(2, {{"x_password", "s3cr3t"}}), "ann")->at("nothing"),
+            true);
   const std::string again = planned(document(2, {{"x_password", "another"}}));
-  ASSERT_TRUE(c().apply_plan(again, "ann"));
-  EXPECT_EQ(c().resolve(node("n0").spec.vars)->vars["x_password"], "another");
+  ASSERT_TRUE(c().plans().apply(again, "ann"));
+  EXPECT_EQ(resolve_secrets(node("n0").spec.vars, c().core().state()->secrets)->vars["x_password"],
+            "another");
 }
 
 TEST_F(ApplyTest, AnotherValueOfASecretIsAChangeLikeAnyOther) {
   add("n1", "10.0.0.1", "");
   const auto set = [&](const char* value) {
-    return c().set_globals({{"registry_password", value}}, true, std::nullopt, {"ann"});
+    return c().globals().set({{"registry_password", value}}, true, std::nullopt, {"ann"});
   };
   const Json label{
       {"changes", {{"nodes", {{{"name", "n1"}, {"spec", {{"labels", {{"a", "b"}}}}}}}}}},
       {"work", false}};
   ASSERT_TRUE(set("first-value"));
-  const uint64_t first = c().state()->revisions.rbegin()->first;
+  const uint64_t first = c().core().state()->revisions.rbegin()->first;
   const std::string plan = planned(label);
   ASSERT_TRUE(set("first-value"));
-  EXPECT_EQ(c().state()->revisions.rbegin()->first, first) << "it was that already";
+  EXPECT_EQ(c().core().state()->revisions.rbegin()->first, first) << "it was that already";
   ASSERT_TRUE(set("second-value"));
-  EXPECT_EQ(c().state()->revisions.rbegin()->first, first + 1);
-  EXPECT_EQ(c().apply_plan(plan, "ann").error().reason, "plan_stale");
-  ASSERT_TRUE(c().set_globals({{"registry_password", nullptr}}, true));
+  EXPECT_EQ(c().core().state()->revisions.rbegin()->first, first + 1);
+  EXPECT_EQ(c().plans().apply(plan, "ann").error().reason, "plan_stale");
+  ASSERT_TRUE(c().globals().set({{"registry_password", nullptr}}, true));
   ASSERT_TRUE(set("third-value"));
-  EXPECT_EQ(c().create_plan({{"to_revision", first}, {"work", false}}, "ann").error().reason,
+  EXPECT_EQ(c().plans().create({{"to_revision", first}, {"work", false}}, "ann").error().reason,
             "secrets_gone")
       << "the value of then is not the one of now";
 }
@@ -76,8 +82,8 @@ TEST_F(ApplyTest, AnotherValueOfASecretIsAChangeLikeAnyOther) {
 TEST_F(ApplyTest, AnotherSecretValueOfANodeIsAnotherVersionOfIt) {
   add("n1", "10.0.0.1", "");
   const auto patch = [&](const char* value, uint64_t version) {
-    return c().patch_node("n1", {{"spec", {{"vars", {{"my_password", value}}}}}},
-                          std::vector{static_cast<int64_t>(version)}, {"ann"});
+    return c().nodes().patch("n1", {{"spec", {{"vars", {{"my_password", value}}}}}},
+                             std::vector{static_cast<int64_t>(version)}, {"ann"});
   };
   const uint64_t version = patch("first-value", node("n1").resource_version)->resource_version;
   EXPECT_EQ(patch("first-value", version)->resource_version, version);
@@ -87,18 +93,19 @@ TEST_F(ApplyTest, AnotherSecretValueOfANodeIsAnotherVersionOfIt) {
                {"work", false}});
   ASSERT_TRUE(patch("second-value", version));
   EXPECT_EQ(patch("third-value", version).error().reason, "stale") << "one change would be lost";
-  EXPECT_EQ(c().apply_plan(plan, "ann").error().reason, "plan_stale");
-  EXPECT_EQ(c().state()->secrets.size(), 1U) << "older values are not kept";
-  ASSERT_TRUE(c().patch_node("n1", {{"spec", {{"vars", shown}}}}, std::nullopt, {"ann"}))
+  EXPECT_EQ(c().plans().apply(plan, "ann").error().reason, "plan_stale");
+  EXPECT_EQ(c().core().state()->secrets.size(), 1U) << "older values are not kept";
+  ASSERT_TRUE(c().nodes().patch("n1", {{"spec", {{"vars", shown}}}}, std::nullopt, {"ann"}))
       << "a reference that was shown means unchanged, also in a file written before";
-  EXPECT_EQ(c().resolve(node("n1").spec.vars)->vars["my_password"], "second-value");
+  EXPECT_EQ(resolve_secrets(node("n1").spec.vars, c().core().state()->secrets)->vars["my_password"],
+            "second-value");
 }
 
 TEST_F(ApplyTest, OldPlansGoWithTheirSecrets) {
   (void)planned(document(1, {{"x_password", "s3cr3t"}}));
   clock_.advance(kPlanKept);
   for (size_t i = 0; i < kKeptPlans + 5; ++i) (void)planned(document(1, {{"i", i}}));
-  EXPECT_LE(c().state()->plans.size(), kKeptPlans);
+  EXPECT_LE(c().core().state()->plans.size(), kKeptPlans);
   EXPECT_TRUE(keys("secrets/plan.").empty());
 }
 
@@ -106,36 +113,36 @@ TEST_F(ApplyTest, ThousandNodesAreOneCommitAndOneRevision) {
   constexpr size_t kNodes = fakes::kSanitized ? 250 : 1000;
   const std::string id = planned(document(kNodes));
   restart();
-  ASSERT_TRUE(c().apply_plan(id, "ann"));
-  EXPECT_EQ(c().fleet()->nodes.size(), kNodes);
-  ASSERT_EQ(c().state()->revisions.size(), 1U);
-  EXPECT_EQ(c().state()->revisions.at(1)->added.size(), kNodes);
-  EXPECT_EQ(c().state()->revisions.at(1)->by, "ann");
+  ASSERT_TRUE(c().plans().apply(id, "ann"));
+  EXPECT_EQ(c().core().fleet()->nodes.size(), kNodes);
+  ASSERT_EQ(c().core().state()->revisions.size(), 1U);
+  EXPECT_EQ(c().core().state()->revisions.at(1)->added.size(), kNodes);
+  EXPECT_EQ(c().core().state()->revisions.at(1)->by, "ann");
   restart();
-  EXPECT_EQ(c().state()->revisions.at(1)->added.size(), kNodes);
-  EXPECT_TRUE(c().apply_plan(id, "ann")->repeated);
+  EXPECT_EQ(c().core().state()->revisions.at(1)->added.size(), kNodes);
+  EXPECT_TRUE(c().plans().apply(id, "ann")->repeated);
 }
 
 TEST_F(ApplyTest, RevisionsAreBounded) {
   add("n1", "10.0.0.1", "");
   for (size_t i = 0; i < kKeptRevisions + 20; ++i)
-    ASSERT_TRUE(c().patch_node("n1", {{"spec", {{"labels", {{"i", std::to_string(i)}}}}}},
-                               std::nullopt, {"ann"}));
-  EXPECT_EQ(c().state()->revisions.size(), kKeptRevisions);
+    ASSERT_TRUE(c().nodes().patch("n1", {{"spec", {{"labels", {{"i", std::to_string(i)}}}}}},
+                                  std::nullopt, {"ann"}));
+  EXPECT_EQ(c().core().state()->revisions.size(), kKeptRevisions);
   EXPECT_EQ(keys(kRevisionPrefix).size(), 2 * kKeptRevisions);
-  const auto newest = c().state()->revisions.rbegin()->first;
-  const auto plan = c().create_plan({{"to_revision", newest - 50}, {"work", false}}, "ann");
+  const auto newest = c().core().state()->revisions.rbegin()->first;
+  const auto plan = c().plans().create({{"to_revision", newest - 50}, {"work", false}}, "ann");
   ASSERT_TRUE(plan) << plan.error().line();
   EXPECT_EQ((*plan)["nodes"][0]["fields"][0]["to"], std::to_string(kKeptRevisions + 20 - 51));
-  EXPECT_EQ(c().create_plan({{"to_revision", 3}}, "ann").error().reason, "no_such_revision");
+  EXPECT_EQ(c().plans().create({{"to_revision", 3}}, "ann").error().reason, "no_such_revision");
 }
 
 TEST_F(ApplyTest, WhatChangesNoWishIsNoRevision) {
   add_four();
-  const auto before = c().state()->revisions.size();
+  const auto before = c().core().state()->revisions.size();
   EXPECT_EQ(run(kCommissionAll).state, job::State::kSucceeded);
   EXPECT_EQ(run({{"kind", "verify"}}).state, job::State::kSucceeded);
-  EXPECT_EQ(c().state()->revisions.size(), before) << "groups were wanted before";
+  EXPECT_EQ(c().core().state()->revisions.size(), before) << "groups were wanted before";
 }
 
 }  // namespace

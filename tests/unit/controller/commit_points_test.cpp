@@ -5,7 +5,11 @@
 
 #include <set>
 
+#include "controller/core.h"
 #include "controller/fixture.h"
+#include "controller/globals.h"
+#include "controller/jobs.h"
+#include "controller/nodes.h"
 #include "fakes/failing_store.h"
 #include "fakes/pause.h"
 #include "fakes/sanitized.h"
@@ -29,7 +33,7 @@ class CommitPoints : public ControllerTest {
     store_ = std::move(failing);
     if (!begin()) revive();
     for (const std::string service : {"etcd", "swarm"}) set_members(service, {"m1", "m2", "m3"});
-    insist([&] { return c().set_globals({{"service_vip", "10.0.0.100"}}, true).has_value(); });
+    insist([&] { return c().globals().set({{"service_vip", "10.0.0.100"}}, true).has_value(); });
     for (int i = 1; i <= 3; ++i) insist_on_node("m" + std::to_string(i), i, "service-master");
     insist_on_node("w1", 11, "service-worker");
     const std::string all = insist_on_job(kCommissionAll, "first");
@@ -37,10 +41,10 @@ class CommitPoints : public ControllerTest {
     insist([&] { return removed("w1"); });
     const bool hit = failing_ ? failing_->hit() : true;
 
-    EXPECT_EQ(c().current(all)->state, job::State::kSucceeded) << c().current(all)->error;
-    EXPECT_EQ(c().current(gone)->state, job::State::kSucceeded) << c().current(gone)->error;
+    EXPECT_EQ(c().core().job(all)->state, job::State::kSucceeded) << c().core().job(all)->error;
+    EXPECT_EQ(c().core().job(gone)->state, job::State::kSucceeded) << c().core().job(gone)->error;
     for (const std::string name : {"m1", "m2", "m3"}) EXPECT_EQ(lifecycle(name), "Allocated");
-    EXPECT_EQ(c().state()->jobs.size(), 2U) << "a request repeated with its key is one job";
+    EXPECT_EQ(c().core().state()->jobs.size(), 2U) << "a request repeated with its key is one job";
     once_each();
     numbered();
     return hit;
@@ -74,22 +78,22 @@ class CommitPoints : public ControllerTest {
   }
   void insist_on_node(const std::string& name, int number, const std::string& group) {
     insist([&] {
-      if (c().fleet()->by_name(name)) return true;
+      if (c().core().fleet()->by_name(name)) return true;
       return c()
-          .add_node(
-              {{"name", name},
-               {"spec", {{"addr", "10.0.0." + std::to_string(number)}, {"host_group", group}}}})
+          .nodes()
+          .add({{"name", name},
+                {"spec", {{"addr", "10.0.0." + std::to_string(number)}, {"host_group", group}}}})
           .has_value();
     });
   }
   std::string insist_on_job(const Json& body, const std::string& key) {
     std::string id;
     insist([&] {
-      const auto accepted = c().create_job(body, "test", key);
+      const auto accepted = c().jobs().create(body, "test", key);
       if (!accepted) return false;
       id = accepted->job->id;
       for (;;) {
-        const auto job = c().current(id);
+        const auto job = c().core().job(id);
         if (!job || died()) return false;
         if (job::is_final(job->state)) return true;
         fakes::pause();
@@ -98,8 +102,8 @@ class CommitPoints : public ControllerTest {
     return id;
   }
   bool removed(const std::string& name) {
-    const fleet::Node* node = c().fleet()->by_name(name);
-    return !node || c().remove_node(node->id, std::nullopt).has_value();
+    const fleet::Node* node = c().core().fleet()->by_name(name);
+    return !node || c().nodes().remove(node->id, std::nullopt).has_value();
   }
 
   void once_each() {
@@ -113,7 +117,7 @@ class CommitPoints : public ControllerTest {
   }
   void numbered() {
     uint64_t expected = 1;
-    for (const Event& e : c().events().since(0, 100000).events) EXPECT_EQ(e.seq, expected++);
+    for (const Event& e : c().core().events().since(0, 100000).events) EXPECT_EQ(e.seq, expected++);
   }
 
   void every_point(Way way) {

@@ -1,7 +1,11 @@
 // Queue, pause, resume, retry, cancel and time limits of jobs.
 #include <gmock/gmock.h>
 
+#include "controller/core.h"
 #include "controller/fixture.h"
+#include "controller/job_control.h"
+#include "controller/jobs.h"
+#include "controller/presence.h"
 #include "fakes/pause.h"
 
 namespace clusterctl::controller {
@@ -24,7 +28,7 @@ class ControlTest : public ControllerTest {
     while (!condition()) fakes::pause();
   }
   void until_state(const std::string& id, job::State state) {
-    until([&] { return c().current(id)->state == state; });
+    until([&] { return c().core().job(id)->state == state; });
   }
   // A commission of all four that stands in its check until hold is taken back.
   job::Job held() {
@@ -33,7 +37,7 @@ class ControlTest : public ControllerTest {
     auto job = submit(kCommissionAll);
     EXPECT_TRUE(job) << job.error().line();
     until([&] {  // nothing more is stored about it then
-      const auto now = c().current(job->id);
+      const auto now = c().core().job(job->id);
       return std::any_of(now->stages.begin(), now->stages.end(), [](const job::StageStatus& s) {
         return s.state == job::StageState::kRunning;
       });
@@ -53,12 +57,12 @@ class ControlTest : public ControllerTest {
     return wait(job->id);
   }
   job::Job go_on(const std::string& id, const job::Selection& what) {
-    auto accepted = c().continue_job(id, what, false, "test");
+    auto accepted = c().job_control().continue_job(id, what, false, "test");
     EXPECT_TRUE(accepted) << accepted.error().line();
     return accepted ? wait(accepted->job->id) : job::Job{};
   }
   std::string refusal(const std::string& id, const job::Selection& what) {
-    const auto accepted = c().continue_job(id, what, false, "test");
+    const auto accepted = c().job_control().continue_job(id, what, false, "test");
     return accepted ? "accepted" : accepted.error().reason;
   }
   Json fences(const std::string& stage) {
@@ -68,10 +72,10 @@ class ControlTest : public ControllerTest {
 
 TEST_F(ControlTest, APausedJobStopsAtTheNextGateAndGoesOn) {
   const auto job = held();
-  ASSERT_TRUE(c().pause_job(job.id));
-  const uint64_t version = c().current(job.id)->resource_version;
-  ASSERT_TRUE(c().pause_job(job.id));
-  EXPECT_EQ(c().current(job.id)->resource_version, version) << "twice is once";
+  ASSERT_TRUE(c().job_control().pause(job.id));
+  const uint64_t version = c().core().job(job.id)->resource_version;
+  ASSERT_TRUE(c().job_control().pause(job.id));
+  EXPECT_EQ(c().core().job(job.id)->resource_version, version) << "twice is once";
   runs_.hold = false;
   until_state(job.id, job::State::kPaused);
   EXPECT_THAT(runs_.stages(), ElementsAre("check"));
@@ -83,12 +87,12 @@ TEST_F(ControlTest, APausedJobStopsAtTheNextGateAndGoesOn) {
 
 TEST_F(ControlTest, APauseSurvivesARestart) {
   const auto job = held();
-  ASSERT_TRUE(c().pause_job(job.id));
+  ASSERT_TRUE(c().job_control().pause(job.id));
   runs_.hold = false;
   until_state(job.id, job::State::kPaused);
   clock_.advance(seconds(60));
   restart();
-  EXPECT_EQ(c().current(job.id)->state, job::State::kPaused);
+  EXPECT_EQ(c().core().job(job.id)->state, job::State::kPaused);
   EXPECT_THAT(runs_.stages(), ElementsAre("check"));
   ASSERT_TRUE(resume(job.id));
   const auto ended = wait(job.id);
@@ -98,7 +102,7 @@ TEST_F(ControlTest, APauseSurvivesARestart) {
 
 TEST_F(ControlTest, APauseThatIsTakenBackInTimeStopsNothing) {
   const auto job = held();
-  ASSERT_TRUE(c().pause_job(job.id));
+  ASSERT_TRUE(c().job_control().pause(job.id));
   ASSERT_TRUE(resume(job.id));
   runs_.hold = false;
   EXPECT_EQ(wait(job.id).state, job::State::kSucceeded);
@@ -106,12 +110,12 @@ TEST_F(ControlTest, APauseThatIsTakenBackInTimeStopsNothing) {
 
 TEST_F(ControlTest, APausedJobKeepsItsNodes) {
   const auto job = held();
-  ASSERT_TRUE(c().pause_job(job.id));
+  ASSERT_TRUE(c().job_control().pause(job.id));
   runs_.hold = false;
   until_state(job.id, job::State::kPaused);
   const auto check = submit({{"kind", "check"}, {"nodes", {"w1"}}});
   ASSERT_TRUE(check);
-  const auto waiting = c().waiting(*c().state());
+  const auto waiting = c().jobs().waiting(*c().core().state());
   ASSERT_TRUE(waiting.count(check->id));
   EXPECT_EQ(waiting.at(check->id).job, job.id);
   EXPECT_EQ(waiting.at(check->id).node, node("w1").id);
@@ -121,10 +125,10 @@ TEST_F(ControlTest, APausedJobKeepsItsNodes) {
 
 TEST_F(ControlTest, CancelOfAPausedJobEndsIt) {
   const auto job = held();
-  ASSERT_TRUE(c().pause_job(job.id));
+  ASSERT_TRUE(c().job_control().pause(job.id));
   runs_.hold = false;
   until_state(job.id, job::State::kPaused);
-  ASSERT_TRUE(c().cancel_job(job.id, false));
+  ASSERT_TRUE(c().job_control().cancel(job.id, false));
   EXPECT_EQ(wait(job.id).state, job::State::kCancelled);
   EXPECT_THAT(runs_.stages(), ElementsAre("check"));
   EXPECT_EQ(lifecycle("w1"), "Unallocated");
@@ -133,42 +137,42 @@ TEST_F(ControlTest, CancelOfAPausedJobEndsIt) {
 TEST_F(ControlTest, PauseIsRefusedWhereNothingWouldStop) {
   const auto job = held();
   const auto queued = submit({{"kind", "check"}, {"nodes", {"w1"}}});
-  EXPECT_EQ(c().pause_job(queued->id).error().reason, "not_started");
+  EXPECT_EQ(c().job_control().pause(queued->id).error().reason, "not_started");
   EXPECT_EQ(resume(job.id).error().reason, "not_paused");
-  ASSERT_TRUE(c().cancel_job(job.id, false));
-  const auto pause = c().pause_job(job.id);
+  ASSERT_TRUE(c().job_control().cancel(job.id, false));
+  const auto pause = c().job_control().pause(job.id);
   EXPECT_TRUE(!pause && (pause.error().reason == "cancelling" || pause.error().reason == "ended"));
   wait(job.id);
-  EXPECT_EQ(c().pause_job(job.id).error().reason, "ended");
+  EXPECT_EQ(c().job_control().pause(job.id).error().reason, "ended");
 
   runs_.starts = 0;
   const auto check = submit({{"kind", "check"}, {"nodes", {"m1"}}});
   until([&] { return runs_.starts > 0; });
-  until([&] { return !c().current(check->id)->stages[0].run.empty(); });
-  EXPECT_EQ(c().pause_job(check->id).error().reason, "no_gate");
+  until([&] { return !c().core().job(check->id)->stages[0].run.empty(); });
+  EXPECT_EQ(c().job_control().pause(check->id).error().reason, "no_gate");
   runs_.hold = false;
 }
 
 TEST_F(ControlTest, CancelTwiceIsCancelOnce) {
   const auto job = held();
   runs_.deaf = true;
-  ASSERT_TRUE(c().cancel_job(job.id, false));
-  const auto once = c().current(job.id)->resource_version;
-  const auto events = c().events().last();
-  ASSERT_TRUE(c().cancel_job(job.id, false));
-  EXPECT_EQ(c().current(job.id)->resource_version, once);
-  EXPECT_EQ(c().events().last(), events);
-  ASSERT_TRUE(c().cancel_job(job.id, true));
+  ASSERT_TRUE(c().job_control().cancel(job.id, false));
+  const auto once = c().core().job(job.id)->resource_version;
+  const auto events = c().core().events().last();
+  ASSERT_TRUE(c().job_control().cancel(job.id, false));
+  EXPECT_EQ(c().core().job(job.id)->resource_version, once);
+  EXPECT_EQ(c().core().events().last(), events);
+  ASSERT_TRUE(c().job_control().cancel(job.id, true));
   EXPECT_EQ(wait(job.id).state, job::State::kCancelled);
-  EXPECT_TRUE(c().cancel_job(job.id, true)) << "it is what was asked for";
+  EXPECT_TRUE(c().job_control().cancel(job.id, true)) << "it is what was asked for";
 }
 
 TEST_F(ControlTest, CancelWhileQueuedGivesEverythingBack) {
   const auto job = held();
   const auto queued = submit({{"kind", "check"}, {"nodes", {"w1"}}});
-  ASSERT_TRUE(c().cancel_job(queued->id, false));
-  EXPECT_EQ(c().current(queued->id)->state, job::State::kCancelled);
-  EXPECT_TRUE(c().cancel_job(queued->id, false));
+  ASSERT_TRUE(c().job_control().cancel(queued->id, false));
+  EXPECT_EQ(c().core().job(queued->id)->state, job::State::kCancelled);
+  EXPECT_TRUE(c().job_control().cancel(queued->id, false));
   runs_.hold = false;
   EXPECT_EQ(wait(job.id).state, job::State::kSucceeded);
 }
@@ -206,7 +210,7 @@ TEST_F(ControlTest, ResumeGoesOnFromTheStageWithoutCleaning) {
   EXPECT_THAT(runs_.stages(), ElementsAre("check", "site", "site", "verify"));
   EXPECT_THAT(fences("site"), Contains(broken.stages[1].run));
   EXPECT_EQ(job.continuation.continues, broken.id);
-  EXPECT_EQ(c().current(broken.id)->continuation.continued_by, job.id);
+  EXPECT_EQ(c().core().job(broken.id)->continuation.continued_by, job.id);
   EXPECT_EQ(lifecycle("m1"), "Allocated");
   EXPECT_FALSE(has("m1", "Dirty"));
   EXPECT_FALSE(has("m1", "Interrupted"));
@@ -226,11 +230,11 @@ TEST_F(ControlTest, ResumeTakesTheNodesThatAreNotDone) {
   EXPECT_TRUE(has("w2", "Dirty"));
   runs_.scripts["site"] = {};
   const size_t before = runs_.prepared.size();
-  const auto preview = c().continue_job(failed.id, kResume, true, "test");
+  const auto preview = c().job_control().continue_job(failed.id, kResume, true, "test");
   ASSERT_TRUE(preview) << preview.error().line();
   EXPECT_THAT(preview->nodes, ElementsAre("w2"));
   EXPECT_EQ(preview->plan["stages"].size(), 2U) << preview->plan;
-  EXPECT_TRUE(c().current(failed.id)->continuation.continued_by.empty());
+  EXPECT_TRUE(c().core().job(failed.id)->continuation.continued_by.empty());
   const auto job = go_on(failed.id, kResume);
   EXPECT_EQ(job.state, job::State::kSucceeded) << job.error;
   EXPECT_EQ(runs_.prepared.size(), before + 2);
@@ -291,7 +295,7 @@ TEST_F(ControlTest, NodesInAnotherJobAreNotTakenFromIt) {
   runs_.hold = true;
   const auto other = submit({{"kind", "check"}, {"nodes", {"w1"}}});
   ASSERT_TRUE(other);
-  const auto refused = c().continue_job(broken.id, kResume, false, "test");
+  const auto refused = c().job_control().continue_job(broken.id, kResume, false, "test");
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().reason, "busy");
   EXPECT_THAT(refused.error().message, HasSubstr(other->id));
@@ -313,11 +317,11 @@ TEST_F(ControlTest, SecretsOfAJobThatCanBeResumedAreKeptForAWeek) {
   const auto again = go_on(broken.id, kResume);
   ASSERT_EQ(again.state, job::State::kInterrupted);
   EXPECT_THAT(runs_.prepared.back().files.inventory, HasSubstr("Hush!"));
-  EXPECT_EQ(c().state()->secrets.size(), 1U) << "moved, not copied";
+  EXPECT_EQ(c().core().state()->secrets.size(), 1U) << "moved, not copied";
   EXPECT_THAT(dump_json(job::to_record(again)), Not(HasSubstr("Hush!")));
 
   clock_.advance(job::kSecretsKept + seconds(1));
-  until([&] { return c().state()->secrets.empty(); });
+  until([&] { return c().core().state()->secrets.empty(); });
   EXPECT_EQ(refusal(again.id, kResume), "secrets_gone");
   runs_.scripts["site"] = {};
   EXPECT_EQ(run(kCommissionAll).state, job::State::kSucceeded);
@@ -331,7 +335,7 @@ TEST_F(ControlTest, SecretsGoWithAJobThatSucceeds) {
   const auto broken = run(request);
   runs_.scripts["site"] = {};
   EXPECT_EQ(go_on(broken.id, kResume).state, job::State::kSucceeded);
-  EXPECT_TRUE(c().state()->secrets.empty());
+  EXPECT_TRUE(c().core().state()->secrets.empty());
 }
 
 TEST_F(ControlTest, ATimeoutEndsTheJobAtATaskAndSaysSo) {
@@ -349,7 +353,7 @@ TEST_F(ControlTest, SilenceThatGoesOnIsEndedAtOnce) {
   Json request = kCommissionAll;
   request["silence_timeout"] = 90;
   const auto job = submit(request);
-  until([&] { return runs_.starts > 0 && c().current(job->id)->stages[0].started; });
+  until([&] { return runs_.starts > 0 && c().core().job(job->id)->stages[0].started; });
   runs_.last_sign = clock_.now().time_since_epoch().count();
   clock_.advance(seconds(90));
   until([&] { return runs_.asked_to_end(false); });
@@ -367,13 +371,13 @@ TEST_F(ControlTest, AJobWhoseNodesAreGoneEndsByItself) {
   add_four();
   runs_.hold = runs_.deaf = true;
   const auto job = submit({{"kind", "check"}, {"nodes", {"w1"}}});
-  until([&] { return runs_.starts > 0 && c().current(job->id)->stages[0].started; });
+  until([&] { return runs_.starts > 0 && c().core().job(job->id)->stages[0].started; });
   runs_.last_sign = clock_.now().time_since_epoch().count();
   clock_.advance(std::chrono::minutes(60));
   monitor::Finding gone;
   gone.node = node("w1").id;
   gone.presence = fleet::Presence::kDisappeared;
-  ASSERT_TRUE(c().record_presence({gone}));
+  ASSERT_TRUE(c().presence().record({gone}));
   until([&] { return runs_.asked_to_end(false); });
   clock_.advance(seconds(30));
   const auto ended = wait(job->id);
@@ -390,9 +394,9 @@ TEST_F(ControlTest, ALimitEndsWhatACancelDoesNot) {
   request["timeout"] = "10m";
   const auto job = submit(request);
   until([&] { return runs_.starts > 0; });
-  ASSERT_TRUE(c().cancel_job(job->id, false));
+  ASSERT_TRUE(c().job_control().cancel(job->id, false));
   clock_.advance(seconds(600));
-  until([&] { return c().current(job->id)->overrun.at.has_value(); });
+  until([&] { return c().core().job(job->id)->overrun.at.has_value(); });
   EXPECT_FALSE(runs_.asked_to_end(true));
   clock_.advance(seconds(30));
   const auto ended = wait(job->id);
@@ -424,15 +428,15 @@ TEST_F(NarrowTest, WhatWaitsForAPlaceSaysSo) {
   add("w2", "10.0.0.12", "service-worker");
   const auto waiting = submit({{"kind", "check"}, {"nodes", {"w2"}}});
   ASSERT_TRUE(waiting);
-  EXPECT_EQ(c().waiting(*c().state()).at(waiting->id).reason, "parallel_runs");
-  EXPECT_EQ(c().current(waiting->id)->state, job::State::kQueued);
+  EXPECT_EQ(c().jobs().waiting(*c().core().state()).at(waiting->id).reason, "parallel_runs");
+  EXPECT_EQ(c().core().job(waiting->id)->state, job::State::kQueued);
   runs_.hold = false;
   EXPECT_EQ(wait(waiting->id).state, job::State::kSucceeded);
 }
 
 TEST_F(NarrowTest, APausedJobThatIsResumedWaitsForAPlace) {
   const auto job = held();
-  ASSERT_TRUE(c().pause_job(job.id));
+  ASSERT_TRUE(c().job_control().pause(job.id));
   runs_.hold = false;
   until_state(job.id, job::State::kPaused);
   add("w2", "10.0.0.12", "service-worker");
@@ -441,8 +445,8 @@ TEST_F(NarrowTest, APausedJobThatIsResumedWaitsForAPlace) {
   const auto other = submit({{"kind", "check"}, {"nodes", {"w2"}}});
   until([&] { return runs_.starts > starts; });
   ASSERT_TRUE(resume(job.id));
-  EXPECT_EQ(c().waiting(*c().state()).at(job.id).reason, "parallel_runs");
-  EXPECT_EQ(c().current(job.id)->state, job::State::kPaused);
+  EXPECT_EQ(c().jobs().waiting(*c().core().state()).at(job.id).reason, "parallel_runs");
+  EXPECT_EQ(c().core().job(job.id)->state, job::State::kPaused);
   runs_.hold = false;
   EXPECT_EQ(wait(other->id).state, job::State::kSucceeded);
   EXPECT_EQ(wait(job.id).state, job::State::kSucceeded);
@@ -463,7 +467,7 @@ TEST_F(NarrowTest, TheRemovalOfADeadNodeNeverWaitsBehindBulkWork) {
       submit({{"kind", "decommission"}, {"nodes", {"w1"}}, {"force", true}, {"powered_off", true}});
   ASSERT_TRUE(removal) << removal.error().line();
   until_state(removal->id, job::State::kRunning);
-  EXPECT_EQ(c().current(queued->id)->state, job::State::kQueued);
+  EXPECT_EQ(c().core().job(queued->id)->state, job::State::kQueued);
   runs_.hold = false;
   EXPECT_EQ(wait(removal->id).state, job::State::kSucceeded);
   EXPECT_EQ(wait(queued->id).state, job::State::kSucceeded);

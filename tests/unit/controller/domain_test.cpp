@@ -4,9 +4,16 @@
 
 #include <set>
 
+#include "controller/cluster_settings.h"
+#include "controller/core.h"
 #include "controller/fixture.h"
+#include "controller/globals.h"
 #include "controller/history.h"
+#include "controller/job_control.h"
+#include "controller/jobs.h"
 #include "controller/node_change.h"
+#include "controller/nodes.h"
+#include "controller/presence.h"
 #include "fakes/pause.h"
 #include "job/evaluate.h"
 
@@ -25,16 +32,18 @@ class DomainTest : public ControllerTest {
   }
   std::vector<std::string> history(const std::string& name) {
     std::vector<std::string> out;
-    const auto now = c().state();
+    const auto now = c().core().state();
     const auto it = now->history.find(node(name).id);
     if (it == now->history.end()) return out;
     for (const HistoryEntry& e : *it->second) out.push_back(e.by + ": " + e.message);
     return out;
   }
-  void policy(const std::string& word) { ASSERT_TRUE(c().patch_cluster({{"drift_policy", word}})); }
+  void policy(const std::string& word) {
+    ASSERT_TRUE(c().cluster_settings().patch({{"drift_policy", word}}));
+  }
   std::vector<job::Job> automatic() {
     std::vector<job::Job> out;
-    const auto now = c().state();
+    const auto now = c().core().state();
     for (const auto& [id, job] : now->jobs) {
       if (job->initiator == "drift-policy") out.push_back(*job);
     }
@@ -51,7 +60,7 @@ class DomainTest : public ControllerTest {
 };
 
 TEST_F(DomainTest, AWorkerIsPendingUntilThereIsAManager) {
-  ASSERT_TRUE(c().set_globals({{"service_vip", "10.0.0.100"}}, true));
+  ASSERT_TRUE(c().globals().set({{"service_vip", "10.0.0.100"}}, true));
   add("w1", "10.0.0.11", "service-worker");
   EXPECT_THAT(reason("w1", "Pending"), HasSubstr("without a manager"));
   add("m1", "10.0.0.1", "service-master");
@@ -72,7 +81,7 @@ TEST_F(DomainTest, AWorkerIsPendingUntilThereIsAManager) {
 }
 
 TEST_F(DomainTest, ANodeInAJobIsNotPending) {
-  ASSERT_TRUE(c().set_globals({{"service_vip", "10.0.0.100"}}, true));
+  ASSERT_TRUE(c().globals().set({{"service_vip", "10.0.0.100"}}, true));
   add("m1", "10.0.0.1", "service-master");
   add("w1", "10.0.0.11", "service-worker");
   ASSERT_TRUE(has("w1", "Pending"));
@@ -80,7 +89,7 @@ TEST_F(DomainTest, ANodeInAJobIsNotPending) {
   const auto job = submit({{"kind", "commission"}, {"nodes", {"m1", "w1"}}});
   ASSERT_TRUE(job);
   EXPECT_FALSE(has("w1", "Pending"));
-  ASSERT_TRUE(c().cancel_job(job->id, true));
+  ASSERT_TRUE(c().job_control().cancel(job->id, true));
   wait(job->id);
   EXPECT_TRUE(has("w1", "Pending"));
 }
@@ -89,12 +98,12 @@ TEST_F(DomainTest, DriftedComesAndGoesWithTheVariables) {
   add_four();
   run(kCommissionAll);
   for (const char* name : {"m1", "m2", "m3", "w1"}) EXPECT_FALSE(has(name, "Drifted")) << name;
-  ASSERT_TRUE(c().set_globals({{"etcd_quota_bytes", 5}}, true));
+  ASSERT_TRUE(c().globals().set({{"etcd_quota_bytes", 5}}, true));
   EXPECT_EQ(reason("m1", "Drifted"), "differs from what was applied: variable etcd_quota_bytes");
   EXPECT_FALSE(has("w1", "Drifted")) << "it carries no etcd";
-  ASSERT_TRUE(c().set_globals({{"etcd_quota_bytes", nullptr}}, true));
+  ASSERT_TRUE(c().globals().set({{"etcd_quota_bytes", nullptr}}, true));
   EXPECT_FALSE(has("m1", "Drifted"));
-  ASSERT_TRUE(c().patch_node("w1", {{"spec", {{"vars", {{"x", 1}}}}}}, std::nullopt));
+  ASSERT_TRUE(c().nodes().patch("w1", {{"spec", {{"vars", {{"x", 1}}}}}}, std::nullopt));
   EXPECT_TRUE(has("w1", "Drifted"));
   EXPECT_FALSE(has("m1", "Drifted"));
   EXPECT_EQ(run({{"kind", "update"}, {"nodes", {"w1"}}}).state, job::State::kSucceeded);
@@ -104,23 +113,23 @@ TEST_F(DomainTest, DriftedComesAndGoesWithTheVariables) {
 }
 
 TEST_F(DomainTest, AChangedSecretIsADifferenceAndIsNeverShown) {
-  ASSERT_TRUE(c().set_globals({{"site_password", "one"}}, true));
+  ASSERT_TRUE(c().globals().set({{"site_password", "one"}}, true));
   add_four();
   run(kCommissionAll);
   const uint64_t before = node("w1").resource_version;
-  ASSERT_TRUE(c().set_globals({{"site_password", "one"}}, true));
+  ASSERT_TRUE(c().globals().set({{"site_password", "one"}}, true));
   EXPECT_EQ(node("w1").resource_version, before);
-  ASSERT_TRUE(c().set_globals({{"site_password", "two-secret"}}, true));
+  ASSERT_TRUE(c().globals().set({{"site_password", "two-secret"}}, true));
   EXPECT_EQ(reason("w1", "Drifted"), "differs from what was applied: variable site_password");
   restart();
   EXPECT_TRUE(has("w1", "Drifted"));
-  ASSERT_TRUE(c().set_globals({{"site_password", "one"}}, true));
+  ASSERT_TRUE(c().globals().set({{"site_password", "one"}}, true));
   EXPECT_FALSE(has("w1", "Drifted"));
 }
 
 TEST_F(DomainTest, WhatIsChangedWhileTheJobRunsIsNotApplied) {
   add_four();
-  runs_.scripts["verify"].before = [this] { ASSERT_TRUE(c().set_globals({{"late", 1}}, true)); };
+  runs_.scripts["verify"].before = [this] { ASSERT_TRUE(c().globals().set({{"late", 1}}, true)); };
   run(kCommissionAll);
   runs_.scripts["verify"].before = nullptr;
   EXPECT_TRUE(has("w1", "Drifted")) << "it was converged without it";
@@ -147,20 +156,20 @@ TEST_F(DomainTest, AChangedCatalogIsSeenAtTheStart) {
 }
 
 TEST_F(DomainTest, TheHistoryTellsWhatWhoAndWhy) {
-  ASSERT_TRUE(c().set_globals({{"service_vip", "10.0.0.100"}}, true, std::nullopt, {"uid:7"}));
-  auto added = c().add_node(
+  ASSERT_TRUE(c().globals().set({{"service_vip", "10.0.0.100"}}, true, std::nullopt, {"uid:7"}));
+  auto added = c().nodes().add(
       {{"name", "m1"}, {"spec", {{"addr", "10.0.0.1"}, {"host_group", "service-master"}}}},
       {"uid:7"});
   ASSERT_TRUE(added);
-  ASSERT_TRUE(c().patch_node("m1", {{"spec", {{"labels", {{"a", "1"}}}}}}, std::nullopt,
-                             {"uid:8", "moved"}));
+  ASSERT_TRUE(c().nodes().patch("m1", {{"spec", {{"labels", {{"a", "1"}}}}}}, std::nullopt,
+                                {"uid:8", "moved"}));
   for (const std::string service : {"etcd", "swarm"}) set_members(service, {"m1"});
   run({{"kind", "commission"}, {"nodes", {"m1"}}});
   EXPECT_THAT(history("m1"),
               testing::ElementsAre("uid:7: 10.0.0.1", "uid:8: spec changed: labels",
                                    "test: Unallocated → Provisioning",
                                    "test: Provisioning → Allocated", "test: commission succeeded"));
-  EXPECT_EQ(c().state()->history.at(added->id)->at(1).reason, "moved");
+  EXPECT_EQ(c().core().state()->history.at(added->id)->at(1).reason, "moved");
   runs_.scripts["verify"].unhealthy["m1"] = "docker";
   run({{"kind", "verify"}, {"nodes", {"m1"}}});
   EXPECT_THAT(history("m1"), Contains(HasSubstr("test: verify failed (docker): ")));
@@ -173,8 +182,8 @@ TEST_F(DomainTest, TheHistoryTellsWhatWhoAndWhy) {
 TEST_F(DomainTest, TheHistoryIsBoundedByNumberAndAge) {
   add("n1", "10.0.0.1", "");
   const auto change = [&](int i) {
-    ASSERT_TRUE(
-        c().patch_node("n1", {{"spec", {{"labels", {{"i", std::to_string(i)}}}}}}, std::nullopt));
+    ASSERT_TRUE(c().nodes().patch("n1", {{"spec", {{"labels", {{"i", std::to_string(i)}}}}}},
+                                  std::nullopt));
   };
   for (int i = 0; i < 250; ++i) change(i);
   EXPECT_EQ(history("n1").size(), kHistoryKept);
@@ -185,14 +194,14 @@ TEST_F(DomainTest, TheHistoryIsBoundedByNumberAndAge) {
   EXPECT_EQ(history("n1").size(), 1u);
   restart();
   EXPECT_EQ(history("n1").size(), 1u);
-  ASSERT_TRUE(c().remove_node("n1", std::nullopt));
+  ASSERT_TRUE(c().nodes().remove("n1", std::nullopt));
   EXPECT_EQ(stored(), 0u);
 }
 
 TEST_F(DomainTest, AutoUpdatesOnceForACause) {
   add_four();
   run(kCommissionAll);
-  ASSERT_TRUE(c().set_globals({{"x", 1}}, true));
+  ASSERT_TRUE(c().globals().set({{"x", 1}}, true));
   EXPECT_TRUE(automatic().empty()) << "ask: nothing begins by itself";
   policy("auto");
   const auto job = wait_automatic(1);
@@ -202,7 +211,7 @@ TEST_F(DomainTest, AutoUpdatesOnceForACause) {
   EXPECT_FALSE(has("w1", "Drifted"));
   // Only the node concerned.
   clock_.advance(std::chrono::seconds(1));
-  ASSERT_TRUE(c().patch_node("w1", {{"spec", {{"vars", {{"y", 1}}}}}}, std::nullopt));
+  ASSERT_TRUE(c().nodes().patch("w1", {{"spec", {{"vars", {{"y", 1}}}}}}, std::nullopt));
   EXPECT_EQ(wait_automatic(2).nodes.size(), 1u);
   EXPECT_EQ(automatic().size(), 2u);
 }
@@ -212,7 +221,7 @@ TEST_F(DomainTest, AFailureIsLeftToPeople) {
   run(kCommissionAll);
   policy("auto");
   runs_.scripts["check"].problems["w1"] = "no space";
-  ASSERT_TRUE(c().patch_node("w1", {{"spec", {{"vars", {{"y", 1}}}}}}, std::nullopt));
+  ASSERT_TRUE(c().nodes().patch("w1", {{"spec", {{"vars", {{"y", 1}}}}}}, std::nullopt));
   EXPECT_EQ(wait_automatic(1).state, job::State::kFailed);
   // Whatever else happens, it is not begun again, not even by the next daemon.
   run({{"kind", "verify"}, {"nodes", {"w1"}}});
@@ -226,11 +235,11 @@ TEST_F(DomainTest, NothingBeginsWhileIsolatedOrPaused) {
   add_four();
   run(kCommissionAll);
   policy("auto");
-  ASSERT_TRUE(c().set_isolated(clock_.now(), "test"));
-  ASSERT_TRUE(c().patch_node("w1", {{"spec", {{"vars", {{"y", 1}}}}}}, std::nullopt));
+  ASSERT_TRUE(c().presence().isolated(clock_.now(), "test"));
+  ASSERT_TRUE(c().nodes().patch("w1", {{"spec", {{"vars", {{"y", 1}}}}}}, std::nullopt));
   run({{"kind", "check"}, {"nodes", {"m1"}}});
   EXPECT_TRUE(automatic().empty());
-  ASSERT_TRUE(c().set_isolated(std::nullopt, "test"));
+  ASSERT_TRUE(c().presence().isolated(std::nullopt, "test"));
   run({{"kind", "check"}, {"nodes", {"m1"}}});
   EXPECT_EQ(wait_automatic(1).state, job::State::kSucceeded);
 
@@ -238,11 +247,11 @@ TEST_F(DomainTest, NothingBeginsWhileIsolatedOrPaused) {
   runs_.hold = true;
   const auto held = submit({{"kind", "update"}, {"nodes", {"m1"}}});
   ASSERT_TRUE(held);
-  while (c().current(held->id)->state != job::State::kRunning) fakes::pause();
-  ASSERT_TRUE(c().pause_job(held->id));
+  while (c().core().job(held->id)->state != job::State::kRunning) fakes::pause();
+  ASSERT_TRUE(c().job_control().pause(held->id));
   runs_.hold = false;
-  while (c().current(held->id)->state != job::State::kPaused) fakes::pause();
-  ASSERT_TRUE(c().patch_node("w1", {{"spec", {{"vars", {{"y", 2}}}}}}, std::nullopt));
+  while (c().core().job(held->id)->state != job::State::kPaused) fakes::pause();
+  ASSERT_TRUE(c().nodes().patch("w1", {{"spec", {{"vars", {{"y", 2}}}}}}, std::nullopt));
   clock_.advance(std::chrono::seconds(1));
   ASSERT_TRUE(resume(held->id));
   wait(held->id);
@@ -264,11 +273,11 @@ TEST_F(DomainTest, AutoVerifiesWhatCameBack) {
 }
 
 TEST_F(DomainTest, SettingsOfTheCluster) {
-  const auto set = [&](const Json& patch) { return c().patch_cluster(patch); };
+  const auto set = [&](const Json& patch) { return c().cluster_settings().patch(patch); };
   EXPECT_EQ(set({{"max_unavailable", 3}})->max_unavailable, "3");
   EXPECT_EQ(set({{"max_unavailable", "25%"}})->max_unavailable, "25%");
   EXPECT_EQ(set({{"name", "lab"}, {"accept_policy", "manual"}})->name, "lab");
-  const auto before = c().state();
+  const auto before = c().core().state();
   for (const Json& bad : {Json{{"max_unavailable", 0}}, Json{{"max_unavailable", "101%"}},
                           Json{{"max_unavailable", nullptr}}, Json{{"drift_policy", "often"}},
                           Json{{"accept_policy", ""}}, Json{{"name", "{{ x }}"}}, Json{{"id", "x"}},
@@ -277,18 +286,19 @@ TEST_F(DomainTest, SettingsOfTheCluster) {
     ASSERT_FALSE(refused) << bad;
     EXPECT_EQ(refused.error().code, Code::kInvalid) << bad;
   }
-  EXPECT_EQ(c().state(), before);
-  const auto stale = c().patch_cluster({{"drift_policy", "auto"}}, std::vector<int64_t>{1});
+  EXPECT_EQ(c().core().state(), before);
+  const auto stale =
+      c().cluster_settings().patch({{"drift_policy", "auto"}}, std::vector<int64_t>{1});
   EXPECT_EQ(stale.error().code, Code::kStale);
   ASSERT_TRUE(set({{"accept_policy", "always"}}));
   add_four();
   run(kCommissionAll);
   EXPECT_EQ(set({{"name", "other"}}).error().reason, "cluster_in_use");
   EXPECT_TRUE(set({{"name", "lab"}})) << "it has that name";
-  const auto version = c().fleet()->cluster.version;
+  const auto version = c().core().fleet()->cluster.version;
   restart();
-  EXPECT_EQ(c().fleet()->cluster.version, version);
-  EXPECT_EQ(c().fleet()->cluster.max_unavailable, "25%");
+  EXPECT_EQ(c().core().fleet()->cluster.version, version);
+  EXPECT_EQ(c().core().fleet()->cluster.max_unavailable, "25%");
 }
 
 TEST_F(DomainTest, AJobForAnotherVersionOfItsNodeIsRefused) {
@@ -296,7 +306,7 @@ TEST_F(DomainTest, AJobForAnotherVersionOfItsNodeIsRefused) {
   const auto version = static_cast<int64_t>(node("m1").resource_version);
   const auto ask = [&](Json body, int64_t v) {
     body["kind"] = "check";
-    return c().create_job(body, "test", "", std::vector<int64_t>{v});
+    return c().jobs().create(body, "test", "", std::vector<int64_t>{v});
   };
   EXPECT_EQ(ask({{"nodes", {"m1"}}}, version + 1).error().code, Code::kStale);
   EXPECT_EQ(ask({{"nodes", {"m1", "m2"}}}, version).error().reason, "bad_if_match");
@@ -345,7 +355,7 @@ TEST_F(DomainTest, NothingReportedSetsALabel) {
             {"ignored", 0}}}}}});
   run::RunState state;
   state.phase = run::Phase::kFinished;
-  const auto outcome = job::evaluate(stage, *c().fleet(), result, state, "", clock_.now());
+  const auto outcome = job::evaluate(stage, *c().core().fleet(), result, state, "", clock_.now());
   ASSERT_EQ(outcome.observations.size(), 1u);
   fleet::Node after = before;
   ASSERT_TRUE(apply(after, outcome.observations[0], clock_.now()));

@@ -9,6 +9,11 @@
 #include <vector>
 
 #include "controller/controller.h"
+#include "controller/core.h"
+#include "controller/globals.h"
+#include "controller/job_control.h"
+#include "controller/jobs.h"
+#include "controller/nodes.h"
 #include "fakes/fake_clock.h"
 #include "fakes/fake_runs.h"
 #include "fakes/pause.h"
@@ -44,12 +49,12 @@ class ControllerTest : public testing::Test {
 
   void add(const std::string& name, const std::string& addr, const std::string& group) {
     const auto node =
-        c().add_node({{"name", name}, {"spec", {{"addr", addr}, {"host_group", group}}}});
+        c().nodes().add({{"name", name}, {"spec", {{"addr", addr}, {"host_group", group}}}});
     ASSERT_TRUE(node) << node.error().line();
   }
   // Three masters m1 to m3 and a worker w1, with a virtual address; nothing commissioned.
   void add_four() {
-    ASSERT_TRUE(c().set_globals({{"service_vip", "10.0.0.100"}}, true));
+    ASSERT_TRUE(c().globals().set({{"service_vip", "10.0.0.100"}}, true));
     for (int i = 1; i <= 3; ++i)
       add("m" + std::to_string(i), "10.0.0." + std::to_string(i), "service-master");
     add("w1", "10.0.0.11", "service-worker");
@@ -70,20 +75,20 @@ class ControllerTest : public testing::Test {
   }
 
   Result<job::Job> submit(const Json& body) {
-    auto accepted = c().create_job(body, "test", "");
+    auto accepted = c().jobs().create(body, "test", "");
     if (!accepted) return fail(accepted.error());
     return *accepted->job;
   }
   job::Job wait(const std::string& id) {
     for (;;) {
-      const auto job = c().current(id);
+      const auto job = c().core().job(id);
       if (job && job::is_final(job->state)) return *job;
       fakes::pause(std::chrono::milliseconds(1));
     }
   }
   // Takes the pause of a job back.
   Result<Accepted> resume(const std::string& id) {
-    return c().continue_job(id, {true, false, false}, false, "test");
+    return c().job_control().continue_job(id, {true, false, false}, false, "test");
   }
   job::Job run(const Json& body) {
     auto job = submit(body);
@@ -96,7 +101,7 @@ class ControllerTest : public testing::Test {
     return out;
   }
 
-  fleet::Node node(const std::string& name) { return *c().fleet()->by_name(name); }
+  fleet::Node node(const std::string& name) { return *c().core().fleet()->by_name(name); }
   std::string lifecycle(const std::string& name) {
     return std::string(fleet::word(node(name).status.lifecycle));
   }

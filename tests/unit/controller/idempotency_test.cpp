@@ -3,7 +3,12 @@
 
 #include <gmock/gmock.h>
 
+#include "controller/core.h"
 #include "controller/fixture.h"
+#include "controller/job_control.h"
+#include "controller/jobs.h"
+#include "controller/nodes.h"
+#include "controller/plans.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -17,7 +22,7 @@ class OnceTest : public ControllerTest {
  protected:
   Result<fleet::Node> add_once(const Json& body, const std::string& key, bool repeated) {
     Idempotency once{key};
-    auto node = c().add_node(body, {}, &once);
+    auto node = c().nodes().add(body, {}, &once);
     EXPECT_EQ(once.repeated, repeated) << key;
     return node;
   }
@@ -29,7 +34,7 @@ TEST_F(OnceTest, ANodeIsAddedOnceAlsoOverARestart) {
   EXPECT_EQ(add_once(kNode, "a", true)->id, first->id);
   restart();
   EXPECT_EQ(add_once(kNode, "a", true)->id, first->id);
-  ASSERT_TRUE(c().patch_node("n1", {{"spec", {{"labels", {{"rack", "r1"}}}}}}, std::nullopt));
+  ASSERT_TRUE(c().nodes().patch("n1", {{"spec", {{"labels", {{"rack", "r1"}}}}}}, std::nullopt));
   EXPECT_EQ(add_once(kNode, "a", true)->spec.labels.at("rack"), "r1") << "as it is now";
   EXPECT_EQ(add_once(kNode, "", false).error().reason, "name_taken") << "no key, no memory";
 }
@@ -39,15 +44,15 @@ TEST_F(OnceTest, AnotherRequestWithTheKeyIsRefused) {
   const auto other = add_once({{"name", "n2"}, {"spec", {{"addr", "10.0.0.2"}}}}, "a", false);
   EXPECT_EQ(other.error().code, Code::kConflict);
   EXPECT_EQ(other.error().reason, "idempotency_key");
-  const auto job = c().create_job({{"kind", "check"}, {"nodes", {"n1"}}}, "test", "a");
+  const auto job = c().jobs().create({{"kind", "check"}, {"nodes", {"n1"}}}, "test", "a");
   EXPECT_EQ(job.error().reason, "idempotency_key") << "also by another route";
-  EXPECT_FALSE(c().fleet()->by_name("n2"));
+  EXPECT_FALSE(c().core().fleet()->by_name("n2"));
 }
 
 TEST_F(OnceTest, WhatWasMadeAndIsGoneIsNotMadeAgain) {
   const auto node = add_once(kNode, "a", false);
   ASSERT_TRUE(node);
-  ASSERT_TRUE(c().remove_node("n1", std::nullopt));
+  ASSERT_TRUE(c().nodes().remove("n1", std::nullopt));
   const auto again = add_once(kNode, "a", false);
   EXPECT_EQ(again.error().reason, "idempotency_gone");
   EXPECT_THAT(again.error().message, HasSubstr(node->id));
@@ -56,7 +61,7 @@ TEST_F(OnceTest, WhatWasMadeAndIsGoneIsNotMadeAgain) {
 TEST_F(OnceTest, ARefusedRequestIsNotRemembered) {
   ASSERT_TRUE(add_once(kNode, "", false));
   EXPECT_EQ(add_once(kNode, "a", false).error().reason, "name_taken");
-  ASSERT_TRUE(c().remove_node("n1", std::nullopt));
+  ASSERT_TRUE(c().nodes().remove("n1", std::nullopt));
   EXPECT_TRUE(add_once(kNode, "a", false));
 }
 
@@ -71,9 +76,9 @@ TEST_F(OnceTest, AKeyIsForgottenAfterADay) {
 TEST_F(OnceTest, AJobAndItsRetryAreMadeOnce) {
   add_four();
   const Json body{{"kind", "check"}, {"nodes", {"m1"}}, {"vars", {{"a", 1}, {"b", 2}}}};
-  auto made = c().create_job(body, "test", "job");
+  auto made = c().jobs().create(body, "test", "job");
   ASSERT_TRUE(made) << made.error().line();
-  auto again = c().create_job(
+  auto again = c().jobs().create(
       parse_json(R"({"vars":{"b":2,"a":1},"nodes":["m1"],"kind":"check"})", "it").value(), "test",
       "job");
   ASSERT_TRUE(again && again->repeated);
@@ -85,9 +90,9 @@ TEST_F(OnceTest, AJobAndItsRetryAreMadeOnce) {
   runs_.scripts["site"] = {};
   job::Selection what;
   what.failed = true;
-  const auto first = c().continue_job("last", what, false, "test", "retry");
+  const auto first = c().job_control().continue_job("last", what, false, "test", "retry");
   ASSERT_TRUE(first) << first.error().line();
-  const auto second = c().continue_job("last", what, false, "test", "retry");
+  const auto second = c().job_control().continue_job("last", what, false, "test", "retry");
   ASSERT_TRUE(second) << second.error().line();
   EXPECT_TRUE(second->repeated);
   EXPECT_EQ(second->job->id, first->job->id);
@@ -97,20 +102,20 @@ TEST_F(OnceTest, AJobAndItsRetryAreMadeOnce) {
 TEST_F(OnceTest, APlanIsMadeOnceAndAppliedOnce) {
   const Json body{{"changes", {{"nodes", {{{"name", "n1"}, {"spec", {{"addr", "10.0.0.1"}}}}}}}}};
   Idempotency once{"plan"}, twice{"plan"}, later{"plan"};
-  const auto plan = c().create_plan(body, "test", &once);
+  const auto plan = c().plans().create(body, "test", &once);
   ASSERT_TRUE(plan) << plan.error().line();
-  const auto again = c().create_plan(body, "test", &twice);
+  const auto again = c().plans().create(body, "test", &twice);
   ASSERT_TRUE(again) << again.error().line();
   EXPECT_TRUE(!once.repeated && twice.repeated);
   EXPECT_EQ(*again, *plan);
   const std::string id = plan->at("id");
-  ASSERT_TRUE(c().apply_plan(id, "test", "apply"));
+  ASSERT_TRUE(c().plans().apply(id, "test", "apply"));
   restart();
-  const auto applied = c().apply_plan(id, "test", "apply");
+  const auto applied = c().plans().apply(id, "test", "apply");
   ASSERT_TRUE(applied) << applied.error().line();
   EXPECT_TRUE(applied->repeated);
-  EXPECT_EQ(c().create_plan(body, "test", &later).error().reason, "plan_applied");
-  EXPECT_EQ(c().apply_plan(id + "0", "test", "apply").error().reason, "idempotency_key");
+  EXPECT_EQ(c().plans().create(body, "test", &later).error().reason, "plan_applied");
+  EXPECT_EQ(c().plans().apply(id + "0", "test", "apply").error().reason, "idempotency_key");
 }
 
 TEST_F(OnceTest, AStalePlanIsNotGivenAgain) {
@@ -118,9 +123,9 @@ TEST_F(OnceTest, AStalePlanIsNotGivenAgain) {
   const Json body{
       {"changes", {{"nodes", {{{"name", "n1"}, {"spec", {{"labels", {{"a", "b"}}}}}}}}}}};
   Idempotency once{"plan"};
-  ASSERT_TRUE(c().create_plan(body, "test", &once));
-  ASSERT_TRUE(c().patch_node("n1", {{"spec", {{"labels", {{"x", "y"}}}}}}, std::nullopt));
-  EXPECT_EQ(c().create_plan(body, "test", &once).error().reason, "plan_stale");
+  ASSERT_TRUE(c().plans().create(body, "test", &once));
+  ASSERT_TRUE(c().nodes().patch("n1", {{"spec", {{"labels", {{"x", "y"}}}}}}, std::nullopt));
+  EXPECT_EQ(c().plans().create(body, "test", &once).error().reason, "plan_stale");
 }
 
 // What a key costs is bounded, whatever clients do.

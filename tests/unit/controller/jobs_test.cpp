@@ -1,6 +1,8 @@
 #include <gmock/gmock.h>
 
+#include "controller/core.h"
 #include "controller/fixture.h"
+#include "controller/globals.h"
 #include "fakes/pause.h"
 #include "fakes/sanitized.h"
 
@@ -179,7 +181,7 @@ TEST_F(ControllerTest, ARestartedControllerTakesTheJobOver) {
   while (runs_.starts == 0) fakes::pause();
   const std::string run = runs_.prepared.front().id;
   controller_->stop();
-  EXPECT_EQ(c().current(job->id)->state, job::State::kRunning);
+  EXPECT_EQ(c().core().job(job->id)->state, job::State::kRunning);
   runs_.hold = false;
   restart();
   EXPECT_EQ(wait(job->id).state, job::State::kSucceeded);
@@ -220,8 +222,8 @@ TEST_F(ControllerTest, AHealthyReportEndsWhatAnEarlierJobLeft) {
 
 TEST_F(ControllerTest, ARefusedRequestChangesNothing) {
   add_four();
-  const auto before = c().state();
-  const uint64_t events = c().events().last();
+  const auto before = c().core().state();
+  const uint64_t events = c().core().events().last();
   for (const Json& bad :
        {Json{{"kind", "commission"}, {"nodes", {"nobody"}}},
         Json{{"kind", "dance"}, {"nodes", {"m1"}}},
@@ -231,14 +233,14 @@ TEST_F(ControllerTest, ARefusedRequestChangesNothing) {
         Json{{"kind", "commission"}, {"nodes", {"m1"}}, {"vars", {{"ansible_user", "x"}}}}}) {
     EXPECT_FALSE(submit(bad)) << bad;
   }
-  EXPECT_EQ(c().state(), before);
-  EXPECT_EQ(c().events().last(), events);
+  EXPECT_EQ(c().core().state(), before);
+  EXPECT_EQ(c().core().events().last(), events);
 }
 
 TEST_F(ControllerTest, SecretsAreKeptApart) {
   add_four();
-  ASSERT_TRUE(c().set_globals({{"registry_password", "S3cr3t!"}}, true));
-  EXPECT_THAT(dump_json(c().state()->fleet->globals), testing::Not(HasSubstr("S3cr3t!")));
+  ASSERT_TRUE(c().globals().set({{"registry_password", "S3cr3t!"}}, true));
+  EXPECT_THAT(dump_json(c().core().state()->fleet->globals), testing::Not(HasSubstr("S3cr3t!")));
   Json request = kCommissionAll;
   request["vars"] = {{"ucp_admin_password", "Hush!"}};
   const auto job = run(request);
@@ -251,18 +253,20 @@ TEST_F(ControllerTest, SecretsAreKeptApart) {
         << record.key << ": a job's secrets go with the job";
   }
   EXPECT_TRUE(
-      c().set_globals({{"registry_password", {{"secret", "globals.registry_password"}}}}, true))
+      c().globals().set({{"registry_password", {{"secret", "globals.registry_password"}}}}, true))
       << "a reference sent back means unchanged";
-  EXPECT_EQ(c().resolve(c().state()->fleet->globals)->vars["registry_password"], "S3cr3t!");
-  EXPECT_FALSE(c().set_globals({{"x", {{"secret", "globals.nothing"}}}}, true));
+  EXPECT_EQ(resolve_secrets(c().core().state()->fleet->globals, c().core().state()->secrets)
+                ->vars["registry_password"],
+            "S3cr3t!");
+  EXPECT_FALSE(c().globals().set({{"x", {{"secret", "globals.nothing"}}}}, true));
 }
 
 TEST_F(ControllerTest, EventsAreNumberedWithoutGapOverRestarts) {
   add_four();
   run(kCommissionAll);
-  const uint64_t before = c().events().last();
+  const uint64_t before = c().core().events().last();
   restart();
-  const auto page = c().events().since(0, 100000);
+  const auto page = c().core().events().since(0, 100000);
   EXPECT_EQ(page.gap_from, 0U);
   uint64_t expected = 1;
   for (const Event& e : page.events) EXPECT_EQ(e.seq, expected++);
@@ -272,7 +276,7 @@ TEST_F(ControllerTest, EventsAreNumberedWithoutGapOverRestarts) {
 // More than are stored in one piece, and a job whose record is larger than a value of the store.
 TEST_F(ControllerTest, AThousandNodesAreOneJob) {
   constexpr int kWorkers = fakes::kSanitized ? 110 : 1000;
-  ASSERT_TRUE(c().set_globals({{"service_vip", "10.0.0.100"}}, true));
+  ASSERT_TRUE(c().globals().set({{"service_vip", "10.0.0.100"}}, true));
   add("m1", "10.0.0.1", "service-master");
   for (const std::string service : {"etcd", "swarm"}) set_members(service, {"m1"});
   Json names = Json::array({"m1"});

@@ -1,6 +1,8 @@
 // maintenance-enter, maintenance-exit and reboot through the whole controller.
 #include <gmock/gmock.h>
 
+#include "controller/core.h"
+#include "controller/job_control.h"
 #include "controller/mortal_test.h"
 #include "fakes/pause.h"
 
@@ -97,7 +99,7 @@ TEST_F(MaintenanceTest, OverdueIsSaidOnceAndNothingElseHappens) {
   ASSERT_EQ(run({{"kind", "maintenance-enter"}, {"nodes", {"w1"}}, {"for", "2h"}}).state,
             job::State::kSucceeded);
   const auto overdue = [&] {
-    const auto page = c().events().since(0, 10000);
+    const auto page = c().core().events().since(0, 10000);
     return std::count_if(page.events.begin(), page.events.end(), [](const Event& e) {
       return e.type == "node.maintenance_overdue" && e.node == "w1";
     });
@@ -154,7 +156,7 @@ TEST_F(MaintenanceTest, AnOrderToRebootKeepsItsNameOverAResume) {
   runs_.scripts["verify"].interrupted = false;
   job::Selection what;
   what.resume = true;
-  const auto next = c().continue_job(first.id, what, false, "test");
+  const auto next = c().job_control().continue_job(first.id, what, false, "test");
   ASSERT_TRUE(next) << next.error().line();
   EXPECT_EQ(wait(next->job->id).state, job::State::kSucceeded);
   EXPECT_EQ(order(), first.id);

@@ -4,6 +4,8 @@
 #include <algorithm>
 
 #include "controller/fixture.h"
+#include "controller/globals.h"
+#include "controller/presence.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -14,7 +16,7 @@ class ManyBatches : public ControllerTest {
  protected:
   static constexpr int kWorkers = 103;
   ManyBatches() {
-    EXPECT_TRUE(c().set_globals({{"service_vip", "10.0.0.100"}}, true));
+    EXPECT_TRUE(c().globals().set({{"service_vip", "10.0.0.100"}}, true));
     add("m1", "10.0.0.1", "service-master");
     for (const std::string service : {"etcd", "swarm"}) set_members(service, {"m1"});
     Json names = Json::array({"m1"});
@@ -50,7 +52,7 @@ TEST_F(ManyBatches, WhatWentAwayMeanwhileHasFailed) {
     monitor::Finding gone;
     gone.node = lost;
     gone.presence = fleet::Presence::kDisappeared;
-    EXPECT_TRUE(c().record_presence({gone}));
+    EXPECT_TRUE(c().presence().record({gone}));
   };
   const auto job = run(update_);
   EXPECT_EQ(job.state, job::State::kFailed);

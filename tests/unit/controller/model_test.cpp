@@ -14,6 +14,10 @@
 #include <thread>
 
 #include "controller/controller.h"
+#include "controller/core.h"
+#include "controller/globals.h"
+#include "controller/jobs.h"
+#include "controller/nodes.h"
 #include "controller/world.h"
 #include "fakes/failing_store.h"
 #include "fakes/pause.h"
@@ -70,18 +74,18 @@ class ModelTest : public testing::Test {
     synced_ = true;
   }
   void add(const std::string& name, int number, bool manager) {
-    const auto node =
-        controller_->add_node({{"name", name},
-                               {"spec",
-                                {{"addr", "10.0.0." + std::to_string(number)},
-                                 {"host_group", manager ? "service-master" : "service-worker"}}}});
+    const auto node = controller_->nodes().add(
+        {{"name", name},
+         {"spec",
+          {{"addr", "10.0.0." + std::to_string(number)},
+           {"host_group", manager ? "service-master" : "service-worker"}}}});
     ASSERT_TRUE(node) << node.error().line();
     names_.push_back(name);
     world_->machines[name] = {};
     model_->nodes[name].manager = manager;
   }
   void set_vip() {
-    EXPECT_TRUE(controller_->set_globals({{"service_vip", "10.0.0.100"}}, true));
+    EXPECT_TRUE(controller_->globals().set({{"service_vip", "10.0.0.100"}}, true));
     model_->vip = true;
   }
   void start() {
@@ -160,12 +164,12 @@ class ModelTest : public testing::Test {
   Answer ask(const Json& body) {
     const std::string key = "k" + std::to_string(++keys_);
     for (;;) {
-      const auto accepted = controller_->create_job(body, "test", key);
+      const auto accepted = controller_->jobs().create(body, "test", key);
       if (!accepted && accepted.error().reason != "no_space") return {{}, accepted.error()};
       if (accepted) {
         const std::string id = accepted->job->id;
         for (;;) {
-          const auto job = controller_->current(id);
+          const auto job = controller_->core().job(id);
           if (store_->dead() || !job) break;
           if (job::is_final(job->state)) return {*job, {}};
           fakes::pause();
@@ -176,7 +180,7 @@ class ModelTest : public testing::Test {
   }
 
   // ---- what is known ----
-  fleet::Node node(const std::string& name) { return *controller_->fleet()->by_name(name); }
+  fleet::Node node(const std::string& name) { return *controller_->core().fleet()->by_name(name); }
   // The model learns what became of the nodes.
   void learn() {
     for (const std::string& name : names_) {
@@ -252,7 +256,7 @@ class ModelTest : public testing::Test {
     const std::string expected = model_->judge(r);
     const auto faults = world_->faults;
     const auto before = model_->nodes;
-    const auto nodes_before = controller_->fleet()->nodes;
+    const auto nodes_before = controller_->core().fleet()->nodes;
     const size_t runs_before = world_->runs();
     const auto way = static_cast<Way>(any(3));
     const int at = 1 + any(kind_commits_[r["kind"]] + 1);
@@ -269,7 +273,8 @@ class ModelTest : public testing::Test {
       if (sure) {
         EXPECT_THAT(codes, testing::Contains(expected)) << tell(r, answer);
       }
-      EXPECT_EQ(controller_->fleet()->nodes, nodes_before) << "a refusal changes nothing: " << r;
+      EXPECT_EQ(controller_->core().fleet()->nodes, nodes_before)
+          << "a refusal changes nothing: " << r;
       EXPECT_EQ(world_->runs(), runs_before) << "a refusal starts nothing: " << r;
     } else {
       ++accepted_;

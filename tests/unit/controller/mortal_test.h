@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 
+#include "controller/core.h"
 #include "controller/fixture.h"
 #include "fakes/mortal_store.h"
 #include "fakes/pause.h"
@@ -37,7 +38,8 @@ class MortalTest : public ControllerTest {
       w.mortal_->die_after(point);
       const auto job = w.submit(body);
       if (job) {
-        while (!w.mortal_->dead() && !job::is_final(w.c().current(job->id)->state)) fakes::pause();
+        while (!w.mortal_->dead() && !job::is_final(w.c().core().job(job->id)->state))
+          fakes::pause();
       }
       survived = !w.mortal_->dead();
       w.c().stop();

@@ -1,10 +1,13 @@
+#include "controller/presence.h"
+
 #include <gtest/gtest.h>
 
 #include <algorithm>
 
+#include "controller/core.h"
 #include "controller/fixture.h"
 #include "controller/flap_limit.h"
-#include "controller/watch.h"
+#include "controller/jobs.h"
 #include "fakes/pause.h"
 
 namespace clusterctl::controller {
@@ -40,14 +43,16 @@ class PresenceTest : public ControllerTest {
  protected:
   std::vector<Seen> event(const std::string& name, const std::string& machine,
                           const std::string& addr, const std::string& serial) {
-    auto seen = c().monitor_event(
+    auto seen = c().presence().report(
         {{"name", name}, {"nodes", {{{"name", machine}, {"addr", addr}, {"serial", serial}}}}});
     EXPECT_TRUE(seen) << seen.error().line();
     return seen ? *seen : std::vector<Seen>{};
   }
-  const fleet::Node node(const std::string& name) { return *c().state()->fleet->by_name(name); }
+  const fleet::Node node(const std::string& name) {
+    return *c().core().state()->fleet->by_name(name);
+  }
   size_t events(const std::string& type) {
-    const auto page = c().events().since(0, 100000);
+    const auto page = c().core().events().since(0, 100000);
     return static_cast<size_t>(std::count_if(page.events.begin(), page.events.end(),
                                              [&](const Event& e) { return e.type == type; }));
   }
@@ -68,10 +73,10 @@ TEST_F(PresenceTest, ReportsAtTheSameTimeAreAllRecorded) {
     });
   }
   threads.clear();
-  EXPECT_EQ(c().state()->fleet->nodes.size(), 160u);
+  EXPECT_EQ(c().core().state()->fleet->nodes.size(), 160u);
   EXPECT_EQ(events("node.added"), 160u);
   restart();
-  EXPECT_EQ(c().state()->fleet->nodes.size(), 160u);
+  EXPECT_EQ(c().core().state()->fleet->nodes.size(), 160u);
 }
 
 TEST_F(PresenceTest, WhatCameAndWentInOneReportIsToldInThatOrder) {
@@ -79,7 +84,7 @@ TEST_F(PresenceTest, WhatCameAndWentInOneReportIsToldInThatOrder) {
   event("disappeared", "m1", "10.1.0.1", "SN1");
   event("discovered", "m1", "10.1.0.1", "SN1");
   std::vector<std::string> told;
-  for (const Event& e : c().events().since(0, 1000).events) {
+  for (const Event& e : c().core().events().since(0, 1000).events) {
     if (e.type == "node.presence") told.push_back(e.message);
   }
   EXPECT_EQ(told,
@@ -103,10 +108,10 @@ TEST_F(PresenceTest, ManyFindingsOfTheProberAreStoredInOrder) {
     add("n" + std::to_string(i), "10.2.0." + std::to_string(i + 1), "");
     all.push_back({node("n" + std::to_string(i)).id, fleet::Presence::kDiscovered, std::nullopt});
   }
-  Watch watch(c());
+  monitor::Fleet& watch = c().presence();
   ASSERT_TRUE(watch.record(all));
   std::vector<std::string> told;
-  for (const Event& e : c().events().since(0, 1000).events) {
+  for (const Event& e : c().core().events().since(0, 1000).events) {
     if (e.type == "node.presence") told.push_back(e.node);
   }
   ASSERT_EQ(told.size(), 150u);
@@ -115,15 +120,15 @@ TEST_F(PresenceTest, ManyFindingsOfTheProberAreStoredInOrder) {
 
 TEST_F(PresenceTest, IsolationIsToldAndWarnedOf) {
   add("m1", "10.0.0.1", "service-master");
-  Watch watch(c());
+  monitor::Fleet& watch = c().presence();
   ASSERT_TRUE(watch.isolated(clock_.now(), "cut off"));
-  EXPECT_TRUE(c().state()->fleet->isolated_since);
+  EXPECT_TRUE(c().core().state()->fleet->isolated_since);
   const auto plan =
-      c().create_job({{"kind", "commission"}, {"nodes", {"m1"}}, {"dry_run", true}}, "test", "");
+      c().jobs().create({{"kind", "commission"}, {"nodes", {"m1"}}, {"dry_run", true}}, "test", "");
   ASSERT_TRUE(plan) << plan.error().line();
   EXPECT_NE(dump_json(plan->plan["warnings"]).find("CONTROLLER_ISOLATED"), std::string::npos);
   ASSERT_TRUE(watch.isolated(std::nullopt, "back"));
-  EXPECT_FALSE(c().state()->fleet->isolated_since);
+  EXPECT_FALSE(c().core().state()->fleet->isolated_since);
   EXPECT_EQ(events("monitor.isolated"), 1u);
   EXPECT_EQ(events("monitor.connected"), 1u);
 }

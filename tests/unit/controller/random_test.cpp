@@ -4,7 +4,9 @@
 
 #include <random>
 
+#include "controller/core.h"
 #include "controller/fixture.h"
+#include "controller/job_control.h"
 #include "fakes/pause.h"
 
 namespace clusterctl::controller {
@@ -70,17 +72,17 @@ class RandomTest : public ControllerTest, public testing::WithParamInterface<uns
         if (auto accepted = submit(request())) jobs_.push_back(accepted->id);
         break;
       case 3:
-        (void)c().pause_job(job);
+        (void)c().job_control().pause(job);
         break;
       case 4:
         (void)resume(job);
         break;
       case 5:
-        (void)c().cancel_job(job, any(2) == 0);
+        (void)c().job_control().cancel(job, any(2) == 0);
         break;
       case 6:
-        if (auto accepted =
-                c().continue_job(job, {any(2) == 0, true, any(2) == 0}, any(4) == 0, "test")) {
+        if (auto accepted = c().job_control().continue_job(job, {any(2) == 0, true, any(2) == 0},
+                                                           any(4) == 0, "test")) {
           if (accepted->job) jobs_.push_back(accepted->job->id);
         }
         break;
@@ -93,9 +95,9 @@ class RandomTest : public ControllerTest, public testing::WithParamInterface<uns
   // Also those that others were continued by.
   bool all_ended() {
     bool all = true;
-    const auto now = c().state();
+    const auto now = c().core().state();
     for (const auto& [id, stored] : now->jobs) {
-      const auto job = c().current(id);
+      const auto job = c().core().job(id);
       if (job->state == job::State::kPaused || job->pause.requested) (void)resume(id);
       all = all && job::is_final(job->state);
     }
@@ -114,7 +116,7 @@ TEST_P(RandomTest, NothingOverlapsAndEverythingEnds) {
   for (int i = 2; i <= 4; ++i)
     add("w" + std::to_string(i), "10.0.0.1" + std::to_string(i), "service-worker");
   run(kCommissionAll);
-  Watch watch([this](const std::string& job) { return c().current(job)->kind; });
+  Watch watch([this](const std::string& job) { return c().core().job(job)->kind; });
   runs_.on_begin = [&](const run::RunSpec& spec) { watch.begin(spec); };
   runs_.on_end = [&](const run::RunSpec& spec) { watch.end(spec); };
   for (int i = 0; i < 150; ++i) {
@@ -126,7 +128,7 @@ TEST_P(RandomTest, NothingOverlapsAndEverythingEnds) {
   EXPECT_THAT(watch.overlaps(), testing::IsEmpty());
   EXPECT_GT(jobs_.size(), 10U);
   for (const std::string& id : jobs_) {
-    const auto job = *c().current(id);
+    const auto job = *c().core().job(id);
     std::set<std::string> runs;
     for (const job::StageStatus& s : job.stages) {
       EXPECT_TRUE(is_final(s.state)) << id << " " << s.def.name;
@@ -135,7 +137,7 @@ TEST_P(RandomTest, NothingOverlapsAndEverythingEnds) {
     EXPECT_FALSE(job.pause.requested);
     EXPECT_EQ(job.state == job::State::kSucceeded, job.reason.empty()) << id;
   }
-  const auto fleet = c().fleet();
+  const auto fleet = c().core().fleet();
   for (const auto& [id, node] : fleet->nodes) {
     const std::string lifecycle(fleet::word(node.status.lifecycle));
     EXPECT_TRUE(lifecycle != "Provisioning" && lifecycle != "Maintenance") << node.name;

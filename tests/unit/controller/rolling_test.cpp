@@ -3,7 +3,10 @@
 
 #include <random>
 
+#include "controller/core.h"
+#include "controller/job_control.h"
 #include "controller/mortal_test.h"
+#include "controller/nodes.h"
 #include "fakes/pause.h"
 
 namespace clusterctl::controller {
@@ -84,13 +87,13 @@ TEST_F(RollingTest, ARemovalEndsTheDrain) {
     EXPECT_EQ(applied("w1"), "active") << kind;
     EXPECT_EQ(runs_.scheduler["w1"], "active") << kind;
   }
-  const auto revision = c().state()->revisions.rbegin()->second;
+  const auto revision = c().core().state()->revisions.rbegin()->second;
   EXPECT_EQ(revision->what, "decommission w1") << "what is wanted was changed by that";
 }
 
 TEST_F(RollingTest, WhoComesIntoServiceDrainedIsNamed) {
   run({{"kind", "decommission"}, {"nodes", {"w1"}}});
-  ASSERT_TRUE(c().patch_node("w1", {{"spec", {{"availability", "drain"}}}}, std::nullopt));
+  ASSERT_TRUE(c().nodes().patch("w1", {{"spec", {{"availability", "drain"}}}}, std::nullopt));
   const auto job = run({{"kind", "commission"}, {"nodes", {"w1"}}});
   EXPECT_EQ(applied("w1"), "drain");
   ASSERT_EQ(job.warnings.size(), 1U);
@@ -179,7 +182,9 @@ TEST_F(RollingTest, WishesThatAreTakenBackLeaveThoseOfOthersAlone) {
     EXPECT_TRUE(job) << job.error().line();
     return job->id;
   };
-  const auto take_back = [&](const std::string& id) { EXPECT_TRUE(c().cancel_job(id, false)); };
+  const auto take_back = [&](const std::string& id) {
+    EXPECT_TRUE(c().job_control().cancel(id, false));
+  };
 
   const std::string first = ask("activate"), second = ask("drain");
   take_back(first);
@@ -209,7 +214,7 @@ TEST_F(RollingTest, AWishTakenBackWhileAnEarlierOneIsMadeTrue) {
   while (runs_.starts == 0) fakes::pause();
   const auto drain = submit({{"kind", "drain"}, {"nodes", {"w1"}}});
   ASSERT_TRUE(drain) << drain.error().line();
-  ASSERT_TRUE(c().cancel_job(drain->id, false));
+  ASSERT_TRUE(c().job_control().cancel(drain->id, false));
   EXPECT_EQ(wanted("w1"), "active") << "it is drained still, but not for long";
   runs_.hold = false;
   EXPECT_EQ(wait(activate->id).state, job::State::kSucceeded);
@@ -246,8 +251,8 @@ TEST_F(RollingTest, WhenAllIsOverWhatIsWantedIsWhatIs) {
                       {"nodes", {any(4) ? "w1" : "w2"}}};
       const auto job = submit(body);
       if (job) jobs.push_back(job->id);
-      if (job && any(2)) (void)c().cancel_job(jobs.back(), any(2) != 0);
-      if (job && any(4) == 0) (void)c().cancel_job(jobs.front(), any(2) != 0);
+      if (job && any(2)) (void)c().job_control().cancel(jobs.back(), any(2) != 0);
+      if (job && any(4) == 0) (void)c().job_control().cancel(jobs.front(), any(2) != 0);
     }
     runs_.hold = false;
     for (const std::string& id : jobs) wait(id);
@@ -406,7 +411,7 @@ TEST_F(RollingTest, WhoStopsBetweenBatchesIsNotToldOfTheBudget) {
     std::string id;
     runs_.on_end = [&](const run::RunSpec& spec) {
       if (spec.stage != "verify") return;
-      ASSERT_TRUE(cancel ? c().cancel_job(id, false) : c().pause_job(id));
+      ASSERT_TRUE(cancel ? c().job_control().cancel(id, false) : c().job_control().pause(id));
       ASSERT_TRUE(submit({{"kind", "drain"}, {"nodes", {"w3"}}, {"max_unavailable", "3"}}));
       while (lifecycle("w3") != "Allocated" || applied("w3") != "drain") fakes::pause();
     };
@@ -415,10 +420,10 @@ TEST_F(RollingTest, WhoStopsBetweenBatchesIsNotToldOfTheBudget) {
     ASSERT_TRUE(job) << job.error().line();
     id = job->id;
     runs_.hold = false;
-    while (c().current(id)->state < job::State::kPaused) fakes::pause();
+    while (c().core().job(id)->state < job::State::kPaused) fakes::pause();
     runs_.on_end = nullptr;
-    EXPECT_EQ(c().current(id)->state, cancel ? job::State::kCancelled : job::State::kPaused)
-        << c().current(id)->error;
+    EXPECT_EQ(c().core().job(id)->state, cancel ? job::State::kCancelled : job::State::kPaused)
+        << c().core().job(id)->error;
     ASSERT_EQ(run({{"kind", "activate"}, {"nodes", {"w3"}}}).state, job::State::kSucceeded);
     if (cancel) continue;
     ASSERT_TRUE(resume(id));

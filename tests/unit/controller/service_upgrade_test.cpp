@@ -2,7 +2,9 @@
 // fail, and the cluster's when all have it.
 #include <gmock/gmock.h>
 
+#include "controller/core.h"
 #include "controller/fixture.h"
+#include "controller/job_control.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -23,10 +25,10 @@ class ServiceUpgradeTest : public ControllerTest {
   static Json upgrade() {
     return {{"kind", "service-upgrade"}, {"services", {"docker"}}, {"version", "24.0"}};
   }
-  Json global(const std::string& name) { return c().fleet()->globals.value(name, Json()); }
+  Json global(const std::string& name) { return c().core().fleet()->globals.value(name, Json()); }
   Versions wanted(const std::string& name) { return node(name).spec.versions; }
   bool drifted() {
-    const auto fleet = c().fleet();
+    const auto fleet = c().core().fleet();
     for (const auto& [id, node] : fleet->nodes) {
       if (fleet::has_condition(node.status, fleet::condition::kDrifted)) return true;
     }
@@ -78,7 +80,7 @@ TEST_F(ServiceUpgradeTest, ACancelledJobWantsNothingAnyMore) {
   ASSERT_TRUE(submit({{"kind", "verify"}, {"nodes", {"w1"}}}));
   const auto job = submit(upgrade());
   ASSERT_TRUE(job) << job.error().line();
-  ASSERT_TRUE(c().cancel_job(job->id, false));
+  ASSERT_TRUE(c().job_control().cancel(job->id, false));
   EXPECT_EQ(wanted("m1"), Versions{});
   runs_.hold = false;
 }

@@ -2,7 +2,10 @@
 // goes through.
 #include <gmock/gmock.h>
 
+#include "controller/core.h"
 #include "controller/fixture.h"
+#include "controller/job_control.h"
+#include "controller/nodes.h"
 #include "fakes/pause.h"
 
 namespace clusterctl::controller {
@@ -34,10 +37,10 @@ class WaitsTest : public ControllerTest {
     until([&] { return runs_.starts >= starts; });
   }
   void pause(const std::string& id) {
-    until([&] { return !c().current(id)->stages[0].run.empty(); });
-    ASSERT_TRUE(c().pause_job(id));
+    until([&] { return !c().core().job(id)->stages[0].run.empty(); });
+    ASSERT_TRUE(c().job_control().pause(id));
     runs_.hold = false;
-    until([&] { return c().current(id)->state == job::State::kPaused; });
+    until([&] { return c().core().job(id)->state == job::State::kPaused; });
   }
   // The first observation sees all managers, those after it do not see m2.
   void lose_m2_after_the_first_look() {
@@ -154,7 +157,7 @@ TEST_P(WayTest, AStageGoesThroughAManagerThatIsThere) {
       run({{"kind", "decommission"}, {"nodes", {"m1"}}, {"force", true}, {"powered_off", true}});
   ASSERT_EQ(gone.state, job::State::kSucceeded) << gone.error;
   if (GetParam()) {
-    ASSERT_TRUE(c().remove_node("m1", std::nullopt));
+    ASSERT_TRUE(c().nodes().remove("m1", std::nullopt));
   }
   runs_.prepared.clear();
   ASSERT_TRUE(resume(job->id));

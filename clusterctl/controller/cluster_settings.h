@@ -1,0 +1,27 @@
+// Changes the cluster's name and policies.
+// Any thread may call it.
+#pragma once
+
+#include "base/error.h"
+#include "base/json.h"
+#include "controller/request_options.h"
+#include "fleet/snapshot.h"
+
+namespace clusterctl::controller {
+
+class Core;
+
+class ClusterSettings {
+ public:
+  explicit ClusterSettings(Core& core) : core_(core) {}
+
+  // Applies a JSON merge patch of {"name", "accept_policy", "max_unavailable", "drift_policy"}. A
+  // dry run returns the result without storing it.
+  Result<fleet::Cluster> patch(const Json& patch, const IfMatch& if_match = std::nullopt,
+                               bool dry_run = false);
+
+ private:
+  Core& core_;
+};
+
+}  // namespace clusterctl::controller

@@ -1,0 +1,183 @@
+#include "controller/job_control.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+
+#include "controller/continuation.h"
+#include "controller/core.h"
+#include "controller/edit.h"
+#include "controller/idempotency.h"
+#include "controller/job_queue.h"
+#include "controller/job_stop.h"
+#include "controller/steppers.h"
+#include "fleet/snapshot.h"
+#include "job/rolling.h"
+#include "plan/plan.h"
+
+namespace clusterctl::controller {
+namespace {
+
+using std::chrono::seconds;
+
+tl::unexpected<Error> already_ended(const job::Job& job) {
+  return fail(Code::kConflict, "ended",
+              fmt::format("job {} has ended: {}", job.id, to_word(job.state)));
+}
+
+// A gate is the moment before a planned stage; in rolling work, before a batch.
+bool has_gate(const job::Job& job) {
+  return !job.work.later.empty() ||
+         std::any_of(job.stages.begin(), job.stages.end(), [&](const job::StageStatus& s) {
+           return s.run.empty() && !s.undoes() && !is_final(s.state) &&
+                  (s.def.batch == 0 || job::opens_batch(job, s));
+         });
+}
+
+// Returns the answer to a dry run: the stages and nodes of `plan` that `job` has not finished.
+Accepted remaining_work(const fleet::Snapshot& fleet, const job::Job& job, plan::Plan plan) {
+  const auto is_done = [&](const std::string& node) {
+    const job::NodeOutcome* n = job.outcome(node);
+    return n && n->state >= job::OutcomeState::kSucceeded;
+  };
+  plan.stages.clear();
+  for (const job::StageStatus& stage : job.stages) {
+    if (is_final(stage.state)) continue;
+    plan::Stage left = stage.def;
+    std::erase_if(left.nodes, is_done);
+    if (!left.nodes.empty() || stage.def.nodes.empty()) plan.stages.push_back(std::move(left));
+  }
+  Accepted out{std::nullopt, plan::to_json(plan, fleet), {}, false};
+  for (const job::NodeOutcome& n : job.nodes) {
+    if (!is_done(n.node)) out.nodes.push_back(n.name);
+  }
+  return out;
+}
+
+// The scheduler resumes the job as soon as the limit of parallel runs allows it.
+Result<Accepted> withdraw_pause(Edit& edit, job::Job job, bool dry_run, const Origin& origin) {
+  const bool waits = job.state == job::State::kPaused && !job.pause.requested;
+  if (!waits && !job.pause.requested) {
+    return fail(Code::kConflict, "not_paused",
+                fmt::format("job {} is not paused: it is {}", job.id, to_word(job.state)));
+  }
+  if (dry_run) return remaining_work(*edit.fleet(), job, job.as_plan());
+  if (!waits) {
+    job.pause.requested = false;
+    ++job.resource_version;
+    edit.change.add_event("job.resumed", "", job.id, "resume requested");
+    edit.change.jobs[job.id] = job;
+  }
+  // Sent again after the job has ended, it must not go on from it.
+  edit.remember_key(origin.key, origin.digest, job.id);
+  if (auto done = edit.commit(); !done) return fail(done.error());
+  return Accepted{std::move(job), {}, {}, false};
+}
+
+}  // namespace
+
+Result<job::Job> JobControl::cancel(std::string_view ref, bool immediately) {
+  const auto found = jobs_.find(ref);
+  if (!found) return fail(found.error());
+  Edit edit(core_);
+  const auto stored = core_.job((*found)->id);
+  job::Job job = stored ? *stored : **found;
+  if (job.state == job::State::kCancelled) return job;
+  if (job::is_final(job.state)) return already_ended(job);
+  if (job.cancel_requested && (job.cancel_now || !immediately)) {
+    // `now` once more is the way out of a cleanup that hangs.
+    if (auto asked = stop_runs(core_.runs(), job, immediately); !asked) return fail(asked.error());
+    return job;
+  }
+  job.cancel_requested = true;
+  job.cancel_now = job.cancel_now || immediately;
+  ++job.resource_version;
+  edit.change.add_event("job.stage", "", job.id,
+                        immediately ? "cancel now requested" : "cancel requested");
+  if (job.state == job::State::kQueued) {  // nothing was begun: it ends here
+    job.reason = "cancelled";
+    job.error = "cancelled before it started";
+    end_unstarted(edit, job, job::State::kCancelled);
+  }
+  close_pause(job, edit.now());
+  if (job.state == job::State::kPaused) job.state = job::State::kRunning;
+  edit.change.jobs[job.id] = job;
+  if (auto done = edit.commit(); !done) return fail(done.error());
+  steppers_.launch(edit, job);
+  if (auto asked = stop_runs(core_.runs(), job); !asked) return fail(asked.error());
+  return job;
+}
+
+Result<job::Job> JobControl::pause(std::string_view ref) {
+  const auto found = jobs_.find(ref);
+  if (!found) return fail(found.error());
+  Edit edit(core_);
+  const auto stored = core_.job((*found)->id);
+  job::Job job = stored ? *stored : **found;
+  if (job::is_final(job.state)) return already_ended(job);
+  if (job.state == job::State::kQueued) {
+    return fail(Code::kConflict, "not_started",
+                fmt::format("job {} has not started: there is nothing to pause", job.id),
+                fmt::format("clusterctl job cancel {}", job.id));
+  }
+  if (job.pause.requested) return job;
+  if (job.cancel_requested) {
+    return fail(Code::kConflict, "cancelling", fmt::format("job {} is being cancelled", job.id));
+  }
+  if (!has_gate(job)) {
+    const bool rolling = std::any_of(job.stages.begin(), job.stages.end(),
+                                     [](const job::StageStatus& s) { return s.def.batch > 0; });
+    return fail(Code::kConflict, "no_gate",
+                fmt::format("job {} is in its last {}: it ends before it could pause", job.id,
+                            rolling ? "batch" : "stage"),
+                fmt::format("clusterctl job wait {0}, or clusterctl job cancel {0}", job.id));
+  }
+  job.pause.requested = true;
+  ++job.resource_version;
+  edit.change.add_event("job.paused", "", job.id, "pause requested");
+  edit.change.jobs[job.id] = job;
+  if (auto done = edit.commit(); !done) return fail(done.error());
+  return job;
+}
+
+Result<Accepted> JobControl::continue_job(std::string_view ref, const job::Selection& what,
+                                          bool dry_run, const std::string& initiator,
+                                          const std::string& key) {
+  const std::string digest = request_digest(
+      fmt::format("POST /v1/jobs/{}/{}", ref, what.resume ? "resume" : "retry"),
+      {{"failed", what.failed},
+       {"untouched", what.untouched},
+       {"dry_run", dry_run},
+       {"timeout", what.limits.timeout.value_or(seconds(0)).count()},
+       {"silence_timeout", what.limits.silence_timeout.value_or(seconds(0)).count()}});
+  Edit edit(core_);
+  const auto made = edit.find_key(key, digest);
+  if (!made) return fail(made.error());
+  if (*made) return jobs_.repeated_answer(**made);
+  const auto found = jobs_.find(ref);
+  if (!found) return fail(found.error());
+  const job::Job& old = **found;
+  Origin origin{initiator, key, digest};
+  if (what.resume && !job::is_final(old.state)) {
+    if (what.limits.timeout || what.limits.silence_timeout)
+      return fail(Code::kConflict, "not_ended",
+                  fmt::format("job {} has not ended: it keeps its time limits", old.id),
+                  "resume it without them");
+    return withdraw_pause(edit, old, dry_run, origin);
+  }
+  const auto now = edit.state();
+  const auto request = continuation_request(*now, old, what);
+  if (!request) return fail(request.error());
+  const auto plan = plan::make_plan(*now->fleet, core_.catalog(), *request);
+  if (!plan) return fail(plan.error());
+  origin.continues = &old;
+  origin.what = what;
+  if (dry_run)
+    return remaining_work(*now->fleet, preview_continuation(*now, old, what, *plan), *plan);
+  auto job = commit_new_job(edit, plan::pinned(*request, *plan, *now->fleet), *plan, origin);
+  if (!job) return fail(job.error());
+  return Accepted{std::move(*job), {}, {}, false};
+}
+
+}  // namespace clusterctl::controller

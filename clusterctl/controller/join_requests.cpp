@@ -1,0 +1,146 @@
+#include "controller/join_requests.h"
+
+#include <fmt/format.h>
+
+#include <set>
+
+#include "access/join_token.h"
+#include "base/ids.h"
+#include "catalog/catalog.h"
+#include "controller/change.h"
+#include "controller/core.h"
+#include "controller/edit.h"
+#include "controller/join_tokens.h"
+#include "controller/node_records.h"
+#include "controller/unknown_words.h"
+#include "fleet/conditions.h"
+#include "fleet/operation.h"
+#include "fleet/snapshot.h"
+#include "fleet/words.h"
+
+namespace clusterctl::controller {
+namespace {
+
+Status check_announcement(const fleet::Announcement& machine, const catalog::Catalog& catalog,
+                          const fleet::Snapshot& fleet) {
+  if (auto ok = check_host_group(catalog, machine.requested.host_group); !ok) return ok;
+  if (auto ok = check_not_reserved(catalog, machine.name, "choose another name with --name"); !ok)
+    return ok;
+  return check_capabilities(machine.requested.capabilities, catalog, fleet);
+}
+
+// Returns the digest of the node's leave secret, even if the node was removed; "" if it had none.
+std::string leave_digest(const State& now, const std::string& id) {
+  if (const auto node = now.fleet->nodes.find(id); node != now.fleet->nodes.end())
+    return node->second.status.requested ? node->second.status.requested->leave_digest : "";
+  const auto departed = now.departed.find(id);
+  return departed == now.departed.end() ? "" : departed->second.leave_digest;
+}
+
+// A token counts machines, not requests, so a repeated join does not use it up.
+bool has_joined_by(const fleet::Snapshot& fleet, const std::string& id, const std::string& token) {
+  const auto node = fleet.nodes.find(id);
+  return node != fleet.nodes.end() && node->second.status.requested &&
+         node->second.status.requested->token == token;
+}
+
+}  // namespace
+
+Result<Joined> JoinRequests::join(const Json& body) {
+  // First of all, so that nothing is told to who has no token.
+  if (auto token = tokens_.authenticate(body); !token) return fail(token.error());
+  auto machine = fleet::parse_announcement(body);
+  if (!machine) return fail(machine.error());
+  if (auto ok = check_announcement(*machine, core_.catalog(), *core_.fleet()); !ok)
+    return fail(ok.error());
+  const auto dry_run = get_bool(body, "dry_run");
+  if (!dry_run) return fail(dry_run.error());
+  if (core_.settings().ssh_public_key.empty()) {
+    return fail(Code::kConflict, "no_ssh_key",
+                "the controller has no SSH key of its own that a machine could let in",
+                "set ssh.private_key in the daemon's configuration and restart it");
+  }
+  Edit edit(core_);
+  auto token =
+      tokens_.authenticate(body);  // as it is now: two machines may have brought the last use
+  if (!token) return fail(token.error());
+  const Time now = edit.now();
+  machine->requested.token = token->id;
+  machine->requested.since = now;
+  Joined out;
+  if (!*dry_run) {
+    out.leave_secret = random_base32(access::kJoinTokenSecretSize);
+    machine->requested.leave_digest = access::digest(out.leave_secret);
+  }
+  const auto before = edit.state();
+  fleet::Snapshot fleet = *before->fleet;
+  std::set<std::string> changed;
+  auto admission =
+      fleet::join_machine(fleet, *machine, [this] { return core_.ids().node_id(); }, now, changed);
+  if (!admission) return fail(admission.error());
+  out.admission = std::move(*admission);
+  out.node = fleet.nodes.at(out.admission.node);
+  if (*dry_run) return out;
+  edit.change.by = "join:" + token->id;
+  edit.change.what = "join " + out.node.name;
+  put_changed_nodes(edit, fleet, std::move(changed));
+  out.node = fleet.nodes.at(out.admission.node);
+  edit.change.add_event("node.joined", out.node.name, "",
+                        fmt::format("by token {}: {}", token->id, out.admission.message));
+  if (!has_joined_by(*before->fleet, out.node.id, token->id)) {
+    ++token->used;
+    edit.change.join_tokens[token->id] = *token;
+  }
+  if (auto done = edit.commit(); !done) return fail(done.error());
+  out.node = edit.fleet()->nodes.at(out.admission.node);
+  return out;
+}
+
+Result<bool> JoinRequests::leave(const Json& body) {
+  if (auto ok = check_keys(body, {"node", "secret", "dry_run"}, "a request to leave"); !ok)
+    return fail(ok.error());
+  const auto id = get_string(body, "node"), secret = get_string(body, "secret");
+  if (!id) return fail(id.error());
+  if (!secret) return fail(secret.error());
+  const auto dry_run = get_bool(body, "dry_run");
+  if (!dry_run) return fail(dry_run.error());
+  Edit edit(core_);
+  const auto now = edit.state();
+  const auto it = now->fleet->nodes.find(*id);
+  // One answer to all who have not the secret: whether there is such a node is not theirs to know.
+  if (!access::same_digest(leave_digest(*now, *id), access::digest(*secret))) {
+    return fail(Code::kForbidden, "wrong_secret", "this is not the machine that joined as the node",
+                "it may have joined again since: run it there; if the controller knows it no more: "
+                "clusterctl cluster leave --local");
+  }
+  if (it == now->fleet->nodes.end()) return true;
+  const fleet::Node& before = it->second;
+  if (*dry_run) return before.spec.acceptance == fleet::Acceptance::kRejected;
+  edit.change.by = "node:" + before.name;
+  edit.change.reason = "it asks to leave";
+  const bool nobodys = !fleet::is_commissioned(before) &&
+                       before.spec.acceptance != fleet::Acceptance::kAccepted &&
+                       check_not_worked_on(edit, before, true);
+  // Its record is what keeps it out: only an operator removes that.
+  if (nobodys && before.spec.acceptance == fleet::Acceptance::kRejected) return true;
+  if (nobodys) {
+    edit.change.what = "leave " + before.name;
+    remove_record(edit, before, "");
+    if (auto done = edit.commit(); !done) return fail(done.error());
+    return true;
+  }
+  if (fleet::has_condition(before.status, fleet::condition::kLeaveRequested)) return false;
+  fleet::Snapshot fleet = *now->fleet;
+  fleet::Node& node = fleet.nodes.at(*id);
+  fleet::set_condition(
+      node, fleet::condition::kLeaveRequested,
+      // Read also when the first half is done.
+      fmt::format("the machine asks to be taken out: clusterctl node rm {}{}", node.name,
+                  fleet::is_commissioned(node) ? ", once it is decommissioned" : ""),
+      "", edit.now());
+  put_changed_nodes(edit, fleet, {*id});
+  if (auto done = edit.commit(); !done) return fail(done.error());
+  return false;
+}
+
+}  // namespace clusterctl::controller

@@ -1,0 +1,13 @@
+// Commits the step that a stepper proposes: its job, its nodes and all that follows from them.
+#pragma once
+
+#include "base/error.h"
+#include "controller/edit.h"
+#include "job/surroundings.h"
+
+namespace clusterctl::controller {
+
+// Keeps a cancel, pause or timeout that was stored after the stepper last read its job.
+Status commit_proposal(Edit& edit, const job::Proposal& proposal);
+
+}  // namespace clusterctl::controller

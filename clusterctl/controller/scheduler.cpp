@@ -1,0 +1,188 @@
+#include "controller/scheduler.h"
+
+#include <fmt/format.h>
+
+#include <chrono>
+#include <vector>
+
+#include "base/log.h"
+#include "controller/core.h"
+#include "controller/job_queue.h"
+#include "controller/job_retention.h"
+#include "controller/job_stop.h"
+#include "controller/node_records.h"
+#include "controller/overdue_maintenance.h"
+#include "controller/plans.h"
+#include "controller/presence.h"
+#include "controller/secret_records.h"
+#include "controller/spec_overrides.h"
+#include "controller/steppers.h"
+#include "controller/wakeup.h"
+#include "fleet/conditions.h"
+#include "fleet/node.h"
+#include "fleet/operation.h"
+#include "job/continue.h"
+#include "job/locks.h"
+#include "plan/kinds.h"
+#include "plan/plan.h"
+
+namespace clusterctl::controller {
+
+void Scheduler::start() {
+  thread_ = std::jthread([this](std::stop_token stop) { loop(stop); });
+}
+
+void Scheduler::stop() {
+  thread_.request_stop();
+  core_.wakeup().interrupt();
+  if (thread_.joinable()) thread_.join();
+}
+
+void Scheduler::loop(std::stop_token stop) {
+  Wakeup& wakeup = core_.wakeup();
+  std::stop_callback wake(stop, [&wakeup] { wakeup.interrupt(); });
+  while (!stop.stop_requested()) {
+    std::vector<std::jthread> exited;  // declared first, so they are joined without the lock
+    Edit edit(core_);
+    const auto idle = [&] { return !wakeup.is_set(edit) && !steppers_.any_exited(edit); };
+    if (idle() && !stop.stop_requested())
+      wakeup.wait_until(edit, std::chrono::steady_clock::now() + std::chrono::seconds(1));
+    if (stop.stop_requested()) return;
+    do_periodic_work(edit);
+    if (idle()) continue;
+    wakeup.clear(edit);
+    exited = steppers_.take_exited(edit);
+    store_refused_.get(edit) = steppers_.relaunch_lost(edit);
+    while (start_next(edit)) {
+    }
+    drift_policy_.queue_due_jobs(edit);
+    remove_old_jobs(edit);
+    if (store_refused_.get(edit)) back_off(edit, stop);
+  }
+}
+
+void Scheduler::do_periodic_work(Edit& edit) {
+  core_.probe_store(edit);
+  enforce_time_limits(edit);
+  expire_job_secrets(edit);
+  Plans::expire(edit);
+  mark_overdue_maintenance(edit);
+  presence_.commit_delayed(edit);
+}
+
+// Delays the next round, so that a failing store is not retried in a tight loop.
+void Scheduler::back_off(Edit& edit, const std::stop_token& stop) {
+  const auto until = std::chrono::steady_clock::now() + core_.settings().store_retry;
+  while (!stop.stop_requested() && std::chrono::steady_clock::now() < until)
+    core_.wakeup().wait_until(edit, until);
+  core_.probe_store(edit);
+  core_.wakeup().set(edit);
+}
+
+// Starts the oldest job that nothing blocks. Resumed jobs come before queued ones.
+bool Scheduler::start_next(Edit& edit) {
+  if (end_broken_chain(edit)) return true;
+  const auto now = edit.state();
+  const auto [open, full] = open_jobs(*now, core_.settings().max_parallel_runs);
+  for (const job::Job* job : open) {
+    const bool resumed = job->state == job::State::kPaused && !job->pause.requested;
+    if (resumed && (!full || job::urgent(*job) || job->cancel_requested))
+      return resume_job(edit, *job);
+  }
+  const auto conflicts = job::conflicts(open);
+  for (size_t i = 0; i < open.size(); ++i) {
+    if (open[i]->state != job::State::kQueued || conflicts[i]) continue;
+    if (!full || job::urgent(*open[i])) return start_job(edit, *open[i]);
+  }
+  return false;
+}
+
+bool Scheduler::start_job(Edit& edit, const job::Job& queued) {
+  job::Job job = queued;
+  const auto snapshot = edit.fleet();
+  // The job is planned again because the fleet may have changed while it was queued.
+  auto plan = plan::make_plan(*snapshot, core_.catalog(), job.request);
+  Status started;
+  if (!plan) {
+    started = fail(plan.error());
+  } else {
+    keep_found(job, plan->work.changes);
+    job.take_plan(*plan);
+    job::leave_out_passed(job);
+    job.state = job::State::kRunning;
+    job.started = edit.now();
+    if (const auto& events = plan::kind_of(job.kind).events; events && !events->by_batch) {
+      for (const job::NodeOutcome& n : job.nodes) {
+        fleet::Node node = snapshot->nodes.at(n.node);
+        started = fleet::apply_event(node, events->start);
+        if (!started) break;
+        for (const auto type : fleet::conditions_cleared_by(fleet::Milestone::kWorkStarted))
+          fleet::clear_condition(node, type);
+        add_node_events(edit.change, snapshot->nodes.at(n.node), node, job.id);
+        edit.change.nodes[n.node] = std::move(node);
+      }
+    }
+  }
+  if (!started) {
+    edit.discard();
+    job.reason = started.error().reason;
+    job.error = started.error().line();
+    end_unstarted(edit, job, job::State::kFailed);
+  } else {
+    edit.change.add_event("job.started", "", job.id, job.title);
+  }
+  ++job.resource_version;
+  edit.change.jobs[job.id] = job;
+  if (auto done = edit.commit(); !done) {
+    log::debug("job {} cannot be started: {}", job.id, done.error().line());
+    store_refused_.get(edit) = true;
+    return false;
+  }
+  steppers_.launch(edit, std::move(job));
+  return true;
+}
+
+bool Scheduler::resume_job(Edit& edit, const job::Job& paused) {
+  job::Job job = paused;
+  close_pause(job, edit.now());
+  job.state = job::State::kRunning;
+  ++job.resource_version;
+  edit.change.add_event("job.resumed", "", job.id, job.title);
+  edit.change.jobs[job.id] = job;
+  if (auto done = edit.commit(); !done) {
+    log::error("job {} cannot be resumed: {}", job.id, done.error().line());
+    store_refused_.get(edit) = true;
+    return false;
+  }
+  steppers_.launch(edit, job);
+  return true;
+}
+
+// The jobs of a stored plan form a chain. This cancels one whose predecessor did not succeed.
+bool Scheduler::end_broken_chain(Edit& edit) {
+  const auto now = edit.state();
+  for (const auto& [id, queued] : now->jobs) {
+    if (queued->state != job::State::kQueued || queued->chain.after.empty()) continue;
+    const auto before = now->jobs.find(queued->chain.after);
+    if (before == now->jobs.end() || !job::is_final(before->second->state) ||
+        before->second->state == job::State::kSucceeded)
+      continue;
+    job::Job job = *queued;
+    job.reason = "step_failed";
+    job.error = fmt::format("not begun: the step before it, job {} ({}), ended {}", before->first,
+                            before->second->kind, to_word(before->second->state));
+    job.hint = "repair it, then plan and apply again: what is done is left out";
+    end_unstarted(edit, job, job::State::kCancelled);
+    ++job.resource_version;
+    edit.change.jobs[id] = std::move(job);
+    if (auto done = edit.commit(); !done) {
+      log::error("job {} cannot be ended: {}", id, done.error().line());
+      store_refused_.get(edit) = true;
+      return false;
+    }
+    return true;
+  }
+  return false;
+}
+
+}  // namespace clusterctl::controller

@@ -1,0 +1,46 @@
+// The scheduler is the thread that starts queued jobs and does the controller's periodic work.
+// It wakes after every commit and at least once a second, and holds the lock except while it waits.
+#pragma once
+
+#include <stop_token>
+#include <thread>
+
+#include "controller/drift_policy.h"
+#include "controller/edit.h"
+#include "job/job.h"
+
+namespace clusterctl::controller {
+
+class Core;
+class Presence;
+class Steppers;
+
+class Scheduler {
+ public:
+  Scheduler(Core& core, Presence& presence, Steppers& steppers)
+      : core_(core), presence_(presence), steppers_(steppers) {}
+
+  void start();
+  // Joins the thread. It may be called repeatedly, and without start().
+  void stop();
+
+ private:
+  void loop(std::stop_token stop);
+  void do_periodic_work(Edit& edit);
+  void back_off(Edit& edit, const std::stop_token& stop);
+
+  // Each of these returns true if it has committed a new state of one job.
+  bool start_next(Edit& edit);
+  bool start_job(Edit& edit, const job::Job& queued);
+  bool resume_job(Edit& edit, const job::Job& paused);
+  bool end_broken_chain(Edit& edit);
+
+  Core& core_;
+  Presence& presence_;
+  Steppers& steppers_;
+  DriftPolicy drift_policy_;
+  Guarded<bool> store_refused_;  // a job could not start or continue in this round
+  std::jthread thread_;
+};
+
+}  // namespace clusterctl::controller

@@ -1,0 +1,32 @@
+// The settings that the daemon's configuration gives to the controller.
+#pragma once
+
+#include <chrono>
+#include <string>
+
+#include "fleet/snapshot.h"
+#include "job/surroundings.h"
+
+namespace clusterctl::controller {
+
+struct Settings {
+  // Initial values for a new cluster. Later changes go through ClusterSettings.
+  std::string cluster_name = "default";
+  std::string accept_policy = "always";
+
+  int max_parallel_runs = 2;  // urgent jobs (job/locks.h) do not count
+  size_t keep_jobs = 500;     // number of ended jobs that are kept, with their logs
+  job::RunDefaults run_defaults;
+  fleet::OwnHost own_host;  // the machine that the daemon runs on; empty if unknown
+  // The key that joining machines authorize, as one line ("ssh-ed25519 AAAA…"). May be empty.
+  std::string ssh_public_key;
+  // The fingerprint of the API's certificate authority as 64 hex digits; empty if it has none.
+  std::string ca_fingerprint;
+  std::chrono::milliseconds store_retry{1000};  // delay after the store has refused a step
+  // This is the first start after a restore, which pauses all unfinished jobs.
+  bool restored = false;
+  // The state is a trial copy of a backup: no job runs and every change is refused.
+  bool trial = false;
+};
+
+}  // namespace clusterctl::controller

@@ -1,0 +1,35 @@
+// Creates and revokes named API tokens.
+// A token that may write gives root on every node, so every change is recorded as an event. Any
+// thread may call it.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "access/api_token.h"
+#include "base/error.h"
+#include "base/json.h"
+
+namespace clusterctl::controller {
+
+class Core;
+
+struct NewToken {
+  access::ApiToken token;
+  std::string text;  // returned once and never stored
+};
+
+class Tokens {
+ public:
+  explicit Tokens(Core& core) : core_(core) {}
+
+  // `body` is {"name", "expires"?: time or duration, "read_only"?}.
+  Result<NewToken> create(const Json& body, const std::string& by);
+  // `ref` is an id or a name. The token stops working immediately.
+  Status revoke(std::string_view ref, const std::string& by);
+
+ private:
+  Core& core_;
+};
+
+}  // namespace clusterctl::controller
