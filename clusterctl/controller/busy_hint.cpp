@@ -8,7 +8,7 @@
 namespace clusterctl::controller {
 namespace {
 
-// The job that makes the node what it is just now, or will when its turn comes.
+// Returns the unfinished job that is changing the node's lifecycle, or will change it.
 const job::Job* changing(const State& now, const fleet::Node& node) {
   for (const auto& [id, job] : now.jobs) {
     const bool other = job::read_only(*job) || plan::kind_of(job->kind).sets;
@@ -19,25 +19,25 @@ const job::Job* changing(const State& now, const fleet::Node& node) {
 
 }  // namespace
 
-std::string until_over(const job::Job& job) {
+std::string busy_hint(const job::Job& job) {
   return job.state == job::State::kPaused
              ? fmt::format("clusterctl job resume {0}, or clusterctl job cancel {0}", job.id)
              : fmt::format("wait for it: clusterctl job wait {}", job.id);
 }
 
-Error naming_jobs(Error refusal, const State& now) {
+Error name_blocking_jobs(Error refusal, const State& now) {
   for (Problem& p : refusal.problems) {
     const fleet::Node* node = p.code == "transition" ? now.fleet->by_name(p.node) : nullptr;
     const job::Job* job = node ? changing(now, *node) : nullptr;
     if (!job) continue;
     const std::string names =
         fmt::format(": job {} ({}, {}) works on it", job->id, job->kind, to_word(job->state));
-    if (refusal.message.ends_with(p.message)) {  // it is the one that is told first
+    if (refusal.message.ends_with(p.message)) {  // the headline is this problem
       refusal.message += names;
-      refusal.hint = until_over(*job);
+      refusal.hint = busy_hint(*job);
     }
     p.message += names;
-    p.hint = until_over(*job);
+    p.hint = busy_hint(*job);
   }
   return refusal;
 }

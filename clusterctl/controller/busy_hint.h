@@ -1,5 +1,5 @@
-// Refusals that are a job's doing, told as that: which job, and what to do about it. Pure; any
-// thread.
+// Hints for refusals that an unfinished job causes: which job it is and what to do about it.
+// The functions are pure.
 #pragma once
 
 #include <string>
@@ -9,10 +9,10 @@
 
 namespace clusterctl::controller {
 
-// How this job, which has not ended, comes to its end.
-std::string until_over(const job::Job& job);
+// Returns the commands that wait for an unfinished job, or get a paused one to end.
+std::string busy_hint(const job::Job& job);
 
-// What a node does not allow while a job puts it into service or takes it out names the job.
-Error naming_jobs(Error refusal, const State& now);
+// Adds the responsible job to each problem that is a refused lifecycle transition.
+Error name_blocking_jobs(Error refusal, const State& now);
 
 }  // namespace clusterctl::controller

@@ -1,4 +1,4 @@
-// References to jobs and plans by the beginning of their id. Pure; any thread.
+// Errors for an id prefix that matches more than one job or plan.
 #pragma once
 
 #include <fmt/format.h>
@@ -12,9 +12,9 @@
 
 namespace clusterctl::controller {
 
-// Names everything that `ref` fits, or the first few: what was meant is probably among them.
-inline tl::unexpected<Error> fits_several(std::string_view ref, std::vector<std::string> ids,
-                                          std::string_view what) {
+// Lists the first few matches, which probably include the intended one.
+inline tl::unexpected<Error> several_matches(std::string_view ref, std::vector<std::string> ids,
+                                             std::string_view what) {
   constexpr size_t kShown = 8;
   const size_t all = ids.size();
   if (all > kShown) ids.resize(kShown);
@@ -30,7 +30,7 @@ tl::unexpected<Error> ambiguous(const Map& map, std::string_view ref, std::strin
   for (auto it = map.lower_bound(std::string(ref)); it != map.end() && it->first.starts_with(ref);
        ++it)
     ids.push_back(it->first);
-  return fits_several(ref, std::move(ids), what);
+  return several_matches(ref, std::move(ids), what);
 }
 
 }  // namespace clusterctl::controller

@@ -6,7 +6,7 @@
 namespace clusterctl::controller {
 
 int default_parallel_runs(unsigned processors, std::optional<uint64_t> available) {
-  constexpr uint64_t kMost = 1000;  // what the setting allows
+  constexpr uint64_t kMost = 1000;  // the setting's upper limit
   uint64_t runs = std::min<uint64_t>(kMost, uint64_t{2} * processors);
   if (available) runs = std::min(runs, *available / kBytesPerRun);
   return static_cast<int>(std::max<uint64_t>(2, runs));

@@ -1,4 +1,5 @@
-// How many playbook runs a machine bears side by side. Pure; any thread.
+// Computes how many playbook runs this machine can handle in parallel.
+// The functions are pure.
 #pragma once
 
 #include <cstdint>
@@ -7,15 +8,15 @@
 
 namespace clusterctl::controller {
 
-// What one ansible-playbook takes with its forks and SSH connections, roughly.
+// The approximate memory of one ansible-playbook with its forks and SSH connections.
 constexpr uint64_t kBytesPerRun = uint64_t{300} << 20;
 
-// Twice the processors, because a run mostly waits for its nodes, and not more than fit into the
-// memory that is free; at least 2, so that one long job never holds up everything else.
-// `available`: bytes; nullopt: not known.
+// Returns twice the number of processors, because a run mostly waits for its nodes, but no more
+// than fit into free memory. The minimum is 2, so that one long job never blocks all others.
+// `available` is in bytes, or nullopt if unknown.
 int default_parallel_runs(unsigned processors, std::optional<uint64_t> available);
 
-// MemAvailable of /proc/meminfo, in bytes.
+// Returns MemAvailable from the text of /proc/meminfo, in bytes.
 std::optional<uint64_t> available_memory(std::string_view meminfo);
 
 }  // namespace clusterctl::controller

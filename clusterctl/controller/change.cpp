@@ -19,7 +19,7 @@ bool concerns_fleet(const Change& change) {
          change.globals || change.cluster || change.isolated_since || !change.secrets.empty();
 }
 
-// A copy of every node: only when it has to be. Most steps of a job concern nothing but the job.
+// Copies the fleet only if necessary. Most steps of a job change nothing but the job.
 std::shared_ptr<const fleet::Snapshot> changed_fleet(
     const std::shared_ptr<const fleet::Snapshot>& before, const Change& change) {
   if (!concerns_fleet(change)) return before;
@@ -83,7 +83,7 @@ State apply(const State& state, const Change& change) {
       next.join_tokens.erase(id);
     }
   }
-  apply(change.departed, next.departed);
+  apply(change.removed_machines, next.removed_machines);
   for (const uint64_t number : change.forgotten_revisions) next.revisions.erase(number);
   if (change.revision)
     next.revisions[change.revision->number] = std::make_shared<Revision>(*change.revision);

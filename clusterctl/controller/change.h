@@ -1,5 +1,5 @@
-// One change of the fleet as the writer commits it: everything in it becomes durable and visible
-// together, or nothing does.
+// State is everything that the controller knows, and a Change is one atomic update of it.
+// All of a Change becomes durable and visible together, or none of it does.
 #pragma once
 
 #include <map>
@@ -35,14 +35,14 @@ struct Change {
   std::map<std::string, std::optional<StoredPlan>> plans;              // nullopt: remove
   std::map<std::string, std::optional<access::ApiToken>> tokens = {};  // by id; nullopt: remove
   std::map<std::string, std::optional<JoinToken>> join_tokens = {};    // by id; nullopt: remove
-  RemovedMachineChanges departed = {};                                 // by id of the removed node
+  RemovedMachineChanges removed_machines = {};                         // by id of the removed node
   KeyChanges keys = {};                                                // Idempotency-Keys
   std::vector<Event> events;                                           // numbered by the writer
-  std::optional<std::optional<Time>> isolated_since;  // since when most nodes are out of sight
-  std::vector<HistoryEntry> history;                  // derived from all that; numbered likewise
-  std::string by, reason;  // who makes it, and why, if that was said; for the history
-  std::string what;        // how it is called in the list of revisions
-  // Filled by the writer when it commits.
+  std::optional<std::optional<Time>> isolated_since;  // start of the controller's isolation
+  std::vector<HistoryEntry> history;                  // derived during the commit
+  std::string by, reason;                             // author and optional reason, for the history
+  std::string what;                                   // title in the list of revisions
+                                                      // The writer fills these in when it commits.
   std::optional<Revision> revision = std::nullopt;
   std::set<uint64_t> forgotten_revisions = {};
 
@@ -52,7 +52,7 @@ struct Change {
   }
 };
 
-// What readers see: immutable, shared by pointer.
+// A published state is immutable, and readers share it by pointer.
 struct State {
   std::shared_ptr<const fleet::Snapshot> fleet = std::make_shared<fleet::Snapshot>();
   std::map<std::string, std::shared_ptr<const job::Job>> jobs;  // by id: oldest first
@@ -61,18 +61,18 @@ struct State {
   Histories history;
   uint64_t globals_revision = 0;
   std::map<std::string, std::shared_ptr<const StoredPlan>> plans;  // by id: oldest first
-  std::map<uint64_t, std::shared_ptr<const Revision>> revisions;   // of what is wanted
+  std::map<uint64_t, std::shared_ptr<const Revision>> revisions;   // by number
   std::map<std::string, JoinToken> join_tokens;                    // by id
-  RemovedMachines departed;                                        // by id of the removed node
+  RemovedMachines removed_machines;                                // by id of the removed node
 };
 
-// The number of the revision that a change of what is wanted makes; none is given twice.
+// Returns the number for the next revision. No number is used twice.
 uint64_t next_revision(const State& state);
 
-// How a secret's value is known to the fleet (fleet::Snapshot::secret_digests).
+// Returns the digest that represents a secret in fleet::Snapshot::secret_digests.
 std::string secret_digest(const Json& value);
 
-// `state` with `change` in it.
+// Returns a copy of `state` with `change` applied.
 State apply(const State& state, const Change& change);
 
 }  // namespace clusterctl::controller

@@ -57,7 +57,7 @@ void read_name(fleet::Problems& problems, const Json& patch, const fleet::Snapsh
                  Problem{"cluster_in_use",
                          fmt::format("the name cannot be changed while nodes are commissioned ({})",
                                      in_use->second.name),
-                         "what runs on them is bound to it: decommission all nodes first", ""});
+                         "their services depend on the name: decommission all nodes first", ""});
     return;
   }
   out = value;

@@ -18,7 +18,7 @@ std::string status_word(const fleet::SeenMember& m) {
   return m.leader ? "Leader" : m.reachable ? "Reachable" : "Unreachable";
 }
 
-// What one manager is in every service that counts members: {"etcd": "Leader"}.
+// Returns a manager's status in each service that has members: {"etcd": "Leader"}.
 Json parts_of(const std::vector<fleet::View>& views, const std::string& node) {
   Json out = Json::object();
   for (const fleet::View& view : views) {
@@ -41,8 +41,8 @@ Json manager_json(const fleet::Node& node, const std::string& status,
           {"holds_vip", holds_vip}};
 }
 
-// A member that has no record here.
-Json stranger_json(const fleet::SeenMember& m) {
+// Describes a member that is not a node of the fleet.
+Json unknown_member_json(const fleet::SeenMember& m) {
   return {{"name", m.name},     {"node", ""},      {"addr", ""},     {"status", status_word(m)},
           {"availability", ""}, {"lifecycle", ""}, {"presence", ""}, {"services", Json::object()},
           {"holds_vip", false}};
@@ -57,7 +57,7 @@ const fleet::View* scheduler_of(const std::vector<fleet::View>& views,
   return it == views.end() ? nullptr : &*it;
 }
 
-struct Tally {
+struct ServiceSummary {
   int64_t nodes = 0, healthy = 0;
   std::map<std::string, int64_t> versions;
   Json unhealthy = Json::array();
@@ -65,21 +65,21 @@ struct Tally {
   std::optional<Time> observed;
 };
 
-void count(Tally& tally, const fleet::Node& node, const std::string& service) {
-  ++tally.nodes;
+void count(ServiceSummary& summary, const fleet::Node& node, const std::string& service) {
+  ++summary.nodes;
   const auto seen = node.status.services.find(service);
   const bool healthy = seen != node.status.services.end() && seen->second.healthy;
-  tally.healthy += healthy;
-  if (!healthy && tally.unhealthy.size() < kShownUnhealthy) {
-    tally.unhealthy.push_back(
+  summary.healthy += healthy;
+  if (!healthy && summary.unhealthy.size() < kShownUnhealthy) {
+    summary.unhealthy.push_back(
         {{"name", node.name},
          {"message",
           seen == node.status.services.end() ? "nothing was reported" : seen->second.message}});
   }
   if (seen == node.status.services.end()) return;
-  ++tally.versions[seen->second.version];
-  if (healthy && !seen->second.endpoint.empty()) tally.endpoints.insert(seen->second.endpoint);
-  tally.observed = std::max(tally.observed.value_or(Time{}), seen->second.observed);
+  ++summary.versions[seen->second.version];
+  if (healthy && !seen->second.endpoint.empty()) summary.endpoints.insert(seen->second.endpoint);
+  summary.observed = std::max(summary.observed.value_or(Time{}), seen->second.observed);
 }
 
 }  // namespace
@@ -98,7 +98,7 @@ Json managers_view(const State& state, const catalog::Catalog& catalog) {
     for (const fleet::SeenMember& m : scheduler->members) {
       const auto node = fleet.nodes.find(m.node);
       rows[m.name] =
-          node == fleet.nodes.end() ? stranger_json(m) : row(node->second, status_word(m));
+          node == fleet.nodes.end() ? unknown_member_json(m) : row(node->second, status_word(m));
     }
   }
   for (const auto& [id, node] : fleet.nodes) {
@@ -114,18 +114,18 @@ Json managers_view(const State& state, const catalog::Catalog& catalog) {
 }
 
 Json services_view(const State& state, const catalog::Catalog& catalog) {
-  std::map<std::string, Tally> counters;
+  std::map<std::string, ServiceSummary> summaries;
   for (const fleet::Node* node : state.fleet->sorted()) {
     if (!node->status.applied || !fleet::is_commissioned(*node)) continue;
     for (const std::string& service : node->status.applied->services)
-      count(counters[service], *node, service);
+      count(summaries[service], *node, service);
   }
   const auto views = plan::observe_members(*state.fleet, catalog);
   Json services = Json::array();
   for (const catalog::Service& service : catalog.services()) {
-    const auto it = counters.find(service.name);
-    if (it == counters.end()) continue;
-    Tally& t = it->second;
+    const auto it = summaries.find(service.name);
+    if (it == summaries.end()) continue;
+    ServiceSummary& t = it->second;
     Json row{{"name", service.name},     {"nodes", t.nodes},
              {"healthy", t.healthy},     {"versions", t.versions},
              {"unhealthy", t.unhealthy}, {"endpoints", t.endpoints},

@@ -1,4 +1,5 @@
-// Managers and services as the last observation saw them. Pure; any thread.
+// JSON views of the managers and services as they were last observed.
+// The functions are pure.
 #pragma once
 
 #include "catalog/catalog.h"
@@ -6,12 +7,11 @@
 
 namespace clusterctl::controller {
 
-// {"scheduler", "observed", "managers": [...]}: who the scheduler itself counts as managers, and
-// managers of the fleet that it does not know (docs/rest.md).
+// Returns {"scheduler", "observed", "managers": [...]}. The list has the managers that the
+// cluster's scheduling service reports, and the fleet's managers that it does not know.
 Json managers_view(const State& state, const catalog::Catalog& catalog);
 
-// {"services": [...]}: on how many nodes, in which versions, healthy or why not, and where they
-// are reached.
+// Returns {"services": [...]} with the node count, versions, health and endpoints of each service.
 Json services_view(const State& state, const catalog::Catalog& catalog);
 
 }  // namespace clusterctl::controller

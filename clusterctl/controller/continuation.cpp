@@ -56,11 +56,11 @@ Result<plan::Request> continuation_request(const State& now, const job::Job& old
   if (chosen.empty() && !(old.nodes.empty() && what.resume)) return nothing_matches(old, what);
   std::vector<std::string> ids;
   plan::Request request = old.request;
-  // A replacement finds out itself which half is left.
+  // The planner of a replacement works out which half remains.
   const bool pair = plan::kind_of(request.kind).targets == plan::Targets::kPair;
   if (!pair) request.nodes.clear();
   request.if_busy = "queue";
-  if (auto ok = check_there(old, chosen, *now.fleet); !ok) return fail(ok.error());
+  if (auto ok = check_nodes_exist(old, chosen, *now.fleet); !ok) return fail(ok.error());
   if (what.limits.timeout) request.timeout = what.limits.timeout;
   if (what.limits.silence_timeout) request.silence_timeout = what.limits.silence_timeout;
   for (const job::NodeOutcome* n : chosen) {
@@ -69,14 +69,14 @@ Result<plan::Request> continuation_request(const State& now, const job::Job& old
     if (!pair) request.nodes.push_back(now.fleet->nodes.at(n->node).name);
   }
   if (auto ok = check_in_no_other_job(now, old, ids); !ok) return fail(ok.error());
-  if (what.resume) {  // the nodes must be as it left them
+  if (what.resume) {  // the nodes must be as the job left them
     if (auto ok = Resumable(now).check(old); !ok) return fail(ok.error());
   }
   if (auto vars = resolve_secrets(request.vars, now.secrets); !vars) {
     return fail(Code::kConflict, "secrets_gone",
-                fmt::format("a variable of job {} cannot be had any more: {}", old.id,
+                fmt::format("a variable of job {} is no longer available: {}", old.id,
                             vars.error().message),
-                "give the command again, with it");
+                "run the original command again with that variable");
   }
   return request;
 }
@@ -84,7 +84,7 @@ Result<plan::Request> continuation_request(const State& now, const job::Job& old
 void inherit_from(const State& now, job::Job old, const job::Selection& what, job::Job& job,
                   Change& change) {
   job.continuation.continues = old.id;
-  // A retry does everything anew; what goes on does nothing twice.
+  // A retry repeats everything, whereas a resume does nothing twice.
   if (what.resume)
     job.continuation.order = old.continuation.order.empty() ? old.id : old.continuation.order;
   copy_job_secrets(now, old, job, change);
@@ -93,8 +93,7 @@ void inherit_from(const State& now, job::Job old, const job::Selection& what, jo
     for (job::NodeOutcome& n : job.nodes) {
       const job::NodeOutcome* before = old.outcome(n.node);
       if (!before) continue;
-      // Changed by somebody since: what it has behind it was done to another machine or for
-      // another purpose.
+      // If the spec has changed since, the passed stages may apply to another machine or purpose.
       const auto node = now.fleet->nodes.find(n.node);
       const bool changed = node == now.fleet->nodes.end() || before->generation == 0 ||
                            node->second.generation != before->generation;

@@ -5,8 +5,8 @@
 namespace clusterctl::controller {
 namespace {
 
-// The ids of its runs that have ended.
-std::set<std::string> runs_behind(const job::Job* job) {
+// Returns the ids of the job's ended runs.
+std::set<std::string> ended_runs_of(const job::Job* job) {
   std::set<std::string> out;
   if (!job) return out;
   for (const job::StageStatus& stage : job->stages) {
@@ -30,9 +30,9 @@ Counters::Numbers Counters::of(const State& before, const Change& change) {
         time.sum += std::chrono::duration<double>(*job.ended - *job.started).count();
       }
     }
-    const std::set<std::string> behind = runs_behind(old);
+    const std::set<std::string> counted = ended_runs_of(old);
     for (const job::StageStatus& stage : job.stages) {
-      if (stage.run.empty() || !job::is_final(stage.state) || behind.count(stage.run)) continue;
+      if (stage.run.empty() || !job::is_final(stage.state) || counted.count(stage.run)) continue;
       ++out.ended_runs[{stage.def.playbook, std::string(to_word(stage.state))}];
     }
   }

@@ -1,5 +1,5 @@
-// What has happened since the daemon started, for /metrics: counted in the commit that makes it
-// true. Any thread.
+// Counts the jobs and runs that have ended since the daemon started, for /metrics.
+// Each is counted in the commit that ends it. Any thread may call it.
 #pragma once
 
 #include <map>
@@ -24,7 +24,7 @@ class Counters {
     std::map<std::pair<std::string, std::string>, uint64_t> ended_runs;  // playbook, state
   };
 
-  // What `change` ends that had not ended in `before`.
+  // Counts the jobs and runs that end with `change`.
   static Numbers of(const State& before, const Change& change);
   void add(const Numbers& numbers) EXCLUDES(mutex_);
   Numbers numbers() const EXCLUDES(mutex_);

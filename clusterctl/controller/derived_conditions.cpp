@@ -20,7 +20,7 @@ namespace {
 using Reason = std::optional<std::string>;  // nullopt if the condition does not hold
 
 // Checks whether two records agree in everything that the conditions are derived from.
-bool same_ground(const fleet::Node& a, const fleet::Node& b) {
+bool same_inputs(const fleet::Node& a, const fleet::Node& b) {
   if (a.spec != b.spec || a.status.lifecycle != b.status.lifecycle ||
       a.status.applied != b.status.applied || a.status.presence != b.status.presence ||
       a.status.conditions != b.status.conditions ||
@@ -35,12 +35,12 @@ bool same_ground(const fleet::Node& a, const fleet::Node& b) {
   return true;
 }
 
-bool changes_ground(const State& before, const Change& change) {
+bool changes_inputs(const State& before, const Change& change) {
   if (change.globals || change.cluster || !change.secrets.empty() || !change.removed_nodes.empty())
     return true;
   for (const auto& [id, node] : change.nodes) {
     const auto was = before.fleet->nodes.find(id);
-    if (was == before.fleet->nodes.end() || !same_ground(was->second, node)) return true;
+    if (was == before.fleet->nodes.end() || !same_inputs(was->second, node)) return true;
   }
   for (const auto& [id, job] : change.jobs) {
     if (!before.jobs.count(id) || job::is_final(job.state)) return true;
@@ -93,7 +93,7 @@ void update_condition(Change& change, const fleet::Node& now, std::string_view t
 std::optional<std::string> DerivedConditions::derive(const State& before,
                                                      const catalog::Catalog& catalog, Time now,
                                                      Change& change) const {
-  if (!derive_all_ && !changes_ground(before, change)) return std::nullopt;
+  if (!derive_all_ && !changes_inputs(before, change)) return std::nullopt;
   const State after = apply(before, change);
   const fleet::Snapshot& fleet = *after.fleet;
   std::string managers = plan::pending_key(fleet, catalog);

@@ -23,7 +23,7 @@ namespace {
 
 constexpr std::string_view kInitiator = "drift-policy";
 
-bool needs_people(const fleet::Node& node) {
+bool needs_operator(const fleet::Node& node) {
   return std::ranges::any_of(node.status.conditions, [](const fleet::Condition& condition) {
     return fleet::condition_type(condition.type).severity == fleet::Severity::kNeedsOperator;
   });
@@ -43,10 +43,10 @@ std::vector<std::string> due_nodes(const State& state, std::string_view type) {
   for (const auto& [id, node] : state.fleet->nodes) {
     const fleet::Condition* cause = fleet::find_condition(node.status, type);
     const bool drifted = fleet::has_condition(node.status, fleet::condition::kDrifted);
-    if (!cause || !cause->job.empty()) continue;  // a job that failed has said so
+    if (!cause || !cause->job.empty()) continue;  // a failed job set this condition
     if (type == fleet::condition::kNeedsVerification && drifted) continue;  // an update verifies
     if (node.status.lifecycle != fleet::Lifecycle::kAllocated ||
-        node.status.presence == fleet::Presence::kDisappeared || needs_people(node))
+        node.status.presence == fleet::Presence::kDisappeared || needs_operator(node))
       continue;
     if (!tried(state, node, *cause)) out.push_back(node.name);
   }
@@ -54,7 +54,7 @@ std::vector<std::string> due_nodes(const State& state, std::string_view type) {
   return out;
 }
 
-bool somebody_paused(const State& state) {
+bool any_job_paused(const State& state) {
   return std::any_of(state.jobs.begin(), state.jobs.end(), [](const auto& entry) {
     const job::Job& job = *entry.second;
     return job.state == job::State::kPaused || (job.pause.requested && !job::is_final(job.state));
@@ -66,7 +66,7 @@ bool somebody_paused(const State& state) {
 void DriftPolicy::queue_due_jobs(Edit& edit) {
   const auto now = edit.state();
   if (now->fleet->cluster.drift_policy != "auto" || now->fleet->isolated_since ||
-      somebody_paused(*now))
+      any_job_paused(*now))
     return;
   const std::array<std::pair<std::string, std::string_view>, 2> kWork{
       {{plan::kind_name::kUpdate, fleet::condition::kDrifted},
@@ -80,7 +80,7 @@ void DriftPolicy::queue_due_jobs(Edit& edit) {
     auto plan = plan::make_plan(*now->fleet, edit.core().catalog(), request);
     if (!plan) {
       refused = fmt::format("{} of {}: {}", kind, request.nodes.front(), plan.error().line());
-      // What stands against the managers need not hold up the workers.
+      // A refusal for the managers need not block the workers.
       std::erase_if(request.nodes, [&](const std::string& name) {
         return plan::role_of(edit.core().catalog(), *now->fleet->by_name(name)) ==
                fleet::Role::kManager;
@@ -94,7 +94,7 @@ void DriftPolicy::queue_due_jobs(Edit& edit) {
     if (!job) refused = job.error().line();
   }
   if (!refused.empty() && refused != last_refusal_.get(edit))
-    log::warn("the drift policy begins no work: {}", refused);
+    log::warn("the drift policy cannot start a job: {}", refused);
   last_refusal_.get(edit) = refused;
 }
 

@@ -58,11 +58,6 @@ uint64_t EventLog::last() const {
   return events_.empty() ? 0 : events_.back().seq;
 }
 
-uint64_t EventLog::oldest() const {
-  MutexLock lock(mutex_);
-  return events_.empty() ? 0 : events_.front().seq;
-}
-
 void EventLog::append(const std::vector<Event>& events) {
   std::vector<std::function<void()>> wake;
   {

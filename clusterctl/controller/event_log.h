@@ -1,5 +1,5 @@
-// Fleet events: numbered in the commit that causes them, kept for a while, followed by any number
-// of readers. Safe from any thread.
+// The log of recent fleet events, which any number of readers can follow.
+// Events are numbered in the commit that causes them. Any thread may call it.
 #pragma once
 
 #include <cstdint>
@@ -32,21 +32,19 @@ class EventLog {
 
   struct Page {
     std::vector<Event> events;
-    // Events the reader asked for, or has seen, that are not here any more; 0: none.
+    // The range of events that the reader requested or has seen but the log lacks; 0 if none.
     uint64_t gap_from = 0, gap_to = 0;
-    uint64_t last = 0;  // the newest number there is
+    uint64_t last = 0;  // number of the newest event
   };
-  // Events after `since` (exclusive), at most `limit`.
+  // Returns at most `limit` events that come after the number `since`.
   Page since(uint64_t since, size_t limit) const EXCLUDES(mutex_);
   uint64_t last() const EXCLUDES(mutex_);
 
-  // Appends events already numbered; tells what fell out (their numbers), so that the caller
-  // removes them from the store.
+  // Appends events that already have their numbers, and drops the oldest beyond kKept.
   void append(const std::vector<Event>& events) EXCLUDES(mutex_);
-  uint64_t oldest() const EXCLUDES(mutex_);
 
-  // Called after every append, in the appending thread; must be quick. Returns a handle for
-  // unsubscribe.
+  // `wake` is called after every append, in the appending thread, and must be quick. Returns a
+  // handle for unsubscribe().
   uint64_t subscribe(std::function<void()> wake) EXCLUDES(mutex_);
   void unsubscribe(uint64_t handle) EXCLUDES(mutex_);
 

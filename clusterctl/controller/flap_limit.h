@@ -1,6 +1,6 @@
-// Keeps a node that comes and goes all the time from costing a commit and an event each time: after
-// a few changes its newest state is stored at most once in a while, so that what is stored is late
-// by seconds, never wrong for good. Belongs to one thread at a time.
+// Limits the commits and events caused by a node whose presence flaps.
+// After a few changes, only the newest presence is stored, at intervals. The stored value may lag
+// by seconds but always catches up. The class is not thread-safe.
 #pragma once
 
 #include <deque>
@@ -20,12 +20,12 @@ class FlapLimit {
   static constexpr std::chrono::seconds kWindow{60};
   static constexpr std::chrono::seconds kHold{5};  // between two stored changes after that
 
-  // Whether a change of this node's presence is to be stored now; else due() gives it back.
+  // Returns true if this change should be stored now. Otherwise due() returns it later.
   bool admit(const std::string& node, fleet::Presence presence, Time now);
-  // It flaps: what is said about it is what was stored last.
+  // Checks whether the node has used up its kFree changes.
   bool flaps(const std::string& node) const;
-  // The newest state of nodes that have been held back for long enough. What has been quiet for a
-  // while is forgotten.
+  // Returns the newest presence of each node that has been delayed long enough, and forgets nodes
+  // that have been quiet for kWindow.
   std::vector<std::pair<std::string, fleet::Presence>> due(Time now);
 
  private:

@@ -31,7 +31,7 @@ const job::Job* find_job(const State& before, const Change& change, const std::s
 
 using IdsByName = std::unordered_map<std::string_view, std::string_view>;
 
-// `changed`: of the nodes in the change, with which most events come.
+// Looks in `changed` first, because most events concern a node in the change.
 std::string id_of(const State& before, const IdsByName& changed, const std::string& name) {
   if (const auto it = changed.find(name); it != changed.end()) return std::string(it->second);
   const fleet::Node* node = before.fleet->by_name(name);
@@ -134,7 +134,7 @@ std::vector<HistoryEntry> history_of(const State& before, const Change& change) 
 
 namespace {
 
-// How many of the oldest entries go when `added` come at `now`.
+// Returns how many of the oldest entries must be dropped when `added` entries arrive.
 size_t surplus(const NodeHistory& entries, size_t added, Time now) {
   size_t old = 0;
   while (old < entries.size() && now - entries[old].time > kHistoryAge) ++old;

@@ -28,9 +28,9 @@ std::string request_digest(std::string_view route, const Json& body) {
   return sha256_hex(fmt::format("{}\n{}", route, dump_json(body)));
 }
 
-tl::unexpected<Error> made_is_gone(std::string_view made) {
+tl::unexpected<Error> created_object_gone(std::string_view made) {
   return fail(Code::kConflict, "idempotency_gone",
-              fmt::format("this Idempotency-Key has made {}, which is no longer there", made),
+              fmt::format("this Idempotency-Key created {}, which no longer exists", made),
               "use a new key to make another one");
 }
 

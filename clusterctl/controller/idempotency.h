@@ -1,7 +1,7 @@
-// What an Idempotency-Key stands for: a request that made something and, sent again, makes it no
-// second time. A key is remembered in the commit that makes the thing, so neither a broken
-// connection nor a restart comes between. Keys are kept as digests; the request as well. Refused
-// requests made nothing and are not remembered. Belongs under the controller's mutex.
+// Idempotency keys: a request repeated with the same key returns what the first one created.
+// A key is stored in the commit that creates the object, so it survives a broken connection and a
+// restart. Keys and requests are stored as digests. Refused requests are not remembered. KeyTable
+// needs the controller's lock.
 #pragma once
 
 #include <map>
@@ -16,39 +16,39 @@
 
 namespace clusterctl::controller {
 
-// A caller's key, and what became of it.
+// A caller's key and its outcome.
 struct Idempotency {
   std::string key;        // empty: none was given
-  bool repeated = false;  // told: it was done before
+  bool repeated = false;  // output: the request had already been carried out
 };
 
 struct KeyRecord {
   std::string request;  // digest
-  std::string made;     // id of what it made
+  std::string made;     // id of the created object
   Time used{};
 };
 Json to_record(const KeyRecord& record);
 KeyRecord key_from_record(const Json& record);
 
-// The same route and the same body, however its keys are ordered, give the same text.
+// Returns a digest of the route and the body. The order of the body's keys does not matter.
 std::string request_digest(std::string_view route, const Json& body);
 
-// The object that a key had made is there no more.
-tl::unexpected<Error> made_is_gone(std::string_view made);
+// Returns the error for a key whose object no longer exists.
+tl::unexpected<Error> created_object_gone(std::string_view made);
 
-// Changes of the table, by digest of the key; nullopt: it goes.
+// Changes to the table, by digest of the key; nullopt removes a key.
 using KeyChanges = std::map<std::string, std::optional<KeyRecord>>;
 
 class KeyTable {
  public:
   static constexpr std::chrono::hours kKept{24};
-  static constexpr size_t kMax = 10'000;  // beyond: the oldest goes
+  static constexpr size_t kMax = 10'000;  // the oldest keys are dropped beyond this
 
-  // Id of what this key has made; nullopt: nothing, or it is no longer known. kConflict
-  // "idempotency_key" when it was given for another request.
+  // Returns the id of the object that the key created, or nullopt if the key is unknown or has
+  // expired. Fails with kConflict "idempotency_key" if it was used for a different request.
   Result<std::optional<std::string>> find(const std::string& key, const std::string& request,
                                           Time now) const;
-  // Adds the key, unless empty, and takes out some that are too old or too many.
+  // Adds the key to `out` unless it is empty, and removes a few expired or surplus keys.
   void remember(const std::string& key, KeyRecord record, KeyChanges& out) const;
   void apply(const KeyChanges& changes);
   size_t size() const { return keys_.size(); }

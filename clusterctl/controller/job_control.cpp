@@ -69,7 +69,7 @@ Result<Accepted> withdraw_pause(Edit& edit, job::Job job, bool dry_run, const Or
     edit.change.add_event("job.resumed", "", job.id, "resume requested");
     edit.change.jobs[job.id] = job;
   }
-  // Sent again after the job has ended, it must not go on from it.
+  // The key keeps a repeated request from creating a new job after this one has ended.
   edit.remember_key(origin.key, origin.digest, job.id);
   if (auto done = edit.commit(); !done) return fail(done.error());
   return Accepted{std::move(job), {}, {}, false};
@@ -86,7 +86,7 @@ Result<job::Job> JobControl::cancel(std::string_view ref, bool immediately) {
   if (job.state == job::State::kCancelled) return job;
   if (job::is_final(job.state)) return already_ended(job);
   if (job.cancel_requested && (job.cancel_now || !immediately)) {
-    // `now` once more is the way out of a cleanup that hangs.
+    // A second immediate cancel also stops a cleanup that hangs.
     if (auto asked = stop_runs(core_.runs(), job, immediately); !asked) return fail(asked.error());
     return job;
   }

@@ -32,8 +32,8 @@ std::multimap<std::string_view, const job::Job*> holders_of_nodes(const State& n
   return out;
 }
 
-std::string way_past(const job::Job& job, const plan::Request& request) {
-  // It waits for a machine that this request says will never answer.
+std::string duplicate_hint(const job::Job& job, const plan::Request& request) {
+  // That job waits for a machine that, according to this request, will never answer.
   if (request.powered_off && !job.request.powered_off)
     return fmt::format("clusterctl job cancel {}, then the same command again", job.id);
   return job.state == job::State::kPaused
@@ -66,7 +66,7 @@ Status check_busy(const State& now, const plan::Request& request) {
         return fail(Code::kConflict, "duplicate",
                     fmt::format("node {} is already in job {} ({}, {})", (*node)->name, job.id,
                                 job.kind, to_word(job.state)),
-                    way_past(job, request));
+                    duplicate_hint(job, request));
       }
       if (request.if_busy == "refuse") {
         return fail(Code::kConflict, "busy",
@@ -80,7 +80,7 @@ Status check_busy(const State& now, const plan::Request& request) {
 
 Result<plan::Plan> plan_request(const Core& core, const State& now, const plan::Request& request) {
   auto plan = plan::make_plan(*now.fleet, core.catalog(), request);
-  if (!plan) return fail(naming_jobs(plan.error(), now));
+  if (!plan) return fail(name_blocking_jobs(plan.error(), now));
   for (Problem& warning : unknown_variables(request.vars, core.variables().known))
     plan->warnings.push_back(std::move(warning));
   return plan;
@@ -112,7 +112,7 @@ Result<job::Job> put_new_job(Edit& edit, const plan::Request& request, const pla
     job.nodes.push_back(std::move(outcome));
     const auto wanted = plan.work.changes.find(id);
     if (wanted == plan.work.changes.end() || !plan::changes_spec(plan::kind_of(plan.kind)))
-      continue;  // looking changes nothing
+      continue;  // read-only jobs leave the spec alone
     job.undo_specs[id] = plan::spec_values_of(before);
     if (wanted->second.labels) job.undo_specs[id].labels = before.spec.labels;
     if (wanted->second.vars) job.undo_specs[id].vars = before.spec.vars;

@@ -15,7 +15,7 @@ namespace clusterctl::controller {
 
 void remove_old_jobs(Edit& edit) {
   const auto now = edit.state();
-  std::vector<std::pair<Time, std::string>> by_end;  // a long job is no older than its end
+  std::vector<std::pair<Time, std::string>> by_end;  // a job's age counts from its end
   for (const auto& [id, job] : now->jobs) {
     if (job::is_final(job->state)) by_end.emplace_back(job->ended.value_or(job->created), id);
   }

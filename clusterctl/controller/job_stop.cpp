@@ -17,7 +17,7 @@ std::optional<job::Overrun> exceeded_limit(const Core& core, const job::Job& job
   const bool gone = stage && job::is_deserted(*stage, *core.fleet(), now);
   if (!gone && !job.request.timeout && !job.request.silence_timeout) return std::nullopt;
   const auto last = stage ? core.runs().last_output(stage->run) : std::nullopt;
-  // What puts nodes in order is never ended for a limit, but there is nobody left to put in order.
+  // Limits never stop an undo stage, unless all of its nodes are gone.
   if (gone && stage->undoes() && now - last.value_or(now) >= job::kGoneWait)
     (void)core.runs().cancel(stage->run, true);
   if (job.overrun.at) return std::nullopt;
@@ -33,7 +33,7 @@ Status stop_runs(run::Runs& runs, const job::Job& job, bool all_runs) {
     const bool spared = stage.undoes() || (!job.cancel_now && job::completes_batch(job, stage));
     if (spared && !all_runs) continue;
     const auto asked = runs.cancel(stage.run, job.cancel_now);
-    // A run whose folder is gone has nothing that could be ended.
+    // A run whose directory is gone has nothing left to stop.
     if (!asked && asked.error().code != Code::kNotFound) return asked;
   }
   return {};

@@ -42,7 +42,7 @@ Result<JobPtr> active_job(const State& now) {
   }
   std::vector<std::string>& active = running.empty() ? waiting : running;
   if (active.size() == 1) return now.jobs.at(active.front());
-  if (!active.empty()) return fits_several("active", std::move(active), "jobs");
+  if (!active.empty()) return several_matches("active", std::move(active), "jobs");
   return fail(Code::kNotFound, "no_active_job", "no job is active",
               "clusterctl job ls shows the ended ones");
 }
@@ -63,7 +63,7 @@ Result<Accepted> Jobs::create(const Json& body, const std::string& initiator,
   if (request->until && *request->until <= edit.now()) {
     return fail(Code::kInvalid, "until_past",
                 fmt::format("\"until\" has passed: {}", format_time(*request->until)),
-                "give a time that is to come, or how long with \"for\"");
+                "give a time in the future, or a duration with \"for\"");
   }
   const auto now = edit.state();
   if (auto ok = check_named_version(*now->fleet, *request, if_match); !ok) return fail(ok.error());
@@ -120,7 +120,7 @@ std::map<std::string, job::Conflict> Jobs::waiting(const State& now) const {
 Result<Accepted> Jobs::repeated_answer(const std::string& id) const {
   const auto now = core_.state();
   const auto it = now->jobs.find(id);
-  if (it == now->jobs.end()) return made_is_gone("job " + id);
+  if (it == now->jobs.end()) return created_object_gone("job " + id);
   return Accepted{*it->second, {}, {}, true};
 }
 

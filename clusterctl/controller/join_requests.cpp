@@ -33,8 +33,8 @@ Status check_announcement(const fleet::Announcement& machine, const catalog::Cat
 std::string leave_digest(const State& now, const std::string& id) {
   if (const auto node = now.fleet->nodes.find(id); node != now.fleet->nodes.end())
     return node->second.status.requested ? node->second.status.requested->leave_digest : "";
-  const auto departed = now.departed.find(id);
-  return departed == now.departed.end() ? "" : departed->second.leave_digest;
+  const auto machine = now.removed_machines.find(id);
+  return machine == now.removed_machines.end() ? "" : machine->second.leave_digest;
 }
 
 // A token counts machines, not requests, so a repeated join does not use it up.
@@ -47,7 +47,7 @@ bool has_joined_by(const fleet::Snapshot& fleet, const std::string& id, const st
 }  // namespace
 
 Result<Joined> JoinRequests::join(const Json& body) {
-  // First of all, so that nothing is told to who has no token.
+  // This comes first, so that a caller without a token learns nothing.
   if (auto token = tokens_.authenticate(body); !token) return fail(token.error());
   auto machine = fleet::parse_announcement(body);
   if (!machine) return fail(machine.error());
@@ -57,12 +57,11 @@ Result<Joined> JoinRequests::join(const Json& body) {
   if (!dry_run) return fail(dry_run.error());
   if (core_.settings().ssh_public_key.empty()) {
     return fail(Code::kConflict, "no_ssh_key",
-                "the controller has no SSH key of its own that a machine could let in",
+                "the controller has no SSH key of its own for the machine to authorize",
                 "set ssh.private_key in the daemon's configuration and restart it");
   }
   Edit edit(core_);
-  auto token =
-      tokens_.authenticate(body);  // as it is now: two machines may have brought the last use
+  auto token = tokens_.authenticate(body);  // another machine may have used it up
   if (!token) return fail(token.error());
   const Time now = edit.now();
   machine->requested.token = token->id;
@@ -107,23 +106,24 @@ Result<bool> JoinRequests::leave(const Json& body) {
   Edit edit(core_);
   const auto now = edit.state();
   const auto it = now->fleet->nodes.find(*id);
-  // One answer to all who have not the secret: whether there is such a node is not theirs to know.
+  // All callers without the secret get the same answer, which hides whether the node exists.
   if (!access::same_digest(leave_digest(*now, *id), access::digest(*secret))) {
-    return fail(Code::kForbidden, "wrong_secret", "this is not the machine that joined as the node",
-                "it may have joined again since: run it there; if the controller knows it no more: "
-                "clusterctl cluster leave --local");
+    return fail(
+        Code::kForbidden, "wrong_secret", "this is not the machine that joined as the node",
+        "it may have joined again since: run it there; if the controller no longer knows it: "
+        "clusterctl cluster leave --local");
   }
   if (it == now->fleet->nodes.end()) return true;
   const fleet::Node& before = it->second;
   if (*dry_run) return before.spec.acceptance == fleet::Acceptance::kRejected;
   edit.change.by = "node:" + before.name;
   edit.change.reason = "it asks to leave";
-  const bool nobodys = !fleet::is_commissioned(before) &&
-                       before.spec.acceptance != fleet::Acceptance::kAccepted &&
-                       check_not_worked_on(edit, before, true);
-  // Its record is what keeps it out: only an operator removes that.
-  if (nobodys && before.spec.acceptance == fleet::Acceptance::kRejected) return true;
-  if (nobodys) {
+  const bool unclaimed = !fleet::is_commissioned(before) &&
+                         before.spec.acceptance != fleet::Acceptance::kAccepted &&
+                         check_not_worked_on(edit, before, true);
+  // The record keeps a rejected machine out, so only an operator may remove it.
+  if (unclaimed && before.spec.acceptance == fleet::Acceptance::kRejected) return true;
+  if (unclaimed) {
     edit.change.what = "leave " + before.name;
     remove_record(edit, before, "");
     if (auto done = edit.commit(); !done) return fail(done.error());
@@ -134,7 +134,7 @@ Result<bool> JoinRequests::leave(const Json& body) {
   fleet::Node& node = fleet.nodes.at(*id);
   fleet::set_condition(
       node, fleet::condition::kLeaveRequested,
-      // Read also when the first half is done.
+      // This text must still be true after the node is decommissioned.
       fmt::format("the machine asks to be taken out: clusterctl node rm {}{}", node.name,
                   fleet::is_commissioned(node) ? ", once it is decommissioned" : ""),
       "", edit.now());

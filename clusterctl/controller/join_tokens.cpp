@@ -74,7 +74,7 @@ Result<NewJoinToken> JoinTokens::create(const Json& body, const Author& by) {
   if (!uses) return fail(uses.error());
   if (*uses < 1 || *uses > kMaxUses)
     return fail(Code::kInvalid, "out_of_range",
-                fmt::format("\"uses\" is how many machines may join by it: 1 to {}", kMaxUses));
+                fmt::format("\"uses\" is how many machines may join with it: 1 to {}", kMaxUses));
   Edit edit(core_);
   const auto now = edit.state();
   const Time time = edit.now();
@@ -154,11 +154,11 @@ Result<JoinToken> JoinTokens::authenticate(const Json& body) const {
                                                     format_time(*token.revoked)));
   if (word == "used")
     return refuse("join_token_used", fmt::format("join token {} is used up: {} of {} machines have "
-                                                 "joined by it",
+                                                 "joined with it",
                                                  token.id, token.used, token.uses));
   if (word == "expired")
-    return refuse("join_token_expired", fmt::format("join token {} has expired at {}", token.id,
-                                                    format_time(token.expires)));
+    return refuse("join_token_expired",
+                  fmt::format("join token {} expired at {}", token.id, format_time(token.expires)));
   return token;
 }
 

@@ -15,11 +15,11 @@ constexpr std::string_view kCommitPrefix = "commit/";
 constexpr std::string_view kCommitReady = "commit/ready";
 constexpr std::string_view kProbeKey = "meta/probe";
 constexpr size_t kProbeBytes = 64 << 10;  // as much as a step of a job may need
-// A larger operation has a chunk for itself, and fits: a part of a large value is the longest there
-// is, and escaping makes it twice as long at most.
+// A larger operation gets its own chunk and still fits: no value is longer than one part of a large
+// value, and escaping at most doubles it.
 constexpr size_t kChunkBytes = store::kMaxValueBytes / 2;
 static_assert(3 * kMaxWholeBytes <= store::kMaxValueBytes);
-constexpr int kDepth = 72;  // of a chunk: that of a record, and its own
+constexpr int kDepth = 72;  // JSON depth of a chunk, including its records
 
 size_t bytes_of(const store::Operation& op) {
   return op.key.size() + (op.value ? op.value->size() : 0);
@@ -49,8 +49,7 @@ std::vector<std::vector<store::Operation>> cut(const std::vector<store::Operatio
   return out;
 }
 
-// A part of a large change as one value. Values are JSON and stand there as they are: as texts they
-// would be escaped and grow.
+// Serializes one chunk. Values are embedded as JSON, because escaping them would make them grow.
 std::string chunk_text(const std::vector<store::Operation>& part) {
   std::string list;
   for (const store::Operation& op : part)
@@ -65,7 +64,7 @@ std::optional<std::string> value_in_chunk(const Json& value) {
   return value.is_string() ? value.get<std::string>() : dump_json(value);
 }
 
-// The records without those that are parts of others, which are whole again.
+// Reassembles large values and drops the records of their parts.
 Result<std::vector<store::Record>> whole(std::vector<store::Record> records) {
   std::map<std::string, std::map<std::string, std::string>> parts;  // by key
   for (store::Record& record : records) {
@@ -130,12 +129,12 @@ Status Journal::commit(const std::vector<store::Operation>& operations) {
   auto done = fits(operations) ? write(operations) : write_large(operations);
   remember_trouble(done);
   if (!done) return done;
-  // It is durable: that the store takes no more just now is the trouble of the next commit.
+  // The change is already durable. If the store fails now, the next commit reports it.
   (void)finish();
   return {};
 }
 
-// In the order of the list, so that "ready" goes when all before it is written.
+// Keeps the order, so that "ready" is removed only after all records are written.
 Status Journal::finish() {
   if (unfinished_.empty()) return {};
   auto done = write_in_batches(unfinished_);
@@ -157,13 +156,13 @@ void Journal::probe() {
   remember_trouble(done);
 }
 
-// Said when it begins and when it ends: what is refused meanwhile is tried again and again.
+// Logs only the start and the end of the trouble, because refused writes are retried constantly.
 void Journal::remember_trouble(const Status& done) {
   const bool refused = !done && done.error().code == Code::kUnavailable;
   if (!done && !refused) return;
   MutexLock lock(mutex_);
   if (refused && !trouble_) log::error("nothing can be stored: {}", done.error().line());
-  if (!refused && trouble_) log::info("the store takes changes again");
+  if (!refused && trouble_) log::info("the store accepts changes again");
   trouble_ = refused ? std::optional(done.error()) : std::nullopt;
 }
 
@@ -180,7 +179,7 @@ Status Journal::write(const std::vector<store::Operation>& operations) {
   return {};
 }
 
-// What is valid as a whole is written whatever stands there.
+// Writes unconditionally, without comparing revisions.
 Status Journal::write_in_batches(std::vector<store::Operation> operations) {
   for (store::Operation& op : operations) op.expected = std::nullopt;
   for (const auto& batch : cut(operations, store::kMaxBatchBytes)) {
@@ -211,7 +210,7 @@ Status Journal::roll_forward() {
   auto records = store_.load(kCommitPrefix);
   if (!records) return fail(records.error());
   if (records->empty()) return {};
-  // How many chunks the valid change has; others are left of one that was never completed.
+  // The committed change has this many chunks. Any others remain from an incomplete one.
   size_t chunks = 0;
   if (records->back().key == kCommitReady) {
     auto ready = parse_json(records->back().value, "record commit/ready");

@@ -1,5 +1,5 @@
-// How changes get into the store, whatever their size: wholly or not at all. Belongs under the
-// controller's mutex; trouble() alone may be called from any thread.
+// The journal writes a change of any size to the store atomically.
+// It needs the controller's lock, except for trouble(), which any thread may call.
 //
 // A change beyond the limits of one batch is written as chunks below `commit/` first; a last record
 // makes it valid (the commit point). Then it is rolled forward chunk by chunk; a daemon that dies
@@ -19,7 +19,7 @@
 
 namespace clusterctl::controller {
 
-// A record that cannot be read.
+// Returns the error for a record that cannot be read.
 tl::unexpected<Error> damaged(const Error& why);
 
 class Journal {
@@ -30,19 +30,19 @@ class Journal {
   Result<std::vector<store::Record>> open();
   Result<std::vector<store::Record>> load(std::string_view prefix);
 
-  // Writes what the store has yet to take of the last large change. Before a Batch is begun: it
-  // expects the records as they are then.
+  // Writes the rest of the last large change. Call it before building a Batch, which depends on the
+  // current revisions of the records.
   Status finish();
-  // Durable when it succeeds.
+  // The operations are durable once this succeeds.
   Status commit(const std::vector<store::Operation>& operations);
 
-  // Of a record, as last seen or written; 0: there is none.
+  // Returns the last known revision of a record, or 0 if it does not exist.
   uint64_t revision(const std::string& key) const;
   std::vector<std::string> keys_below(const std::string& prefix) const;
 
-  // Why the store takes nothing at present (a full disk); nullopt: it did the last time.
+  // Returns the reason why the store refuses writes, such as a full disk, or nullopt if it works.
   std::optional<Error> trouble() const EXCLUDES(mutex_);
-  // While there is trouble: whether the store takes something again.
+  // Tests whether a store that has refused writes accepts them again.
   void probe();
 
  private:
@@ -54,14 +54,14 @@ class Journal {
 
   store::Store& store_;
   std::map<std::string, uint64_t> revisions_;
-  // Of a large change beyond its commit point, before anything else is written.
+  // The rest of a committed large change. It must be written before anything else.
   std::vector<store::Operation> unfinished_;
   mutable Mutex mutex_;
   std::optional<Error> trouble_ GUARDED_BY(mutex_);
 };
 
-// The records that one change writes and removes, each expected as it was last seen. A value may
-// have any size (large_value.h); of one that is kept in parts only new parts are written.
+// The writes and removals of one change. Each expects the record's last known revision. A value may
+// have any size (large_value.h); only the new parts of a large one are written.
 class Batch {
  public:
   explicit Batch(const Journal& journal) : journal_(journal) {}
@@ -69,7 +69,7 @@ class Batch {
   void put(std::string key, const Json& value);
   void remove(const std::string& key);
   void remove_below(const std::string& prefix);
-  // Each entry of `changes` below `prefix`; one without a value is removed.
+  // Writes each entry of `changes` below `prefix`, or removes it if it has no value.
   template <typename T, typename ToRecord>
   void set(std::string_view prefix, const std::map<std::string, std::optional<T>>& changes,
            ToRecord to_record) {
@@ -87,7 +87,7 @@ class Batch {
   const std::vector<store::Operation>& operations() const { return operations_; }
 
  private:
-  // The parts of the value of `key` go, but for `kept`.
+  // Removes the parts of the key's value, except those in `kept`.
   void remove_parts(const std::string& key, const std::set<std::string>& kept = {});
 
   const Journal& journal_;

@@ -12,10 +12,10 @@ namespace clusterctl::controller {
 namespace {
 
 constexpr size_t kMinPart = 16 << 10, kMaxPart = kMaxWholeBytes;
-// One place in so many is a cut, on average.
+// The average distance between two possible cuts.
 constexpr uint64_t kOneIn = 32 << 10;
 
-// A number for each byte value, without a pattern (splitmix64).
+// Returns a pseudo-random number for each byte value (splitmix64).
 constexpr std::array<uint64_t, 256> make_gear() {
   std::array<uint64_t, 256> out{};
   uint64_t state = 1;
@@ -33,7 +33,7 @@ bool begins_character(std::string_view text, size_t at) {
   return at >= text.size() || (static_cast<unsigned char>(text[at]) & 0xc0) != 0x80;
 }
 
-// Length of the first part. The last 64 bytes before a place decide whether it is a cut.
+// Returns the length of the first part. The 64 bytes before a position decide whether to cut there.
 size_t first_part(std::string_view text) {
   if (text.size() <= kMinPart) return text.size();
   uint64_t hash = 0;

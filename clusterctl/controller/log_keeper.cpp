@@ -45,7 +45,7 @@ std::vector<std::string> logs_to_drop(std::vector<KeptLog> logs, const LogLimits
   });
   std::vector<std::string> out;
   uint64_t bytes = 0;
-  bool full = false;  // what is older than something that did not fit goes as well
+  bool full = false;  // once a log does not fit, all older ones are dropped too
   for (size_t i = 0; i < logs.size(); ++i) {
     bytes += logs[i].bytes;
     full = full || (i > 0 && (i >= limits.keep_jobs || bytes > limits.max_bytes));
@@ -85,16 +85,17 @@ void LogKeeper::stop() {
 void LogKeeper::loop(std::stop_token stop) {
   std::mutex mutex;
   std::condition_variable_any wake;
-  auto looked = std::chrono::steady_clock::time_point();
+  auto last_sweep = std::chrono::steady_clock::time_point();
   while (!stop.stop_requested()) {
     const auto state = core_.state();
     const auto ended = static_cast<size_t>(
         std::count_if(state->jobs.begin(), state->jobs.end(),
                       [](const auto& entry) { return job::is_final(entry.second->state); }));
     const auto now = std::chrono::steady_clock::now();
-    if (ended != ended_seen_ || now - looked >= kEvery || looked.time_since_epoch().count() == 0) {
+    if (ended != ended_seen_ || now - last_sweep >= kEvery ||
+        last_sweep.time_since_epoch().count() == 0) {
       ended_seen_ = ended;
-      looked = now;
+      last_sweep = now;
       sweep();
     }
     if (const auto trouble = core_.store_trouble(); trouble && trouble->reason == "no_space")
@@ -117,7 +118,7 @@ std::vector<KeptLog> LogKeeper::kept(const State& state) {
     sizes[id] = bytes;
     out.push_back({id, job->ended.value_or(job->created), bytes});
   }
-  sizes_ = std::move(sizes);  // those of jobs that are gone are forgotten
+  sizes_ = std::move(sizes);  // forgets jobs that are gone
   return out;
 }
 
@@ -135,7 +136,7 @@ void LogKeeper::sweep() {
   }
 }
 
-// The oldest log that is worth it; the next one at the next look, should it not have been enough.
+// Drops the oldest log that is not empty. If that is not enough, the next tick drops another.
 void LogKeeper::make_room() {
   const auto state = core_.state();
   auto logs = kept(*state);
@@ -150,8 +151,8 @@ void LogKeeper::make_room() {
             oldest->bytes);
 }
 
-// Renamed first, so that a log is there as a whole or not at all; what a killed daemon left is
-// removed with the next one.
+// Renames first, so that a log is either complete or absent. It also removes the leftovers of a
+// killed daemon.
 void LogKeeper::drop(const job::Job& job) {
   for (const std::string& run : runs_of(job)) {
     const fs::path dir = core_.run_dir(run);

@@ -59,7 +59,7 @@ Result<Report> parse_report(const Json& body, const catalog::Catalog& catalog) {
     const fleet::Sighting& s = report.machines.back();
     if (report.discovered && s.addr.empty()) {
       problems.add(Code::kInvalid, Problem{"no_addr", place + ".addr is missing",
-                                           "where is it to be reached?", ""});
+                                           "give the machine's address", ""});
     }
     if (catalog.host_group(s.name)) {
       problems.add(

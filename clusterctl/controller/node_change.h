@@ -1,5 +1,5 @@
-// Applies what a job proposes to a node record, by the pure operations of the fleet room. Any
-// thread.
+// Applies the change that a job proposes to a node record.
+// The function is pure.
 #pragma once
 
 #include <optional>

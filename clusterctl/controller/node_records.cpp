@@ -54,7 +54,7 @@ Status check_not_worked_on(const Edit& edit, const fleet::Node& node, bool also_
     return fail(Code::kConflict, "busy",
                 fmt::format("job {} ({}, {}) works on node {}", id, job->kind, to_word(job->state),
                             node.name),
-                until_over(*job));
+                busy_hint(*job));
   }
   return {};
 }
@@ -117,8 +117,9 @@ void remove_record(Edit& edit, const fleet::Node& node, const std::string& job) 
   const auto tombstone = fleet::tombstone_of(node, edit.now());
   if (tombstone) edit.change.tombstones[node.id] = tombstone;
   if (node.status.requested && !node.status.requested->leave_digest.empty())
-    remember_departed(now->departed, node.id, {node.status.requested->leave_digest, edit.now()},
-                      edit.change.departed);
+    remember_removed_machine(now->removed_machines, node.id,
+                             {node.status.requested->leave_digest, edit.now()},
+                             edit.change.removed_machines);
   auto gone = secret_references(node.spec.vars);
   std::erase_if(gone,
                 [&](const std::string& name) { return edit.change.secrets.count(name) != 0; });
@@ -126,7 +127,7 @@ void remove_record(Edit& edit, const fleet::Node& node, const std::string& job) 
   edit.change.add_event(
       "node.removed", node.name, job,
       node.spec.addr +
-          (tombstone ? "; it owes a cleanup and is known again when it comes back" : ""));
+          (tombstone ? "; it still needs a cleanup and will be recognized if it returns" : ""));
 }
 
 }  // namespace clusterctl::controller

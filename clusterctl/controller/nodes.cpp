@@ -45,7 +45,7 @@ Result<fleet::Node> Nodes::add(const Json& body, const Author& by, Idempotency* 
   if (!made) return fail(made.error());
   if (*made) {
     const auto known = edit.fleet()->nodes.find(**made);
-    if (known == edit.fleet()->nodes.end()) return made_is_gone("node " + **made);
+    if (known == edit.fleet()->nodes.end()) return created_object_gone("node " + **made);
     idempotency->repeated = true;
     return known->second;
   }
@@ -129,7 +129,7 @@ Status Nodes::remove(std::string_view ref, const IfMatch& if_match, const Author
   edit.change.what = "remove " + node.name;
   remove_record(edit, node, "");
   if (fleet::has_condition(node.status, fleet::condition::kIdentityConflict)) {
-    fleet::Snapshot after = *now->fleet;  // who was in conflict with it, is no more
+    fleet::Snapshot after = *now->fleet;  // the removal may resolve conflicts of other nodes
     after.nodes.erase(node.id);
     std::set<std::string> changed;
     fleet::settle_conflicts(after, {}, edit.now(), changed);

@@ -9,7 +9,7 @@ namespace {
 
 constexpr size_t kShownFailed = 50;
 
-// Enough to decide whether to look, and never a variable.
+// Returns a summary that never includes variables.
 Json about(const job::Job& job) {
   std::map<std::string, int64_t> counts;
   Json failed = Json::array();
@@ -61,7 +61,7 @@ std::optional<Json> Notifications::describe(uint64_t seq) const {
   const auto state = core_.state();
   const fleet::Cluster& cluster = state->fleet->cluster;
   Json out{{"event", to_json(event)}, {"cluster", {{"id", cluster.id}, {"name", cluster.name}}}};
-  // Both as they are now: a repetition may say more than the first attempt did.
+  // The job and the node are current, so a retry may say more than the first attempt.
   if (const auto job = state->jobs.find(event.job); job != state->jobs.end())
     out["job"] = about(*job->second);
   if (const fleet::Node* node = state->fleet->by_name(event.node)) out["node"] = about(*node);

@@ -1,5 +1,5 @@
-// The fleet's events as the notifier reads them, and what a receiver outside is told of one. Any
-// thread.
+// Supplies the notifier with fleet events and with the payloads that receivers get.
+// Any thread may call it.
 #pragma once
 
 #include "controller/core.h"

@@ -12,7 +12,7 @@
 namespace clusterctl::controller {
 namespace {
 
-bool is_news(const fleet::Node& node, Time now) {
+bool is_newly_overdue(const fleet::Node& node, Time now) {
   const auto& maintenance = node.status.maintenance;
   return maintenance && maintenance->until && *maintenance->until <= now &&
          !fleet::has_condition(node.status, fleet::condition::kMaintenanceOverdue);
@@ -30,7 +30,7 @@ void mark_overdue_maintenance(Edit& edit) {
   const auto now = edit.now();
   const auto snapshot = edit.fleet();
   for (const auto& [id, node] : snapshot->nodes) {
-    if (!is_news(node, now)) continue;
+    if (!is_newly_overdue(node, now)) continue;
     fleet::Node after = node;
     const std::string reason = overdue_reason(*node.status.maintenance);
     fleet::set_condition(after, fleet::condition::kMaintenanceOverdue, reason,

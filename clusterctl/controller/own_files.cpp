@@ -20,10 +20,10 @@ constexpr std::array kHostFiles{
     "volplugin_archive",
 };
 
-// Through these a path leads to any place of the machine.
-constexpr std::array<std::string_view, 2> kDetours{"/dev", "/proc"};
+// A path through these directories can reach any file on the machine.
+constexpr std::array<std::string_view, 2> kIndirectPaths{"/dev", "/proc"};
 
-// Stands for any text in volplugin_archive.
+// This placeholder in volplugin_archive can expand to any text.
 constexpr std::string_view kVersion = "{version}";
 
 bool is_within(std::string_view path, std::string_view place) {
@@ -41,8 +41,8 @@ bool leads_to(const std::string& text, const std::vector<std::string>& places) {
   // Runs work in "/", and Ansible shortens "a/../b" before it looks for a file.
   const fs::path path = fs::path("/") / text.substr(0, open);
   const std::string plain = path.lexically_normal().string();
-  const auto is_detour = [&](std::string_view place) { return is_within(plain, place); };
-  if (std::any_of(kDetours.begin(), kDetours.end(), is_detour)) return true;
+  const auto is_indirect = [&](std::string_view place) { return is_within(plain, place); };
+  if (std::any_of(kIndirectPaths.begin(), kIndirectPaths.end(), is_indirect)) return true;
   for (const std::string& real : {without_links(path), without_links(plain)}) {
     if ((real + "/").find("/.ssh/") != std::string::npos) return true;
     const bool own = std::any_of(places.begin(), places.end(), [&](const std::string& place) {
@@ -77,14 +77,14 @@ Status check_not_own(std::string_view what, std::string_view name, const Json& v
   }
   if (!value.is_string()) return {};
   const auto& text = value.get_ref<const std::string&>();
-  // Every node fetches it by itself.
+  // Nodes download a URL themselves.
   const bool url = text.starts_with("http://") || text.starts_with("https://");
   if (text.empty() || (url && name == "volplugin_archive")) return {};
   const std::string shown = truncate_utf8(one_line(text), 200);
   if (text.starts_with('~') || text.find('$') != std::string::npos) {
     return fail(Code::kInvalid, "bad_value",
-                fmt::format("{}: {} is \"{}\", which is no whole path", what, name, shown),
-                "it begins with /, without ~ and $");
+                fmt::format("{}: {} is \"{}\", which is not an absolute path", what, name, shown),
+                "give a path that begins with /, without ~ and $");
   }
   // Ansible also looks for a relative path from the playbooks, which may lie beside the state.
   const bool climbs = !text.starts_with('/') && contains(split(text, '/'), "..");

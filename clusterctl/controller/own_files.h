@@ -1,6 +1,6 @@
-// Files that belong to the controller alone: its state, its tokens and its keys. Roles bring files
-// of the control host to nodes. A variable that names one of these would show it there to whoever
-// has set the variable. Follows links in the file system; any thread.
+// Keeps variables from naming the controller's own files: its state, tokens and keys.
+// Roles copy files from the control host to nodes, so such a variable would disclose the file to
+// the person who set it. The checks follow symbolic links. Any thread may call them.
 #pragma once
 
 #include <string>
@@ -14,11 +14,11 @@
 
 namespace clusterctl::controller {
 
-// From now on check_types() refuses what leads to `places` (files, or folders with all that is in
-// them) in each variable that names files of the control host.
+// Makes check_types() refuse paths into `places` (files or whole directories) in every variable
+// that names files on the control host.
 void guard_own_files(const std::vector<fs::path>& places, VariableTypes& types);
 
-// kInvalid "bad_value" when `value`, a path or a list of paths, leads to one of `places`.
+// Fails with kInvalid "bad_value" if `value`, a path or a list of paths, leads into `places`.
 Status check_not_own(std::string_view what, std::string_view name, const Json& value,
                      const std::vector<std::string>& places);
 

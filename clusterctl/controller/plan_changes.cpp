@@ -4,11 +4,11 @@
 
 #include <set>
 
+#include "controller/desired_state_reader.h"
 #include "controller/job_queue.h"
 #include "controller/node_records.h"
 #include "controller/secret_records.h"
 #include "controller/secrets.h"
-#include "controller/wanted_reader.h"
 #include "fleet/node.h"
 #include "fleet/recognize.h"
 #include "fleet/snapshot.h"
@@ -81,9 +81,7 @@ Status apply_job(Edit& edit, StoredPlan& stored, const std::string& initiator) {
   if (!request) return fail(request.error());
   std::map<std::string, Json> values;
   for (const auto& [name, waiting] : stored.secrets) values[name] = now->secrets.at(waiting);
-  auto vars = resolve_known(request->vars, values);
-  if (!vars) return fail(vars.error());
-  request->vars = std::move(*vars);
+  request->vars = resolve_known(request->vars, values);
   auto plan = plan_request(edit.core(), *now, *request);
   if (!plan) return fail(plan.error());
   *request = plan::pinned(*request, *plan, *now->fleet);
@@ -100,10 +98,9 @@ Status apply_desired_state(Edit& edit, StoredPlan& stored, const std::string& in
   if (!d) return fail(d.error());
   for (const std::string& name : d->affected) {
     if (stored.pins.count(name)) continue;
-    return fail(
-        Code::kStale, "plan_stale",
-        fmt::format("plan {} does not fit any more: it concerns {} by now", stored.id, name),
-        "plan again: clusterctl plan, clusterctl apply");
+    return fail(Code::kStale, "plan_stale",
+                fmt::format("plan {} is out of date: it now also affects {}", stored.id, name),
+                "plan again: clusterctl plan, clusterctl apply");
   }
   for (const auto& [name, waiting] : stored.secrets)
     edit.change.secrets[name] = now->secrets.at(waiting);

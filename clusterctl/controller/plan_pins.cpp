@@ -30,7 +30,7 @@ void pin_affected(StoredPlan& stored, const plan::Difference& d, const State& no
   plan::Wanted& w = *stored.wanted;
   std::erase_if(w.nodes, [&](const plan::WantedNode& n) { return d.affected.count(n.name) == 0; });
   w.remove.clear();
-  w.prune = w.reading == plan::Reading::kWhole;  // of those that are named now
+  w.prune = w.reading == plan::Reading::kWhole;  // limited to the nodes named here
   for (const plan::NodeDifference& n : d.nodes) {
     if (n.what == plan::NodeDifference::What::kRemove) w.remove.push_back(n.name);
   }
@@ -59,7 +59,7 @@ Status check_pins(const StoredPlan& stored, const State& now) {
     const bool other = found.generation != 0 && pinned.generation != 0 && found.id != pinned.id;
     error.problems.push_back(
         {"plan_stale",
-         other ? "is another node of that name by now"
+         other ? "is now a different node with the same name"
                : fmt::format("was {}, is {}", described(pinned), described(found)),
          "", name});
   }
@@ -68,8 +68,8 @@ Status check_pins(const StoredPlan& stored, const State& now) {
   if (error.problems.empty()) return {};
   const Problem& first = error.problems[0];
   error.message = fmt::format(
-      "plan {} does not fit any more: {}{}{}", stored.id,
-      first.node.empty() ? "" : first.node + " ", first.message,
+      "plan {} is out of date: {}{}{}", stored.id, first.node.empty() ? "" : first.node + " ",
+      first.message,
       error.problems.size() == 1 ? "" : fmt::format(" (and {} more)", error.problems.size() - 1));
   return fail(std::move(error));
 }

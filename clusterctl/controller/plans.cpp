@@ -8,6 +8,7 @@
 #include "controller/by_prefix.h"
 #include "controller/change.h"
 #include "controller/core.h"
+#include "controller/desired_state_reader.h"
 #include "controller/edit.h"
 #include "controller/job_queue.h"
 #include "controller/plan_changes.h"
@@ -15,7 +16,6 @@
 #include "controller/revert.h"
 #include "controller/secrets.h"
 #include "controller/unknown_words.h"
-#include "controller/wanted_reader.h"
 #include "fleet/node.h"
 #include "plan/plan.h"
 #include "plan/wanted.h"
@@ -51,12 +51,12 @@ Result<std::shared_ptr<const StoredPlan>> plan_of_key(const Edit& edit, const st
   if (!*made) return std::shared_ptr<const StoredPlan>();
   const auto now = edit.state();
   const auto it = now->plans.find(**made);
-  if (it == now->plans.end()) return made_is_gone("plan " + **made);
+  if (it == now->plans.end()) return created_object_gone("plan " + **made);
   if (it->second->applied) {
     return fail(Code::kConflict, "plan_applied",
-                fmt::format("this Idempotency-Key has made plan {}, which was applied at {}",
+                fmt::format("this Idempotency-Key created plan {}, which was applied at {}",
                             it->first, format_time(*it->second->applied)),
-                "use a new key to plan anew");
+                "use a new key to plan again");
   }
   if (auto fits = check_pins(*it->second, *now); !fits) return fail(fits.error());
   return it->second;
@@ -104,18 +104,18 @@ Result<Json> Plans::create(const Json& body, const std::string& initiator,
   StoredPlan stored;
   stored.initiator = initiator;
   stored.created = core_.clock().now();
-  std::map<std::string, Json> values;  // of secrets, by their final names
+  std::map<std::string, Json> values;  // secret values by their final names
   Json shown;
   if (!request->job.is_null()) {
     if (auto done = plan_job(core_, *now, request->job, stored, values, shown); !done)
       return fail(done.error());
   } else {
-    WantedReader reader(*now, core_.catalog(), core_.secret_names(), core_.variables().types,
-                        core_.ids());
+    DesiredStateReader reader(*now, core_.catalog(), core_.secret_names(), core_.variables().types,
+                              core_.ids());
     auto wanted = request->revision ? desired_state_at(core_, *now, *request->revision)
                                     : reader.read(*request);
     if (!wanted) return fail(wanted.error());
-    if (request->revision) reader.give_ids(*wanted);
+    if (request->revision) reader.assign_ids(*wanted);
     wanted->prune = request->prune;
     wanted->work = request->work;
     wanted->options = request->options;
@@ -177,7 +177,7 @@ Result<AppliedPlan> Plans::apply(std::string_view ref, const std::string& initia
   const auto made = edit.find_key(key, digest);
   if (!made) return fail(made.error());
   auto found = find(*made ? std::string_view(**made) : ref);
-  if (!found && *made) return made_is_gone("the jobs of plan " + **made);
+  if (!found && *made) return created_object_gone("the jobs of plan " + **made);
   if (!found) return fail(found.error());
   StoredPlan stored = **found;
   if (stored.applied) return AppliedPlan{stored.id, stored.jobs, true};  // asked for twice

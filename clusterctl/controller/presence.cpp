@@ -26,7 +26,7 @@ Result<std::vector<Seen>> Presence::report(const Json& body) {
   reports_.push(&*report);
   Edit edit(core_);
   if (!report->processed) {
-    // Nobody has worked it off: everything that waits goes into one commit.
+    // The first thread to get the lock processes all waiting reports in one commit.
     const std::vector<Report*> all = reports_.take_all();
     edit.change.what = "reported by a monitor";
     fleet::Snapshot fleet = *edit.state()->fleet;
@@ -53,7 +53,7 @@ void Presence::process(Edit& edit, Report& report, fleet::Snapshot& fleet) {
                                         : fleet::disappeared(fleet, s, now, changed);
     Seen seen{s.name, "", found.node, found.finding, found.message};
     const bool delayed = !found.node.empty() && !admit(edit, found.node, fleet, changed);
-    if (delayed) seen.message += "; it comes and goes: stored in a moment";
+    if (delayed) seen.message += "; it is flapping: the change will be stored shortly";
     if (const auto it = fleet.nodes.find(found.node); it != fleet.nodes.end())
       seen.node = it->second.name;
     report.seen.push_back(std::move(seen));
@@ -68,9 +68,9 @@ bool Presence::admit(Edit& edit, const std::string& id, fleet::Snapshot& fleet,
   fleet::Node& node = fleet.nodes.at(id);
   const fleet::Node* old = latest_record(edit, id);
   if (!old || !only_presence(*old, node)) return true;
-  // Also a report of what is stored counts when another state is held back.
+  // While the node flaps, even a report of the stored presence counts: it replaces the delayed one.
   if (old->status.presence == node.status.presence && !flap_limit_.get(edit).flaps(id)) {
-    changed.erase(id);  // nothing but the time
+    changed.erase(id);  // only last_seen has changed
     node = *old;
     return true;
   }
@@ -85,13 +85,13 @@ std::shared_ptr<const fleet::Snapshot> Presence::fleet() const {
 }
 
 Status Presence::record(const std::vector<monitor::Finding>& found) {
-  // A batch of the store holds 100 operations: a record, an event, and an old event that goes.
-  constexpr size_t kNodesACommit = 32;
-  for (size_t at = 0; at < found.size(); at += kNodesACommit) {
+  // A store batch holds 100 operations. A node needs 3: its record, a new and an expired event.
+  constexpr size_t kNodesPerCommit = 32;
+  for (size_t at = 0; at < found.size(); at += kNodesPerCommit) {
     Edit edit(core_);
     edit.change.what = "seen by the monitor";
     fleet::Snapshot fleet = *edit.state()->fleet;
-    for (size_t i = at; i < std::min(found.size(), at + kNodesACommit); ++i) {
+    for (size_t i = at; i < std::min(found.size(), at + kNodesPerCommit); ++i) {
       const monitor::Finding& f = found[i];
       std::set<std::string> changed;
       fleet::record_presence(fleet, f.node, f.presence, edit.now(), changed, f.answered);

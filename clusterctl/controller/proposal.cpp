@@ -46,7 +46,7 @@ void put_node_changes(Edit& edit, const job::Proposal& proposal, const job::Job&
     if (it == now->fleet->nodes.end()) continue;
     fleet::Node node = it->second;
     if (auto done = apply(node, c, edit.now()); !done) {
-      // Our own fault; the job must reach its end all the same.
+      // This is a bug in the controller, but the job must still reach its end.
       log::error("job {}: node {}: {}", job.id, node.name, done.error().line());
       continue;
     }
@@ -152,7 +152,7 @@ Status commit_proposal(Edit& edit, const job::Proposal& proposal) {
   }
   if (job.chain.removes && job::is_final(job.state)) remove_decommissioned(edit, job);
   if (!proposal.event.empty()) edit.change.add_event(proposal.event, "", job.id, proposal.message);
-  // What ended badly may be gone on with, and needs its variables for that.
+  // A job that did not succeed keeps its secrets for a resume or retry.
   if (job.state == job::State::kSucceeded) forget_job_secrets(job, edit.change);
   const std::string end = fmt::format("job {} {}: {}", job.id, to_word(job.state),
                                       job.error.empty() ? job.title : job.error);

@@ -34,7 +34,7 @@ fleet::Cluster cluster_from(const Json& j) {
   return c;
 }
 
-// What was read so far; some of it is put together of several records.
+// The data read so far. Histories and plans are assembled from several records.
 struct Collected {
   Stored out;
   std::shared_ptr<fleet::Snapshot> fleet = std::make_shared<fleet::Snapshot>();
@@ -43,12 +43,12 @@ struct Collected {
 };
 
 struct Item {
-  std::string id;  // what follows the prefix in the key
+  std::string id;  // the key without its prefix
   Json value;
   uint64_t revision = 0;
 };
 
-// Hands on what was read, unless it could not be.
+// Passes the value to `take`, or returns the error.
 template <typename T, typename Take>
 Status taken(Result<T> read, Take take) {
   if (!read) return fail(read.error());
@@ -81,13 +81,13 @@ constexpr RecordKind kRecordKinds[] = {
          r.out.state.jobs[id] = std::make_shared<job::Job>(std::move(job));
        });
      }},
-    // plans/<id> and what follows below it, in order.
+    // A plan consists of plans/<id> and the records below it, in order.
     {"plans/",
      [](Collected& r, const Item& item) {
        r.plans[item.id.substr(0, item.id.find('/'))].push_back(item.value);
        return Status();
      }},
-    // What stood there before a revision is below it, and is read when somebody asks.
+    // The replaced values are stored below the revision and read on demand.
     {kRevisionPrefix,
      [](Collected& r, const Item& item) {
        if (item.id.find('/') != std::string::npos) return Status();
@@ -133,9 +133,9 @@ constexpr RecordKind kRecordKinds[] = {
          r.out.state.join_tokens[id] = std::move(token);
        });
      }},
-    {kDepartedPrefix,
+    {kRemovedMachinePrefix,
      [](Collected& r, const Item& item) {
-       r.out.state.departed[item.id] = departed_from(item.value);
+       r.out.state.removed_machines[item.id] = removed_machine_from(item.value);
        return Status();
      }},
     {"globals",
@@ -162,7 +162,7 @@ Status read_record(const store::Record& record, Collected& out) {
   return {};
 }
 
-// One value of the store cannot hold a plan. Parts of what stood there before go.
+// Writes a plan as several records, and removes those that it no longer needs.
 void put_plan(const std::string& id, const std::optional<StoredPlan>& plan, Batch& batch) {
   const std::string key = "plans/" + id;
   const auto records = plan ? to_records(*plan) : std::vector<Json>();
@@ -212,7 +212,7 @@ void put_records(const Change& change, Batch& batch) {
             [](const Json& value) { return Json{{"v", 1}, {"value", value}}; });
   batch.set("tokens/", change.tokens, record);
   batch.set(kJoinTokenPrefix, change.join_tokens, record);
-  batch.set(kDepartedPrefix, change.departed, record);
+  batch.set(kRemovedMachinePrefix, change.removed_machines, record);
   for (const auto& [id, plan] : change.plans) put_plan(id, plan, batch);
   batch.set(kKeyPrefix, change.keys, record);
 }

@@ -1,5 +1,5 @@
-// The records of the store: how they are read when the daemon starts, and what a change puts there.
-// Pure; any thread.
+// Converts the store's records into a State, and a Change into records.
+// The functions are pure.
 #pragma once
 
 #include <vector>
@@ -15,10 +15,10 @@ struct Stored {
   std::vector<Event> events;  // oldest first
   KeyChanges keys;
 };
-// `own_host` stands in every snapshot and is not stored. Damage is an Error.
+// Fails on a damaged record. `own_host` is copied into the snapshot and is not stored.
 Result<Stored> read_records(const std::vector<store::Record>& records, fleet::OwnHost own_host);
 
-// Everything of the change but what is numbered when it is committed: history, revision, events.
+// Adds the change's records, except history, revision and events, which the writer numbers.
 void put_records(const Change& change, Batch& batch);
 
 }  // namespace clusterctl::controller

@@ -4,21 +4,21 @@
 
 namespace clusterctl::controller {
 
-Json to_record(const RemovedMachine& departed) {
+Json to_record(const RemovedMachine& machine) {
   return {{"v", 1},
-          {"leave_digest", departed.leave_digest},
-          {"since", departed.since.time_since_epoch().count()}};
+          {"leave_digest", machine.leave_digest},
+          {"since", machine.since.time_since_epoch().count()}};
 }
 
-RemovedMachine departed_from(const Json& record) {
+RemovedMachine removed_machine_from(const Json& record) {
   return {get_string(record, "leave_digest").value_or(""),
           Time(std::chrono::milliseconds(get_int(record, "since").value_or(0)))};
 }
 
-void remember_departed(const RemovedMachines& known, const std::string& id, RemovedMachine departed,
-                       RemovedMachineChanges& out) {
-  out[id] = std::move(departed);
-  if (known.size() < kMaxDeparted) return;
+void remember_removed_machine(const RemovedMachines& known, const std::string& id,
+                              RemovedMachine machine, RemovedMachineChanges& out) {
+  out[id] = std::move(machine);
+  if (known.size() < kMaxRemovedMachines) return;
   const auto first = std::min_element(known.begin(), known.end(), [](const auto& a, const auto& b) {
     return a.second.since < b.second.since;
   });
@@ -26,9 +26,9 @@ void remember_departed(const RemovedMachines& known, const std::string& id, Remo
 }
 
 void apply(const RemovedMachineChanges& changes, RemovedMachines& known) {
-  for (const auto& [id, departed] : changes) {
-    if (departed) {
-      known[id] = *departed;
+  for (const auto& [id, machine] : changes) {
+    if (machine) {
+      known[id] = *machine;
     } else {
       known.erase(id);
     }

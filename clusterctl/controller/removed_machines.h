@@ -1,5 +1,5 @@
-// Machines that had joined and whose record is gone: what is left to know them by when they ask to
-// leave, so that this can be told to nobody else. Belongs under the controller's mutex.
+// Remembers joined machines after their nodes are removed, so that they can still ask to leave.
+// Only the machine that has the secret learns that its node is gone. The functions are pure.
 #pragma once
 
 #include <map>
@@ -12,23 +12,23 @@
 
 namespace clusterctl::controller {
 
-inline constexpr std::string_view kDepartedPrefix = "departed/";
-inline constexpr size_t kMaxDeparted = 10'000;  // beyond: the one that left first goes
+inline constexpr std::string_view kRemovedMachinePrefix = "departed/";
+inline constexpr size_t kMaxRemovedMachines = 10'000;  // the oldest is dropped beyond this
 
 struct RemovedMachine {
-  std::string leave_digest;  // of the secret by which it may leave; stored, never shown
+  std::string leave_digest;  // digest of its leave secret; never shown
   Time since{};
 };
 using RemovedMachines = std::map<std::string, RemovedMachine>;  // by the id of the removed node
 using RemovedMachineChanges =
-    std::map<std::string, std::optional<RemovedMachine>>;  // nullopt: it goes
+    std::map<std::string, std::optional<RemovedMachine>>;  // nullopt: remove
 
-Json to_record(const RemovedMachine& departed);
-RemovedMachine departed_from(const Json& record);
+Json to_record(const RemovedMachine& machine);
+RemovedMachine removed_machine_from(const Json& record);
 
-// Adds one, and takes out what is too many.
-void remember_departed(const RemovedMachines& known, const std::string& id, RemovedMachine departed,
-                       RemovedMachineChanges& out);
+// Adds a machine to `out`, and drops the oldest one if there are too many.
+void remember_removed_machine(const RemovedMachines& known, const std::string& id,
+                              RemovedMachine machine, RemovedMachineChanges& out);
 void apply(const RemovedMachineChanges& changes, RemovedMachines& known);
 
 }  // namespace clusterctl::controller

@@ -10,28 +10,28 @@
 
 namespace clusterctl::controller {
 
-Status check_there(const job::Job& job, const std::vector<const job::NodeOutcome*>& nodes,
-                   const fleet::Snapshot& fleet) {
+Status check_nodes_exist(const job::Job& job, const std::vector<const job::NodeOutcome*>& nodes,
+                         const fleet::Snapshot& fleet) {
   std::vector<std::string> removed;
   for (const job::NodeOutcome* n : nodes) {
     if (fleet.nodes.count(n->node)) return {};
     removed.push_back(n->name);
   }
   if (removed.empty()) return {};
-  return fail(
-      Code::kConflict, "removed",
-      fmt::format("what is left of job {} was removed since: {}", job.id, join(removed, ", ")),
-      "clusterctl node ls shows what is there");
+  return fail(Code::kConflict, "removed",
+              fmt::format("the remaining nodes of job {} have been removed: {}", job.id,
+                          join(removed, ", ")),
+              "clusterctl node ls shows what is there");
 }
 
-const std::unordered_map<std::string_view, Resumable::Begun>& Resumable::last() {
+const std::unordered_map<std::string_view, Resumable::JobStart>& Resumable::last() {
   if (last_) return *last_;
   last_.emplace();
   for (const auto& [id, job] : now_.jobs) {
     if (job::read_only(*job) || !job->started) continue;
     for (const job::NodeOutcome& n : job->nodes) {
-      Begun& last = (*last_)[n.node];
-      last = std::max(last, Begun{*job->started, id});
+      JobStart& last = (*last_)[n.node];
+      last = std::max(last, JobStart{*job->started, id});
     }
   }
   return *last_;
@@ -40,8 +40,8 @@ const std::unordered_map<std::string_view, Resumable::Begun>& Resumable::last() 
 Status Resumable::check(const job::Job& job) {
   if (auto ok = job::check_continuable(job); !ok) return ok;
   const auto left = job::nodes_to_continue(job, {true, false, false});
-  if (auto ok = check_there(job, left, *now_.fleet); !ok) return ok;
-  const Begun end{job.ended.value_or(Time{}), job.id};
+  if (auto ok = check_nodes_exist(job, left, *now_.fleet); !ok) return ok;
+  const JobStart end{job.ended.value_or(Time{}), job.id};
   for (const job::NodeOutcome* n : left) {
     const auto it = last().find(n->node);
     if (it == last().end() || it->second <= end) continue;
@@ -49,7 +49,7 @@ Status Resumable::check(const job::Job& job) {
     return fail(Code::kConflict, "superseded",
                 fmt::format("node {} was in job {} ({}) since job {} ended", n->name, since,
                             now_.jobs.at(since)->kind, job.id),
-                "give the command anew, or clusterctl job retry");
+                "run the original command again, or clusterctl job retry");
   }
   return {};
 }

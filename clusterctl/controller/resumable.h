@@ -1,5 +1,5 @@
-// Whether jobs that ended badly can still be gone on with: one look at all jobs answers for each of
-// them. Pure; one thread.
+// Checks whether jobs that did not succeed can still be resumed.
+// One pass over all jobs serves any number of checks. An instance is not thread-safe.
 #pragma once
 
 #include <optional>
@@ -13,30 +13,31 @@
 
 namespace clusterctl::controller {
 
-// kConflict "removed" when none of these nodes of a job is there any more.
-Status check_there(const job::Job& job, const std::vector<const job::NodeOutcome*>& nodes,
-                   const fleet::Snapshot& fleet);
+// Fails with kConflict "removed" if all of these nodes have been removed.
+Status check_nodes_exist(const job::Job& job, const std::vector<const job::NodeOutcome*>& nodes,
+                         const fleet::Snapshot& fleet);
 
 class Resumable {
  public:
   // `now` has to outlive it.
   explicit Resumable(const State& now) : now_(now) {}
 
-  // As the resume of an ended job would be refused, unless a node is in another job just now: that
-  // passes.
+  // Returns the error that a resume of this ended job would get. It ignores that a node is busy
+  // with another job, because that is temporary.
   Status check(const job::Job& job);
 
-  // The job as people see it (docs/rest.md), with no advice that would be refused.
+  // Returns the job as the API shows it, without suggesting a resume that would be refused.
   Json view(const job::Job& job, const std::optional<job::Conflict>& waiting = std::nullopt);
 
  private:
-  using Begun = std::pair<Time, std::string_view>;  // when, and which job
+  using JobStart = std::pair<Time, std::string_view>;  // start time and job id
 
-  const std::unordered_map<std::string_view, Begun>& last();
+  const std::unordered_map<std::string_view, JobStart>& last();
 
   const State& now_;
-  // By node: the last work that may have changed it. Most answers need none of it.
-  std::optional<std::unordered_map<std::string_view, Begun>> last_;
+  // The last job that may have changed each node. It is built on demand; most checks do not need
+  // it.
+  std::optional<std::unordered_map<std::string_view, JobStart>> last_;
 };
 
 }  // namespace clusterctl::controller

@@ -16,7 +16,8 @@
 namespace clusterctl::controller {
 namespace {
 
-Result<plan::Wanted> desired_state_from(const State& now, const std::map<std::string, Before>& then,
+Result<plan::Wanted> desired_state_from(const State& now,
+                                        const std::map<std::string, PreviousNode>& then,
                                         const std::optional<Json>& globals) {
   plan::Wanted out;
   out.reading = plan::Reading::kWhole;
@@ -26,7 +27,7 @@ Result<plan::Wanted> desired_state_from(const State& now, const std::map<std::st
       if (now.secrets.count(name)) continue;
       problems.add(Code::kConflict,
                    Problem{"secrets_gone", fmt::format("the value of its secret {} is gone", name),
-                           "set it anew, then apply the file instead", node});
+                           "set it again, then apply the file instead", node});
     }
   };
   for (const auto& [id, before] : then) {
@@ -67,7 +68,7 @@ Result<plan::Wanted> desired_state_at(Core& core, const State& now, uint64_t num
                     ? "nothing was changed yet"
                     : fmt::format("{} to {} are kept: clusterctl revision ls", oldest, newest));
   }
-  std::map<std::string, Before> then;
+  std::map<std::string, PreviousNode> then;
   std::optional<Json> globals;
   for (auto it = kept.upper_bound(number); it != kept.end(); ++it) {
     const std::string below = revision_key(it->first) + "/";
@@ -81,7 +82,7 @@ Result<plan::Wanted> desired_state_at(Core& core, const State& now, uint64_t num
       if (id == "globals") {
         if (!globals) globals = value->at("vars");
       } else {
-        then.try_emplace(id, Before{value->at("name"), value->at("spec")});
+        then.try_emplace(id, PreviousNode{value->at("name"), value->at("spec")});
       }
     }
   }

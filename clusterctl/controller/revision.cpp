@@ -11,7 +11,7 @@
 namespace clusterctl::controller {
 namespace {
 
-bool same_wish(const fleet::NodeSpec& before, const fleet::NodeSpec& after) {
+bool same_desired_spec(const fleet::NodeSpec& before, const fleet::NodeSpec& after) {
   if (!before.ssh.host_key.empty() || after.ssh.host_key.empty()) return before == after;
   fleet::NodeSpec learnt = before;
   learnt.ssh.host_key = after.ssh.host_key;
@@ -37,15 +37,15 @@ std::string revision_key(uint64_t number) {
   return fmt::format("{}{:020}", kRevisionPrefix, number);
 }
 
-std::optional<Undone> revision_of(const fleet::Snapshot& now, const Change& change) {
-  Undone out;
+std::optional<RevisionRecord> revision_of(const fleet::Snapshot& now, const Change& change) {
+  RevisionRecord out;
   Revision& r = out.revision;
   for (const auto& [id, node] : change.nodes) {
     const auto it = now.nodes.find(id);
     if (it == now.nodes.end()) {
       r.added.push_back(node.name);
       out.nodes[id] = {node.name, Json()};
-    } else if (!(change.by.empty() ? same_wish(it->second.spec, node.spec)
+    } else if (!(change.by.empty() ? same_desired_spec(it->second.spec, node.spec)
                                    : it->second.spec == node.spec)) {
       r.changed.push_back(node.name);
       out.nodes[id] = {it->second.name, fleet::to_json(it->second.spec)};

@@ -1,5 +1,6 @@
-// Revisions: every change of what is wanted (specs of nodes, globals) has a number, and is kept
-// with what stood there before, so that an earlier state can be wanted again. Pure; any thread.
+// Revisions number every change to the desired state, that is, to node specs and globals.
+// Each is stored with the values it replaced, so that an earlier state can be restored. The
+// functions are pure.
 #pragma once
 
 #include <cstdint>
@@ -16,15 +17,15 @@ namespace clusterctl::controller {
 
 struct Change;
 
-// So many are kept, and no more than so many records of nodes in them; the newest one always is.
+// Limits on the number of revisions and of node records in them. The newest is always kept.
 inline constexpr size_t kKeptRevisions = 200;
 inline constexpr size_t kKeptRevisionNodes = 20000;
 
-// What a list shows of it. The records are in the store only.
+// The summary of a revision. The replaced values are kept only in the store.
 struct Revision {
   uint64_t number = 0;
   Time time{};
-  std::string by;    // who asked: "uid:0", "token"; empty: the controller itself
+  std::string by;    // the author: "uid:0", "token"; empty for the controller itself
   std::string what;  // one line
   std::vector<std::string> added, changed, removed;  // names of nodes, sorted
   std::vector<std::string> globals;                  // names of variables, sorted
@@ -33,20 +34,20 @@ struct Revision {
 Json to_json(const Revision& revision);
 Result<Revision> revision_from_json(const Json& record);
 
-// What stood there before a revision, one record of the store for each.
-struct Before {
+// A node as it was before a revision. Each is one record in the store.
+struct PreviousNode {
   std::string name;
   Json spec;  // null: there was no such node
 };
-struct Undone {
+struct RevisionRecord {
   Revision revision;
-  std::map<std::string, Before> nodes;  // by id
+  std::map<std::string, PreviousNode> nodes;  // by id
   std::optional<Json> globals;
 };
 
-// The revision that a change makes; nullopt when it changes nothing that is wanted. A host key that
-// was learnt is not a wish.
-std::optional<Undone> revision_of(const fleet::Snapshot& now, const Change& change);
+// Returns the revision for a change, or nullopt if the desired state stays the same. A host key
+// that the controller learned by itself does not count.
+std::optional<RevisionRecord> revision_of(const fleet::Snapshot& now, const Change& change);
 
 // Store keys: revisions/<20 digits>, and below it /<node id> and /globals.
 inline constexpr std::string_view kRevisionPrefix = "revisions/";

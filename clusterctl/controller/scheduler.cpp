@@ -106,7 +106,7 @@ bool Scheduler::start_job(Edit& edit, const job::Job& queued) {
   if (!plan) {
     started = fail(plan.error());
   } else {
-    keep_found(job, plan->work.changes);
+    keep_unrequested_fields(job, plan->work.changes);
     job.take_plan(*plan);
     job::leave_out_passed(job);
     job.state = job::State::kRunning;
@@ -169,9 +169,9 @@ bool Scheduler::end_broken_chain(Edit& edit) {
       continue;
     job::Job job = *queued;
     job.reason = "step_failed";
-    job.error = fmt::format("not begun: the step before it, job {} ({}), ended {}", before->first,
+    job.error = fmt::format("not started: the previous step, job {} ({}), ended {}", before->first,
                             before->second->kind, to_word(before->second->state));
-    job.hint = "repair it, then plan and apply again: what is done is left out";
+    job.hint = "repair it, then plan and apply again: finished work is skipped";
     end_unstarted(edit, job, job::State::kCancelled);
     ++job.resource_version;
     edit.change.jobs[id] = std::move(job);

@@ -17,12 +17,12 @@ constexpr std::array<std::string_view, 9> kSecretWords{"password",    "passwd", 
                                                        "secret",      "token",      "api_key",
                                                        "private_key", "credential", "secret_key"};
 
-// Of all values that a variable had.
+// Returns the part of a secret's name that all values of one variable share.
 std::string_view without_revision(std::string_view secret) {
   return secret.substr(0, secret.rfind('@'));
 }
 
-// `wanted` with the present reference wherever that is what is meant.
+// Returns `wanted` with the current reference in place of each unchanged secret.
 Json keep_known(const Json& wanted, const Json& current, const std::map<std::string, Json>& known) {
   if (const auto name = secret_reference(current)) {
     const auto it = known.find(*name);
@@ -53,11 +53,11 @@ class Hider {
 
   Result<Json> hide(const Json& value, const std::string& path, bool secret) {
     if (const auto name = secret_reference(value)) {
-      // Whoever names another one's secret would get to see it in a run of his own.
+      // A reference to another object's secret would disclose it in the caller's own run.
       if (!own_.count(*name) || !now_.secrets.count(*name)) {
         return fail(Code::kInvalid, "no_such_secret",
                     fmt::format("there is no secret \"{}\"", one_line(*name)),
-                    "send the value itself: a reference counts only where it was shown");
+                    "send the value itself: a reference is valid only where it was shown");
       }
       return value;
     }

@@ -1,5 +1,5 @@
-// Keeps secret values out of everything that is stored, shown or logged: they are moved under
-// `secrets/` and referred to by name. Pure.
+// Keeps secret values out of records, answers and logs by replacing them with references.
+// The values are stored only under `secrets/`. Any thread may call these functions.
 #pragma once
 
 #include <map>
@@ -24,11 +24,11 @@ struct RoleVariables {
   std::set<std::string> known;
   std::set<std::string> no_log, open;
   VariableTypes types;
-  ansible::WorkingNames working;  // names that are no variables: the roles work with them
+  ansible::WorkingNames working;  // names that the roles use internally
 };
 
-// Which variables are secret: those that a role marks `no_log: true`, and those whose name looks
-// like it, unless a role marks them `no_log: false`, as the path of a file with a password.
+// Decides which variables are secret. A role's `no_log` decides first; it is false, for example,
+// for the path of a password file. Otherwise a variable is secret if its name suggests it.
 class SecretNames {
  public:
   SecretNames() = default;
@@ -44,23 +44,23 @@ class SecretNames {
 // missed no_log would show a secret.
 Result<RoleVariables> read_role_variables(const fs::path& roles);
 
-// `vars` with secret values replaced by {"secret": "<scope>.<name>@<revision>"}; the values go to
-// `values`. What a reference stands for never changes: another value has another one. So whoever
-// compares references (versions, revisions, stored plans) sees the change without the value.
-// `current`: what stands there now. Its own value, or a reference that was shown for it at any
-// time, means unchanged. Any other reference is kInvalid "no_such_secret", also one to the secret
-// of another node.
+// Returns `vars` with each secret value replaced by {"secret": "<scope>.<name>@<revision>"}, and
+// adds the values to `values`. A new value always gets a new reference, so versions, revisions and
+// stored plans notice the change without seeing the value. `current` holds the stored variables. A
+// variable stays unchanged if it is given its current value or any reference that was ever shown
+// for it. Every other reference, including one to another node's secret, fails with kInvalid
+// "no_such_secret".
 Result<Json> hide_secrets(const Json& vars, const Json& current, const SecretNames& names,
                           const std::string& scope, const State& now,
                           std::map<std::string, Json>& values);
 
-// The inverse, for a run. kInternal when a reference has no value.
+// Replaces references with their values, for a run. Fails with kInternal if a value is missing.
 Result<job::Resolved> resolve_secrets(const Json& vars, const std::map<std::string, Json>& secrets);
 
-// The name in {"secret": "<name>"} and nothing else.
+// Returns the name if `value` is exactly {"secret": "<name>"}.
 std::optional<std::string> secret_reference(const Json& value);
 
-// Names of all secrets that `vars` refers to.
+// Returns the names of all secrets that `vars` refers to.
 std::set<std::string> secret_references(const Json& vars);
 
 }  // namespace clusterctl::controller

@@ -16,7 +16,7 @@ bool carries(const fleet::Node& node, const std::string& service) {
          contains(node.status.applied->services, service);
 }
 
-// An upgrade takes such nodes when they are back.
+// Such nodes are upgraded when they return.
 bool is_out(const fleet::Node& node) {
   return node.status.maintenance || node.status.presence == fleet::Presence::kDisappeared;
 }
@@ -50,7 +50,7 @@ void settle_version(const State& now, const catalog::Catalog& catalog, const job
     fleet::NodeSpec spec = node.spec;
     spec.versions.erase(service->name);
     fleet::set_spec(node, std::move(spec));
-    if (!has_it(after, node)) continue;  // variables of its own say something else
+    if (!has_it(after, node)) continue;  // the node's own variables set another version
     node.status.applied->versions.erase(service->name);
     change.nodes[id] = std::move(node);
   }

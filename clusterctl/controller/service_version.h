@@ -1,5 +1,5 @@
-// The version of a service after all of its nodes were upgraded. Belongs under the controller's
-// mutex.
+// Makes a service's new version the global one once all its nodes are upgraded.
+// The function is pure.
 #pragma once
 
 #include "catalog/catalog.h"
@@ -7,11 +7,10 @@
 
 namespace clusterctl::controller {
 
-// While a service-upgrade goes on, each node has the wanted version in a spec of its own, so that
-// one that fails can get the old version back. When the last node is done, the version becomes the
-// cluster's global variable, which nodes that come later get as well, and leaves the specs. Adds
-// that to `change`, which may hold newer records than `now`; nothing while a node that could be
-// upgraded still has another version.
+// During a service upgrade, each node has the new version in its own spec, so that a failed node
+// can return to the old one. After the last node, this moves the version from the specs to the
+// global variable, where future nodes get it too. It does nothing while a node that could be
+// upgraded still has another version. `change` may hold newer records than `now`.
 void settle_version(const State& now, const catalog::Catalog& catalog, const job::Job& job,
                     Change& change);
 

@@ -1,7 +1,7 @@
-// What is wanted of a node while jobs wait for it. Each of them set its wish when it was accepted
-// and remembers what stood there before: a pile. A job that ends without its aim takes its wish
-// back; when a later one lies above, only what that one remembers changes. Belongs under the
-// controller's mutex.
+// Spec values that unfinished jobs have set on a node, kept as a stack.
+// A job sets its values when it is accepted and remembers the previous ones. If it does not
+// succeed, it restores them. If a later job has set a value on top, only the value that the later
+// job remembers changes. The functions are pure.
 #pragma once
 
 #include <map>
@@ -12,15 +12,16 @@
 
 namespace clusterctl::controller {
 
-// What a job wants of a node, into its spec.
-void set_spec_override(fleet::NodeSpec& spec, const plan::SpecChange& wish);
+// Writes a job's values into the node's spec.
+void set_spec_override(fleet::NodeSpec& spec, const plan::SpecChange& desired);
 
-// `planned`: the changes of `job`, planned anew when its turn came. What it only found when it was
-// accepted, and never asked for, is as it was then, whatever later jobs want meanwhile.
-void keep_found(const job::Job& job, std::map<std::string, plan::SpecChange>& planned);
+// `planned` holds the spec changes of `job` as planned again at its start. This resets the fields
+// that the job never asked to change to their values at acceptance, so that it does not pick up the
+// values of later jobs.
+void keep_unrequested_fields(const job::Job& job, std::map<std::string, plan::SpecChange>& planned);
 
-// Adds to `change`, which may hold newer records of node and jobs than `now`. Nothing if `job` had
-// no wish for the node, or somebody else has changed it since.
+// Restores the values that `job` replaced on the node, unless they have been changed again since.
+// `change` may hold newer records of the node and the jobs than `now`.
 void undo_spec_override(const State& now, const job::Job& job, const std::string& node_id,
                         Change& change);
 

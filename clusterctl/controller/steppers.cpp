@@ -48,7 +48,7 @@ bool Steppers::relaunch_lost(Edit& edit) {
   bool found = false;
   for (const auto& [id, job] : now->jobs) {
     if (job->state != job::State::kRunning || running_.get(edit).count(id)) continue;
-    log::debug("job {}: going on from its last stored step", id);
+    log::debug("job {}: continuing from its last stored step", id);
     launch(edit, *job);
     found = true;
   }

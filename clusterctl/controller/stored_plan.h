@@ -1,5 +1,5 @@
-// A plan that was shown and may be applied: what is wanted, and what it was planned on. It holds
-// only the nodes that it concerns. Plain values; any thread.
+// The stored record of a plan: the desired state and the state that it was planned for.
+// It holds only the nodes that the plan affects.
 #pragma once
 
 #include <map>
@@ -16,7 +16,7 @@ namespace clusterctl::controller {
 inline constexpr std::chrono::hours kPlanKept{24};
 inline constexpr size_t kKeptPlans = 50;
 
-// What a node was when the plan was made.
+// The state of a node when the plan was made.
 struct Pin {
   std::string id;
   uint64_t generation = 0;  // 0: there was no such node
@@ -29,21 +29,21 @@ struct StoredPlan {
   std::string initiator;
   std::string title;
   Time created{};
-  // Exactly one of these two.
+  // Exactly one of `wanted` and `job` is set.
   std::optional<plan::Wanted> wanted;
   Json job;                                    // a job request
   std::map<std::string, Pin> pins;             // by node name
   std::string globals;                         // digest of the global variables
   std::map<std::string, std::string> new_ids;  // of the nodes it adds, by name
-  // Values that wait under secrets/: the name they shall have -> the name they have.
+  // The plan's secrets: final name -> temporary name under secrets/.
   std::map<std::string, std::string> secrets;
-  // Once it was applied.
+  // These are set when the plan is applied.
   std::optional<Time> applied;
   std::vector<std::string> jobs;
 };
 
-// One value of the store holds at most 512 KiB, so a plan is several: the first has everything but
-// the nodes.
+// Splits the plan into records, because one holds at most 512 KiB. The first record has everything
+// except the nodes.
 std::vector<Json> to_records(const StoredPlan& plan);
 Result<StoredPlan> plan_from_records(const std::vector<Json>& records);
 

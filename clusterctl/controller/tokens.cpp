@@ -21,7 +21,7 @@ constexpr size_t kMaxTokens = 1000;
 constexpr size_t kSecretBytes = 20;
 
 // Reads "expires", which is a time or a duration from now.
-Result<std::optional<Time>> read_end(const Json& body, Time now) {
+Result<std::optional<Time>> read_expiry(const Json& body, Time now) {
   auto text = get_string(body, "expires");
   if (!text) return fail(text.error());
   if (text->empty()) return std::optional<Time>();
@@ -35,7 +35,7 @@ Result<std::optional<Time>> read_end(const Json& body, Time now) {
   if (!end) return fail(end.error());
   if (*end <= now) {
     return fail(Code::kInvalid, "bad_time", fmt::format("\"{}\" is in the past", *text),
-                "\"expires\" is a time to come, or a duration: 12h, 30d");
+                "\"expires\" is a time in the future, or a duration: 12h, 30d");
   }
   return std::optional<Time>(*end);
 }
@@ -51,8 +51,8 @@ Result<NewToken> Tokens::create(const Json& body, const std::string& by) {
   out.token.name = problems.take(get_string(body, "name"));
   problems.take(fleet::check_word(out.token.name, "name of a token"));
   out.token.read_only = problems.take(get_bool(body, "read_only"));
-  out.token.expires = problems.take(read_end(body, out.token.created));
-  if (!problems.empty()) return problems.refuse("no token is made");
+  out.token.expires = problems.take(read_expiry(body, out.token.created));
+  if (!problems.empty()) return problems.refuse("no token is created");
   out.token.id = core_.ids().node_id();
   out.text = access::api_token_text(out.token.id, random_hex(kSecretBytes));
   out.token.digest = sha256_hex(out.text);

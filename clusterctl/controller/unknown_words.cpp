@@ -10,25 +10,25 @@
 namespace clusterctl::controller {
 namespace {
 
-// "can_run_…" is "can-run-…": people mix these up.
+// Treats "can_run_…" as "can-run-…", because people confuse them.
 std::string plain_word(std::string word) {
   std::replace_if(word.begin(), word.end(), [](char c) { return c == '_' || c == '.'; }, '-');
   return word;
 }
-// "storage" of "storage2" and "storage-2".
+// Returns "storage" for "storage2" and "storage-2".
 std::string without_number(const std::string& word) {
   return word.substr(0, word.find_last_not_of("0123456789-") + 1);
 }
 
-// The capability that `word` is meant to be, or "". Two slips make a word of ten letters another
-// one; short words differ by one letter and mean different things.
+// Returns the capability that `word` is a typo of, or "". Short words are allowed fewer edits,
+// because one letter can change their meaning.
 std::string meant_by(const std::string& word, const std::set<std::string>& known) {
-  const size_t slips = word.size() < 4 ? 0 : word.size() < 8 ? 1 : 2;
+  const size_t max_edits = word.size() < 4 ? 0 : word.size() < 8 ? 1 : 2;
   const std::string plain = plain_word(word), name = without_number(plain);
   for (const std::string& candidate : known) {
     const std::string other = plain_word(candidate);
-    if (name == other && name != plain) continue;  // one more of its kind
-    if (edit_distance(plain, other) <= slips) return candidate;
+    if (name == other && name != plain) continue;  // a numbered variant is no typo
+    if (edit_distance(plain, other) <= max_edits) return candidate;
   }
   return "";
 }

@@ -1,6 +1,6 @@
-// Words in a wish that nobody knows and that are probably mistyped: one rule for each way in.
-// Capabilities that nearly are known ones are refused; other words are the operator's own.
-// Variables that no role knows are warnings. Pure; any thread.
+// Detects probable typos in capabilities and variable names, the same way for every request.
+// A capability that is close to a known one is refused; any other is taken as the operator's own. A
+// variable that no role knows causes a warning. The functions are pure.
 #pragma once
 
 #include <set>
@@ -15,14 +15,14 @@
 
 namespace clusterctl::controller {
 
-// kInvalid "unknown_capability" with the known one that is meant. A word that a node carries
-// already passes: somebody has chosen it.
+// Fails with kInvalid "unknown_capability" and suggests the known one. A capability that some node
+// already has passes, because it was chosen deliberately.
 Status check_capabilities(const std::vector<std::string>& wanted, const catalog::Catalog& catalog,
                           const fleet::Snapshot& fleet);
 
-// `known`: the variables of all roles; empty: nothing can be said.
+// Returns a warning for each variable that is not in `known`, or none if `known` is empty.
 std::vector<Problem> unknown_variables(const Json& vars, const std::set<std::string>& known);
-// Adds the same for the variables that get a value by `difference`, each once.
+// Adds such a warning once for each variable that `difference` sets.
 void warn_of_unknown_variables(plan::Difference& difference, const std::set<std::string>& known);
 
 }  // namespace clusterctl::controller

@@ -17,7 +17,7 @@ bool is_reference(const Json& value) {
          value["secret"].is_string();
 }
 
-// Templates of the operator are never evaluated, so a text is a number only when it reads as one.
+// The operator's templates are never evaluated, so a string is a number only if it parses as one.
 template <typename Number>
 bool reads_as(const Json& value) {
   if (!value.is_string()) return false;
@@ -33,7 +33,7 @@ struct TypeRow {
   std::string_view words, hint;
 };
 
-// A whole number loses nothing as a text; 20.10 has become 20.1 by now.
+// An integer converts to a string without loss, but 20.10 has already become 20.1.
 bool fits_text(const Json& value) {
   return value.is_string() || value.is_number_integer();
 }

@@ -1,5 +1,5 @@
-// Types of the roles' variables, from their argument_specs: a value that a role would refuse in the
-// middle of a run is refused when it is set. Any thread.
+// Checks variables against the types that the roles declare in their argument_specs.
+// A bad value is thus refused when it is set, not in the middle of a run. Any thread may call it.
 #pragma once
 
 #include <map>
@@ -14,19 +14,19 @@ namespace clusterctl::controller {
 
 struct VariableType {
   std::string type = "str";  // Ansible's word: str, int, float, bool, list, dict, path, raw, …
-  std::string elements;      // of a list; empty: anything
+  std::string elements;      // type of a list's elements; empty: any
   std::vector<std::string> choices;
   std::vector<std::string> not_in;  // files and folders that it must not lead to (own_files.h)
 };
-// Of each variable; several where several roles declare it.
+// Types by variable name. A variable has several if several roles declare it.
 using VariableTypes = std::map<std::string, std::vector<VariableType>>;
 
-// One option of an argument_spec.
+// Reads the type from one option of an argument_spec.
 VariableType type_of(const Json& option);
 
-// kInvalid "wrong_type" or "bad_value" naming the variable, or success. Stricter than Ansible where
-// it would guess: true is no text and "no" is no bool. Variables no role knows, nulls and
-// references to secrets pass. `what`: "globals".
+// Fails with kInvalid "wrong_type" or "bad_value" and names the variable. It is stricter than
+// Ansible: true is not a string and "no" is not a bool. Unknown variables, nulls and references to
+// secrets pass. `what` begins the message, for example "globals".
 Status check_types(const Json& vars, const VariableTypes& types, std::string_view what);
 
 }  // namespace clusterctl::controller

@@ -92,7 +92,7 @@ bool is_expected(const fleet::Node& node) {
          node.status.lifecycle != fleet::Lifecycle::kMaintenance;
 }
 
-// "" when its end is far.
+// Returns "" unless the certificate has expired or expires soon.
 std::string certificate_trouble(const fleet::ServiceStatus& status, Time now) {
   if (!status.certificate_ends || *status.certificate_ends - now > kCertificateSoon) return "";
   return fmt::format("its certificate {} on {}",
@@ -121,7 +121,7 @@ Json problems(const fleet::Snapshot& fleet, Time now) {
         {{"code", "CONTROLLER_ISOLATED"},
          {"message", "most nodes stopped answering at once, at " +
                          format_time(*fleet.isolated_since) +
-                         ": who is there is known from before, and nothing is done by itself"},
+                         ": node presence may be out of date, and automatic work is suspended"},
          {"hint", "look at this machine's own network first"},
          {"node", ""}});
   }
@@ -144,7 +144,7 @@ Json problems(const fleet::Snapshot& fleet, Time now) {
   const fleet::Witness members(fleet);
   for (const fleet::Node* one : fleet.sorted()) {
     const fleet::Node& node = *one;
-    // What a job left behind says why; that it failed for this node is then no second problem.
+    // Failed is not listed if another condition from the same job explains it.
     const std::vector<fleet::Condition>& all = node.status.conditions;
     const auto explained = [&all](const fleet::Condition& c) {
       return c.type == fleet::condition::kFailed &&
@@ -177,7 +177,7 @@ Json problems(const fleet::Snapshot& fleet, Time now) {
   return out;
 }
 
-// Host variables of one commissioned node, without the controller's own connection files.
+// Returns the host variables of a commissioned node, without the controller's connection files.
 Json host_vars(const State& state, const catalog::Catalog& catalog, const fleet::Node& node) {
   const fleet::Applied& applied = *node.status.applied;
   Json vars =

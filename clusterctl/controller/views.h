@@ -1,5 +1,5 @@
-// What is derived from the state for readers: the overview of `status`, and the inventory for plain
-// Ansible. Pure; any thread.
+// JSON views of the whole fleet: the status overview and the inventory for plain Ansible.
+// The functions are pure.
 #pragma once
 
 #include "base/json.h"
@@ -8,12 +8,12 @@
 
 namespace clusterctl::controller {
 
-// docs/rest.md, GET /v1/status.
+// Returns the body of GET /v1/status.
 Json status_view(const State& state, const catalog::Catalog& catalog, Time now);
 
-// Dynamic inventory of the commissioned nodes in the shape of `--list` (docs/run-contract.md
-// section 6). Secrets stay references.
-// `pki_dir`: where the cluster's authority is, on this host.
+// Returns the commissioned nodes as a dynamic inventory in the format of `--list`
+// (docs/run-contract.md). Secrets remain references. `pki_dir` is the directory of the cluster's
+// certificate authority on this host.
 Json inventory_view(const State& state, const catalog::Catalog& catalog,
                     const std::string& pki_dir);
 

@@ -1,5 +1,5 @@
-// Names that the roles give to their own intermediate results: a variable of a job with such a name
-// would take the result's place. Reads the roles' files; any thread.
+// Collects the names that roles use for their intermediate results.
+// A job variable with such a name would override the result. Any thread may call it.
 #pragma once
 
 #include "ansible/render.h"
@@ -7,7 +7,7 @@
 
 namespace clusterctl::controller {
 
-// Adds what tasks/*.yml and vars/main.yml of one role name. A file that cannot be read has none.
+// Adds the names in the role's tasks/*.yml and vars/main.yml. It skips unreadable files.
 void add_working_names(const fs::path& role, ansible::WorkingNames& out);
 
 }  // namespace clusterctl::controller

@@ -41,22 +41,22 @@ Status Writer::load() {
   return {};
 }
 
-// What stood there before goes into the store with the change; the oldest revisions go.
+// Stores the replaced values with the change, and drops the oldest revisions.
 void Writer::put_revision(Change& change, Batch& batch) const {
   const auto now = state();
-  auto undone = revision_of(*now->fleet, change);
-  if (!undone) return;
-  Revision& r = undone->revision;
+  auto record = revision_of(*now->fleet, change);
+  if (!record) return;
+  Revision& r = record->revision;
   r.number = next_revision(*now);
   r.time = clock_.now();
-  if (r.what.empty()) r.what = "a job's wish is taken back";
+  if (r.what.empty()) r.what = "undo a job's spec change";
   const std::string key = revision_key(r.number), below = key + "/";
   Json head = to_json(r);
   head["v"] = 1;
   batch.put(key, head);
-  for (const auto& [id, before] : undone->nodes)
+  for (const auto& [id, before] : record->nodes)
     batch.put(below + id, {{"v", 1}, {"name", before.name}, {"spec", before.spec}});
-  if (undone->globals) batch.put(below + "globals", {{"v", 1}, {"vars", *undone->globals}});
+  if (record->globals) batch.put(below + "globals", {{"v", 1}, {"vars", *record->globals}});
   size_t kept = 1, nodes = r.nodes();
   for (auto it = now->revisions.rbegin(); it != now->revisions.rend(); ++it) {
     nodes += it->second->nodes();
@@ -69,7 +69,7 @@ void Writer::put_revision(Change& change, Batch& batch) const {
   change.revision = std::move(r);
 }
 
-// Entries get their numbers; those that go for them, and those of removed nodes, leave the store.
+// Numbers the new entries, and removes the displaced ones and those of removed nodes.
 void Writer::put_history(Change& change, Batch& batch) const {
   for (const std::string& id : change.removed_nodes) batch.remove_below("history/" + id + "/");
   const auto gone = number_history(state()->history, change.history, clock_.now());

@@ -1,6 +1,5 @@
-// The only writer of the store. Turns a Change into a batch, commits it, then publishes the new
-// State and its events. Belongs under the controller's mutex; state() and trouble() may be called
-// from any thread.
+// The only writer of the store: it commits a Change, then publishes the new State and its events.
+// It needs the controller's lock, except for state() and trouble(), which any thread may call.
 #pragma once
 
 #include <memory>
@@ -19,7 +18,7 @@ namespace clusterctl::controller {
 
 class Writer {
  public:
-  // `own_host` stands in every snapshot and is not stored.
+  // `own_host` is copied into every snapshot and is not stored.
   Writer(store::Store& store, const Clock& clock, EventLog& events, fleet::OwnHost own_host = {})
       : journal_(store), clock_(clock), events_(events), own_host_(std::move(own_host)) {}
 
@@ -27,7 +26,7 @@ class Writer {
   Status load();
   Status commit(Change change);
   std::shared_ptr<const State> state() const EXCLUDES(mutex_);
-  // Records as stored, for what is not kept in memory (revisions).
+  // Reads records that are not kept in memory, such as the values that revisions replaced.
   Result<std::vector<store::Record>> load(std::string_view prefix) { return journal_.load(prefix); }
 
   const KeyTable& keys() const { return keys_; }
@@ -37,7 +36,7 @@ class Writer {
   void probe() { journal_.probe(); }
 
  private:
-  // What is numbered with the commit.
+  // These add the records that get their numbers during the commit.
   void put_history(Change& change, Batch& batch) const;
   void put_revision(Change& change, Batch& batch) const;
   void put_events(Change& change, Batch& batch) const;

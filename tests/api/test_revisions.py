@@ -68,7 +68,7 @@ def test_another_value_of_a_secret_is_a_change_like_any_other(cluster):
         change("second-value")
         assert revision() == there + 1
         refused = cluster.cli("apply", plan_id, "--yes")
-        assert refused.returncode == 65 and "does not fit any more" in refused.stderr, refused.stderr
+        assert refused.returncode == 65 and "is out of date" in refused.stderr, refused.stderr
         refused = cluster.cli("plan", "--to-revision", str(there))
         assert refused.returncode == 3 and "is gone" in refused.stderr, refused.stderr
         assert "-value" not in cluster.get("/v1/revisions").body + cluster.get("/v1/events").body + cluster.log()

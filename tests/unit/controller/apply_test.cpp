@@ -137,7 +137,7 @@ TEST_F(ApplyTest, RevisionsAreBounded) {
   EXPECT_EQ(c().plans().create({{"to_revision", 3}}, "ann").error().reason, "no_such_revision");
 }
 
-TEST_F(ApplyTest, WhatChangesNoWishIsNoRevision) {
+TEST_F(ApplyTest, OnlyAChangeOfTheDesiredStateIsARevision) {
   add_four();
   const auto before = c().core().state()->revisions.size();
   EXPECT_EQ(run(kCommissionAll).state, job::State::kSucceeded);

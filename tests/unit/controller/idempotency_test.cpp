@@ -18,7 +18,7 @@ using testing::HasSubstr;
 
 const Json kNode{{"name", "n1"}, {"spec", {{"addr", "10.0.0.1"}}}};
 
-class OnceTest : public ControllerTest {
+class IdempotencyTest : public ControllerTest {
  protected:
   Result<fleet::Node> add_once(const Json& body, const std::string& key, bool repeated) {
     Idempotency once{key};
@@ -28,7 +28,7 @@ class OnceTest : public ControllerTest {
   }
 };
 
-TEST_F(OnceTest, ANodeIsAddedOnceAlsoOverARestart) {
+TEST_F(IdempotencyTest, ANodeIsAddedOnceAlsoOverARestart) {
   const auto first = add_once(kNode, "a", false);
   ASSERT_TRUE(first) << first.error().line();
   EXPECT_EQ(add_once(kNode, "a", true)->id, first->id);
@@ -39,7 +39,7 @@ TEST_F(OnceTest, ANodeIsAddedOnceAlsoOverARestart) {
   EXPECT_EQ(add_once(kNode, "", false).error().reason, "name_taken") << "no key, no memory";
 }
 
-TEST_F(OnceTest, AnotherRequestWithTheKeyIsRefused) {
+TEST_F(IdempotencyTest, AnotherRequestWithTheKeyIsRefused) {
   ASSERT_TRUE(add_once(kNode, "a", false));
   const auto other = add_once({{"name", "n2"}, {"spec", {{"addr", "10.0.0.2"}}}}, "a", false);
   EXPECT_EQ(other.error().code, Code::kConflict);
@@ -49,7 +49,7 @@ TEST_F(OnceTest, AnotherRequestWithTheKeyIsRefused) {
   EXPECT_FALSE(c().core().fleet()->by_name("n2"));
 }
 
-TEST_F(OnceTest, WhatWasMadeAndIsGoneIsNotMadeAgain) {
+TEST_F(IdempotencyTest, WhatWasMadeAndIsGoneIsNotMadeAgain) {
   const auto node = add_once(kNode, "a", false);
   ASSERT_TRUE(node);
   ASSERT_TRUE(c().nodes().remove("n1", std::nullopt));
@@ -58,14 +58,14 @@ TEST_F(OnceTest, WhatWasMadeAndIsGoneIsNotMadeAgain) {
   EXPECT_THAT(again.error().message, HasSubstr(node->id));
 }
 
-TEST_F(OnceTest, ARefusedRequestIsNotRemembered) {
+TEST_F(IdempotencyTest, ARefusedRequestIsNotRemembered) {
   ASSERT_TRUE(add_once(kNode, "", false));
   EXPECT_EQ(add_once(kNode, "a", false).error().reason, "name_taken");
   ASSERT_TRUE(c().nodes().remove("n1", std::nullopt));
   EXPECT_TRUE(add_once(kNode, "a", false));
 }
 
-TEST_F(OnceTest, AKeyIsForgottenAfterADay) {
+TEST_F(IdempotencyTest, AKeyIsForgottenAfterADay) {
   ASSERT_TRUE(add_once(kNode, "a", false));
   clock_.advance(hours(24) - std::chrono::milliseconds(1));
   EXPECT_TRUE(add_once(kNode, "a", true));
@@ -73,7 +73,7 @@ TEST_F(OnceTest, AKeyIsForgottenAfterADay) {
   EXPECT_EQ(add_once(kNode, "a", false).error().reason, "name_taken");
 }
 
-TEST_F(OnceTest, AJobAndItsRetryAreMadeOnce) {
+TEST_F(IdempotencyTest, AJobAndItsRetryAreMadeOnce) {
   add_four();
   const Json body{{"kind", "check"}, {"nodes", {"m1"}}, {"vars", {{"a", 1}, {"b", 2}}}};
   auto made = c().jobs().create(body, "test", "job");
@@ -99,7 +99,7 @@ TEST_F(OnceTest, AJobAndItsRetryAreMadeOnce) {
   wait(first->job->id);
 }
 
-TEST_F(OnceTest, APlanIsMadeOnceAndAppliedOnce) {
+TEST_F(IdempotencyTest, APlanIsMadeOnceAndAppliedOnce) {
   const Json body{{"changes", {{"nodes", {{{"name", "n1"}, {"spec", {{"addr", "10.0.0.1"}}}}}}}}};
   Idempotency once{"plan"}, twice{"plan"}, later{"plan"};
   const auto plan = c().plans().create(body, "test", &once);
@@ -118,7 +118,7 @@ TEST_F(OnceTest, APlanIsMadeOnceAndAppliedOnce) {
   EXPECT_EQ(c().plans().apply(id + "0", "test", "apply").error().reason, "idempotency_key");
 }
 
-TEST_F(OnceTest, AStalePlanIsNotGivenAgain) {
+TEST_F(IdempotencyTest, AStalePlanIsNotGivenAgain) {
   add("n1", "10.0.0.1", "");
   const Json body{
       {"changes", {{"nodes", {{{"name", "n1"}, {"spec", {{"labels", {{"a", "b"}}}}}}}}}}};

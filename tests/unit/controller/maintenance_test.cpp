@@ -80,7 +80,7 @@ TEST_F(MaintenanceTest, RebootAtEveryPoint) {
   crash_everywhere("reboot", true);
 }
 
-TEST_F(MaintenanceTest, AWishRefusedBecauseOfItIsTakenBack) {
+TEST_F(MaintenanceTest, TheOverrideOfAJobItBlocksIsUndone) {
   runs_.hold = true;  // both wait for this one
   ASSERT_TRUE(submit(body("verify", "w1")));
   const auto enter = submit(body("maintenance-enter", "w1"));

@@ -20,7 +20,7 @@ class Model {
   struct Node {
     std::string lifecycle = "Unallocated";
     bool manager = false;   // by the group it was given last
-    bool verified = false;  // it is what was verified, not what is wished
+    bool verified = false;  // it is what was verified, not what is desired
     bool seen_down = false;
     bool dirty = false;  // a cleanup is owed
     std::string availability = "active";

@@ -173,7 +173,7 @@ TEST_F(RollingTest, ADrainThatWaitsBehindAnUpdateDoesNotHinderIt) {
   EXPECT_EQ(applied("w2"), "drain");
 }
 
-TEST_F(RollingTest, WishesThatAreTakenBackLeaveThoseOfOthersAlone) {
+TEST_F(RollingTest, UndoingAnOverrideLeavesThoseOfOtherJobsAlone) {
   runs_.hold = true;
   const auto holder = submit({{"kind", "verify"}, {"nodes", {"w1"}}});
   while (runs_.starts == 0) fakes::pause();
@@ -206,7 +206,7 @@ TEST_F(RollingTest, WishesThatAreTakenBackLeaveThoseOfOthersAlone) {
   EXPECT_EQ(applied("w1"), "drain");
 }
 
-TEST_F(RollingTest, AWishTakenBackWhileAnEarlierOneIsMadeTrue) {
+TEST_F(RollingTest, AnOverrideIsUndoneWhileAnEarlierOneIsApplied) {
   ASSERT_EQ(run({{"kind", "drain"}, {"nodes", {"w1"}}}).state, job::State::kSucceeded);
   runs_.starts = 0;
   runs_.hold = true;

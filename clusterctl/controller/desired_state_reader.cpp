@@ -1,4 +1,4 @@
-#include "controller/wanted_reader.h"
+#include "controller/desired_state_reader.h"
 
 #include <fmt/format.h>
 
@@ -15,18 +15,6 @@ namespace {
 
 using plan::kMaxNodes;
 
-Json resolved(const Json& value, const std::map<std::string, Json>& values) {
-  if (const auto name = secret_reference(value)) {
-    const auto it = values.find(*name);
-    return it == values.end() ? value : it->second;
-  }
-  Json out = value;
-  if (out.is_structured()) {
-    for (auto it = out.begin(); it != out.end(); ++it) *it = resolved(*it, values);
-  }
-  return out;
-}
-
 tl::unexpected<Error> naming_node(const std::string& node, Error error) {
   error.message = node + ": " + error.message;
   return fail(std::move(error));
@@ -34,8 +22,16 @@ tl::unexpected<Error> naming_node(const std::string& node, Error error) {
 
 }  // namespace
 
-Result<Json> resolve_known(const Json& vars, const std::map<std::string, Json>& values) {
-  return resolved(vars, values);
+Json resolve_known(const Json& vars, const std::map<std::string, Json>& values) {
+  if (const auto name = secret_reference(vars)) {
+    const auto it = values.find(*name);
+    return it == values.end() ? vars : it->second;
+  }
+  Json out = vars;
+  if (out.is_structured()) {
+    for (auto it = out.begin(); it != out.end(); ++it) *it = resolve_known(*it, values);
+  }
+  return out;
 }
 
 Result<PlanRequest> read_plan_request(const Json& body) {
@@ -59,7 +55,7 @@ Result<PlanRequest> read_plan_request(const Json& body) {
     const auto number = get_int(body, "to_revision", -1);
     if (!number) return fail(number.error());
     if (*number < 0)
-      return fail(Code::kInvalid, "bad_revision", "\"to_revision\" must be a number from 0");
+      return fail(Code::kInvalid, "bad_revision", "\"to_revision\" must be 0 or greater");
     out.revision = static_cast<uint64_t>(*number);
     ++given;
   }
@@ -84,8 +80,9 @@ Result<PlanRequest> read_plan_request(const Json& body) {
   return out;
 }
 
-WantedReader::WantedReader(const State& now, const catalog::Catalog& catalog,
-                           const SecretNames& names, const VariableTypes& types, Ids& ids)
+DesiredStateReader::DesiredStateReader(const State& now, const catalog::Catalog& catalog,
+                                       const SecretNames& names, const VariableTypes& types,
+                                       Ids& ids)
     : now_(now), catalog_(catalog), names_(names), types_(types), ids_(ids) {
   for (const auto& [id, node] : now.fleet->nodes) {
     by_name_[node.name] = &node;
@@ -93,7 +90,7 @@ WantedReader::WantedReader(const State& now, const catalog::Catalog& catalog,
   }
 }
 
-Result<std::string> WantedReader::spelled(const std::string& given) const {
+Result<std::string> DesiredStateReader::spelled(const std::string& given) const {
   std::string name = normal_host_name(given);
   if (by_name_.count(name)) return name;
   std::vector<std::string> same;
@@ -108,7 +105,7 @@ Result<std::string> WantedReader::spelled(const std::string& given) const {
               "give the whole name: " + join(same, ", "));
 }
 
-std::string WantedReader::id_of(const std::string& name) {
+std::string DesiredStateReader::id_of(const std::string& name) {
   const auto it = by_name_.find(name);
   if (it != by_name_.end()) return it->second->id;
   const auto [fresh, added] = new_ids_.try_emplace(name);
@@ -116,13 +113,13 @@ std::string WantedReader::id_of(const std::string& name) {
   return fresh->second;
 }
 
-void WantedReader::give_ids(const plan::Wanted& wanted) {
+void DesiredStateReader::assign_ids(const plan::Wanted& wanted) {
   for (const plan::WantedNode& n : wanted.nodes) id_of(n.name);
 }
 
-Result<plan::Wanted> WantedReader::read(const PlanRequest& request) {
+Result<plan::Wanted> DesiredStateReader::read(const PlanRequest& request) {
   plan::Wanted out;
-  only_shown_ = request.dry_run;
+  dry_run_ = request.dry_run;
   const bool changes = request.document.is_null();
   const Json& source = changes ? request.changes : request.document;
   out.reading = changes ? plan::Reading::kChanges : plan::Reading::kDocument;
@@ -152,7 +149,7 @@ Result<plan::Wanted> WantedReader::read(const PlanRequest& request) {
   return out;
 }
 
-Status WantedReader::read_node(const Json& item, bool changes, plan::Wanted& out) {
+Status DesiredStateReader::read_node(const Json& item, bool changes, plan::Wanted& out) {
   if (!item.is_object())
     return fail(Code::kInvalid, "wrong_type", "\"nodes\" must hold objects {\"name\", \"spec\"}");
   if (auto ok = check_keys(item, {"name", "spec"}, "a node"); !ok) return ok;
@@ -162,13 +159,13 @@ Status WantedReader::read_node(const Json& item, bool changes, plan::Wanted& out
   if (!spec) return fail(spec.error());
   plan::WantedNode node{*name, std::move(*spec)};
   if (const auto found = now_.fleet->find(*name); changes && found) {
-    // A node that is not wanted in service any more is cleaned.
+    // Taking a node out of service wipes it, so it must be named unmistakably.
     const bool leaves =
         get_string(node.spec, "allocation", "in-service").value_or("") != "in-service";
-    if (leaves && !only_shown_) {
+    if (leaves && !dry_run_) {
       if (auto ok = check_surely_named(*name, (*found)->name, (*found)->id); !ok) return ok;
     }
-    node.name = (*found)->name;  // small commands name nodes as people do
+    node.name = (*found)->name;  // "changes" accepts any reference to a node
   } else {
     auto stored = spelled(*name);
     if (!stored) return fail(stored.error());
@@ -194,7 +191,7 @@ Status WantedReader::read_node(const Json& item, bool changes, plan::Wanted& out
   return {};
 }
 
-Status WantedReader::read_globals(const Json& source, bool changes, plan::Wanted& out) {
+Status DesiredStateReader::read_globals(const Json& source, bool changes, plan::Wanted& out) {
   if (!source.contains("globals")) return {};
   auto globals = get_object(source, "globals");
   if (!globals) return fail(globals.error());

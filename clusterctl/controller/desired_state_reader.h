@@ -1,5 +1,5 @@
-// The body of POST /v1/plans: its form, and a document of it with secret values put aside. Internal
-// to this room; one call each, one thread.
+// Parses the body of POST /v1/plans into a desired state and sets its secret values aside.
+// A reader serves one request in one thread.
 #pragma once
 
 #include <map>
@@ -21,17 +21,17 @@ struct PlanRequest {
   bool prune = false, work = true, dry_run = false;
   Json options = Json::object();
 };
-// Exactly one of the four sources, and only what belongs to it.
+// Requires exactly one of "document", "changes", "to_revision" and "job".
 Result<PlanRequest> read_plan_request(const Json& body);
 
-class WantedReader {
+class DesiredStateReader {
  public:
-  WantedReader(const State& now, const catalog::Catalog& catalog, const SecretNames& names,
-               const VariableTypes& types, Ids& ids);
+  DesiredStateReader(const State& now, const catalog::Catalog& catalog, const SecretNames& names,
+                     const VariableTypes& types, Ids& ids);
 
   Result<plan::Wanted> read(const PlanRequest& request);
-  // Ids for nodes that are not there.
-  void give_ids(const plan::Wanted& wanted);
+  // Assigns ids to the nodes that do not exist yet.
+  void assign_ids(const plan::Wanted& wanted);
 
   const std::map<std::string, std::string>& new_ids() const { return new_ids_; }
   std::map<std::string, Json> take_values() { return std::move(values_); }
@@ -40,7 +40,7 @@ class WantedReader {
   Status read_node(const Json& item, bool changes, plan::Wanted& out);
   Status read_globals(const Json& source, bool changes, plan::Wanted& out);
   std::string id_of(const std::string& name);
-  // The stored spelling of a node's name, or the normal one of a node that is not there.
+  // Returns the stored spelling of a node's name, or the normalized name of a new node.
   Result<std::string> spelled(const std::string& given) const;
 
   const State& now_;
@@ -52,10 +52,10 @@ class WantedReader {
   std::multimap<std::string, std::string> by_label_;  // names by their first label
   std::map<std::string, std::string> new_ids_;
   std::map<std::string, Json> values_;
-  bool only_shown_ = false;
+  bool dry_run_ = false;
 };
 
-// References in `vars` to what `values` has, replaced by it; others stay.
-Result<Json> resolve_known(const Json& vars, const std::map<std::string, Json>& values);
+// Replaces the references in `vars` that `values` has, and leaves the others.
+Json resolve_known(const Json& vars, const std::map<std::string, Json>& values);
 
 }  // namespace clusterctl::controller
