@@ -149,8 +149,8 @@ def headers_introduce_themselves(top):
     for name, text in sources(top):
         if not name.endswith(".h"):
             continue
-        if not text.startswith("//"):
-            yield f"{name}: the header does not begin with what it is"
+        if not re.match(r"// (?!(Who|What|Of|So long|By what)\b).*\.\n", text):
+            yield f"{name}: the header does not begin with one whole line that says what it is"
         if text.count("#pragma once") != 1:
             yield f"{name}: not exactly one #pragma once"
 
@@ -204,6 +204,8 @@ PLANTED = [
     (pure_rooms_compute_only, {"plan/plan.cpp": '#include "base/files.h"\n'}, "base/files.h"),
     (sql_stays_in_the_store, {"controller/controller.cpp": 'auto a = "DELETE FROM record";\n'}, "SQL outside"),
     (headers_introduce_themselves, {"fleet/node.h": "#pragma once\n"}, "does not begin"),
+    (headers_introduce_themselves, {"fleet/node.h": "// Who is there.\n#pragma once\n"}, "does not begin"),
+    (headers_introduce_themselves, {"fleet/node.h": "// Nodes and\n// more.\n#pragma once\n"}, "does not begin"),
     (headers_introduce_themselves, {"fleet/node.h": "// Nodes.\n"}, "#pragma once"),
 ]
 

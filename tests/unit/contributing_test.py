@@ -1,0 +1,62 @@
+"""The lists of files in CONTRIBUTING.md are true: their places exist, and no other source file repeats what their tables hold."""
+
+import pathlib
+import re
+
+import pytest
+
+TOP = pathlib.Path(__file__).resolve().parents[2]
+GUIDE = (TOP / "CONTRIBUTING.md").read_text()
+LISTS = {title: dict(re.findall(r"^\| `([^`]+)` \| `([^`]+)` \|", text, re.M))
+         for title, text in re.findall(r"^### (.*?)\n(.*?)(?=^##)", GUIDE, re.M | re.S)}
+SOURCES = {path.relative_to(TOP).as_posix(): re.sub(r"(^|\s)//.*", "", path.read_text())
+           for path in (TOP / "clusterctl").rglob("*") if path.suffix in (".h", ".cpp", ".json")}
+
+
+def files_with(pattern):
+    return {name for name, text in SOURCES.items() if re.search(pattern, text)}
+
+
+def test_the_guide_has_its_lists():
+    assert list(LISTS) == ["A service", "A kind of work", "A field of a node", "A condition", "A route", "A command"]
+    assert all(len(rows) >= 2 for rows in LISTS.values())
+
+
+@pytest.mark.parametrize("title", LISTS)
+def test_each_file_has_the_named_place(title):
+    assert not [(file, place) for file, place in LISTS[title].items() if place not in (TOP / file).read_text()]
+
+
+def test_the_model_of_a_kind_is_named_in_exactly_the_listed_sources():
+    assert files_with(r'"reboot"|\bplan_reboot\b') == set(LISTS["A kind of work"]) & set(SOURCES)
+
+
+def test_only_the_routes_of_contiv_compare_the_name_of_a_kind():
+    assert files_with(r'\b(job_?|plan_?|request_?(\(\))?)(\.|->)kind [!=]= "|\bkind [!=]= "(de)?commission"') == {"clusterctl/api/compat/work.cpp"}
+
+
+def test_the_word_of_each_condition_stands_in_one_file():
+    header = "clusterctl/fleet/conditions.h"
+    words = re.findall(r'"([A-Z]\w+)"', SOURCES[header])
+    assert len(words) >= 12
+    assert files_with('"(' + "|".join(words) + ')"') == {header}
+
+
+def test_only_listed_files_enumerate_the_fields_of_a_node():
+    enumerating = files_with('"allocation"') & files_with('"versions"') & files_with('"acceptance"')
+    assert "clusterctl/fleet/spec_fields.cpp" in enumerating
+    assert enumerating <= set(LISTS["A field of a node"])
+
+
+def test_every_role_has_the_files_that_the_guide_lists():
+    section = GUIDE.split("A role has these files:")[1].split("\n\n")[1]
+    files = [f"{folder}/{name}.yml" for folder, names in re.findall(r"`(\w+)/\{?([\w,]+)\}?\.yml`", section) for name in names.split(",")]
+    assert len(files) == 11
+    assert not [(role.name, file) for role in (TOP / "roles").iterdir() for file in files if not (role / file).exists()]
+
+
+def test_the_documents_name_sources_that_exist():
+    pages = [TOP / "CONTRIBUTING.md", *(TOP / "docs").rglob("*.md")]
+    named = {name for page in pages for name in re.findall(r"`(?:clusterctl/)?(\w+/\w+\.(?:h|cpp))`", page.read_text())}
+    assert len(named) > 10
+    assert not {name for name in named if "clusterctl/" + name not in SOURCES}
