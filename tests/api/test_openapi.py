@@ -136,6 +136,7 @@ def tour_of_work(daemon):
 def tour_of_plans(daemon):
     nothing = {"changes": {"nodes": []}}
     assert "id" not in daemon.send("POST", "/v1/plans", nothing).ok(200)
+    assert daemon.send("POST", "/v1/plans", {"changes": {"remove": ["w1"]}, "dry_run": True}).ok(200)["steps"][0]["removes"]
     document = {"changes": {"nodes": [{"name": "m1", "spec": {"labels": {"rack": "r7"}}}], "globals": {"mtu": 9000}}, "work": False}
     daemon.send("PATCH", "/v1/globals", {"vars": {"some_token": "one"}}).ok()
     daemon.send("POST", "/v1/plans", {"changes": {"globals": {"some_token": "another"}}}).ok(201)
