@@ -146,22 +146,10 @@ Status check_identity(const fleet::Snapshot& snapshot, const Request& request, P
 fleet::Snapshot fleet_after(const fleet::Snapshot& now, const catalog::Catalog& catalog,
                             const Plan& plan);
 
-// These are the planners for Kind::make. They expect a request that has passed parse_request.
-Result<Plan> plan_commission(const Context& context);
-Result<Plan> plan_decommission(const Context& context);
-Result<Plan> plan_check(const Context& context);
-Result<Plan> plan_verify(const Context& context);
-Result<Plan> plan_observe(const Context& context);
-Result<Plan> plan_availability(const Context& context);  // drain, pause, activate
-Result<Plan> plan_update(const Context& context);
-Result<Plan> plan_service_upgrade(const Context& context);
+// Other planners build on these. They expect a request that has passed parse_request.
 // Converges nodes batch by batch: the common part of update and service-upgrade.
 Result<Plan> plan_rolling(const Context& context);
 Result<Plan> plan_reassign(const Context& context);  // promote, demote, update of the group
-Result<Plan> plan_replace(const Context& context);
-Result<Plan> plan_maintenance_enter(const Context& context);
-Result<Plan> plan_maintenance_exit(const Context& context);
-Result<Plan> plan_reboot(const Context& context);
 
 // These are the quorum checks for Kind::recheck, which kinds.h describes.
 std::vector<Problem> recheck_joining(const Context& context, const Plan& plan);

@@ -7,6 +7,21 @@
 #include "plan/context.h"
 
 namespace clusterctl::plan {
+
+// Only the table calls these planners. Those that others build on are declared in context.h.
+Result<Plan> plan_commission(const Context& context);
+Result<Plan> plan_decommission(const Context& context);
+Result<Plan> plan_check(const Context& context);
+Result<Plan> plan_verify(const Context& context);
+Result<Plan> plan_observe(const Context& context);
+Result<Plan> plan_availability(const Context& context);  // drain, pause, activate
+Result<Plan> plan_update(const Context& context);
+Result<Plan> plan_service_upgrade(const Context& context);
+Result<Plan> plan_replace(const Context& context);
+Result<Plan> plan_maintenance_enter(const Context& context);
+Result<Plan> plan_maintenance_exit(const Context& context);
+Result<Plan> plan_reboot(const Context& context);
+
 namespace {
 
 using fleet::Availability;

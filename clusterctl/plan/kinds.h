@@ -2,10 +2,10 @@
 // The rows are in kinds.cpp. Code that treats kinds differently reads a column and never compares
 // names. Pure; any thread.
 //
-// To add a kind, write its planner, declare it in context.h, and add a row. Start from the row that
-// is most like it: `verify` only reads, `drain` only talks to the scheduler, and `update` changes
-// nodes in batches. A column that the row omits has the default given in Kind. CONTRIBUTING.md
-// lists the steps outside this room.
+// To add a kind, write its planner, then declare it and add a row in kinds.cpp. Start from the row
+// that is most like it: `verify` only reads, `drain` only talks to the scheduler, and `update`
+// changes nodes in batches. A column that the row omits has the default given in Kind.
+// CONTRIBUTING.md lists the steps outside this room.
 #pragma once
 
 #include <cstdint>
@@ -126,8 +126,7 @@ struct Kind {
   Result<Plan> (*make)(const Context&) = nullptr;
   // The optional fields that a request may contain. Any other Field is refused with "not_for_kind",
   // except kForce and kAllowOutage. Every kind accepts those two, and the fields that Field does
-  // not list, such as `nodes` and `timeout`. kVars is checked only for kinds that set an
-  // availability or handle maintenance (request_fields.cpp).
+  // not list, such as `nodes` and `timeout`.
   Fields takes = {};
   // The options that `clusterctl apply` passes on to jobs of this kind. Leave it empty unless
   // steps.cpp creates such jobs.

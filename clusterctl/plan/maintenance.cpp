@@ -18,7 +18,8 @@ using fleet::Lifecycle;
 
 std::string command_words(std::string_view kind) {
   std::string out(kind);
-  if (kind.starts_with("maintenance-")) out[kind.find('-')] = ' ';
+  const Stay action = kind_of(kind).stay;
+  if (action == Stay::kEnter || action == Stay::kExit) std::ranges::replace(out, '-', ' ');
   return out;
 }
 

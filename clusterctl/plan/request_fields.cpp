@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/strings.h"
 #include "plan/kinds.h"
 
 namespace clusterctl::plan {
@@ -14,21 +15,29 @@ void refuse_field(fleet::Problems& problems, const Request& r, std::string_view 
                        std::string(hint), ""});
 }
 
+std::string kinds_that_take(Field field) {
+  std::vector<std::string> names;
+  for (const Kind& kind : kinds()) {
+    if (kind.takes.has(field)) names.emplace_back(kind.name);
+  }
+  return join(names, ", ");
+}
+
 // Refuses a field that the kind would ignore, since the user expects it to have an effect.
 void check_field(fleet::Problems& problems, const Request& r, bool given, Field field,
-                 std::string_view hint) {
-  if (given && !kind_of(r.kind).takes.has(field))
-    refuse_field(problems, r, field_name(field), hint);
+                 const std::string& hint = "") {
+  if (!given || kind_of(r.kind).takes.has(field)) return;
+  refuse_field(problems, r, field_name(field),
+               hint.empty() ? "it belongs to " + kinds_that_take(field) : hint);
 }
 
 void check_maintenance_fields(fleet::Problems& problems, const Request& r) {
-  const bool stay = kind_of(r.kind).stay != Stay::kNone;
   check_field(problems, r, !r.owner.empty(), Field::kOwner, "it names the owner of a maintenance");
   check_field(problems, r, r.until || r.lasts, r.until ? Field::kUntil : Field::kFor,
               "it sets the expected end of a maintenance");
   check_field(problems, r, r.keep_on_failure, Field::kKeepOnFailure,
               "a node that fails is restored, or stays in maintenance");
-  check_field(problems, r, stay && !r.vars.empty(), Field::kVars,
+  check_field(problems, r, !r.vars.empty(), Field::kVars,
               "this kind of job applies no configuration");
   if (r.until && r.lasts) {
     problems.add(Code::kInvalid,
@@ -39,10 +48,9 @@ void check_maintenance_fields(fleet::Problems& problems, const Request& r) {
 
 void check_rolling(fleet::Problems& problems, const Request& r) {
   const Kind& kind = kind_of(r.kind);
-  check_field(problems, r, !r.max_unavailable.empty(), Field::kMaxUnavailable,
-              "it belongs to update, drain, maintenance-enter and reboot");
-  check_field(problems, r, r.max_failures != 1, Field::kMaxFailures, "it belongs to update");
-  check_field(problems, r, r.drain != "auto", Field::kDrain, "it belongs to update");
+  check_field(problems, r, !r.max_unavailable.empty(), Field::kMaxUnavailable);
+  check_field(problems, r, r.max_failures != 1, Field::kMaxFailures);
+  check_field(problems, r, r.drain != "auto", Field::kDrain);
   check_field(problems, r, !r.services.empty(), Field::kServices,
               "it limits an update to some services");
   if (reassigns(r) && !r.services.empty()) {
@@ -57,13 +65,11 @@ void check_rolling(fleet::Problems& problems, const Request& r) {
         problems, r, "host_group",
         "nodes are named; `clusterctl node update NAME --host-group=GROUP` changes the group");
   }
-  check_field(problems, r, kind.sets && !r.vars.empty(), Field::kVars,
-              "it only changes the availability in the scheduler");
 }
 
 void check_pair(fleet::Problems& problems, const Request& r) {
-  check_field(problems, r, !r.with.empty(), Field::kWith, "it belongs to replace");
-  check_field(problems, r, r.take_vars, Field::kTakeVars, "it belongs to replace");
+  check_field(problems, r, !r.with.empty(), Field::kWith);
+  check_field(problems, r, r.take_vars, Field::kTakeVars);
   if (kind_of(r.kind).targets != Targets::kPair ||
       (r.nodes.size() == 1 && !r.with.empty() && r.selector.empty()))
     return;
@@ -73,7 +79,7 @@ void check_pair(fleet::Problems& problems, const Request& r) {
 }
 
 void check_upgrade(fleet::Problems& problems, const Request& r) {
-  check_field(problems, r, !r.version.empty(), Field::kVersion, "it belongs to service-upgrade");
+  check_field(problems, r, !r.version.empty(), Field::kVersion);
   if (!kind_of(r.kind).takes.has(Field::kVersion) || (r.services.size() == 1 && !r.version.empty()))
     return;
   problems.add(Code::kInvalid,
@@ -96,8 +102,7 @@ void check_request_fields(fleet::Problems& problems, const Request& r) {
   const bool pair = kind_of(r.kind).targets == Targets::kPair;
   check_capabilities(problems, r);
   check_pair(problems, r);
-  check_field(problems, r, r.availability.has_value(), Field::kAvailability,
-              "only commission takes it");
+  check_field(problems, r, r.availability.has_value(), Field::kAvailability);
   check_field(problems, r, !r.host_group.empty(), Field::kHostGroup,
               pair ? "the new node inherits the group of the old one"
                    : "name the nodes, or select them by label");
