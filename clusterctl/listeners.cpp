@@ -33,7 +33,8 @@ fs::path token_file(const DaemonConfig& config) {
 
 Status Listeners::check(const DaemonConfig& config, Time now) {
   if (config.tls_certificate.empty()) return {};
-  auto supplied = access::read_supplied(config.tls_certificate, config.tls_key, config.tls_ca, now);
+  auto supplied =
+      access::read_supplied_identity(config.tls_certificate, config.tls_key, config.tls_ca, now);
   if (!supplied) return fail(supplied.error());
   if (!supplied->valid_now()) return fail(*supplied->trouble);
   return {};
@@ -64,7 +65,8 @@ std::set<std::string> Listeners::names() const {
 
 Result<access::ServerIdentity> Listeners::certificate(Time now) const {
   if (config_.tls_certificate.empty()) return authority_->server(names(), now);
-  return access::read_supplied(config_.tls_certificate, config_.tls_key, config_.tls_ca, now);
+  return access::read_supplied_identity(config_.tls_certificate, config_.tls_key, config_.tls_ca,
+                                        now);
 }
 
 Status Listeners::prepare() {

@@ -359,10 +359,10 @@ int serve(int argc, char** argv) {
     daemon.stop();
     return print_error(started.error());
   }
-  tell_service_manager("READY=1");
+  notify_service_manager("READY=1");
   int signal = 0;
   ::sigwait(&signals, &signal);
-  tell_service_manager("STOPPING=1");
+  notify_service_manager("STOPPING=1");
   log::info("stopping on signal {}; playbook runs continue", signal);
   daemon.stop();
   return kExitOk;

@@ -36,7 +36,7 @@ std::optional<std::string> api_token_id(std::string_view text) {
   return std::string(id);
 }
 
-bool is_text_of(const ApiToken& token, std::string_view text) {
+bool token_matches(const ApiToken& token, std::string_view text) {
   const std::string digest = sha256_hex(text);
   return digest.size() == token.digest.size() &&
          CRYPTO_memcmp(digest.data(), token.digest.data(), digest.size()) == 0;

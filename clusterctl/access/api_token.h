@@ -27,7 +27,7 @@ std::string api_token_text(std::string_view id, std::string_view secret);
 // Extracts the id. Returns nullopt if the text is not an API token.
 std::optional<std::string> api_token_id(std::string_view text);
 // Checks `text` against the token's digest in constant time.
-bool is_text_of(const ApiToken& token, std::string_view text);
+bool token_matches(const ApiToken& token, std::string_view text);
 
 // These convert to and from the stored record. The view for clients omits the digest.
 Json to_record(const ApiToken& token);

@@ -181,8 +181,8 @@ Result<ServerIdentity> Authority::server(const std::set<std::string>& given, Tim
   return out;
 }
 
-Result<ServerIdentity> read_supplied(const fs::path& certificate, const fs::path& key,
-                                     const fs::path& ca, Time now) {
+Result<ServerIdentity> read_supplied_identity(const fs::path& certificate, const fs::path& key,
+                                              const fs::path& ca, Time now) {
   auto pem = read_file(certificate, 1 << 20);
   if (!pem) return fail(pem.error());
   auto chain = read_certificates(*pem);

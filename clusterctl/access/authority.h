@@ -66,7 +66,7 @@ class Authority {
 
 // Reads the operator's own certificate (with intermediates), key and optional authority. Checks
 // that the key and the issuers match. The fingerprint is that of the last certificate.
-Result<ServerIdentity> read_supplied(const fs::path& certificate, const fs::path& key,
-                                     const fs::path& ca, Time now);
+Result<ServerIdentity> read_supplied_identity(const fs::path& certificate, const fs::path& key,
+                                              const fs::path& ca, Time now);
 
 }  // namespace clusterctl::access

@@ -127,7 +127,7 @@ bool Auth::has_expired(const access::ApiToken& token) const {
 Result<http::Identity> Auth::check_named_token(const Request& request, const std::string& id,
                                                std::string_view text) const {
   const auto token = options_.find_token ? options_.find_token(id) : std::nullopt;
-  if (!token || !access::is_text_of(*token, text)) return wrong_token();
+  if (!token || !access::token_matches(*token, text)) return wrong_token();
   if (has_expired(*token)) {
     return fail(
         Code::kUnauthenticated, "token_expired",

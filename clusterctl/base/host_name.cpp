@@ -18,7 +18,7 @@ bool is_short_for(std::string_view name, std::string_view full) {
          full.starts_with(name) && full[name.size()] == '.' && !is_ip(full);
 }
 
-Status check_surely_named(std::string_view text, std::string_view name, std::string_view id) {
+Status check_explicitly_named(std::string_view text, std::string_view name, std::string_view id) {
   constexpr size_t kEnoughOfId = 8;
   const std::string given = normal_host_name(trim(text));
   if (given == name || given == id || is_short_for(given, name)) return {};

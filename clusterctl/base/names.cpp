@@ -103,7 +103,7 @@ bool same_addr(std::string_view a, std::string_view b) {
   return canonical_addr(a) == canonical_addr(b);
 }
 
-std::string_view no_single_machine(std::string_view addr) {
+std::string_view non_unicast_kind(std::string_view addr) {
   if (!is_ip(addr)) return "";
   const std::string text = canonical_addr(addr);
   std::array<unsigned char, 4> v4;
@@ -117,7 +117,7 @@ std::string_view no_single_machine(std::string_view addr) {
 }
 
 bool is_addr(std::string_view text) {
-  return (is_ip(text) && no_single_machine(text).empty()) || is_host_name(text);
+  return (is_ip(text) && non_unicast_kind(text).empty()) || is_host_name(text);
 }
 
 bool is_user(std::string_view text) {

@@ -21,7 +21,7 @@ bool is_host_name(std::string_view text);  // RFC 1123, not a malformed IPv4 add
 bool is_addr(std::string_view text);       // the address of one machine, or a host name
 // Describes an IP address that cannot belong to one machine, e.g. "a multicast address". Returns ""
 // for any other text.
-std::string_view no_single_machine(std::string_view addr);
+std::string_view non_unicast_kind(std::string_view addr);
 // Checks for 127.0.0.0/8, ::1 and the names that always mean this machine. Resolves no names.
 bool is_loopback(std::string_view addr);
 

@@ -10,7 +10,7 @@
 
 namespace clusterctl {
 
-void tell_service_manager(std::string_view state) {
+void notify_service_manager(std::string_view state) {
   const char* path = std::getenv("NOTIFY_SOCKET");
   sockaddr_un address{};
   const size_t length = path ? std::strlen(path) : 0;

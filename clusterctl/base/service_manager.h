@@ -7,6 +7,6 @@
 namespace clusterctl {
 
 // Sends a state such as "READY=1" or "STOPPING=1". Does nothing without a service manager.
-void tell_service_manager(std::string_view state);
+void notify_service_manager(std::string_view state);
 
 }  // namespace clusterctl

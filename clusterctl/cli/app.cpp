@@ -153,8 +153,8 @@ Result<int> run_command(Command& command, const Dependencies& d, const Globals& 
   if (!warning.empty() && !g.quiet) d.terminal.err("warning: " + warning + "\n");
   RetryBudget retries(d, g.quiet);
   const auto connect = [&](client::Settings to) {
-    to.wait_for_turn = [&retries](std::chrono::seconds wanted,
-                                  const client::KeepGoing& keep_going) {
+    to.wait_before_retry = [&retries](std::chrono::seconds wanted,
+                                      const client::KeepGoing& keep_going) {
       return retries.wait(wanted, keep_going);
     };
     return d.connect(std::move(to));

@@ -63,7 +63,7 @@ Result<std::vector<Json>> look_up_nodes_to_remove(Session& session,
   return look_up_all(names, [&session](const std::string& name) -> Result<Json> {
     auto node = session.get("/v1/nodes/" + client::escape(name));
     if (!node) return node;
-    if (auto ok = check_surely_named(name, text(*node, "name"), text(*node, "id")); !ok)
+    if (auto ok = check_explicitly_named(name, text(*node, "name"), text(*node, "id")); !ok)
       return fail(ok.error());
     return node;
   });

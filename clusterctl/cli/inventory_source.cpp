@@ -66,7 +66,7 @@ std::map<std::string, std::string> environment(const fs::path& source) {
   out["ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED"] = "true";
   out["ANSIBLE_NOCOLOR"] = "1";
   out.try_emplace("ANSIBLE_INVENTORY_IGNORE", kNoInventories);
-  if (inventory::lists_what_is(source / "clusterctl")) {
+  if (inventory::is_own_inventory_script(source / "clusterctl")) {
     std::string& ignored = out["ANSIBLE_INVENTORY_IGNORE_REGEX"];
     ignored += ignored.empty() ? "^clusterctl$" : ",^clusterctl$";
   }
@@ -135,7 +135,7 @@ Result<inventory::Inventory> through_ansible(const fs::path& path,
   auto listed = ask_ansible(source, folder.path(), false);
   if (!listed) return fail(listed.error());
   auto read = inventory::inventory_of_ansible(*exported, *listed, one_line(path.string()), groups);
-  if (read) read->left_out = inventory::files_nobody_reads(path);
+  if (read) read->left_out = inventory::ignored_files(path);
   return read;
 }
 

@@ -153,7 +153,7 @@ class NodeInspect final : public Command {
  public:
   NodeInspect() : Command("inspect", "Show the spec, status, services and conditions of nodes") {
     aliases = {"show"};
-    details = "-o json or -o yaml shows every field; docs/rest.md explains them.";
+    details = "-o json or -o yaml shows every field; the daemon describes them at /openapi.json.";
   }
   void options(Options& o) override {
     o.arguments("NAMES", names_, "names or ids of the nodes", true);

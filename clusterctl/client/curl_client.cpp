@@ -117,8 +117,8 @@ class CurlClient final : public RestClient {
       if (t.stopped) return fail(Code::kUnavailable, "interrupted", "interrupted");
       curl_easy_getinfo(t.handle, CURLINFO_RESPONSE_CODE, &status);
       // A request refused with 429 had no effect, so any method may be retried.
-      if (status != kTooManyRequests || t.retry_after <= 0 || !settings_.wait_for_turn ||
-          !settings_.wait_for_turn(std::chrono::seconds(t.retry_after), request.keep_going))
+      if (status != kTooManyRequests || t.retry_after <= 0 || !settings_.wait_before_retry ||
+          !settings_.wait_before_retry(std::chrono::seconds(t.retry_after), request.keep_going))
         break;
     }
     Response response;

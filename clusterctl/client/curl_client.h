@@ -31,7 +31,7 @@ struct Settings {
   size_t max_answer_bytes = 64 << 20;  // the limit for send()
   // Called with the Retry-After of a 429 answer. It waits and returns true to retry. If it is null,
   // a 429 is an Error at once.
-  std::function<bool(std::chrono::seconds, const KeepGoing&)> wait_for_turn = nullptr;
+  std::function<bool(std::chrono::seconds, const KeepGoing&)> wait_before_retry = nullptr;
 };
 std::unique_ptr<RestClient> make_curl_client(Settings settings);
 

@@ -113,12 +113,12 @@ std::string DesiredStateReader::id_of(const std::string& name) {
   return fresh->second;
 }
 
-void DesiredStateReader::assign_ids(const plan::Wanted& wanted) {
-  for (const plan::WantedNode& n : wanted.nodes) id_of(n.name);
+void DesiredStateReader::assign_ids(const plan::DesiredFleet& wanted) {
+  for (const plan::DesiredNode& n : wanted.nodes) id_of(n.name);
 }
 
-Result<plan::Wanted> DesiredStateReader::read(const PlanRequest& request) {
-  plan::Wanted out;
+Result<plan::DesiredFleet> DesiredStateReader::read(const PlanRequest& request) {
+  plan::DesiredFleet out;
   dry_run_ = request.dry_run;
   const bool changes = request.document.is_null();
   const Json& source = changes ? request.changes : request.document;
@@ -149,7 +149,7 @@ Result<plan::Wanted> DesiredStateReader::read(const PlanRequest& request) {
   return out;
 }
 
-Status DesiredStateReader::read_node(const Json& item, bool changes, plan::Wanted& out) {
+Status DesiredStateReader::read_node(const Json& item, bool changes, plan::DesiredFleet& out) {
   if (!item.is_object())
     return fail(Code::kInvalid, "wrong_type", "\"nodes\" must hold objects {\"name\", \"spec\"}");
   if (auto ok = check_keys(item, {"name", "spec"}, "a node"); !ok) return ok;
@@ -157,13 +157,13 @@ Status DesiredStateReader::read_node(const Json& item, bool changes, plan::Wante
   if (!name) return fail(name.error());
   auto spec = get_object(item, "spec");
   if (!spec) return fail(spec.error());
-  plan::WantedNode node{*name, std::move(*spec)};
+  plan::DesiredNode node{*name, std::move(*spec)};
   if (const auto found = now_.fleet->find(*name); changes && found) {
     // Taking a node out of service wipes it, so it must be named unmistakably.
     const bool leaves =
         get_string(node.spec, "allocation", "in-service").value_or("") != "in-service";
     if (leaves && !dry_run_) {
-      if (auto ok = check_surely_named(*name, (*found)->name, (*found)->id); !ok) return ok;
+      if (auto ok = check_explicitly_named(*name, (*found)->name, (*found)->id); !ok) return ok;
     }
     node.name = (*found)->name;  // "changes" accepts any reference to a node
   } else {
@@ -191,7 +191,7 @@ Status DesiredStateReader::read_node(const Json& item, bool changes, plan::Wante
   return {};
 }
 
-Status DesiredStateReader::read_globals(const Json& source, bool changes, plan::Wanted& out) {
+Status DesiredStateReader::read_globals(const Json& source, bool changes, plan::DesiredFleet& out) {
   if (!source.contains("globals")) return {};
   auto globals = get_object(source, "globals");
   if (!globals) return fail(globals.error());

@@ -11,7 +11,7 @@
 #include "controller/change.h"
 #include "controller/secrets.h"
 #include "controller/variable_types.h"
-#include "plan/wanted.h"
+#include "plan/difference.h"
 
 namespace clusterctl::controller {
 
@@ -29,16 +29,16 @@ class DesiredStateReader {
   DesiredStateReader(const State& now, const catalog::Catalog& catalog, const SecretNames& names,
                      const VariableTypes& types, Ids& ids);
 
-  Result<plan::Wanted> read(const PlanRequest& request);
+  Result<plan::DesiredFleet> read(const PlanRequest& request);
   // Assigns ids to the nodes that do not exist yet.
-  void assign_ids(const plan::Wanted& wanted);
+  void assign_ids(const plan::DesiredFleet& wanted);
 
   const std::map<std::string, std::string>& new_ids() const { return new_ids_; }
   std::map<std::string, Json> take_values() { return std::move(values_); }
 
  private:
-  Status read_node(const Json& item, bool changes, plan::Wanted& out);
-  Status read_globals(const Json& source, bool changes, plan::Wanted& out);
+  Status read_node(const Json& item, bool changes, plan::DesiredFleet& out);
+  Status read_globals(const Json& source, bool changes, plan::DesiredFleet& out);
   std::string id_of(const std::string& name);
   // Returns the stored spelling of a node's name, or the normalized name of a new node.
   Result<std::string> spelled(const std::string& given) const;

@@ -18,7 +18,7 @@ namespace clusterctl::controller {
 struct Event {
   uint64_t seq = 0;
   Time time{};
-  std::string type;  // docs/rest.md, Event
+  std::string type;  // openapi.json, Event
   std::string node;  // name, or empty
   std::string job;
   std::string message;

@@ -14,7 +14,7 @@ namespace {
 std::optional<job::Overrun> exceeded_limit(const Core& core, const job::Job& job) {
   const auto now = core.clock().now();
   const job::StageStatus* stage = job::running_stage(job);
-  const bool gone = stage && job::is_deserted(*stage, *core.fleet(), now);
+  const bool gone = stage && job::has_lost_its_nodes(*stage, *core.fleet(), now);
   if (!gone && !job.request.timeout && !job.request.silence_timeout) return std::nullopt;
   const auto last = stage ? core.runs().last_output(stage->run) : std::nullopt;
   // Limits never stop an undo stage, unless all of its nodes are gone.
@@ -22,7 +22,7 @@ std::optional<job::Overrun> exceeded_limit(const Core& core, const job::Job& job
     (void)core.runs().cancel(stage->run, true);
   if (job.overrun.at) return std::nullopt;
   auto passed = job::overrun(job, now, last);
-  return passed ? passed : job::deserted(job, *core.fleet(), now, last);
+  return passed ? passed : job::lost_nodes_overrun(job, *core.fleet(), now, last);
 }
 
 }  // namespace

@@ -121,7 +121,7 @@ Status apply_desired_state(Edit& edit, StoredPlan& stored, const std::string& in
 }  // namespace
 
 Result<plan::Difference> difference_to(const Core& core, const State& now,
-                                       const plan::Wanted& wanted,
+                                       const plan::DesiredFleet& wanted,
                                        const std::map<std::string, std::string>& new_ids) {
   return plan::difference(
       {*now.fleet, core.catalog(), busy_nodes(now), new_ids, core.clock().now()}, wanted);

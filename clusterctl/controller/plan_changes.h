@@ -9,13 +9,13 @@
 #include "controller/core.h"
 #include "controller/edit.h"
 #include "controller/stored_plan.h"
-#include "plan/wanted.h"
+#include "plan/difference.h"
 
 namespace clusterctl::controller {
 
 // Compares the desired state with the fleet. `new_ids` holds the ids of new nodes, by name.
 Result<plan::Difference> difference_to(const Core& core, const State& now,
-                                       const plan::Wanted& wanted,
+                                       const plan::DesiredFleet& wanted,
                                        const std::map<std::string, std::string>& new_ids);
 
 // Adds everything that the plan does to the edit, and the ids of its jobs to `stored`.

@@ -27,8 +27,8 @@ Pin pin_of(const fleet::Node* node, const std::string& new_id) {
 }
 
 void pin_affected(StoredPlan& stored, const plan::Difference& d, const State& now) {
-  plan::Wanted& w = *stored.wanted;
-  std::erase_if(w.nodes, [&](const plan::WantedNode& n) { return d.affected.count(n.name) == 0; });
+  plan::DesiredFleet& w = *stored.wanted;
+  std::erase_if(w.nodes, [&](const plan::DesiredNode& n) { return d.affected.count(n.name) == 0; });
   w.remove.clear();
   w.prune = w.reading == plan::Reading::kWhole;  // limited to the nodes named here
   for (const plan::NodeDifference& n : d.nodes) {

@@ -9,7 +9,7 @@
 #include "controller/stored_plan.h"
 #include "fleet/node.h"
 #include "fleet/snapshot.h"
-#include "plan/wanted.h"
+#include "plan/difference.h"
 
 namespace clusterctl::controller {
 

@@ -17,8 +17,8 @@
 #include "controller/secrets.h"
 #include "controller/unknown_words.h"
 #include "fleet/node.h"
+#include "plan/difference.h"
 #include "plan/plan.h"
-#include "plan/wanted.h"
 
 namespace clusterctl::controller {
 namespace {

@@ -65,7 +65,7 @@ void put_node_changes(Edit& edit, const job::Proposal& proposal, const job::Job&
 // managers are observed again. Workers keep their vote in services that come with a capability.
 void forget_votes(Edit& edit, const job::Proposal& proposal) {
   const auto now = edit.state();
-  fleet::GivenUp given_up;
+  fleet::RemainingVotes given_up;
   for (const job::NodeChange& c : proposal.nodes) {
     const auto node = edit.change.nodes.find(c.id);
     if (!c.applied || node == edit.change.nodes.end()) continue;

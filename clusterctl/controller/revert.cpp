@@ -16,10 +16,10 @@
 namespace clusterctl::controller {
 namespace {
 
-Result<plan::Wanted> desired_state_from(const State& now,
-                                        const std::map<std::string, PreviousNode>& then,
-                                        const std::optional<Json>& globals) {
-  plan::Wanted out;
+Result<plan::DesiredFleet> desired_state_from(const State& now,
+                                              const std::map<std::string, PreviousNode>& then,
+                                              const std::optional<Json>& globals) {
+  plan::DesiredFleet out;
   out.reading = plan::Reading::kWhole;
   fleet::Problems problems;
   const auto check = [&](const Json& vars, const std::string& node) {
@@ -58,7 +58,7 @@ Result<plan::Wanted> desired_state_from(const State& now,
 
 // Each revision stores the specs that it replaced, so the first record of a node after `number`
 // holds its spec at that time.
-Result<plan::Wanted> desired_state_at(Core& core, const State& now, uint64_t number) {
+Result<plan::DesiredFleet> desired_state_at(Core& core, const State& now, uint64_t number) {
   const auto& kept = now.revisions;
   const uint64_t newest = kept.empty() ? 0 : kept.rbegin()->first;
   const uint64_t oldest = kept.empty() ? 0 : kept.begin()->first - 1;

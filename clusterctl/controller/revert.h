@@ -6,11 +6,11 @@
 #include "base/error.h"
 #include "controller/change.h"
 #include "controller/core.h"
-#include "plan/wanted.h"
+#include "plan/difference.h"
 
 namespace clusterctl::controller {
 
 // Returns the desired state right after revision `number`. It takes the lock to read the store.
-Result<plan::Wanted> desired_state_at(Core& core, const State& now, uint64_t number);
+Result<plan::DesiredFleet> desired_state_at(Core& core, const State& now, uint64_t number);
 
 }  // namespace clusterctl::controller

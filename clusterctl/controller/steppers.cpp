@@ -75,7 +75,8 @@ Status Steppers::propose(const job::Proposal& proposal) {
   Edit edit(core_);
   const auto now = edit.state();
   if (proposal.takes_out) {
-    if (auto room = job::check_room(proposal, *now->fleet, core_.catalog(), waiting_drains());
+    if (auto room =
+            job::check_proposal_budget(proposal, *now->fleet, core_.catalog(), waiting_drains());
         !room)
       return room;
   }

@@ -14,7 +14,7 @@ using plan::Reading;
 constexpr std::pair<Reading, const char*> kReadings[] = {
     {Reading::kDocument, "document"}, {Reading::kChanges, "changes"}, {Reading::kWhole, "whole"}};
 
-Json wanted_json(const plan::Wanted& w) {
+Json wanted_json(const plan::DesiredFleet& w) {
   Json out{{"remove", w.remove}, {"prune", w.prune}, {"work", w.work}, {"options", w.options}};
   out["globals"] = w.globals.value_or(Json());
   for (const auto& [reading, name] : kReadings) {
@@ -23,8 +23,8 @@ Json wanted_json(const plan::Wanted& w) {
   return out;
 }
 
-plan::Wanted wanted_from(const Json& j) {
-  plan::Wanted w;
+plan::DesiredFleet wanted_from(const Json& j) {
+  plan::DesiredFleet w;
   w.remove = j.at("remove").get<std::vector<std::string>>();
   w.prune = j.at("prune");
   w.work = j.at("work");
@@ -81,7 +81,7 @@ std::vector<Json> to_records(const StoredPlan& p) {
   out.push_back(std::move(head));
   if (!p.wanted) return out;
   size_t bytes = kPartBytes;
-  for (const plan::WantedNode& node : p.wanted->nodes) {
+  for (const plan::DesiredNode& node : p.wanted->nodes) {
     Json entry = Json::array({node.name, node.spec});
     const size_t size = dump_json(entry).size();
     if (bytes + size > kPartBytes) {

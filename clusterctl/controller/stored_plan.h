@@ -9,7 +9,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "plan/wanted.h"
+#include "plan/difference.h"
 
 namespace clusterctl::controller {
 
@@ -30,7 +30,7 @@ struct StoredPlan {
   std::string title;
   Time created{};
   // Exactly one of `wanted` and `job` is set.
-  std::optional<plan::Wanted> wanted;
+  std::optional<plan::DesiredFleet> wanted;
   Json job;                                    // a job request
   std::map<std::string, Pin> pins;             // by node name
   std::string globals;                         // digest of the global variables

@@ -9,8 +9,8 @@
 #include "base/time.h"
 #include "controller/resumable.h"
 #include "fleet/conditions.h"
+#include "fleet/member_reports.h"
 #include "fleet/placement_vip.h"
-#include "fleet/witness.h"
 #include "fleet/words.h"
 #include "job/job_json.h"
 #include "plan/context.h"
@@ -141,7 +141,7 @@ Json problems(const fleet::Snapshot& fleet, Time now) {
                    {"hint", "clusterctl node accept NAME, or node reject NAME"},
                    {"node", ""}});
   }
-  const fleet::Witness members(fleet);
+  const fleet::MemberReports members(fleet);
   for (const fleet::Node* one : fleet.sorted()) {
     const fleet::Node& node = *one;
     // Failed is not listed if another condition from the same job explains it.
@@ -167,7 +167,7 @@ Json problems(const fleet::Snapshot& fleet, Time now) {
       if (!node.status.applied) continue;
       if (!status.healthy) {
         add(node, "Unhealthy", service + ": " + status.message);
-      } else if (is_expected(node) && members.misses_since(node, service)) {
+      } else if (is_expected(node) && members.is_newly_unreachable(node, service)) {
         add(node, "Unhealthy", service + ": the other members do not reach it");
       }
       if (const std::string why = certificate_trouble(status, now); !why.empty())

@@ -85,7 +85,7 @@ Status check_word(std::string_view word, std::string_view what) {
 }
 
 Status check_addr(std::string_view addr, std::string_view what) {
-  if (const std::string_view kind = no_single_machine(addr); !kind.empty()) {
+  if (const std::string_view kind = non_unicast_kind(addr); !kind.empty()) {
     return bad("bad_addr", fmt::format("{} {} is {}", what, shown(addr), kind),
                "the address of one machine, e.g. \"10.0.0.11\" or \"fd00::11\"");
   }

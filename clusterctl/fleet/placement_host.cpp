@@ -13,20 +13,20 @@ constexpr const char* kVariable = "ucp_bootstrap_node_name";
 
 }  // namespace
 
-OwnBy own_host_by(const OwnHost& own, const Node& node) {
+OwnHostMatch match_own_host(const OwnHost& own, const Node& node) {
   const std::string addr = canonical_addr(node.spec.addr);
   // These addresses always lead to this machine. The rest of 127.0.0.0/8 may be a forwarded port or
   // a guest, so the machine id decides there.
-  if (own.addresses.count(addr) || addr == "0.0.0.0" || addr == "::") return OwnBy::kAddress;
-  if (!is_ip(addr) && is_loopback(addr)) return OwnBy::kAddress;
+  if (own.addresses.count(addr) || addr == "0.0.0.0" || addr == "::") return OwnHostMatch::kAddress;
+  if (!is_ip(addr) && is_loopback(addr)) return OwnHostMatch::kAddress;
   const bool same = !own.machine_id.empty() && node.status.hardware &&
                     lower(node.status.hardware->machine_id) == lower(own.machine_id);
-  return same ? OwnBy::kMachineId : OwnBy::kNothing;
+  return same ? OwnHostMatch::kMachineId : OwnHostMatch::kNothing;
 }
 
-std::string own_host_hint(OwnBy by, const std::string& name) {
+std::string own_host_hint(OwnHostMatch by, const std::string& name) {
   const std::string meant = "correct the address, or confirm it with --controller-host";
-  if (by != OwnBy::kMachineId) return meant;
+  if (by != OwnHostMatch::kMachineId) return meant;
   return fmt::format(
       "{}; if it is another machine, made from the same image: {}, and "
       "`clusterctl node check {}`",
@@ -38,13 +38,13 @@ void check_own_host(const Placement& p, Findings& out) {
   if (p.own_host_allowed) return;
   for (const Candidate& c : p.candidates) {
     // A node in service was confirmed when it was commissioned.
-    const OwnBy by = own_host_by(p.snapshot->own_host, *c.node);
-    if (c.node->status.applied || by == OwnBy::kNothing) continue;
-    out.refuse(
-        "own_host", c,
-        fmt::format("{} ({}) {} the machine that this controller runs on", c.node->name,
-                    c.node->spec.addr, by == OwnBy::kMachineId ? "has the machine id of" : "is"),
-        own_host_hint(by, c.node->name));
+    const OwnHostMatch by = match_own_host(p.snapshot->own_host, *c.node);
+    if (c.node->status.applied || by == OwnHostMatch::kNothing) continue;
+    out.refuse("own_host", c,
+               fmt::format("{} ({}) {} the machine that this controller runs on", c.node->name,
+                           c.node->spec.addr,
+                           by == OwnHostMatch::kMachineId ? "has the machine id of" : "is"),
+               own_host_hint(by, c.node->name));
   }
 }
 

@@ -8,10 +8,10 @@ namespace clusterctl::fleet {
 
 // The evidence that a node is the controller's machine. An address is certain. A machine id is not,
 // because machines cloned from one image share it.
-enum class OwnBy { kNothing, kAddress, kMachineId };
-OwnBy own_host_by(const OwnHost& own, const Node& node);
+enum class OwnHostMatch { kNothing, kAddress, kMachineId };
+OwnHostMatch match_own_host(const OwnHost& own, const Node& node);
 // Returns the hint for the problem "own_host".
-std::string own_host_hint(OwnBy by, const std::string& name);
+std::string own_host_hint(OwnHostMatch by, const std::string& name);
 
 void check_own_host(const Placement& placement, Findings& out);
 void check_first_manager(const Placement& placement, Findings& out);

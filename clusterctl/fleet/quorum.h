@@ -69,9 +69,10 @@ struct CorrectedReport {
   ServiceStatus status;
 };
 // Maps the id of each node that has given up a vote to the services in which it still votes.
-using GivenUp = std::map<std::string, std::set<std::string>>;
+using RemainingVotes = std::map<std::string, std::set<std::string>>;
 // Returns corrected copies of the reports that still list those nodes as voters.
-std::vector<CorrectedReport> without_votes(const Snapshot& snapshot, const GivenUp& given_up);
+std::vector<CorrectedReport> without_votes(const Snapshot& snapshot,
+                                           const RemainingVotes& given_up);
 
 enum class Step {
   kFirst,       // found a cluster with its first manager

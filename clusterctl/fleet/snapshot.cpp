@@ -72,7 +72,7 @@ Result<const Node*> Snapshot::find(std::string_view id_or_name) const {
 Result<const Node*> Snapshot::find_to_remove(std::string_view id_or_name) const {
   auto found = find(id_or_name);
   if (!found) return found;
-  if (auto ok = check_surely_named(id_or_name, (*found)->name, (*found)->id); !ok)
+  if (auto ok = check_explicitly_named(id_or_name, (*found)->name, (*found)->id); !ok)
     return fail(ok.error());
   return found;
 }

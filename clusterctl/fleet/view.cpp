@@ -109,7 +109,8 @@ bool has_vote(const Node& node) {
   });
 }
 
-std::vector<CorrectedReport> without_votes(const Snapshot& snapshot, const GivenUp& given_up) {
+std::vector<CorrectedReport> without_votes(const Snapshot& snapshot,
+                                           const RemainingVotes& given_up) {
   std::vector<CorrectedReport> out;
   std::map<std::string, Matcher> matchers;
   for (const auto& [id, node] : snapshot.nodes) {

@@ -236,7 +236,7 @@ Result<Inventory> read_inventory(const fs::path& path,
   return make_inventory(read_sources(path), one_line(path.string()), host_groups);
 }
 
-std::vector<LeftOut> files_nobody_reads(const fs::path& path) {
+std::vector<LeftOut> ignored_files(const fs::path& path) {
   std::vector<LeftOut> out = read_sources(path).left_out;
   std::erase_if(out, [](const LeftOut& file) { return file.for_ansible; });
   return out;

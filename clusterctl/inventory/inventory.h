@@ -46,11 +46,11 @@ Result<Inventory> inventory_of_ansible(const std::string& exported, const std::s
                                        const std::vector<std::string>& host_groups);
 
 // Returns the files of an inventory folder that are left out here and by Ansible as well.
-std::vector<LeftOut> files_nobody_reads(const fs::path& path);
+std::vector<LeftOut> ignored_files(const fs::path& path);
 
 // Recognises this program's own inventory script (inventory/clusterctl in the repository). It lists
 // the current fleet, so it cannot be a source of the desired one.
-bool lists_what_is(const fs::path& file);
+bool is_own_inventory_script(const fs::path& file);
 
 // Converts nodes (as the REST API shows them) and globals to an inventory that read_inventory()
 // understands. Strings that look like templates are marked unsafe, as in Ansible's JSON.

@@ -103,7 +103,7 @@ class Reader {
     for (const fs::path& file : entries(path)) {
       if (may_list_hosts(file))
         leave_out(file, "Ansible ignores inventory files with this extension", false);
-      if (is_beside_inventory(file) || lists_what_is(file)) continue;
+      if (is_beside_inventory(file) || is_own_inventory_script(file)) continue;
       if (is_yaml(file)) {
         inventory_file(file);
       } else if (is_blank_file(file)) {
@@ -294,7 +294,7 @@ void Sources::problem(std::string code, std::string message, std::string hint, s
   problems.push_back({std::move(code), std::move(message), std::move(hint), std::move(node)});
 }
 
-bool lists_what_is(const fs::path& file) {
+bool is_own_inventory_script(const fs::path& file) {
   std::error_code ec;
   const fs::file_status status = fs::status(file, ec);
   return file.filename() == "clusterctl" && fs::is_regular_file(status) &&

@@ -232,7 +232,7 @@ class Finish {
   NodeChange observed(const NodeOutcome& n) const {
     NodeChange change = unchanged(n);
     const bool commissioned = fleet_.nodes.at(n.node).status.applied.has_value();
-    if (!plan::kind_of(job_.kind).judges || !commissioned) return change;
+    if (!plan::kind_of(job_.kind).verifies_health || !commissioned) return change;
     if (n.state == OutcomeState::kSucceeded) {
       change.reach(fleet::Milestone::kVerified);
       // A node that failed an update stays out of service until an update succeeds.
@@ -253,7 +253,7 @@ class Finish {
       job_.state = State::kCancelled;
     } else if (!job_.reason.empty() || bad > 0) {
       job_.state = State::kFailed;
-      if (job_.reason.empty()) job_.reason = plan::kind_of(job_.kind).bad_end;
+      if (job_.reason.empty()) job_.reason = plan::kind_of(job_.kind).failure_reason;
       say_why();
     } else {
       job_.state = State::kSucceeded;

@@ -10,7 +10,8 @@ namespace clusterctl::job {
 std::optional<Problem> leave_out_doubtful(Job& job, const StageStatus& stage,
                                           const fleet::Snapshot& fleet) {
   const plan::Kind& kind = plan::kind_of(job.kind);
-  if (kind.looks || urgent(job) || is_read_only(stage.def) || stage.undoes()) return std::nullopt;
+  if (kind.read_only || urgent(job) || is_read_only(stage.def) || stage.undoes())
+    return std::nullopt;
   std::optional<Problem> stop;
   for (const std::string& id : stage.def.nodes) {
     NodeOutcome* n = job.outcome(id);

@@ -35,7 +35,7 @@ const StageStatus* running_stage(const Job& job) {
   return it == job.stages.end() ? nullptr : &*it;
 }
 
-bool is_deserted(const StageStatus& stage, const fleet::Snapshot& fleet, Time now) {
+bool has_lost_its_nodes(const StageStatus& stage, const fleet::Snapshot& fleet, Time now) {
   if (stage.def.playbook == "reboot.yml") return false;
   const auto nodes = partners(stage, fleet);
   return !nodes.empty() && std::all_of(nodes.begin(), nodes.end(), [&](const fleet::Node* n) {
@@ -44,10 +44,10 @@ bool is_deserted(const StageStatus& stage, const fleet::Snapshot& fleet, Time no
   });
 }
 
-std::optional<Overrun> deserted(const Job& job, const fleet::Snapshot& fleet, Time now,
-                                std::optional<Time> last_output) {
+std::optional<Overrun> lost_nodes_overrun(const Job& job, const fleet::Snapshot& fleet, Time now,
+                                          std::optional<Time> last_output) {
   const StageStatus* stage = running_stage(job);
-  if (!stage || stage->undoes() || job.overrun.at || !is_deserted(*stage, fleet, now))
+  if (!stage || stage->undoes() || job.overrun.at || !has_lost_its_nodes(*stage, fleet, now))
     return std::nullopt;
   const Time since = std::max(stage->started.value_or(now), last_output.value_or(Time{}));
   if (now - since < kGoneWait) return std::nullopt;

@@ -29,10 +29,10 @@ const StageStatus* running_stage(const Job& job);
 
 // Returns true if no node that the run needs has answered for kGoneWait. It is never true for a
 // reboot, which has its own limit.
-bool is_deserted(const StageStatus& stage, const fleet::Snapshot& fleet, Time now);
+bool has_lost_its_nodes(const StageStatus& stage, const fleet::Snapshot& fleet, Time now);
 
 // Returns the reason to stop such a job, even if it has been cancelled already.
-std::optional<Overrun> deserted(const Job& job, const fleet::Snapshot& fleet, Time now,
-                                std::optional<Time> last_output);
+std::optional<Overrun> lost_nodes_overrun(const Job& job, const fleet::Snapshot& fleet, Time now,
+                                          std::optional<Time> last_output);
 
 }  // namespace clusterctl::job

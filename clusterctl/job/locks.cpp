@@ -81,7 +81,7 @@ class Table {
 }  // namespace
 
 bool read_only(const Job& job) {
-  return plan::kind_of(job.kind).looks;
+  return plan::kind_of(job.kind).read_only;
 }
 
 bool disrupts_managers(const Job& job) {

@@ -9,7 +9,7 @@ namespace clusterctl::job {
 namespace {
 
 using fleet::Event;
-using plan::Stay;
+using plan::MaintenanceAction;
 
 bool began_it(const Job& job, const fleet::Node& node) {
   return node.status.maintenance && node.status.maintenance->job == job.id;
@@ -83,12 +83,12 @@ void not_rebooted(const Job& job, const NodeOutcome& n, const fleet::Node& node,
 }  // namespace
 
 bool is_maintenance(const Job& job) {
-  return plan::kind_of(job.kind).stay != Stay::kNone;
+  return plan::kind_of(job.kind).maintenance != MaintenanceAction::kNone;
 }
 
 fleet::Maintenance begin_maintenance(const Job& job, const fleet::Node& node, Time now) {
   fleet::Maintenance out = node.status.maintenance.value_or(fleet::Maintenance{});
-  const bool enters = plan::kind_of(job.kind).stay == Stay::kEnter;
+  const bool enters = plan::kind_of(job.kind).maintenance == MaintenanceAction::kEnter;
   if (!node.status.maintenance) {
     out.kind = job.kind;
     out.job = job.id;
@@ -114,7 +114,7 @@ bool has_handed_over(const Job& job, const fleet::Node& node) {
 }
 
 bool stays_in_maintenance(const Job& job, const NodeOutcome& n) {
-  return plan::kind_of(job.kind).stay == Stay::kReboot && n.touched &&
+  return plan::kind_of(job.kind).maintenance == MaintenanceAction::kReboot && n.touched &&
          n.state != OutcomeState::kSucceeded && !was_verified(job, n);
 }
 
@@ -123,10 +123,10 @@ NodeChange maintenance_change(const Job& job, const NodeOutcome& n, const fleet:
   NodeChange change;
   change.id = n.node;
   const bool done = n.state == OutcomeState::kSucceeded;
-  const Stay stay = plan::kind_of(job.kind).stay;
-  if (stay == Stay::kEnter) {
+  const MaintenanceAction stay = plan::kind_of(job.kind).maintenance;
+  if (stay == MaintenanceAction::kEnter) {
     done ? entered(n, change) : back_to_before(job, n, node, change);
-  } else if (stay == Stay::kReboot) {
+  } else if (stay == MaintenanceAction::kReboot) {
     done ? rebooted(job, n, node, change) : not_rebooted(job, n, node, change);
   } else if (done) {
     returned(node, change);

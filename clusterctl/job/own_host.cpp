@@ -21,10 +21,10 @@ void refuse_own_host(const Job& job, const StageStatus& stage, const fleet::Snap
     node.status.hardware = seen.hardware;
     const bool failed = std::any_of(outcome.failures.begin(), outcome.failures.end(),
                                     [&](const Failure& f) { return f.node == seen.id; });
-    const fleet::OwnBy by = fleet::own_host_by(fleet.own_host, node);
-    if (failed || by == fleet::OwnBy::kNothing) continue;
+    const fleet::OwnHostMatch by = fleet::match_own_host(fleet.own_host, node);
+    if (failed || by == fleet::OwnHostMatch::kNothing) continue;
     outcome.failures.push_back({seen.id, "base", "check",
-                                by == fleet::OwnBy::kMachineId
+                                by == fleet::OwnHostMatch::kMachineId
                                     ? "it has the machine id of the controller's own machine"
                                     : "this is the machine that the controller runs on",
                                 fleet::own_host_hint(by, node.name), "own_host"});

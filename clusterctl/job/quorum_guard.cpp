@@ -9,7 +9,7 @@ namespace {
 
 // The quorum rules apply to stages that change nodes or take them out of service.
 bool is_a_change(const Job& job, const plan::Stage& stage) {
-  const bool leaves = plan::kind_of(job.kind).stay == plan::Stay::kEnter &&
+  const bool leaves = plan::kind_of(job.kind).maintenance == plan::MaintenanceAction::kEnter &&
                       stage.name != plan::stage_name::kObserve;
   return leaves || !leaves_nodes_alone(stage);
 }

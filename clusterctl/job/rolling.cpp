@@ -32,7 +32,7 @@ std::vector<std::string> nodes_of(const Job& job, int batch) {
 
 // Returns true if the job leaves all of its nodes in maintenance at the same time.
 bool enters(const Job& job) {
-  return plan::kind_of(job.kind).stay == plan::Stay::kEnter;
+  return plan::kind_of(job.kind).maintenance == plan::MaintenanceAction::kEnter;
 }
 
 plan::Stage narrowed(const plan::Stage& stage, const std::set<std::string>& to) {
@@ -96,9 +96,9 @@ bool ordered_by_tool(const Job& job, int batch) {
 }
 
 bool asks_budget(const Job& job, int batch) {
-  const plan::AsksBudget asks = plan::kind_of(job.kind).asks_budget;
-  if (asks == plan::AsksBudget::kNever) return false;
-  if (asks == plan::AsksBudget::kUnlessForced && job.request.force) return false;
+  const plan::BudgetCheck asks = plan::kind_of(job.kind).asks_budget;
+  if (asks == plan::BudgetCheck::kNever) return false;
+  if (asks == plan::BudgetCheck::kUnlessForced && job.request.force) return false;
   return !ordered_by_tool(job, batch);
 }
 
@@ -190,8 +190,9 @@ std::vector<NodeChange> begin_nodes(Job& job, const StageStatus& stage,
   return out;
 }
 
-Status check_room(const Proposal& proposal, const fleet::Snapshot& fleet,
-                  const catalog::Catalog& catalog, const std::set<std::string>& waiting) {
+Status check_proposal_budget(const Proposal& proposal, const fleet::Snapshot& fleet,
+                             const catalog::Catalog& catalog,
+                             const std::set<std::string>& waiting) {
   std::vector<std::string> nodes;
   for (const NodeChange& c : proposal.nodes) nodes.push_back(c.id);
   const plan::Budget budget =

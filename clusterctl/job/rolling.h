@@ -38,8 +38,8 @@ bool ordered_by_tool(const Job& job, int batch);
 bool asks_budget(const Job& job, int batch);
 
 // Checks the budget again inside the commit that takes nodes out of service (kConflict "budget").
-Status check_room(const Proposal& proposal, const fleet::Snapshot& fleet,
-                  const catalog::Catalog& catalog, const std::set<std::string>& waiting);
+Status check_proposal_budget(const Proposal& proposal, const fleet::Snapshot& fleet,
+                             const catalog::Catalog& catalog, const std::set<std::string>& waiting);
 
 // Marks the stage's nodes as begun and returns the changes that take them into Maintenance. If the
 // budget applies, it takes the whole batch at once.

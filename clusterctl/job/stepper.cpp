@@ -104,7 +104,7 @@ Stepper::Next Stepper::step(StageStatus& stage, std::stop_token stop) {
       job_.hint = stop->hint;
       return Next::kContinue;
     }
-    plan::renew_way(stage.def, *c_.surroundings.fleet(), c_.catalog, job_.request, own_nodes());
+    plan::refresh_stage(stage.def, *c_.surroundings.fleet(), c_.catalog, job_.request, own_nodes());
     choose_targets(stage);
     if (stage.nodes.empty()) {
       stage.state = StageState::kSkipped;

@@ -31,8 +31,8 @@ bool missed_its_aim(const Job& job, const std::string& node) {
 bool is_aim(const Job& job, const std::string& node) {
   const NodeOutcome* n = job.outcome(node);
   const plan::Kind& kind = plan::kind_of(job.kind);
-  return kind.sets || kind.stay == plan::Stay::kEnter || kind.stay == plan::Stay::kExit ||
-         (n && stays_in_maintenance(job, *n));
+  return kind.sets || kind.maintenance == plan::MaintenanceAction::kEnter ||
+         kind.maintenance == plan::MaintenanceAction::kExit || (n && stays_in_maintenance(job, *n));
 }
 
 struct Made {

@@ -69,7 +69,7 @@ class Notifier {
   // caller may wait if nothing happens.
   std::chrono::milliseconds turn(const std::vector<Outcome>& outcomes) EXCLUDES(mutex_);
 
-  // Returns {"receivers": [...]} (docs/rest.md), without secrets or URL paths.
+  // Returns {"receivers": [...]} (openapi.json), without secrets or URL paths.
   Json view() const EXCLUDES(mutex_);
   // Returns one Problem for each receiver whose last delivery failed.
   std::vector<Problem> problems() const EXCLUDES(mutex_);

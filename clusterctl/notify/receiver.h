@@ -22,7 +22,7 @@ struct Receiver {
   std::string proxy;  // empty: none, whatever the environment says
 };
 
-// Returns the types of fleet events (docs/rest.md) that can be sent.
+// Returns the types of fleet events (openapi.json) that can be sent.
 const std::vector<std::string>& event_types();
 
 // Parses the `notifications` setting, a list of {url, secret_file, name?, events?, ca_file?,

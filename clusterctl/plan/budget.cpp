@@ -4,14 +4,14 @@
 #include <algorithm>
 #include <charconv>
 
-#include "fleet/witness.h"
+#include "fleet/member_reports.h"
 #include "fleet/words.h"
 #include "plan/context.h"
 
 namespace clusterctl::plan {
 namespace {
 
-bool is_away(const fleet::Witness& managers, const catalog::Catalog& catalog,
+bool is_away(const fleet::MemberReports& managers, const catalog::Catalog& catalog,
              const fleet::Node& node) {
   if (node.status.presence == fleet::Presence::kDisappeared) return true;
   if (node.status.lifecycle == fleet::Lifecycle::kMaintenance) return true;
@@ -40,7 +40,7 @@ std::optional<int> budget(const std::string& max_unavailable, int workers) {
 
 WorkerState worker_state(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog) {
   WorkerState out;
-  const fleet::Witness managers(snapshot);
+  const fleet::MemberReports managers(snapshot);
   for (const auto& [id, node] : snapshot.nodes) {
     const fleet::Lifecycle l = node.status.lifecycle;
     const bool leaves = l == fleet::Lifecycle::kCancelled;

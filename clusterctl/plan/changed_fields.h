@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "plan/wanted.h"
+#include "plan/difference.h"
 
 namespace clusterctl::plan {
 

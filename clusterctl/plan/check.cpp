@@ -57,7 +57,7 @@ void fill(const Context& context, const NodeList& targets, Plan& plan) {
       plan.kind, targets, context.run_vars(managers, context.peer(ids_of(targets)), vars)));
   for (const fleet::View& view : context.views()) {
     const fleet::Count c = view.count();
-    if (c.total > 0 && kind_of(plan.kind).judges)
+    if (c.total > 0 && kind_of(plan.kind).verifies_health)
       plan.quorum[view.service] = {c.total, c.reachable, c.total, c.tolerates()};
   }
 }

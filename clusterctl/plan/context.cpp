@@ -139,7 +139,7 @@ NodeList Context::named(fleet::Problems& problems) const {
   for (const std::string& name : request_.nodes) {
     auto found = index.find(name);
     if (found && removes) {
-      if (auto ok = check_surely_named(name, (*found)->name, (*found)->id); !ok)
+      if (auto ok = check_explicitly_named(name, (*found)->name, (*found)->id); !ok)
         found = fail(ok.error());
     }
     if (!found) {

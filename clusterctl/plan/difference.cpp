@@ -24,7 +24,7 @@ bool is_set_by_job(const fleet::SpecField& field) {
 }
 
 // Returns the node's spec with the document's entry applied.
-Result<fleet::NodeSpec> merged_spec(const Node& node, const WantedNode& wanted, Reading reading) {
+Result<fleet::NodeSpec> merged_spec(const Node& node, const DesiredNode& wanted, Reading reading) {
   if (reading == Reading::kWhole) {
     auto spec = fleet::parse_spec(wanted.spec);
     // A rollback keeps a host key that was learned after that revision.
@@ -52,7 +52,8 @@ Result<fleet::NodeSpec> merged_spec(const Node& node, const WantedNode& wanted, 
 
 class Differ {
  public:
-  Differ(const Surroundings& around, const Wanted& wanted) : around_(around), wanted_(wanted) {
+  Differ(const Surroundings& around, const DesiredFleet& wanted)
+      : around_(around), wanted_(wanted) {
     out_.after = around.snapshot;
     ++out_.after.revision;
     for (const auto& [id, node] : around.snapshot.nodes) by_name_[node.name] = &node;
@@ -60,7 +61,7 @@ class Differ {
 
   Result<Difference> make() {
     globals();
-    for (const WantedNode& w : sorted()) named(w);
+    for (const DesiredNode& w : sorted()) named(w);
     find_removals();
     unique();
     if (problems_.empty() && wanted_.work) {
@@ -74,10 +75,10 @@ class Differ {
   }
 
  private:
-  std::vector<WantedNode> sorted() {
-    std::vector<WantedNode> nodes = wanted_.nodes;
+  std::vector<DesiredNode> sorted() {
+    std::vector<DesiredNode> nodes = wanted_.nodes;
     std::sort(nodes.begin(), nodes.end(),
-              [](const WantedNode& a, const WantedNode& b) { return a.name < b.name; });
+              [](const DesiredNode& a, const DesiredNode& b) { return a.name < b.name; });
     for (size_t i = 1; i < nodes.size(); ++i) {
       if (nodes[i].name == nodes[i - 1].name)
         problem(Code::kInvalid, "twice", nodes[i].name, "appears twice in the document",
@@ -95,7 +96,7 @@ class Differ {
     out_.after.globals = *wanted_.globals;
   }
 
-  void named(const WantedNode& w) {
+  void named(const DesiredNode& w) {
     const auto it = by_name_.find(w.name);
     if (it == by_name_.end()) return added(w);
     const Node& before = *it->second;
@@ -147,7 +148,7 @@ class Differ {
     return out;
   }
 
-  void added(const WantedNode& w) {
+  void added(const DesiredNode& w) {
     auto request = fleet::parse_new_node({{"name", w.name}, {"spec", w.spec}});
     if (!request) return problems_.add(request.error(), w.name);
     if (!known_group(request->spec, w.name)) return;
@@ -335,7 +336,7 @@ class Differ {
   }
 
   const Surroundings& around_;
-  const Wanted& wanted_;
+  const DesiredFleet& wanted_;
   std::map<std::string, const Node*> by_name_;
   std::set<std::string> named_, leaving_;  // ids
   std::vector<Target> targets_;
@@ -345,7 +346,7 @@ class Differ {
 
 }  // namespace
 
-Result<Difference> difference(const Surroundings& around, const Wanted& wanted) {
+Result<Difference> difference(const Surroundings& around, const DesiredFleet& wanted) {
   return Differ(around, wanted).make();
 }
 

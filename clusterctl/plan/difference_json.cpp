@@ -1,4 +1,4 @@
-#include "plan/wanted.h"
+#include "plan/difference.h"
 
 namespace clusterctl::plan {
 

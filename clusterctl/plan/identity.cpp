@@ -11,7 +11,7 @@ namespace clusterctl::plan {
 Status check_identity(const fleet::Snapshot& snapshot, const Request& request, Plan& plan) {
   fleet::Problems problems;
   const Kind& kind = kind_of(request.kind);
-  const bool changes_machines = !kind.looks && !(request.force && request.powered_off);
+  const bool changes_machines = !kind.read_only && !(request.force && request.powered_off);
   for (const std::string& id : plan.targets) {
     const auto block = fleet::identity_block(snapshot.nodes.at(id), kind.leaves);
     if (block && changes_machines) problems.add(Code::kConflict, *block);

@@ -68,20 +68,20 @@ constexpr std::array kTable{
     Kind{.name = "check",
          .make = plan_check,
          .takes = kUsual | Fields{Field::kCapabilities},
-         .looks = true,
+         .read_only = true,
          .in_maintenance = true,
-         .bad_end = "check_failed"},
+         .failure_reason = "check_failed"},
     Kind{.name = kind_name::kVerify,
          .make = plan_verify,
          .takes = kUsual,
-         .looks = true,
-         .judges = true,
+         .read_only = true,
+         .verifies_health = true,
          .in_maintenance = true},
     Kind{.name = "observe",
          .make = plan_observe,
          .takes = kUsual,
          .targets = Targets::kManagers,
-         .looks = true,
+         .read_only = true,
          .in_maintenance = true},
     Kind{.name = kind_name::kDrain,
          .make = plan_availability,
@@ -106,7 +106,7 @@ constexpr std::array kTable{
          .in_maintenance = true,
          .group_selects = true,
          .regroups = true,
-         .asks_budget = AsksBudget::kAlways,
+         .asks_budget = BudgetCheck::kAlways,
          .done = "updated"},
     Kind{.name = kind_name::kPause,
          .make = plan_availability,
@@ -143,8 +143,8 @@ constexpr std::array kTable{
          .recheck = recheck_stopping_together,
          .in_maintenance = true,
          .group_selects = true,
-         .stay = Stay::kEnter,
-         .asks_budget = AsksBudget::kUnlessForced},
+         .maintenance = MaintenanceAction::kEnter,
+         .asks_budget = BudgetCheck::kUnlessForced},
     Kind{.name = "maintenance-exit",
          .make = plan_maintenance_exit,
          .takes = {Field::kHostGroup},
@@ -152,7 +152,7 @@ constexpr std::array kTable{
                               Event::kMaintenanceFailed, "", true},
          .in_maintenance = true,
          .group_selects = true,
-         .stay = Stay::kExit},
+         .maintenance = MaintenanceAction::kExit},
     Kind{.name = "reboot",
          .make = plan_reboot,
          .takes = kOutOfService | Fields{Field::kVars},
@@ -160,15 +160,15 @@ constexpr std::array kTable{
          .recheck = recheck_stopping,
          .in_maintenance = true,
          .group_selects = true,
-         .stay = Stay::kReboot,
-         .asks_budget = AsksBudget::kUnlessForced},
+         .maintenance = MaintenanceAction::kReboot,
+         .asks_budget = BudgetCheck::kUnlessForced},
     Kind{.name = "service-upgrade",
          .make = plan_service_upgrade,
          .takes = kUsual | kRolling | Fields{Field::kServices, Field::kVersion},
          .events = kMaintained,
          .recheck = recheck_stopping,
          .group_selects = true,
-         .asks_budget = AsksBudget::kAlways,
+         .asks_budget = BudgetCheck::kAlways,
          .done = "upgraded"},
 };
 
@@ -248,7 +248,7 @@ std::optional<fleet::Lifecycle> busy_state(const Kind& kind) {
 }
 
 bool is_for_reboot(const fleet::Maintenance& stay) {
-  return kind_of(stay.kind).stay == Stay::kReboot;
+  return kind_of(stay.kind).maintenance == MaintenanceAction::kReboot;
 }
 
 }  // namespace clusterctl::plan

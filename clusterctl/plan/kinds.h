@@ -102,14 +102,14 @@ enum class Targets {
   kPair       // one node and its replacement (Request::with)
 };
 // Says what a job does with the maintenance record of its nodes (job/maintenance.h).
-enum class Stay {
+enum class MaintenanceAction {
   kNone,   // the job creates no record, even if its nodes pass through the state Maintenance
   kEnter,  // it creates the record, and the nodes remain out of service afterwards
   kExit,   // it returns the nodes to service and removes the record
   kReboot  // it keeps a record only while a node reboots; an operator's record is left alone
 };
 // Says whether a running job checks max_unavailable again before each batch (docs/placement.md).
-enum class AsksBudget {
+enum class BudgetCheck {
   kNever,         // the kind takes no workers down, or has rules of its own
   kUnlessForced,  // `force` skips the check
   kAlways
@@ -146,10 +146,10 @@ struct Kind {
   Targets targets = Targets::kNodes;
   // The job changes nothing on its nodes. It takes only a read lock on them (job/locks.h) and may
   // run on nodes whose identity is in doubt.
-  bool looks = false;
+  bool read_only = false;
   // The result of this read-only job is a verdict on the health of commissioned nodes, so it sets
   // or clears their conditions (job/finish.cpp).
-  bool judges = false;
+  bool verifies_health = false;
   // The job only sets this availability in the scheduler. It works through a manager, so the
   // targets need not be reachable. Use plan_availability as the planner.
   std::optional<fleet::Availability> sets = {};
@@ -170,15 +170,15 @@ struct Kind {
   // The role that the job gives its nodes. Use plan_reassign as the planner.
   std::optional<fleet::Role> makes = {};
   // Set this only if the job takes nodes into or out of maintenance.
-  Stay stay = Stay::kNone;
+  MaintenanceAction maintenance = MaintenanceAction::kNone;
   // Set this for rolling work that makes workers unavailable. The planner still has to size its
   // batches (see budget_for).
-  AsksBudget asks_budget = AsksBudget::kNever;
+  BudgetCheck asks_budget = BudgetCheck::kNever;
   // The past participle in the refusal "nothing is drained". The shared planners
   // (plan_availability, plan_reassign, plan_rolling) need it.
   std::string_view done = {};
   // The job's `reason` code when nodes have failed and no more specific reason is known.
-  std::string_view bad_end = "node_failed";
+  std::string_view failure_reason = "node_failed";
 };
 
 // Returns all kinds in table order.

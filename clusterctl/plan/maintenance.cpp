@@ -18,8 +18,9 @@ using fleet::Lifecycle;
 
 std::string command_words(std::string_view kind) {
   std::string out(kind);
-  const Stay action = kind_of(kind).stay;
-  if (action == Stay::kEnter || action == Stay::kExit) std::ranges::replace(out, '-', ' ');
+  const MaintenanceAction action = kind_of(kind).maintenance;
+  if (action == MaintenanceAction::kEnter || action == MaintenanceAction::kExit)
+    std::ranges::replace(out, '-', ' ');
   return out;
 }
 
@@ -62,12 +63,12 @@ NodeList maintenance_targets(const Context& context, const std::set<Lifecycle>& 
       if (in_group && applied && in.count(node->status.lifecycle)) found.push_back(node);
     }
     if (found.empty() && problems.empty()) {
-      problems.add(
-          Code::kNotFound,
-          Problem{"no_nodes",
-                  kind_of(r.kind).stay == Stay::kExit ? "no matching node is in maintenance"
-                                                      : "no commissioned node matches",
-                  "`clusterctl node ls` shows the nodes and their state", ""});
+      problems.add(Code::kNotFound,
+                   Problem{"no_nodes",
+                           kind_of(r.kind).maintenance == MaintenanceAction::kExit
+                               ? "no matching node is in maintenance"
+                               : "no commissioned node matches",
+                           "`clusterctl node ls` shows the nodes and their state", ""});
     }
   }
   std::stable_partition(found.begin(), found.end(), [&](const Node* node) {

@@ -197,8 +197,8 @@ Stage availability_stage(const fleet::Snapshot& snapshot, const catalog::Catalog
 // Updates a stage just before it runs, since the fleet may have changed after planning. Drops
 // managers that have left, and picks another peer if the planned one is gone or unreachable. `own`
 // holds the ids of the job's own nodes, which the plan already accounts for.
-void renew_way(Stage& stage, const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
-               const Request& request, const std::set<std::string>& own);
+void refresh_stage(Stage& stage, const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
+                   const Request& request, const std::set<std::string>& own);
 
 // Builds a stage that moves services away from these nodes (ids) or lets them return; see
 // Stage::in_service.

@@ -80,8 +80,8 @@ class StageRefresher {
 
 }  // namespace
 
-void renew_way(Stage& stage, const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
-               const Request& request, const std::set<std::string>& own) {
+void refresh_stage(Stage& stage, const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
+                   const Request& request, const std::set<std::string>& own) {
   const Context context(snapshot, catalog, request);
   StageRefresher(stage, context, own).renew();
 }

@@ -25,7 +25,7 @@ enum Rank { kCommission, kPromote, kUpdate, kActivate, kPause, kDrain, kDemote, 
 
 class Steps {
  public:
-  Steps(const Surroundings& around, const Wanted& wanted, Difference& out,
+  Steps(const Surroundings& around, const DesiredFleet& wanted, Difference& out,
         fleet::Problems& problems)
       : around_(around), wanted_(wanted), out_(out), problems_(problems) {}
 
@@ -210,7 +210,7 @@ class Steps {
   }
 
   const Surroundings& around_;
-  const Wanted& wanted_;
+  const DesiredFleet& wanted_;
   Difference& out_;
   fleet::Problems& problems_;
   std::map<std::pair<Rank, std::string>, Group> groups_;
@@ -218,8 +218,8 @@ class Steps {
 
 }  // namespace
 
-void add_steps(const Surroundings& around, const Wanted& wanted, const std::vector<Target>& targets,
-               Difference& out, fleet::Problems& problems) {
+void add_steps(const Surroundings& around, const DesiredFleet& wanted,
+               const std::vector<Target>& targets, Difference& out, fleet::Problems& problems) {
   Steps steps(around, wanted, out, problems);
   for (const Target& t : targets) steps.add(t);
   steps.make();

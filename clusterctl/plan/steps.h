@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "fleet/problems.h"
-#include "plan/wanted.h"
+#include "plan/difference.h"
 
 namespace clusterctl::plan {
 
@@ -18,7 +18,7 @@ struct Target {
 };
 
 // Adds steps and warnings to `out`. `out.after` must already hold the changed records.
-void add_steps(const Surroundings& around, const Wanted& wanted, const std::vector<Target>& targets,
-               Difference& out, fleet::Problems& problems);
+void add_steps(const Surroundings& around, const DesiredFleet& wanted,
+               const std::vector<Target>& targets, Difference& out, fleet::Problems& problems);
 
 }  // namespace clusterctl::plan

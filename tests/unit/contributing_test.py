@@ -45,7 +45,8 @@ def test_the_word_of_each_condition_stands_in_one_file():
 def test_only_listed_files_enumerate_the_fields_of_a_node():
     enumerating = files_with('"allocation"') & files_with('"versions"') & files_with('"acceptance"')
     assert "clusterctl/fleet/spec_fields.cpp" in enumerating
-    assert enumerating <= set(LISTS["A field of a node"])
+    # `node inspect` lists the fields that have a layout of their own, and shows any other one as text.
+    assert enumerating - set(LISTS["A field of a node"]) == {"clusterctl/cli/node_inspect.cpp"}
 
 
 def test_every_role_has_the_files_that_the_guide_lists():

@@ -41,7 +41,7 @@ std::string_view busy_word(std::string_view kind) {
   const plan::Kind& row = plan::kind_of(kind);
   const auto busy = plan::busy_state(row);
   // A node on its way back into service is shown as it is.
-  return busy && row.stay != plan::Stay::kExit ? fleet::word(*busy) : "";
+  return busy && row.maintenance != plan::MaintenanceAction::kExit ? fleet::word(*busy) : "";
 }
 
 std::string as_text(const Json& value) {

@@ -23,9 +23,9 @@ ApiToken token() {
 TEST(ApiToken, TheTextSaysWhichOneItIs) {
   const std::string text = api_token_text(kId, kSecret);
   EXPECT_EQ(api_token_id(text), kId);
-  EXPECT_TRUE(is_text_of(token(), text));
-  EXPECT_FALSE(is_text_of(token(), api_token_text(kId, std::string(40, 'b'))));
-  EXPECT_FALSE(is_text_of(ApiToken(), ""));
+  EXPECT_TRUE(token_matches(token(), text));
+  EXPECT_FALSE(token_matches(token(), api_token_text(kId, std::string(40, 'b'))));
+  EXPECT_FALSE(token_matches(ApiToken(), ""));
   for (const std::string& bad :
        {std::string(), text + "0", text.substr(1), text.substr(0, text.size() - 1),
         api_token_text("ABCDEFGH2345", kSecret), api_token_text("../../etc/pa", kSecret),

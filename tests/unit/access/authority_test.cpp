@@ -217,8 +217,8 @@ class SuppliedTest : public testing::Test {
   }
   std::string refusal(const std::string& chain, const std::string& key,
                       const std::string& ca = "") {
-    const auto result = read_supplied(put("crt", chain), put("key", key),
-                                      ca.empty() ? fs::path() : put("ca", ca), now_);
+    const auto result = read_supplied_identity(put("crt", chain), put("key", key),
+                                               ca.empty() ? fs::path() : put("ca", ca), now_);
     if (!result) return result.error().reason;
     return result->trouble ? result->trouble->reason : "accepted";
   }
@@ -231,15 +231,15 @@ class SuppliedTest : public testing::Test {
 
 TEST_F(SuppliedTest, IsTakenWithOrWithoutTheAuthority) {
   const fs::path key = put("key", good_.key);
-  const auto whole = read_supplied(put("whole", good_.chain), key, "", now_);
+  const auto whole = read_supplied_identity(put("whole", good_.chain), key, "", now_);
   ASSERT_TRUE(whole) << whole.error().line();
   EXPECT_EQ(whole->fingerprint, authority_.certificate.fingerprint);
   EXPECT_EQ(whole->names, (std::set<std::string>{"a.example"}));
-  const auto parts = read_supplied(put("leaf", good_.server.pem), key,
-                                   put("ca", authority_.certificate.pem), now_);
+  const auto parts = read_supplied_identity(put("leaf", good_.server.pem), key,
+                                            put("ca", authority_.certificate.pem), now_);
   ASSERT_TRUE(parts) << parts.error().line();
   EXPECT_EQ(parts->chain, whole->chain);
-  const auto leaf = read_supplied(put("leaf", good_.server.pem), key, "", now_);
+  const auto leaf = read_supplied_identity(put("leaf", good_.server.pem), key, "", now_);
   ASSERT_TRUE(leaf);
   EXPECT_EQ(leaf->fingerprint, good_.server.fingerprint);
 }
@@ -259,10 +259,13 @@ TEST_F(SuppliedTest, IsCheckedAtOnce) {
             "bad_certificate");
   EXPECT_EQ(refusal(good_.chain, good_.server.pem), "bad_key");
   EXPECT_EQ(refusal(good_.chain, ""), "bad_key");
-  EXPECT_EQ(read_supplied(temp_.path() / "none", put("key", good_.key), "", now_).error().reason,
-            "no_such_file");
+  EXPECT_EQ(
+      read_supplied_identity(temp_.path() / "none", put("key", good_.key), "", now_).error().reason,
+      "no_such_file");
   ASSERT_EQ(chmod(put("key", good_.key).c_str(), 0644), 0);
-  EXPECT_EQ(read_supplied(put("crt", good_.chain), temp_.path() / "key", "", now_).error().reason,
+  EXPECT_EQ(read_supplied_identity(put("crt", good_.chain), temp_.path() / "key", "", now_)
+                .error()
+                .reason,
             "bad_mode");
 }
 

@@ -53,9 +53,9 @@ TEST(Names, AnAddressHasNoShortForm) {
 
 TEST(Names, WhatTakesANodeAwayHasToNameItSurely) {
   for (const char* sure : {"w1", "W1.a.org.", "w1.a.org", " w1 ", "h74wxyz2", "h74wxyz2abcd"})
-    EXPECT_TRUE(check_surely_named(sure, "w1.a.org", "h74wxyz2abcd")) << sure;
+    EXPECT_TRUE(check_explicitly_named(sure, "w1.a.org", "h74wxyz2abcd")) << sure;
   for (const char* unsure : {"h74w", "h74wxyz", "w", "w1.b.org", ""})
-    EXPECT_FALSE(check_surely_named(unsure, "w1.a.org", "h74wxyz2abcd")) << unsure;
+    EXPECT_FALSE(check_explicitly_named(unsure, "w1.a.org", "h74wxyz2abcd")) << unsure;
 }
 
 TEST(Names, LookUpInAnySpelling) {

@@ -122,15 +122,16 @@ TEST_F(InventoryTest, AFolderSaysWhatWasNotRead) {
   for (const LeftOut& f : got->left_out)
     left_out.push_back((f.for_ansible ? "ask: " : "") + fs::path(f.file).filename().string());
   EXPECT_THAT(left_out, ElementsAre("emptied.ini", "emptied.yml", "ask: more", "ask: workers.ini"));
-  EXPECT_EQ(files_nobody_reads(dir / "inv").size(), 2u);
+  EXPECT_EQ(ignored_files(dir / "inv").size(), 2u);
 }
 
 TEST_F(InventoryTest, TheScriptThatListsWhatIsIsNoSource) {
   write("inv/a.yml", "service-master: {hosts: {n1: }}");
   write("inv/clusterctl", "#!/bin/sh\n");
-  EXPECT_FALSE(lists_what_is(dir / "inv/clusterctl")) << "a file with hosts may have that name";
+  EXPECT_FALSE(is_own_inventory_script(dir / "inv/clusterctl"))
+      << "a file with hosts may have that name";
   fs::permissions(dir / "inv/clusterctl", fs::perms::owner_all);
-  EXPECT_TRUE(lists_what_is(dir / "inv/clusterctl"));
+  EXPECT_TRUE(is_own_inventory_script(dir / "inv/clusterctl"));
   const auto got = read_inventory(dir / "inv", kGroups);
   ASSERT_TRUE(got) << got.error().line();
   EXPECT_TRUE(got->left_out.empty());

@@ -99,28 +99,28 @@ struct Deserted : testing::Test {
 };
 
 TEST_F(Deserted, OnlyWhenNobodyAnswersAndNothingIsHeard) {
-  EXPECT_FALSE(deserted(job, fleet, at(799), at(150)));
-  EXPECT_FALSE(deserted(job, fleet, at(800), at(201)));
-  const auto passed = deserted(job, fleet, at(800), at(200));
+  EXPECT_FALSE(lost_nodes_overrun(job, fleet, at(799), at(150)));
+  EXPECT_FALSE(lost_nodes_overrun(job, fleet, at(800), at(201)));
+  const auto passed = lost_nodes_overrun(job, fleet, at(800), at(200));
   ASSERT_TRUE(passed);
   EXPECT_EQ(passed->reason, "nodes_gone");
   EXPECT_EQ(passed->error,
             "node-a and 1 more did not answer for 10m00s in stage site, and Ansible was silent");
   fleet.nodes["b"].status.presence = fleet::Presence::kUnknown;
-  EXPECT_FALSE(deserted(job, fleet, at(9999), at(200))) << "nobody has looked";
+  EXPECT_FALSE(lost_nodes_overrun(job, fleet, at(9999), at(200))) << "nobody has looked";
 }
 
 TEST_F(Deserted, CountsWhoIsAskedNotWhoIsMeant) {
   job.stages[0].def.availability["a"] = fleet::Availability::kDrain;
   job.stages[0].def.vars.peer = "node-m";
-  EXPECT_TRUE(deserted(job, fleet, at(800), at(200)));
+  EXPECT_TRUE(lost_nodes_overrun(job, fleet, at(800), at(200)));
   fleet.nodes["m"].status.presence = fleet::Presence::kDiscovered;
-  EXPECT_FALSE(deserted(job, fleet, at(800), at(200)));
+  EXPECT_FALSE(lost_nodes_overrun(job, fleet, at(800), at(200)));
 }
 
 TEST_F(Deserted, ARebootTakesItsTime) {
   job.stages[0].def.playbook = "reboot.yml";
-  EXPECT_FALSE(deserted(job, fleet, at(9999), at(200)));
+  EXPECT_FALSE(lost_nodes_overrun(job, fleet, at(9999), at(200)));
 }
 
 }  // namespace

@@ -1,9 +1,10 @@
 // What separates a document from the fleet, and which work follows.
+#include "plan/difference.h"
+
 #include <gmock/gmock.h>
 
 #include "fleet/node_json.h"
 #include "plan/plan_fixture.h"
-#include "plan/wanted.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -19,17 +20,17 @@ class DifferenceTest : public PlanTest {
     for (const char* name : {"n1", "n2", "w9"}) out.new_id[name] = std::string("id") + name;
     return out;
   }
-  Difference difference_of(const Wanted& wanted) {
+  Difference difference_of(const DesiredFleet& wanted) {
     auto d = difference(around(), wanted);
     EXPECT_TRUE(d) << d.error().line();
     return d.value_or(Difference{});
   }
-  std::string reason_of(const Wanted& wanted) {
+  std::string reason_of(const DesiredFleet& wanted) {
     const auto d = difference(around(), wanted);
     return d ? "accepted" : d.error().reason;
   }
-  static Wanted document(std::vector<WantedNode> nodes) {
-    Wanted w;
+  static DesiredFleet document(std::vector<DesiredNode> nodes) {
+    DesiredFleet w;
     w.nodes = std::move(nodes);
     return w;
   }
@@ -91,7 +92,7 @@ TEST_F(DifferenceTest, VariablesAreExactAndOtherFieldsStayUnlessNamed) {
   node.spec.vars = {{"a", 1}, {"b", 2}};
   node.spec.labels = {{"rack", "r1"}};
   node.spec.availability = fleet::Availability::kDrain;
-  Wanted w = document({{"n3", {{"vars", {{"b", 3}}}}}});
+  DesiredFleet w = document({{"n3", {{"vars", {{"b", 3}}}}}});
   w.work = false;
   const Difference d = difference_of(w);
   ASSERT_EQ(d.nodes.size(), 1U);
@@ -105,7 +106,7 @@ TEST_F(DifferenceTest, VariablesAreExactAndOtherFieldsStayUnlessNamed) {
 TEST_F(DifferenceTest, ChangesAreAPatch) {
   fleet::Node& node = fleet_.add("n3", "service-worker");
   node.spec.vars = {{"a", 1}, {"b", 2}};
-  Wanted w = document({{"n3", {{"vars", {{"b", nullptr}}}}}});
+  DesiredFleet w = document({{"n3", {{"vars", {{"b", nullptr}}}}}});
   w.reading = Reading::kChanges;
   w.work = false;
   EXPECT_EQ(difference_of(w).after.nodes.at(node.id).spec.vars, Json({{"a", 1}}));
@@ -116,7 +117,7 @@ TEST_F(DifferenceTest, AWholeSpecKeepsTheKeyThatWasLearntSince) {
   fleet::Node& node = fleet_.add("n3", "service-worker");
   const Json then = fleet::to_json(node.spec);
   node.spec.ssh.host_key = "ssh-ed25519 AAAA";
-  Wanted w = document({{"n3", then}});
+  DesiredFleet w = document({{"n3", then}});
   w.reading = Reading::kWhole;
   w.work = false;
   EXPECT_TRUE(difference_of(w).nodes.empty());
@@ -186,7 +187,7 @@ TEST_F(DifferenceTest, EachStepBeginsWithWhatTheOnesBeforeItHaveMade) {
 
 TEST_F(DifferenceTest, ANewGlobalUpdatesWhoeverIsInService) {
   manager();
-  Wanted w = document({{"m1", Json::object()}});
+  DesiredFleet w = document({{"m1", Json::object()}});
   w.globals = Json{{"service_vip", "10.0.0.200"}, {"ntp", "a"}};
   w.options = {{"allow_outage", true}};
   const Difference d = difference_of(w);
@@ -201,7 +202,7 @@ TEST_F(DifferenceTest, MissingNodesGoOnlyWithPrune) {
   fleet::Node& pending = fleet_.add("n4", "");
   pending.spec.acceptance = fleet::Acceptance::kPending;
   EXPECT_THAT(difference_of(document({})).missing, ElementsAre("n3"));
-  Wanted w = document({});
+  DesiredFleet w = document({});
   w.prune = true;
   const Difference d = difference_of(w);
   ASSERT_EQ(d.nodes.size(), 1U) << "who waits for acceptance is never pruned";
@@ -212,7 +213,7 @@ TEST_F(DifferenceTest, MissingNodesGoOnlyWithPrune) {
 TEST_F(DifferenceTest, NodesMayExchangeTheirAddresses) {
   const std::string a = fleet_.add("n3", "service-worker").spec.addr;
   const std::string b = fleet_.add("n4", "service-worker").spec.addr;
-  Wanted w = document({{"n3", {{"addr", b}}}, {"n4", {{"addr", a}}}});
+  DesiredFleet w = document({{"n3", {{"addr", b}}}, {"n4", {{"addr", a}}}});
   w.work = false;
   EXPECT_EQ(difference_of(w).nodes.size(), 2U);
   w.nodes[1].spec["addr"] = b;

@@ -25,7 +25,8 @@ TEST(Kinds, EachHasANameAndAPlanner) {
 
 TEST(Kinds, WhatChangesMembersIsCheckedOnceMoreBeforeItBegins) {
   for (const Kind& kind : kinds()) {
-    const bool leaves_members_alone = kind.looks || kind.sets || kind.stay == Stay::kExit;
+    const bool leaves_members_alone =
+        kind.read_only || kind.sets || kind.maintenance == MaintenanceAction::kExit;
     EXPECT_EQ(kind.recheck == nullptr, leaves_members_alone) << kind.name;
   }
 }
@@ -60,8 +61,8 @@ bool passes_identity_check(const Kind& kind, std::string_view condition) {
 
 TEST(Kinds, OnlyLookingIsAllowedWhereTheIdentityIsInDoubt) {
   for (const Kind& kind : kinds()) {
-    EXPECT_EQ(passes_identity_check(kind, "IdentityConflict"), kind.looks) << kind.name;
-    EXPECT_EQ(passes_identity_check(kind, "HardwareReplaced"), kind.looks || kind.leaves)
+    EXPECT_EQ(passes_identity_check(kind, "IdentityConflict"), kind.read_only) << kind.name;
+    EXPECT_EQ(passes_identity_check(kind, "HardwareReplaced"), kind.read_only || kind.leaves)
         << kind.name;
   }
 }
@@ -69,7 +70,7 @@ TEST(Kinds, OnlyLookingIsAllowedWhereTheIdentityIsInDoubt) {
 TEST(Kinds, ANameOfANewerVersionIsTreatedLikeAnyChange) {
   const Kind& unknown = kind_of("defragment");
   EXPECT_EQ(unknown.name, "");
-  EXPECT_FALSE(unknown.looks || unknown.sets || unknown.events || unknown.make);
+  EXPECT_FALSE(unknown.read_only || unknown.sets || unknown.events || unknown.make);
   Request request;
   request.kind = "defragment";
   EXPECT_FALSE(reassigns(request));

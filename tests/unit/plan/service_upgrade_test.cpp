@@ -105,8 +105,8 @@ TEST_F(ServiceUpgradeTest, TheCommandIsGivenOnTheSameNodeWhenAManagerFallsSilent
   ASSERT_EQ(stage.name, "upgrade");
   const std::string before = stage.vars.peer;
   fleet_[before].status.presence = fleet::Presence::kDisappeared;
-  renew_way(stage, fleet_.snapshot(), catalog_, request(upgrade("store", "3.2")),
-            {p.targets.begin(), p.targets.end()});
+  refresh_stage(stage, fleet_.snapshot(), catalog_, request(upgrade("store", "3.2")),
+                {p.targets.begin(), p.targets.end()});
   EXPECT_NE(stage.vars.peer, before);
   EXPECT_EQ(names(stage.nodes), Names{"w1"});
 }

@@ -10,15 +10,15 @@
 
 namespace clusterctl::fleet {
 
-class Witness {
+class MemberReports {
  public:
   // The snapshot must outlive it.
-  explicit Witness(const Snapshot& snapshot);
+  explicit MemberReports(const Snapshot& snapshot);
 
   // Returns true if the newest healthy report that lists this member calls it unreachable.
   bool is_unreachable(std::string_view service, std::string_view member_id) const;
   // Returns true if, in addition, that report is newer than the node's own.
-  bool misses_since(const Node& node, const std::string& service) const;
+  bool is_newly_unreachable(const Node& node, const std::string& service) const;
 
  private:
   struct Report {

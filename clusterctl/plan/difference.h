@@ -22,15 +22,15 @@ enum class Reading {
   kWhole     // a complete spec from an earlier revision
 };
 
-struct WantedNode {
+struct DesiredNode {
   std::string name;
   Json spec = Json::object();  // secrets as references
 };
 
 // A document that describes the desired fleet. difference() validates it.
-struct Wanted {
+struct DesiredFleet {
   Reading reading = Reading::kDocument;
-  std::vector<WantedNode> nodes;    // each name once, in any order
+  std::vector<DesiredNode> nodes;   // each name once, in any order
   std::optional<Json> globals;      // replaces all globals if present
   std::vector<std::string> remove;  // names of nodes to remove; kWhole also needs `prune`
   bool prune = false;               // kDocument: also remove the nodes that are not listed
@@ -93,7 +93,7 @@ struct Surroundings {
 };
 
 // Returns the difference, or an error with all problems of all nodes.
-Result<Difference> difference(const Surroundings& around, const Wanted& wanted);
+Result<Difference> difference(const Surroundings& around, const DesiredFleet& wanted);
 
 Json to_json(const Difference& difference);
 Json to_json(const FieldChange& change);

@@ -1,8 +1,8 @@
-#include "fleet/witness.h"
+#include "fleet/member_reports.h"
 
 namespace clusterctl::fleet {
 
-Witness::Witness(const Snapshot& snapshot) {
+MemberReports::MemberReports(const Snapshot& snapshot) {
   for (const auto& [id, node] : snapshot.nodes) {
     for (const auto& [service, report] : node.status.services) {
       if (!report.healthy) continue;
@@ -15,17 +15,18 @@ Witness::Witness(const Snapshot& snapshot) {
   }
 }
 
-const Witness::Report* Witness::find(std::string_view service, std::string_view member_id) const {
+const MemberReports::Report* MemberReports::find(std::string_view service,
+                                                 std::string_view member_id) const {
   const auto entry = reports_.find({service, member_id});
   return member_id.empty() || entry == reports_.end() ? nullptr : &entry->second;
 }
 
-bool Witness::is_unreachable(std::string_view service, std::string_view member_id) const {
+bool MemberReports::is_unreachable(std::string_view service, std::string_view member_id) const {
   const Report* entry = find(service, member_id);
   return entry && !entry->reachable;
 }
 
-bool Witness::misses_since(const Node& node, const std::string& service) const {
+bool MemberReports::is_newly_unreachable(const Node& node, const std::string& service) const {
   const auto own = node.status.services.find(service);
   if (own == node.status.services.end()) return false;
   const Report* entry = find(service, own->second.member_id);
