@@ -36,8 +36,9 @@ class ClusterToken final : public Command {
     o.value("--name", "NAME", name_,
             "for create: name of the person or program that will use the token");
     o.value("--expires", "TIME", expires_,
-            "for create: lifetime or expiry time, e.g. 12h, 30d, 2027-01-31T00:00:00Z; default: "
-            "never (with --join: a lifetime, default 24h)");
+            "for create: lifetime (at most 365d) or expiry time, e.g. 12h, 30d, "
+            "2027-01-31T00:00:00Z; default: "
+            "never (with --join: a lifetime of at most 30d, default 24h)");
     o.flag("--read-only", read_only_, "for create: the token can read but not change anything");
     o.flag("--join", join_, "manage join tokens instead of API tokens");
     o.number("--uses", "N", uses_,

@@ -135,7 +135,7 @@ void JobCommand::deadline(Options& o) {
 
 void JobCommand::force(Options& o) {
   flag(o, "force", "--force",
-       "override the checks that allow it, e.g. for missing members or a dead machine");
+       "proceed despite a refusal that offers --force, e.g. for a missing member");
 }
 
 void JobCommand::allow_outage(Options& o) {

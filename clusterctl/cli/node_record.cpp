@@ -114,8 +114,8 @@ class NodeAllocate final : public Command {
  public:
   NodeAllocate() : Command("allocate", "Mark nodes as in service, spare or retired") {
     details =
-        "Spare and retired nodes cannot be commissioned, and commands run without node names\n"
-        "skip them. Decommission a node before you mark it as spare or retired.";
+        "Spare and retired nodes cannot be commissioned, and node check skips them unless\n"
+        "you name them. Decommission a node before you mark it as spare or retired.";
   }
   void options(Options& o) override {
     o.arguments("NAMES", names_, "names or ids of the nodes", true);

@@ -80,7 +80,7 @@ class Parser {
     Options o;
     command.options(o);
     add_options(sub, o, "Options");
-    if (!command.details.empty()) sub.footer(command.details);
+    sub.footer(command.details);  // Without this, it would inherit the program's footer.
     // A noun that runs alone completes after its subcommand: the first one is the deepest.
     sub.parse_complete_callback([this, &command] {
       if (!chosen_) chosen_ = &command;

@@ -156,7 +156,8 @@ void print_error(Terminal& terminal, const Error& error, size_t requested_nodes,
     if (!node.empty()) ++nodes;
     for (const Problem* p : problems) {
       if (single) continue;
-      out += "  " + (node.empty() ? "" : clean(node) + ": ") + problem_line(*p) + "\n";
+      const std::string prefix = node.empty() ? "" : clean(node) + ": ", line = problem_line(*p);
+      out += "  " + (line.starts_with(prefix) ? line : prefix + line) + "\n";
       if (!p->hint.empty()) out += "      hint: " + clean(p->hint) + "\n";
     }
   }

@@ -190,7 +190,7 @@ Error ServerTrust::explain(const std::string& server, const std::string& host,
                      reason.find("packet length too long") != std::string_view::npos;
   if (plain) {
     return error("no_tls", fmt::format("{} does not speak TLS", server),
-                 "is it a clusterctl daemon, and its TLS port?");
+                 "check the port; a daemon without TLS needs http://");
   }
   return error("tls_failed", fmt::format("TLS with {} failed: {}", server, one_line(reason)), "");
 }

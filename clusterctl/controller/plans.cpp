@@ -203,7 +203,7 @@ Result<std::shared_ptr<const StoredPlan>> Plans::find(std::string_view ref) cons
   if (!hit) {
     return fail(Code::kNotFound, "no_such_plan",
                 fmt::format("there is no plan \"{}\"", truncate_utf8(one_line(ref), 80)),
-                "plans are kept for a day; make a new one");
+                "plans are kept for a day; make a new one, or use -f to apply a file");
   }
   if (const auto second = std::next(first);
       first->first != ref && second != now->plans.end() && second->first.starts_with(ref)) {

@@ -39,7 +39,7 @@ bool fits_text(const Json& value) {
 }
 
 constexpr std::array kTypes{
-    TypeRow{"str", fits_text, "a text", "quote it"},
+    TypeRow{"str", fits_text, "a string", "quote it"},
     TypeRow{"path", [](const Json& v) { return v.is_string(); }, "a path", "quote it"},
     TypeRow{"int", [](const Json& v) { return v.is_number_integer() || reads_as<int64_t>(v); },
             "a whole number", "for example 5"},
@@ -59,7 +59,7 @@ const TypeRow* row(std::string_view type) {
 }
 
 std::string_view word_of(const Json& value) {
-  if (value.is_string()) return "a text";
+  if (value.is_string()) return "a string";
   if (value.is_number()) return "a number";
   if (value.is_boolean()) return "true or false";
   return value.is_array() ? "a list" : "an object";

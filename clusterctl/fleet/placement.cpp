@@ -172,7 +172,7 @@ void manager_count(const Placement& p, Findings& out) {
   if (fresh == 0) return;
   if (total % 2 == 0) {
     out.warn("even_managers", "",
-             fmt::format("{} managers tolerate the loss of {}, no more than {} do", total,
+             fmt::format("{} managers tolerate the loss of {}, the same as with {}", total,
                          (total - 1) / 2, total - 1),
              "use an odd number: 1, 3, 5 or 7");
   }

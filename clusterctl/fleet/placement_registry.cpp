@@ -257,7 +257,7 @@ void check_registry_count(const Placement& p, Findings& out) {
   const int total = static_cast<int>(existing_registry(p).size()) + fresh;
   if (fresh == 0 || total % 2 != 0) return;
   out.warn("even_registry", "",
-           fmt::format("{} registry nodes tolerate the loss of {}, no more than {} do", total,
+           fmt::format("{} registry nodes tolerate the loss of {}, the same as with {}", total,
                        (total - 1) / 2, total - 1),
            "use an odd number: 1, 3, 5 or 7");
 }

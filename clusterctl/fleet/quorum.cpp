@@ -76,7 +76,7 @@ std::optional<Problem> check_remove(const StepCase& c) {
   if (reachable - 1 >= majority(total - 1)) return std::nullopt;
   return problem(
       c,
-      fmt::format("without {} only {} of {} of {} would answer, {} must", c.node,
+      fmt::format("without {} only {} of {} of {} would answer, but a majority is {}", c.node,
                   std::max(0, reachable - 1), members(total - 1), c.service, majority(total - 1)),
       repair(c));
 }
@@ -92,7 +92,7 @@ std::optional<Problem> check_disrupt(const StepCase& c) {
   if (c.sure() - 1 >= majority(c.count.total)) return std::nullopt;
   return problem(
       c,
-      fmt::format("while {} is down only {} of {} would answer, {} must", c.node,
+      fmt::format("while {} is down only {} of {} would answer, but a majority is {}", c.node,
                   std::max(0, c.sure() - 1), members(c.count.total), majority(c.count.total)),
       repair(c));
 }

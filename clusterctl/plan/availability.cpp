@@ -59,7 +59,7 @@ class SetAvailability {
     if (!serves(node)) {
       problems_.add(Code::kConflict,
                     Problem{"transition",
-                            fmt::format("{} is {} and not known to a scheduler", node.name,
+                            fmt::format("{} is {}, so it has no availability to change", node.name,
                                         fleet::word(node.status.lifecycle)),
                             into_service_hint(node), node.name});
     } else if (!context_.is_scheduled(node)) {

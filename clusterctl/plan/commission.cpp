@@ -119,9 +119,9 @@ void Commission::add_candidate(const Node& node) {
         accepted ? "" : fmt::format("is {}, not accepted, and ", fleet::word(node.spec.acceptance));
     problems_.add(Code::kInvalid,
                   Problem{"no_group", fmt::format("{} {}has no host group", node.name, first),
-                          fmt::format("`clusterctl node {} {} --host-group={}`",
+                          fmt::format("`clusterctl node {} {} --host-group=GROUP`, with one of: {}",
                                       accepted ? kind_name::kCommission : "accept", node.name,
-                                      join(catalog_.host_group_names(), "|")),
+                                      join(catalog_.host_group_names(), ", ")),
                           node.name});
     return;
   }

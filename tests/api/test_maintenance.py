@@ -121,7 +121,7 @@ def unchanged(daemon, *command):
 
 def test_two_managers_of_three_cannot_go(cluster):
     told = unchanged(cluster, "node", "maintenance", "enter", "m1", "m2", "--allow-outage", "--force")
-    assert "while m1 is down only 1 of 3 members would answer, 2 must; etcd has 3 members, 3 of them answer, and m2 would be down too" in told
+    assert "while m1 is down only 1 of 3 members would answer, but a majority is 2; etcd has 3 members, 3 of them answer, and m2 would be down too" in told
     ok(cluster.cli("node", "maintenance", "enter", "m1"))
     told = unchanged(cluster, "node", "maintenance", "enter", "m2")
     assert "m1 is in maintenance" in told, "it may go down at any moment"

@@ -76,7 +76,7 @@ TEST_F(CliTest, RefusalsGroupProblemsByNode) {
   rest.on_problem(
       "POST /v1/jobs", 422, "placement", "the placement rules refuse this", "see docs",
       Json::parse(R"([{"code":"b","message":"no UCP\nfor DTR","hint":"commission UCP","node":"n2"},
-                                  {"code":"a","message":"too small","node":"n1"},{"code":"c","message":"busy","node":"n2"},
+                                  {"code":"a","message":"too small","node":"n1"},{"code":"c","message":"n2: busy","node":"n2"},
                                   {"code":"vip","message":"no service_vip","node":""}])"));
   EXPECT_EQ(run({"node", "commission", "n1", "n2", "n3"}), 65);
   EXPECT_EQ(err(), R"(error: the placement rules refuse this

@@ -54,23 +54,23 @@ TEST(VariableTypes, WhatFits) {
 
 TEST(VariableTypes, WhatDoesNotFitIsNamed) {
   const std::vector<std::pair<const char*, const char*>> rows{
-      {R"({"text": 20.1})", "globals: text has to be a text, not a number"},
-      {R"({"text": true})", "globals: text has to be a text, not true or false"},
-      {R"({"untyped": 1.0})", "globals: untyped has to be a text, not a number"},
+      {R"({"text": 20.1})", "globals: text has to be a string, not a number"},
+      {R"({"text": true})", "globals: text has to be a string, not true or false"},
+      {R"({"untyped": 1.0})", "globals: untyped has to be a string, not a number"},
       {R"({"where": []})", "globals: where has to be a path, not a list"},
-      {R"({"number": "5s"})", "globals: number has to be a whole number, not a text"},
+      {R"({"number": "5s"})", "globals: number has to be a whole number, not a string"},
       {R"({"number": 1.5})", "globals: number has to be a whole number, not a number"},
       {R"({"number": true})", "globals: number has to be a whole number, not true or false"},
-      {R"({"fraction": "x"})", "globals: fraction has to be a number, not a text"},
-      {R"({"flag": "yes"})", "globals: flag has to be true or false, not a text"},
+      {R"({"fraction": "x"})", "globals: fraction has to be a number, not a string"},
+      {R"({"flag": "yes"})", "globals: flag has to be true or false, not a string"},
       {R"({"flag": 1})", "globals: flag has to be true or false, not a number"},
-      {R"({"names": "a,b"})", "globals: names has to be a list, not a text"},
-      {R"({"names": ["a", true]})", "globals: names[1] has to be a text, not true or false"},
-      {R"({"map": "a=b"})", "globals: map has to be an object, not a text"},
+      {R"({"names": "a,b"})", "globals: names has to be a list, not a string"},
+      {R"({"names": ["a", true]})", "globals: names[1] has to be a string, not true or false"},
+      {R"({"map": "a=b"})", "globals: map has to be an object, not a string"},
       {R"({"word": "c"})", "globals: word is \"c\""},
       {R"({"word": 7})", "globals: word is \"7\""},
       {R"({"words": ["a", "c"]})", "globals: words is \"c\""},
-      {R"({"both": []})", "globals: both has to be a text, not a list"}};
+      {R"({"both": []})", "globals: both has to be a string, not a list"}};
   for (const auto& [vars, message] : rows) {
     const auto refused = check_types(*parse_json(vars, "vars"), types(), "globals");
     ASSERT_FALSE(refused) << vars;
