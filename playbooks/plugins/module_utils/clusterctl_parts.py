@@ -40,6 +40,18 @@ class Parts:
             if unit["state"] != "stopped" and unit["restart"]:
                 self.units.forget(unit["name"])
 
+    def enable_and_reload(self, started: List[Dict[str, Any]]) -> None:
+        """Reloads systemd at most once for all new files and all newly enabled units."""
+        stale = self.files.reload
+        for unit in started:
+            state = self.units.show(unit["name"])
+            enables = unit["enabled"] and state.get("UnitFileState") == "disabled"
+            if enables:
+                self.units.enable_before_reload(unit["name"])
+            stale = stale or enables or state.get("NeedDaemonReload") == "yes"
+        if stale:
+            self.units.must("daemon-reload")
+
     def converge(self) -> None:
         files, units = self.files, self.units
         wanted = dict(self.wanted, files=[files.as_it_stands(item) for item in self.wanted["files"]])
@@ -56,9 +68,8 @@ class Parts:
         for item in wanted["blocks"]:
             files.block(item)
         started = [unit for unit in wanted["units"] if unit["state"] != "stopped"]
-        stale = any(units.show(unit["name"]).get("NeedDaemonReload") == "yes" for unit in started)
-        if (files.reload or stale) and not self.check:
-            units.must("daemon-reload")
+        if not self.check:
+            self.enable_and_reload(started)
         for unit in wanted["units"]:
             if unit["state"] == "stopped" and files.reload and not self.check:
                 units.systemctl("reset-failed", "--", unit["name"])

@@ -57,6 +57,11 @@ class Units(object):
             if not self.check:
                 self.must("disable", "--quiet", "--", name)
 
+    def enable_before_reload(self, name: str) -> None:
+        """Enables a unit without a reload of its own. systemd shows the new state only after the caller's reload."""
+        self.changes.append("enabled %s" % name)
+        self.must("enable", "--quiet", "--no-reload", "--", name)
+
     def start(self, unit, digest, newest):
         name = unit["name"]
         now = self.show(name)
@@ -94,22 +99,19 @@ class Units(object):
         after = self.show(name)
         if code != 0 or after.get("ActiveState") not in ("active", "reloading"):
             raise Problem("%s did not start: %s" % (name, self.reason(name, began) or error.strip()))
-        if after.get("Type") == "notify":  # it said itself that it is ready
+        if after.get("Type") == "notify" or name.endswith(".socket"):  # It has reported that it is ready, or it has no program.
             self.remember(name, digest)
         else:
             self.settling.append((name, digest, after, began))
 
     def settle_all(self):
-        """A program that ends soon after its start is seen: all that were started are watched at the same time."""
-        until = time.time() + self.settle
-        while self.settling:
-            for name, _digest, first, began in self.settling:
-                now = self.show(name)
-                if now.get("ActiveState") not in ("active", "reloading") or now.get("NRestarts") != first.get("NRestarts"):
-                    raise Problem("%s did not start: %s" % (name, self.reason(name, began)))
-            if time.time() >= until:
-                break
-            time.sleep(0.2)
+        """Waits once for all started units. A program that has ended meanwhile is inactive or has been restarted."""
+        if self.settling:
+            time.sleep(self.settle)
+        for name, _digest, first, began in self.settling:
+            now = self.show(name)
+            if now.get("ActiveState") not in ("active", "reloading") or now.get("NRestarts") != first.get("NRestarts"):
+                raise Problem("%s did not start: %s" % (name, self.reason(name, began)))
         for name, digest, _first, _began in self.settling:
             self.remember(name, digest)
 

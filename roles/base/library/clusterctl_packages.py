@@ -71,6 +71,7 @@ import os
 import re
 import time
 
+from ansible.module_utils import clusterctl_apt_lists
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_installed import read_record
 from ansible.module_utils.clusterctl_locks import run_when_free
@@ -110,20 +111,13 @@ class Apt(object):
             raise Problem("apt-get %s: %s" % (arguments[0], " | ".join(lines[-6:]) or (error or out).strip()[-500:]))
 
     def refresh(self):
-        if self.refreshed:
-            return
+        if not self.refreshed and not clusterctl_apt_lists.are_recent(self.module.params["max_age"]):
+            self.update()
+
+    def update(self) -> None:
         self.refreshed = True
-        stamp = "/var/lib/apt/periodic/clusterctl-update"
-        lists = "/var/lib/apt/lists"
-        names = [n for n in os.listdir(lists) if n.endswith(("Packages", "Packages.lz4", "Packages.xz"))] if os.path.isdir(lists) else []
-        age = time.time() - os.stat(stamp).st_mtime if os.path.exists(stamp) else 1e9
-        if names and age < self.module.params["max_age"]:
-            return
         self.apt("update")
-        if not os.path.isdir(os.path.dirname(stamp)):
-            os.makedirs(os.path.dirname(stamp))
-        with open(stamp, "w"):
-            pass
+        clusterctl_apt_lists.note_update()
 
     def offered(self, name):
         """The versions in the repositories, as far as the package lists know."""
@@ -140,17 +134,31 @@ class Apt(object):
         raise Problem("there is no version %s of %s; offered: %s" % (version, name, ", ".join(offered) or "none"))
 
     def install(self, wanted):
+        try:
+            self.install_from_lists(wanted)
+        except Problem as problem:
+            if self.refreshed or not clusterctl_apt_lists.may_have_caused(str(problem)):
+                raise
+            self.update()
+            self.install_from_lists(wanted)
+
+    def install_from_lists(self, wanted: list) -> None:
         policy = not os.path.exists(POLICY) or self.is_ours()
         if policy:
             with open(POLICY, "w") as handle:
                 handle.write(POLICY_TEXT)
             os.chmod(POLICY, 0o755)
+            # Each package would reload systemd, although none may start its service. One reload follows below.
+            self.environment["SYSTEMD_OFFLINE"] = "1"
         try:
             options = ["-o", "Dpkg::Options::=--force-confdef", "-o", "Dpkg::Options::=--force-confold", "--no-install-recommends", "--allow-downgrades"]
             self.apt("install", *(options + [self.resolve(*pair) for pair in wanted]))
         finally:
             if policy:
                 os.unlink(POLICY)
+                del self.environment["SYSTEMD_OFFLINE"]
+                if os.path.isdir("/run/systemd/system"):
+                    self.module.run_command(["systemctl", "daemon-reload"])
 
     @staticmethod
     def is_ours():

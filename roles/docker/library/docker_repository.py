@@ -48,7 +48,7 @@ from ansible.module_utils.clusterctl_problem import Problem, in_words
 
 KEYS = {"Debian": "etc/apt/keyrings/clusterctl-docker.asc", "RedHat": "etc/pki/rpm-gpg/clusterctl-docker.asc"}
 SOURCES = {"Debian": "etc/apt/sources.list.d/clusterctl-docker.list", "RedHat": "etc/yum.repos.d/clusterctl-docker.repo"}
-STAMP = "var/lib/apt/periodic/clusterctl-update"  # the role base reads the lists again when it is gone
+STAMP = "var/lib/apt/periodic/clusterctl-update"  # the time at which the role base last fetched the lists
 
 
 def code_name(root: str) -> str:
@@ -124,6 +124,8 @@ def converge(module: Any, files: Any) -> List[str]:
     files.file(dict(plain, path=os.path.join(params["root"], SOURCES[params["family"]]), content=source_of(params)))
     if files.changes:
         files.absent(os.path.join(params["root"], STAMP))
+        if not module.check_mode:  # The role base fetches lists that are older than a source, even if apt itself fetched them.
+            os.utime(os.path.join(params["root"], SOURCES[params["family"]]))
     return []
 
 
