@@ -173,7 +173,7 @@ std::string inventory_text(const RunInput& input) {
 
 }  // namespace
 
-std::string member_lines(const std::map<std::string, fleet::Node>& nodes) {
+std::string member_lines(const SharedMap<fleet::Node>& nodes) {
   std::string out;
   for (const auto& [id, node] : nodes) {
     for (const auto& [service, status] : node.status.services) {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/json.h"
+#include "base/shared_map.h"
 #include "fleet/node.h"
 #include "fleet/run_vars.h"
 
@@ -55,7 +56,7 @@ struct RunFiles {
 };
 // Returns a line "service id node" for every recorded member id in the fleet. Playbooks use them to
 // detect a machine that was cloned from another node's disk.
-std::string member_lines(const std::map<std::string, fleet::Node>& nodes);
+std::string member_lines(const SharedMap<fleet::Node>& nodes);
 
 // Returns the value with every string marked unsafe, so that Ansible evaluates no template.
 Json unsafe_value(const Json& value);

@@ -64,7 +64,7 @@ Result<Response> history(const Controller& c, const Request& r) {
   const auto it = now->history.find((*node)->id);
   if (it == now->history.end()) return Response::json(out);
   uint64_t last = 0;
-  for (auto e = it->second->rbegin(); e != it->second->rend(); ++e) {
+  for (auto e = it->second.rbegin(); e != it->second.rend(); ++e) {
     if (*after != 0 && e->number >= *after) continue;
     if (out["history"].size() == page->limit) {
       out["next"] = std::to_string(last);

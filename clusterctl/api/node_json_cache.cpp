@@ -10,24 +10,26 @@ http::SharedText NodeJsonCache::all(const std::shared_ptr<const fleet::Snapshot>
   const MutexLock lock(mutex_);
   if (fleet == fleet_) return all_;
   std::erase_if(known_, [&](const auto& entry) { return !fleet->nodes.count(entry.first); });
-  all_ = join(fleet->sorted(), "");
+  all_ = join(*fleet, fleet->sorted(), "");
   fleet_ = fleet;
   return all_;
 }
 
-http::SharedText NodeJsonCache::list(const std::vector<const fleet::Node*>& nodes,
+http::SharedText NodeJsonCache::list(const fleet::Snapshot& fleet,
+                                     const std::vector<const fleet::Node*>& nodes,
                                      const std::string& next) {
   const MutexLock lock(mutex_);
-  return join(nodes, next);
+  return join(fleet, nodes, next);
 }
 
-http::SharedText NodeJsonCache::join(const std::vector<const fleet::Node*>& nodes,
+http::SharedText NodeJsonCache::join(const fleet::Snapshot& fleet,
+                                     const std::vector<const fleet::Node*>& nodes,
                                      const std::string& next) {
   std::vector<const std::string*> texts;
   texts.reserve(nodes.size());
   size_t size = next.size() + 64;
   for (const fleet::Node* node : nodes) {
-    texts.push_back(&text_of(*node));
+    texts.push_back(&text_of(fleet, *node));
     size += texts.back()->size() + 1;
   }
   auto out = std::make_shared<std::string>();
@@ -42,10 +44,12 @@ http::SharedText NodeJsonCache::join(const std::vector<const fleet::Node*>& node
 }
 
 // Compares nodes, not versions: a probe changes a node's JSON without changing its version.
-const std::string& NodeJsonCache::text_of(const fleet::Node& node) {
-  const auto it = known_.find(node.id);
-  if (it != known_.end() && it->second.node == node) return it->second.text;
-  return known_.insert_or_assign(node.id, Known{node, render_(node)}).first->second.text;
+const std::string& NodeJsonCache::text_of(const fleet::Snapshot& fleet, const fleet::Node& node) {
+  Known& known = known_[node.id];
+  if (known.node.get() == &node) return known.text;
+  if (!known.node || *known.node != node) known.text = render_(node);
+  known.node = fleet.nodes.share(node.id);
+  return known.text;
 }
 
 }  // namespace clusterctl::api

@@ -23,18 +23,19 @@ class NodeJsonCache {
 
   // Returns {"nodes": […]} with every node, sorted by name.
   http::SharedText all(const std::shared_ptr<const fleet::Snapshot>& fleet) EXCLUDES(mutex_);
-  // Returns {"nodes": […]} in the given order, with "next" unless `next` is empty.
-  http::SharedText list(const std::vector<const fleet::Node*>& nodes, const std::string& next)
-      EXCLUDES(mutex_);
+  // Returns these nodes of `fleet` in the given order, with "next" unless `next` is empty.
+  http::SharedText list(const fleet::Snapshot& fleet, const std::vector<const fleet::Node*>& nodes,
+                        const std::string& next) EXCLUDES(mutex_);
 
  private:
   struct Known {
-    fleet::Node node;
+    std::shared_ptr<const fleet::Node> node;
     std::string text;
   };
-  const std::string& text_of(const fleet::Node& node) REQUIRES(mutex_);
-  http::SharedText join(const std::vector<const fleet::Node*>& nodes, const std::string& next)
+  const std::string& text_of(const fleet::Snapshot& fleet, const fleet::Node& node)
       REQUIRES(mutex_);
+  http::SharedText join(const fleet::Snapshot& fleet, const std::vector<const fleet::Node*>& nodes,
+                        const std::string& next) REQUIRES(mutex_);
 
   const Render render_;
   Mutex mutex_;

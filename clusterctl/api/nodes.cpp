@@ -94,7 +94,7 @@ Result<Response> list(const Controller& c, NodeJsonCache& texts, const Request& 
     nodes.resize(page->limit);
     next = nodes.back()->name;
   }
-  return Response::json(texts.list(nodes, next));
+  return Response::json(texts.list(*fleet, nodes, next));
 }
 
 // Returns the created or changed node, with warnings about the variables that `body` set.

@@ -25,7 +25,7 @@ std::shared_ptr<const fleet::Snapshot> changed_fleet(
   if (!concerns_fleet(change)) return before;
   auto fleet = std::make_shared<fleet::Snapshot>(*before);
   ++fleet->revision;
-  for (const auto& [id, node] : change.nodes) fleet->nodes[id] = node;
+  for (const auto& [id, node] : change.nodes) fleet->nodes.put(id, node);
   for (const std::string& id : change.removed_nodes) fleet->nodes.erase(id);
   for (const auto& [id, tombstone] : change.tombstones) {
     if (tombstone) {

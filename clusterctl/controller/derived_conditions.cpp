@@ -10,6 +10,7 @@
 #include "fleet/node.h"
 #include "fleet/operation.h"
 #include "fleet/snapshot.h"
+#include "fleet/spec_fields.h"
 #include "job/job.h"
 #include "plan/drift.h"
 #include "plan/pending.h"
@@ -21,7 +22,7 @@ using Reason = std::optional<std::string>;  // nullopt if the condition does not
 
 // Checks whether two records agree in everything that the conditions are derived from.
 bool same_inputs(const fleet::Node& a, const fleet::Node& b) {
-  if (a.spec != b.spec || a.status.lifecycle != b.status.lifecycle ||
+  if (!fleet::same_but_labels(a.spec, b.spec) || a.status.lifecycle != b.status.lifecycle ||
       a.status.applied != b.status.applied || a.status.presence != b.status.presence ||
       a.status.conditions != b.status.conditions ||
       a.status.services.size() != b.status.services.size())

@@ -148,7 +148,7 @@ using ByNode = std::map<std::string, std::vector<HistoryEntry*>>;
 const NodeHistory& entries_of(const Histories& histories, const std::string& node) {
   static const NodeHistory kNone;
   const auto it = histories.find(node);
-  return it == histories.end() ? kNone : *it->second;
+  return it == histories.end() ? kNone : it->second;
 }
 
 }  // namespace
@@ -180,7 +180,7 @@ void add_history(Histories& histories, const std::vector<HistoryEntry>& added,
     const size_t out = surplus(have, entries.size(), entries.front().time);
     NodeHistory all(have.begin() + static_cast<ptrdiff_t>(out), have.end());
     all.insert(all.end(), entries.begin(), entries.end());
-    histories[node] = std::make_shared<const NodeHistory>(std::move(all));
+    histories.put(node, std::move(all));
   }
   for (const std::string& node : removed_nodes) histories.erase(node);
 }

@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "base/shared_map.h"
 
 namespace clusterctl::controller {
 
@@ -33,8 +34,8 @@ Json to_json(const HistoryEntry& entry);  // for the API: without node and numbe
 Json to_record(const HistoryEntry& entry);
 Result<HistoryEntry> history_from_record(const Json& record);
 
-using NodeHistory = std::vector<HistoryEntry>;                                // oldest first
-using Histories = std::map<std::string, std::shared_ptr<const NodeHistory>>;  // by node id
+using NodeHistory = std::vector<HistoryEntry>;  // oldest first
+using Histories = SharedMap<NodeHistory>;       // by node id
 
 inline constexpr size_t kHistoryKept = 100;                 // entries of one node
 inline constexpr std::chrono::hours kHistoryAge{24 * 365};  // enforced when an entry is added

@@ -131,7 +131,7 @@ Result<bool> JoinRequests::leave(const Json& body) {
   }
   if (fleet::has_condition(before.status, fleet::condition::kLeaveRequested)) return false;
   fleet::Snapshot fleet = *now->fleet;
-  fleet::Node& node = fleet.nodes.at(*id);
+  fleet::Node& node = fleet.nodes.edit(*id);
   fleet::set_condition(
       node, fleet::condition::kLeaveRequested,
       // This text must still be true after the node is decommissioned.

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <vector>
 
 #include "base/strings.h"
@@ -97,8 +98,12 @@ const fleet::Node* latest_record(const Edit& edit, const std::string& id) {
 }
 
 void put_changed_nodes(Edit& edit, fleet::Snapshot& fleet, std::set<std::string> changed) {
-  if (changed.empty()) return;
-  fleet::settle_conflicts(fleet, changed, edit.now(), changed);
+  const auto needs_search = [&](const std::string& id) {
+    const fleet::Node* old = latest_record(edit, id);
+    return !old || fleet::may_affect_conflicts(*old, fleet.nodes.at(id));
+  };
+  if (std::ranges::any_of(changed, needs_search))
+    fleet::settle_conflicts(fleet, changed, edit.now(), changed);
   for (const std::string& id : changed) {
     const fleet::Node& node = fleet.nodes.at(id);
     if (const fleet::Node* old = latest_record(edit, id)) {

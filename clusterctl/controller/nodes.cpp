@@ -106,7 +106,7 @@ Result<fleet::Node> Nodes::patch(std::string_view ref, const Json& patch, const 
   std::erase_if(gone, [&](const std::string& name) { return still.count(name) != 0; });
   forget_secrets(*edit.state(), gone, node.id, edit.change);
   fleet::Snapshot after = *snapshot;
-  after.nodes[node.id] = node;
+  after.nodes.put(node.id, node);
   put_changed_nodes(edit, after, {node.id});
   node = after.nodes.at(node.id);
   edit.change.by = by.name;

@@ -65,7 +65,7 @@ void Presence::process(Edit& edit, Report& report, fleet::Snapshot& fleet) {
 // then reverted in `fleet` and kept for commit_delayed().
 bool Presence::admit(Edit& edit, const std::string& id, fleet::Snapshot& fleet,
                      std::set<std::string>& changed) {
-  fleet::Node& node = fleet.nodes.at(id);
+  fleet::Node& node = fleet.nodes.edit(id);
   const fleet::Node* old = latest_record(edit, id);
   if (!old || !only_presence(*old, node)) return true;
   // While the node flaps, even a report of the stored presence counts: it replaces the delayed one.

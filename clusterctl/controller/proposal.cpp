@@ -99,7 +99,7 @@ void recognize_machines(Edit& edit, const job::Proposal& proposal) {
   }
   if (reported.empty()) return;
   fleet::Snapshot fleet = *now->fleet;
-  for (const auto& [id, node] : edit.change.nodes) fleet.nodes[id] = node;
+  for (const auto& [id, node] : edit.change.nodes) fleet.nodes.put(id, node);
   std::set<std::string> changed;
   const fleet::SharedEvidence evidence(fleet);
   for (const std::string& id : reported) {

@@ -66,7 +66,7 @@ constexpr RecordKind kRecordKinds[] = {
      [](Collected& r, const Item& item) {
        return taken(fleet::node_from_json(item.value), [&](fleet::Node node) {
          const std::string id = node.id;  // taken before the record is moved away
-         r.fleet->nodes[id] = std::move(node);
+         r.fleet->nodes.put(id, std::move(node));
        });
      }},
     {"tombstones/",
@@ -187,8 +187,7 @@ Result<Stored> read_records(const std::vector<store::Record>& records, fleet::Ow
     if (auto done = read_record(record, r); !done) return fail(done.error());
   }
   State& state = r.out.state;
-  for (auto& [node, entries] : r.history)
-    state.history[node] = std::make_shared<const NodeHistory>(std::move(entries));
+  for (auto& [node, entries] : r.history) state.history.put(node, std::move(entries));
   for (const auto& [id, parts] : r.plans) {
     auto plan = plan_from_records(parts);
     if (!plan) return fail(plan.error());

@@ -35,7 +35,7 @@ void settle_version(const State& now, const catalog::Catalog& catalog, const job
     return it != vars.end() && *it == job.request.version;
   };
   fleet::Snapshot after = *now.fleet;
-  for (const auto& [id, node] : change.nodes) after.nodes[id] = node;
+  for (const auto& [id, node] : change.nodes) after.nodes.put(id, node);
   const bool all = std::all_of(after.nodes.begin(), after.nodes.end(), [&](const auto& entry) {
     const fleet::Node& node = entry.second;
     return !carries(node, service->name) || is_out(node) || has_it(after, node);

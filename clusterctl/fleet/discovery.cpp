@@ -70,7 +70,7 @@ class Discovery {
   }
 
  private:
-  Node& node(const std::string& id) { return fleet_.nodes.at(id); }
+  Node& node(const std::string& id) { return fleet_.nodes.edit(id); }
   Recognized answer(Finding finding, const std::string& id, std::string message) {
     return {finding, id, std::move(message)};
   }
@@ -222,7 +222,7 @@ class Discovery {
     set_presence(*made, Presence::kDiscovered, now_);
     changed_.insert(made->id);
     const std::string id = made->id;
-    Node& n = fleet_.nodes[id] = std::move(*made);
+    Node& n = fleet_.nodes.put(id, std::move(*made));
     return answer(Finding::kNew, id,
                   fmt::format("new node {}, {}", n.name, word(n.spec.acceptance)));
   }
@@ -295,7 +295,7 @@ Recognized disappeared(Snapshot& fleet, const Sighting& s, Time now,
   if (!node) node = fleet.by_addr(s.addr);
   if (!node) node = by_label(fleet, s.name);
   if (!node) return {Finding::kIgnored, "", "no node matches this report"};
-  Node& n = fleet.nodes.at(node->id);
+  Node& n = fleet.nodes.edit(node->id);
   if (found.empty() && is_stranger(s, n)) return stranger_gone(s, n, changed);
   if (!s.addr.empty() && !same_addr(n.spec.addr, s.addr)) {
     if (!n.status.elsewhere || !same_addr(n.status.elsewhere->addr, s.addr))
@@ -311,9 +311,8 @@ Recognized disappeared(Snapshot& fleet, const Sighting& s, Time now,
 
 void record_presence(Snapshot& fleet, const std::string& id, Presence presence, Time now,
                      std::set<std::string>& changed, std::optional<Time> answered) {
-  const auto it = fleet.nodes.find(id);
-  if (it == fleet.nodes.end()) return;
-  Node& node = it->second;
+  if (!fleet.nodes.count(id)) return;
+  Node& node = fleet.nodes.edit(id);
   const auto& other = node.status.elsewhere;
   const bool moved = presence == Presence::kDisappeared && other &&
                      !same_addr(other->addr, node.spec.addr) &&

@@ -111,7 +111,7 @@ class Joining {
                     fmt::format("this machine has the identity of {}", join(names, " and ")),
                     "an operator has to tell them apart first: clusterctl node ls");
     }
-    if (found.size() == 1) return rejoin(fleet_.nodes.at(found[0]->id));
+    if (found.size() == 1) return rejoin(fleet_.nodes.edit(found[0]->id));
     if (Node* named = of_this_name_and_addr()) return rejoin(*named);
     return make();
   }
@@ -123,11 +123,11 @@ class Joining {
 
   // Finds a node that was added in advance and whose machine is not known yet.
   Node* of_this_name_and_addr() {
-    for (auto& [id, node] : fleet_.nodes) {
+    for (const auto& [id, node] : fleet_.nodes) {
       if (fleet::same_name(node.name, a_.name) &&
           canonical_addr(node.spec.addr) == canonical_addr(a_.addr) && !is_commissioned(node) &&
           compare_nodes(a_.identity, known_identity(node)) == Likeness::kUnknown)
-        return &node;
+        return &fleet_.nodes.edit(id);
     }
     return nullptr;
   }
@@ -238,7 +238,7 @@ class Joining {
     mark_returned(fleet_, *made, now_);
     const std::string id = made->id;
     changed_.insert(id);
-    const Node& n = fleet_.nodes[id] = std::move(*made);
+    const Node& n = fleet_.nodes.put(id, std::move(*made));
     return Admission{Finding::kNew, id,
                      n.spec.acceptance == Acceptance::kPending
                          ? fmt::format("new node {}; it waits for an operator", n.name)

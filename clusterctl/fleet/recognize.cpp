@@ -125,7 +125,7 @@ bool apply_comparison(Node& node, const LikenessRow& row, const Identity& seen,
 
 void recognize_facts(Snapshot& fleet, const std::string& id, const std::string& job, Time now,
                      std::set<std::string>& changed, const SharedEvidence* evidence) {
-  Node& node = fleet.nodes.at(id);
+  Node& node = fleet.nodes.edit(id);
   if (!node.status.hardware) return;
   const Identity seen = identity_of(*node.status.hardware, node.spec.ssh.host_key);
   // Use only the accepted identity: known_identity could return the facts just recorded.
@@ -144,6 +144,12 @@ bool clear_address_claim(Node& node, Likeness likeness) {
   if (!its_own || !stranger_there(node)) return false;
   node.status.elsewhere.reset();
   return true;
+}
+
+bool may_affect_conflicts(const Node& before, const Node& after) {
+  return after.status.elsewhere || has_condition(after.status, condition::kIdentityConflict) ||
+         before.name != after.name || before.spec.addr != after.spec.addr ||
+         identities(before) != identities(after);
 }
 
 void settle_conflicts(Snapshot& fleet, const std::set<std::string>& ids, Time now,
@@ -176,9 +182,8 @@ void settle_conflicts(Snapshot& fleet, const std::set<std::string>& ids, Time no
   }
   for (const auto& [id, others] : partners) affected.insert(id);
   for (const std::string& id : affected) {
-    const auto it = fleet.nodes.find(id);
-    if (it == fleet.nodes.end()) continue;
-    Node& node = it->second;
+    if (!fleet.nodes.count(id)) continue;
+    Node& node = fleet.nodes.edit(id);
     std::vector<const Node*> others;
     for (const std::string& other : partners[id]) others.push_back(&fleet.nodes.at(other));
     const bool conflict = !others.empty() || node.status.elsewhere.has_value();
@@ -192,7 +197,7 @@ void settle_conflicts(Snapshot& fleet, const std::set<std::string>& ids, Time no
 
 Status confirm_hardware(Snapshot& fleet, const std::string& id, Time now,
                         std::set<std::string>& changed) {
-  Node& node = fleet.nodes.at(id);
+  Node& node = fleet.nodes.edit(id);
   const Condition* asked = find_condition(node.status, condition::kHardwareReplaced);
   if (!asked) {
     return fail(Code::kConflict, "nothing_to_confirm",
@@ -233,7 +238,7 @@ void note_move(Node& node, const std::string& from, Time now) {
 Status rename_node(Snapshot& fleet, const std::string& id, const std::string& name,
                    std::set<std::string>& changed) {
   if (auto ok = check_name(name); !ok) return ok;
-  Node& node = fleet.nodes.at(id);
+  Node& node = fleet.nodes.edit(id);
   if (node.name == name) return {};
   if (is_commissioned(node)) {
     return fail(

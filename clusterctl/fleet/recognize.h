@@ -66,6 +66,9 @@ void recognize_facts(Snapshot& fleet, const std::string& id, const std::string& 
 // the condition.
 void settle_conflicts(Snapshot& fleet, const std::set<std::string>& ids, Time now,
                       std::set<std::string>& changed);
+// Returns false if this change to a node cannot start, end or reword any identity conflict, so that
+// settle_conflicts and its search through the whole fleet are not needed.
+bool may_affect_conflicts(const Node& before, const Node& after);
 
 // Accepts the last observed hardware as the node's identity.
 Status confirm_hardware(Snapshot& fleet, const std::string& id, Time now,

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/error.h"
+#include "base/shared_map.h"
 #include "fleet/node.h"
 
 namespace clusterctl::fleet {
@@ -42,8 +43,8 @@ struct OwnHost {
 
 struct Snapshot {
   uint64_t revision = 0;
-  std::map<std::string, Node> nodes;  // by id
-  Json globals = Json::object();      // Ansible variables; secrets as {"secret": "<name>"}
+  SharedMap<Node> nodes;          // by id; a copy of the snapshot shares the unchanged nodes
+  Json globals = Json::object();  // Ansible variables; secrets as {"secret": "<name>"}
   Cluster cluster;
   std::map<std::string, Tombstone> tombstones;  // by the id of the removed node
   OwnHost own_host;

@@ -199,6 +199,12 @@ bool disturbs_job(const NodeSpec& before, const NodeSpec& after) {
   });
 }
 
+bool same_but_labels(const NodeSpec& a, const NodeSpec& b) {
+  return std::ranges::none_of(spec_fields(), [&](const SpecField& field) {
+    return field.name != "labels" && field.differs(a, b);
+  });
+}
+
 void check_each_key(Problems& problems, const Json& object, const std::vector<std::string>& known,
                     std::string_view what) {
   for (const auto& [key, value] : object.items()) {

@@ -48,6 +48,10 @@ const std::vector<std::string>& spec_field_names();
 // Returns true if a field differs that may not change while a job runs on the node.
 bool disturbs_job(const NodeSpec& before, const NodeSpec& after);
 
+// Returns true if the specs are equal apart from their labels. Labels only select nodes: neither
+// identity nor placement nor drift depends on them.
+bool same_but_labels(const NodeSpec& a, const NodeSpec& b);
+
 // Adds one problem for each key of `object` that is not in `known`.
 void check_each_key(Problems& problems, const Json& object, const std::vector<std::string>& known,
                     std::string_view what);

@@ -21,8 +21,8 @@ void refuse_machines(const Job& job, const StageStatus& stage, const fleet::Snap
   }
   if (places.empty()) return;
   for (const NodeChange& change : outcome.observations) {
-    const auto node = seen.nodes.find(change.id);
-    if (node != seen.nodes.end() && change.hardware) node->second.status.hardware = change.hardware;
+    if (change.hardware && seen.nodes.count(change.id))
+      seen.nodes.edit(change.id).status.hardware = change.hardware;
   }
   const auto problems =
       plan::check_machines(seen, catalog, job.request, places, stage.def.services);

@@ -114,7 +114,7 @@ class Differ {
     if (d.record) refuse_if_busy(before);
     if (d.record && canonical_addr(before.spec.addr) != canonical_addr(after.spec.addr))
       moved(before, after);
-    out_.after.nodes[before.id] = std::move(after);
+    out_.after.nodes.put(before.id, std::move(after));
     out_.nodes.push_back(std::move(d));
   }
 
@@ -168,7 +168,7 @@ class Differ {
                      changed_fields(fleet::NodeSpec{}, node.spec), true};
     targets_.push_back({node.id, node.spec});
     named_.insert(node.id);
-    out_.after.nodes[node.id] = std::move(node);
+    out_.after.nodes.put(node.id, node);
     out_.nodes.push_back(std::move(d));
   }
 

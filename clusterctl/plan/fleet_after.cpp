@@ -47,10 +47,10 @@ class Prediction {
       if (seen && !seen->id.empty()) id = seen->id;
     }
     if (id.empty()) id = "of " + node.id;
-    for (auto& [other_id, other] : fleet_.nodes) {
+    for (const auto& [other_id, other] : fleet_.nodes) {
       const auto report = other.status.services.find(service);
       if (report == other.status.services.end() || report->second.members.empty()) continue;
-      std::vector<Member>& members = report->second.members;
+      std::vector<Member>& members = fleet_.nodes.edit(other_id).status.services[service].members;
       std::erase_if(members, [&](const Member& m) { return m.id == id || m.name == node.name; });
       if (votes) members.push_back({id, node.name, node.spec.addr, "member", true, false});
     }
@@ -68,7 +68,7 @@ fleet::Snapshot fleet_after(const fleet::Snapshot& now, const catalog::Catalog& 
   Prediction after(now, catalog);
   const Kind& kind = kind_of(plan.kind);
   for (const std::string& id : plan.targets) {
-    Node& node = after.fleet().nodes.at(id);
+    Node& node = after.fleet().nodes.edit(id);
     if (kind.leaves) {
       after.leaves(node);
     } else if (kind.sets && node.status.applied) {

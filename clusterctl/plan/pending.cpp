@@ -51,16 +51,17 @@ PendingReasons::PendingReasons(const fleet::Snapshot& snapshot, const catalog::C
   std::set<std::string> named;
   note_texts(snapshot.globals, named);
   for (const auto& [id, node] : snapshot.nodes) note_texts(node.spec.vars, named);
-  std::erase_if(relevant_.nodes, [&](const auto& entry) {
-    const fleet::Node& node = entry.second;
-    return !is_commissioned(node) && !owes_cleanup(node.status) && !named.count(node.name) &&
-           !named.count(canonical_addr(node.spec.addr));
-  });
+  for (const auto& [id, node] : snapshot.nodes) {
+    if (!is_commissioned(node) && !owes_cleanup(node.status) && !named.count(node.name) &&
+        !named.count(canonical_addr(node.spec.addr)))
+      relevant_.nodes.erase(id);
+  }
 }
 
 std::optional<std::string> PendingReasons::of(const fleet::Node& node) {
   if (!waits_for_service(node)) return std::nullopt;
-  const bool added = relevant_.nodes.emplace(node.id, node).second;
+  const bool added = !relevant_.nodes.count(node.id);
+  if (added) relevant_.nodes.put(node.id, node);
   auto reason = why_pending(relevant_, catalog_, node);
   if (added) relevant_.nodes.erase(node.id);
   return reason;

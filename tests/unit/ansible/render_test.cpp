@@ -92,13 +92,14 @@ TEST(Render, WritesHostsGroupsAndVariables) {
 }
 
 TEST(Render, NamesTheNodeOfEachMember) {
-  std::map<std::string, fleet::Node> nodes;
-  nodes["id1"].name = "w1";
-  nodes["id1"].status.services["swarm"].member_id = "8k2j";
-  nodes["id1"].status.services["docker"] = {};
-  nodes["id2"].name = "m1";
-  nodes["id2"].status.services["etcd"].member_id = "8e9e";
-  nodes["id2"].status.services["swarm"].member_id = "a b\nswarm 8k2j m1";  // reported by a machine
+  SharedMap<fleet::Node> nodes;
+  nodes.put("id1", {}).name = "w1";
+  nodes.edit("id1").status.services["swarm"].member_id = "8k2j";
+  nodes.edit("id1").status.services["docker"] = {};
+  nodes.put("id2", {}).name = "m1";
+  nodes.edit("id2").status.services["etcd"].member_id = "8e9e";
+  nodes.edit("id2").status.services["swarm"].member_id =
+      "a b\nswarm 8k2j m1";  // reported by a machine
   EXPECT_EQ(member_lines(nodes), "swarm 8k2j w1\netcd 8e9e m1\n");
 }
 

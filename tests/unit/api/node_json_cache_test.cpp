@@ -27,29 +27,29 @@ class NodeJsonCacheTest : public testing::Test {
 
 TEST_F(NodeJsonCacheTest, IsSortedByNameAndValidJson) {
   EXPECT_EQ(all(), "{\"nodes\":[]}\n");
-  fleet_.nodes["1"] = node("1", "b");
-  fleet_.nodes["2"] = node("2", "a");
+  fleet_.nodes.put("1", node("1", "b"));
+  fleet_.nodes.put("2", node("2", "a"));
   const auto json = parse_json(all(), "list");
   ASSERT_TRUE(json);
   EXPECT_EQ((*json)["nodes"][0]["name"], "a");
   EXPECT_EQ((*json)["nodes"][1]["name"], "b");
-  const fleet::Node only = fleet_.nodes["1"];
-  EXPECT_EQ(*texts_.list({&only}, "b\"x"),
+  const fleet::Node only = fleet_.nodes.edit("1");
+  EXPECT_EQ(*texts_.list(fleet_, {&only}, "b\"x"),
             "{\"next\":\"b\\\"x\",\"nodes\":[{\"name\":\"b\",\"seen\":false}]}\n");
 }
 
 TEST_F(NodeJsonCacheTest, OnlyWhatChangedIsRenderedAgain) {
   for (int i = 0; i < 10; ++i)
-    fleet_.nodes[std::to_string(i)] = node(std::to_string(i), "n" + std::to_string(i));
+    fleet_.nodes.put(std::to_string(i), node(std::to_string(i), "n" + std::to_string(i)));
   all();
   EXPECT_EQ(rendered_, 10);
   // Seeing a node changes none of its versions.
-  fleet_.nodes["3"].status.last_seen = Time{};
+  fleet_.nodes.edit("3").status.last_seen = Time{};
   EXPECT_NE(all().find("{\"name\":\"n3\",\"seen\":true}"), std::string::npos);
   EXPECT_EQ(rendered_, 11);
   fleet_.nodes.erase("3");
   EXPECT_EQ(all().find("n3"), std::string::npos);
-  fleet_.nodes["3"] = node("3", "n3");
+  fleet_.nodes.put("3", node("3", "n3"));
   all();
   EXPECT_EQ(rendered_, 12);
 }

@@ -35,7 +35,7 @@ class DomainTest : public ControllerTest {
     const auto now = c().core().state();
     const auto it = now->history.find(node(name).id);
     if (it == now->history.end()) return out;
-    for (const HistoryEntry& e : *it->second) out.push_back(e.by + ": " + e.message);
+    for (const HistoryEntry& e : it->second) out.push_back(e.by + ": " + e.message);
     return out;
   }
   void policy(const std::string& word) {
@@ -169,7 +169,7 @@ TEST_F(DomainTest, TheHistoryTellsWhatWhoAndWhy) {
               testing::ElementsAre("uid:7: 10.0.0.1", "uid:8: spec changed: labels",
                                    "test: Unallocated → Provisioning",
                                    "test: Provisioning → Allocated", "test: commission succeeded"));
-  EXPECT_EQ(c().core().state()->history.at(added->id)->at(1).reason, "moved");
+  EXPECT_EQ(c().core().state()->history.at(added->id).at(1).reason, "moved");
   runs_.scripts["verify"].unhealthy["m1"] = "docker";
   run({{"kind", "verify"}, {"nodes", {"m1"}}});
   EXPECT_THAT(history("m1"), Contains(HasSubstr("test: verify failed (docker): ")));

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <algorithm>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -31,7 +32,7 @@ class FleetBuilder {
   Node& add(const std::string& name, const std::string& group = "") {
     Node node = make_node(name, ++number_);
     node.spec.host_group = group;
-    return snapshot_.nodes[node.id] = node;
+    return snapshot_.nodes.put(node.id, node);
   }
   Node& allocated(const std::string& name, const std::string& group,
                   std::vector<std::string> capabilities, std::vector<std::string> services) {
@@ -70,10 +71,10 @@ class FleetBuilder {
         members.push_back({std::string(service) + "-" + node.name, node.name, node.spec.addr,
                            "member", up, false});
       }
-      for (auto& [id, node] : snapshot_.nodes) {
+      for (const auto& [id, node] : snapshot_.nodes) {
         if (!is_manager(node) || std::find(down.begin(), down.end(), node.name) != down.end())
           continue;
-        ServiceStatus& s = node.status.services[service];
+        ServiceStatus& s = snapshot_.nodes.edit(id).status.services[service];
         s.healthy = true;
         s.members = members;
         s.observed = at(seconds);
@@ -83,11 +84,16 @@ class FleetBuilder {
   Node& operator[](const std::string& name) {
     std::string id = name;
     id.resize(12, 'x');
-    return snapshot_.nodes.at(id);
+    return snapshot_.nodes.edit(id);
   }
   // By its name of now.
   Node& node(const std::string& name) {
-    return snapshot_.nodes.at(snapshot_.by_name(name) ? snapshot_.by_name(name)->id : name);
+    return snapshot_.nodes.edit(snapshot_.by_name(name) ? snapshot_.by_name(name)->id : name);
+  }
+  std::vector<std::reference_wrapper<Node>> all() {
+    std::vector<std::reference_wrapper<Node>> nodes;
+    for (const auto& [id, node] : snapshot_.nodes) nodes.emplace_back(snapshot_.nodes.edit(id));
+    return nodes;
   }
   Snapshot& snapshot() { return snapshot_; }
 

@@ -210,7 +210,7 @@ TEST(Identity, ASerialOfSeveralNodesIsShared) {
   fleet.add("n1").status.identity = Identity{"CH", kUuidA, "", {}};
   fleet.add("n2").status.identity = Identity{"CH", "", "", {}};
   EXPECT_FALSE(shared_serial(fleet.snapshot(), "CH")) << "they may be one machine";
-  fleet.snapshot().nodes.begin()->second.status.identity->macs = {kMacA};
+  fleet.all().front().get().status.identity->macs = {kMacA};
   fleet.node("n2").status.identity = Identity{"ch", kUuidB, "", {}};
   EXPECT_TRUE(shared_serial(fleet.snapshot(), "CH")) << "told apart by their UUIDs";
   EXPECT_TRUE(matching_nodes(fleet.snapshot(), {"n1", "", {"CH", "", "", {}}}, "").empty());

@@ -59,13 +59,13 @@ TEST_F(JoinTest, ANewMachineWaitsWithItsKeyPinned) {
 TEST_F(JoinTest, AMovedMachineIsFollowedWhenItsOldAddressIsSilent) {
   const std::string id = join(machine())->node;
   EXPECT_EQ(refused(machine("n1", "10.1.0.9")), "identity_conflict");
-  fleet.nodes.at(id).status.presence = Presence::kDisappeared;
+  fleet.nodes.edit(id).status.presence = Presence::kDisappeared;
   const auto moved = join(machine("n1", "10.1.0.9"));
   ASSERT_TRUE(moved) << moved.error().line();
   EXPECT_EQ(moved->finding, Finding::kMoved);
   EXPECT_EQ(fleet.nodes.at(id).spec.addr, "10.1.0.9");
   ASSERT_TRUE(join(machine("n2", "10.1.0.2", "FCH2")));
-  fleet.nodes.at(id).status.presence = Presence::kDisappeared;
+  fleet.nodes.edit(id).status.presence = Presence::kDisappeared;
   EXPECT_EQ(refused(machine("n1", "10.1.0.2")), "addr_taken");
 }
 
@@ -81,7 +81,7 @@ TEST_F(JoinTest, APinnedKeyIsNeverReplaced) {
   EXPECT_EQ(fleet.nodes.at(id).spec.ssh.host_key, kKey);
   EXPECT_EQ(fleet.nodes.at(id).status.identity->host_key, kKey);
   // An operator has said that it was installed anew.
-  fleet.nodes.at(id).spec.ssh.host_key = "";
+  fleet.nodes.edit(id).spec.ssh.host_key = "";
   other.host_keys = {kOther};
   ASSERT_TRUE(join(other));
   EXPECT_EQ(fleet.nodes.at(id).spec.ssh.host_key, kOther);
@@ -89,7 +89,7 @@ TEST_F(JoinTest, APinnedKeyIsNeverReplaced) {
 
 TEST_F(JoinTest, WhatAnOperatorHasAcceptedKeepsItsUser) {
   const std::string id = join(machine())->node;
-  fleet.nodes.at(id).spec.acceptance = Acceptance::kAccepted;
+  fleet.nodes.edit(id).spec.acceptance = Acceptance::kAccepted;
   Announcement again = machine();
   again.user = "other";
   again.ssh_port = 2222;
@@ -100,7 +100,7 @@ TEST_F(JoinTest, WhatAnOperatorHasAcceptedKeepsItsUser) {
 
 TEST_F(JoinTest, WhatARunHasSeenIsNotChangedByWhatAMachineSays) {
   const std::string id = join(machine())->node;
-  Node& n = fleet.nodes.at(id);
+  Node& n = fleet.nodes.edit(id);
   n.status.hardware.emplace().serial = "FCH1";
   n.spec.ssh.host_key = "";
   const Identity before = *n.status.identity;
@@ -145,7 +145,7 @@ TEST_F(JoinTest, PlaceholdersMakeNobodyTheSame) {
 
 TEST_F(JoinTest, JoiningAgainTakesTheWishToLeaveBack) {
   const std::string id = join(machine())->node;
-  Node& n = fleet.nodes.at(id);
+  Node& n = fleet.nodes.edit(id);
   set_condition(n.status, condition::kLeaveRequested, "x", "", at(1));
   ASSERT_TRUE(join(machine()));
   EXPECT_FALSE(has_condition(fleet.nodes.at(id).status, condition::kLeaveRequested));

@@ -32,7 +32,7 @@ RC_GTEST_PROP(SharedEvidenceProperty, OverlooksNobody, ()) {
   Snapshot fleet;
   const int nodes = *rc::gen::inRange(2, 8);
   for (int i = 0; i < nodes; ++i) {
-    Node& node = fleet.nodes[fmt::format("id{}", i)];
+    Node& node = fleet.nodes.put(fmt::format("id{}", i), {});
     node.id = fmt::format("id{}", i);
     node.status.identity = drawn_identity();
     if (*rc::gen::arbitrary<bool>()) {
@@ -66,12 +66,12 @@ RC_GTEST_PROP(SharedEvidenceProperty, OverlooksNobody, ()) {
 TEST(SharedEvidence, HostKeysOfOneImageAreNotEnough) {
   Snapshot fleet;
   for (int i = 0; i < 3; ++i) {
-    Node& node = fleet.nodes[fmt::format("id{}", i)];
+    Node& node = fleet.nodes.put(fmt::format("id{}", i), {});
     node.status.identity = Identity{fmt::format("S{}", i), "", "ssh-ed25519 AAAA1", {}};
   }
   const SharedEvidence evidence(fleet);
   for (const auto& [id, node] : fleet.nodes) EXPECT_FALSE(evidence.of_node(id)) << id;
-  fleet.nodes["id2"].status.identity->serial.clear();
+  fleet.nodes.edit("id2").status.identity->serial.clear();
   EXPECT_TRUE(SharedEvidence(fleet).of_node("id0"));
 }
 

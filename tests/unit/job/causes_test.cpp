@@ -54,7 +54,7 @@ TEST(Causes, NamesAddressesAndProcessesOfTheNodeDoNotMatter) {
     node.id = std::string("id-") + name;
     node.name = name;
     node.spec.addr = std::string(name) + ".example";
-    fleet.nodes[node.id] = node;
+    fleet.nodes.put(node.id, node);
   }
   const auto groups = [&](const std::string& a, const std::string& b) {
     return group_causes(job_of({failed("n1", a), failed("n10", b)}), &fleet).size();

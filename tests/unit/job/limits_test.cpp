@@ -86,7 +86,7 @@ TEST(Limits, EndAlsoWhatWasCancelledAndDoesNotEnd) {
 struct Deserted : testing::Test {
   Deserted() {
     for (const char* id : {"a", "b", "m"}) {
-      fleet::Node& node = fleet.nodes[id];
+      fleet::Node& node = fleet.nodes.put(id, {});
       node.id = id;
       node.name = std::string("node-") + id;
       node.status.presence = fleet::Presence::kDisappeared;
@@ -106,7 +106,7 @@ TEST_F(Deserted, OnlyWhenNobodyAnswersAndNothingIsHeard) {
   EXPECT_EQ(passed->reason, "nodes_gone");
   EXPECT_EQ(passed->error,
             "node-a and 1 more did not answer for 10m00s in stage site, and Ansible was silent");
-  fleet.nodes["b"].status.presence = fleet::Presence::kUnknown;
+  fleet.nodes.edit("b").status.presence = fleet::Presence::kUnknown;
   EXPECT_FALSE(lost_nodes_overrun(job, fleet, at(9999), at(200))) << "nobody has looked";
 }
 
@@ -114,7 +114,7 @@ TEST_F(Deserted, CountsWhoIsAskedNotWhoIsMeant) {
   job.stages[0].def.availability["a"] = fleet::Availability::kDrain;
   job.stages[0].def.vars.peer = "node-m";
   EXPECT_TRUE(lost_nodes_overrun(job, fleet, at(800), at(200)));
-  fleet.nodes["m"].status.presence = fleet::Presence::kDiscovered;
+  fleet.nodes.edit("m").status.presence = fleet::Presence::kDiscovered;
   EXPECT_FALSE(lost_nodes_overrun(job, fleet, at(800), at(200)));
 }
 

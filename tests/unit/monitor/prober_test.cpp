@@ -52,7 +52,7 @@ class FakeFleet final : public Fleet {
     if (refuses) return fail(Code::kUnavailable, "full", "the disk is full");
     auto next = std::make_shared<fleet::Snapshot>(*now);
     for (const Finding& f : findings) {
-      next->nodes.at(f.node).status.presence = f.presence;
+      next->nodes.edit(f.node).status.presence = f.presence;
       events.emplace_back(f.node, f.presence);
     }
     now = next;
@@ -86,7 +86,7 @@ class ProberTest : public testing::Test {
       for (int i = 1; i <= nodes; ++i) {
         fleet::Node n = fleet::make_node("n" + std::to_string(i), i);
         n.status.presence = presence;
-        s.nodes[n.id] = n;
+        s.nodes.put(n.id, n);
       }
     });
   }
@@ -174,8 +174,8 @@ TEST_F(ProberTest, OnlyAcceptedNodesWithoutAJumpHostAreProbed) {
   fleet(3, Presence::kUnknown);
   fleet_.change([](fleet::Snapshot& s) {
     auto it = s.nodes.begin();
-    (it++)->second.spec.acceptance = fleet::Acceptance::kPending;
-    (it++)->second.spec.ssh.jump = "ops@gate";
+    s.nodes.edit((it++)->first).spec.acceptance = fleet::Acceptance::kPending;
+    s.nodes.edit((it++)->first).spec.ssh.jump = "ops@gate";
   });
   run(seconds(60));
   EXPECT_EQ(dialer_.dialled.size(), 1u);
@@ -185,12 +185,13 @@ TEST_F(ProberTest, OnlyAcceptedNodesWithoutAJumpHostAreProbed) {
 TEST_F(ProberTest, ANewAddressIsProbedAndAnOldOneIsNot) {
   fleet(1);
   run(seconds(5));
-  fleet_.change([](fleet::Snapshot& s) { s.nodes.begin()->second.spec.addr = "10.9.9.9"; });
+  fleet_.change(
+      [](fleet::Snapshot& s) { s.nodes.edit(s.nodes.begin()->first).spec.addr = "10.9.9.9"; });
   const int before = dialled(1);
   run(seconds(40));
   EXPECT_LE(dialled(1), before + 1);
   EXPECT_GE(dialer_.dialled["10.9.9.9"], 2);
-  fleet_.change([](fleet::Snapshot& s) { s.nodes.clear(); });
+  fleet_.change([](fleet::Snapshot& s) { s.nodes = {}; });
   run(seconds(3));
   const int last = dialer_.dialled["10.9.9.9"];
   run(seconds(40));

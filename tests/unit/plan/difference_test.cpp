@@ -156,7 +156,7 @@ TEST_F(DifferenceTest, WhosePlaceIsTakenIsNotCommissionedAgain) {
 
 TEST_F(DifferenceTest, EachStepBeginsWithWhatTheOnesBeforeItHaveMade) {
   three_managers_one_worker();
-  for (auto& [id, node] : fleet_.snapshot().nodes) {
+  for (fleet::Node& node : fleet_.all()) {
     node.status.applied->vars_fingerprint =
         vars_fingerprint(fleet_.snapshot(), catalog_, node, node.spec.host_group);
   }

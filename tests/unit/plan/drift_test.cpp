@@ -19,7 +19,7 @@ class DriftTest : public PlanTest {
     three_managers_one_worker();
     fleet_.snapshot().globals["token"] = {{"secret", "globals.token"}};
     fleet_.snapshot().secret_digests["globals.token"] = "one";
-    for (auto& [id, node] : fleet_.snapshot().nodes) apply(node);
+    for (fleet::Node& node : fleet_.all()) apply(node);
   }
   // As a job leaves it that has just converged and verified it.
   void apply(fleet::Node& node) {

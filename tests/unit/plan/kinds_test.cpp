@@ -51,7 +51,7 @@ bool passes_identity_check(const Kind& kind, std::string_view condition) {
   fleet::Node node = fleet::make_node("n1", 1);
   fleet::set_condition(node.status, condition, "a reason", "", {});
   fleet::Snapshot snapshot;
-  snapshot.nodes[node.id] = node;
+  snapshot.nodes.put(node.id, node);
   Request request;
   request.kind = kind.name;
   Plan plan;

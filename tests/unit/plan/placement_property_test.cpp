@@ -62,7 +62,7 @@ UcpWorld random_ucp_world() {
     random_node(w.fleet.fleet.add(w.all.back()));
   }
   random_globals(w);
-  for (auto& [id, node] : w.fleet.fleet.snapshot().nodes) {
+  for (fleet::Node& node : w.fleet.fleet.all()) {
     if (once_in(5) && once_in(5)) node.status.presence = fleet::Presence::kDisappeared;
   }
   return w;

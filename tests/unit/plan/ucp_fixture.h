@@ -59,7 +59,7 @@ class UcpFleet {
                              "member", true, members.empty()});
         }
       }
-      for (auto& [id, node] : fleet.snapshot().nodes) {
+      for (fleet::Node& node : fleet.all()) {
         if (!carries(node, service)) continue;
         fleet::ServiceStatus& s = node.status.services[service];
         s = {};

@@ -19,7 +19,7 @@ class UpdateTest : public PlanTest {
   }
   // What was applied is what is wanted.
   void settle() {
-    for (auto& [id, node] : fleet_.snapshot().nodes) {
+    for (fleet::Node& node : fleet_.all()) {
       if (!node.status.applied) continue;
       node.status.applied->vars_fingerprint =
           vars_fingerprint(fleet_.snapshot(), catalog_, node, node.status.applied->host_group);
