@@ -46,6 +46,7 @@ class ServiceUpgrade {
     request.vars = vars_of(context_.catalog(), request_);
     auto plan = plan_rolling(Context(context_.snapshot(), context_.catalog(), request));
     if (!plan) problems_.add(plan.error());
+    if (problems_.empty()) check_installed(*plan);
     if (!problems_.empty()) return problems_.refuse("nothing is upgraded");
     finish(*plan);
     return plan;
@@ -54,6 +55,7 @@ class ServiceUpgrade {
  private:
   void check_variable();
   void check_steps();
+  void check_installed(const Plan& plan);
   void finish(Plan& plan) const;
 
   const Context& context_;
@@ -105,6 +107,20 @@ void ServiceUpgrade::check_steps() {
               fmt::format("`clusterctl service upgrade {} --version {}.PATCH` first", name_, minor),
               node->name});
     }
+  }
+}
+
+// A version variable may also be the one that enables its service, but the door `upgrade` expects
+// a service that is installed.
+void ServiceUpgrade::check_installed(const Plan& plan) {
+  for (const std::string& id : plan.targets) {
+    const Node& node = context_.snapshot().nodes.at(id);
+    if (contains(node.status.applied->services, name_)) continue;
+    problems_.add(Code::kConflict,
+                  Problem{"not_carried", fmt::format("{} does not carry {} yet", node.name, name_),
+                          fmt::format("set {} and install it with `clusterctl node update {}`",
+                                      service_->version_variable, node.name),
+                          node.name});
   }
 }
 

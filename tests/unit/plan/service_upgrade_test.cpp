@@ -23,6 +23,7 @@ services:
   swarm: {on: all, needs: [docker], quorum: members, schedules: true}
   panel: {on: all, needs: [swarm], version: panel_version, upgrade: cluster-then-workers, steps: minor}
   store: {on: {role: worker}, needs: [swarm], version: store_version, upgrade: cluster}
+  clock: {on: all, when: clock_version, needs: [base], version: clock_version}
 )",
                                              "test catalog");
     for (const char* name : {"m1", "m2", "m3"}) carry(fleet_.manager(name), {"panel"});
@@ -60,6 +61,13 @@ services:
     return p ? "" : p.error().problems[0].hint;
   }
 };
+
+TEST_F(ServiceUpgradeTest, DoesNotInstallAServiceThatItsVersionEnables) {
+  Json body = upgrade("clock", "4.3");
+  body["nodes"] = {"w1"};
+  EXPECT_EQ(refused(body), Codes{"not_carried"});
+  EXPECT_EQ(hint(body), "set clock_version and install it with `clusterctl node update w1`");
+}
 
 TEST_F(ServiceUpgradeTest, OursGoesManagerByManagerThenWorkersWithinTheBudget) {
   Json body = upgrade("docker", "4.0");
@@ -142,7 +150,8 @@ TEST_F(ServiceUpgradeTest, AMinorVersionIsLeftOutOnlyWhereThatIsAllowed) {
 
 TEST_F(ServiceUpgradeTest, WhatCannotBeUpgradedIsRefused) {
   EXPECT_EQ(refused(upgrade("swarm", "4.0")), Codes{"no_version"});
-  EXPECT_EQ(hint(upgrade("swarm", "4.0")), "services that have one: docker, etcd, panel, store");
+  EXPECT_EQ(hint(upgrade("swarm", "4.0")),
+            "services that have one: docker, etcd, panel, store, clock");
   EXPECT_EQ(refused(upgrade("dokcer", "4.0")), Codes{"unknown_service"});
   Json body = upgrade("docker", "4.0");
   body["vars"] = {{"docker_version", "5.0"}};
