@@ -27,6 +27,8 @@ class Import final : public Command {
         "  clusterctl_ssh_jump             its jump host\n"
         "  clusterctl_capabilities         its capabilities\n"
         "  clusterctl_availability         its availability\n"
+        "  clusterctl_allocation           in-service, spare or retired\n"
+        "  clusterctl_acceptance           pending, accepted or rejected\n"
         "  clusterctl_labels               its labels\n"
         "  clusterctl_versions             its service versions\n"
         "  other host and group variables  its variables\n"

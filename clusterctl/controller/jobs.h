@@ -1,4 +1,4 @@
-// Creates jobs, finds them and tells what they are waiting for.
+// Answers clients that submit a job, look one up or ask why it waits.
 // A refused request changes nothing. Any thread may call it.
 #pragma once
 

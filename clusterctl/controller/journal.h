@@ -1,4 +1,4 @@
-// The journal writes a change of any size to the store atomically.
+// The journal lets the Writer store a change of any size atomically.
 // It needs the controller's lock, except for trouble(), which any thread may call.
 //
 // A change beyond the limits of one batch is written as chunks below `commit/` first; a last record

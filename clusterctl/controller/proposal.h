@@ -1,4 +1,4 @@
-// Commits the step that a stepper proposes: its job, its nodes and all that follows from them.
+// Commits one step of a running job, together with its changes to the nodes.
 #pragma once
 
 #include "base/error.h"

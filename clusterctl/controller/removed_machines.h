@@ -1,4 +1,4 @@
-// Remembers joined machines after their nodes are removed, so that they can still ask to leave.
+// Remembers removed nodes that had joined by token, so that `cluster leave` still works on them.
 // Only the machine that has the secret learns that its node is gone. The functions are pure.
 #pragma once
 

@@ -1,4 +1,4 @@
-// Spec values that unfinished jobs have set on a node, kept as a stack.
+// Sets the spec values that a job asks for, and takes them back if the job fails.
 // A job sets its values when it is accepted and remembers the previous ones. If it does not
 // succeed, it restores them. If a later job has set a value on top, only the value that the later
 // job remembers changes. The functions are pure.

@@ -1,4 +1,4 @@
-// Collects the names that roles use for their intermediate results.
+// Collects the roles' internal variable names, which the variables of a job may not use.
 // A job variable with such a name would override the result. Any thread may call it.
 #pragma once
 

@@ -1,4 +1,4 @@
-// Pure functions that change a node record and keep its version numbers correct.
+// Pure functions that change a node record and advance its generation and resource_version.
 // The controller applies them to a copy and commits it. `generation` grows with the spec, and
 // `resource_version` with spec, lifecycle, conditions, applied and services. Presence, last_seen,
 // hardware and observation times change neither. A bool result says whether anything changed. Any

@@ -1,4 +1,4 @@
-// Placement rules for registry nodes: their capabilities, prerequisites, address and variables.
+// Placement rules for the nodes that run the Docker image registry (DTR or the open one).
 // Pure; any thread.
 #pragma once
 

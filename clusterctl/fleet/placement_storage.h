@@ -1,4 +1,4 @@
-// Placement rules for the registry's image storage.
+// Placement rules for the storage of the Docker image registry.
 // The storage must be a known type and the same on all registry nodes. A local disk is refused on
 // blades and for more than one node. Pure; any thread.
 #pragma once

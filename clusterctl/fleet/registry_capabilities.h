@@ -1,4 +1,4 @@
-// The names that the catalog gives to the registry's capabilities.
+// The names of the capabilities that make a node run the Docker image registry.
 // Plain data; any thread.
 #pragma once
 

@@ -1,4 +1,4 @@
-// An index of the nodes that share identity evidence with another node (fleet/identity.h).
+// An index of the nodes that share a serial, UUID or other identifier with another node.
 // Only these can be the same machine, so few comparisons remain even among thousands of nodes.
 // Pure; any thread.
 #pragma once

@@ -1,4 +1,4 @@
-// A timer queue that holds one deadline for each id.
+// A timer queue that holds one deadline for each connection or stream.
 // Not thread-safe; each event loop has its own.
 #pragma once
 

@@ -1,4 +1,4 @@
-// Serializes responses, and the heads of streams, as HTTP/1.1.
+// Writes the status line, headers and body of a response as HTTP/1.1.
 // Any thread.
 #pragma once
 

@@ -1,4 +1,4 @@
-// Decides from a finished run whether each of its targets succeeded.
+// Reads the events and exit code of one playbook run to find out which targets succeeded.
 // Exit code 0 is not enough: lost events, a missing target or missing facts are failures. Pure.
 #pragma once
 

@@ -54,7 +54,7 @@ class Finish {
     const bool done = n.state == OutcomeState::kSucceeded;
     if (plan::kind_of(job_.kind).sets) return scheduled(n);
     if (is_maintenance(job_)) return maintenance_change(job_, n, fleet_.nodes.at(n.node), now_);
-    if (!kind.events) return observed(n);
+    if (!kind.events) return without_lifecycle(n);
     if (!is_rolling(job_)) return done ? success(n, kind) : failure(n, kind);
     if (done && fleet_.nodes.at(n.node).status.lifecycle != plan::busy_state(kind))
       return unchanged(n);  // The end of its batch has recorded the success.
@@ -229,7 +229,7 @@ class Finish {
                                : "cleanup " + n.cleanup;
   }
 
-  NodeChange observed(const NodeOutcome& n) const {
+  NodeChange without_lifecycle(const NodeOutcome& n) const {
     NodeChange change = unchanged(n);
     const bool commissioned = fleet_.nodes.at(n.node).status.applied.has_value();
     if (!plan::kind_of(job_.kind).verifies_health || !commissioned) return change;

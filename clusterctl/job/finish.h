@@ -1,4 +1,4 @@
-// Computes a job's final state and the resulting changes to its nodes.
+// Computes at the end of a job its final state, and each node's lifecycle and conditions.
 // Pure; any thread.
 #pragma once
 

@@ -1,5 +1,5 @@
-// Keeps a running job from changing nodes whose identity has come into doubt.
-// The doubt comes from the job's own check or from a monitor. Pure; any thread.
+// Keeps a running job from changing a node that may be another machine than the recorded one.
+// That suspicion comes from the job's own check or from a monitor. Pure; any thread.
 #pragma once
 
 #include <optional>

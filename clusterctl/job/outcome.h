@@ -1,4 +1,4 @@
-// Records a stage's outcome in its job, and decides whether the job continues or cleans up.
+// Decides after each stage whether the job continues, and which failed nodes it must clean up.
 // Pure; any thread.
 #pragma once
 

@@ -1,4 +1,4 @@
-// Refuses to commission the controller's own machine, which it recognises by the checked facts.
+// Refuses to commission a node that the stage `check` reveals as the controller's own machine.
 // The planner misses it if the node has a second name or a translated address. Pure; any thread.
 #pragma once
 

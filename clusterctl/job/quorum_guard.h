@@ -1,4 +1,4 @@
-// Checks the quorum on a fresh observation before a running job changes a manager.
+// Asks the managers again whether a majority would remain, just before a job changes one.
 // An observation from before a pause, a restart or a long stage is too old. Pure; any thread.
 #pragma once
 

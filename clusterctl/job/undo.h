@@ -1,4 +1,4 @@
-// Records a job's drains and handovers, and undoes them if the job fails.
+// Records when a job drains a node or moves the virtual address, and undoes that after a failure.
 // Each entry is stored before the run that makes the change starts. So even after a crash the next
 // stepper knows what may have changed. Pure; any thread.
 #pragma once

@@ -120,7 +120,9 @@ Result<Plan> plan_check(const Context& context) {
   return plan;
 }
 
-Result<Plan> plan_verify(const Context& context) {
+// Runs the playbook that is named after the kind on the named or selected commissioned nodes, all
+// at once. A request without names and selector means all commissioned nodes.
+Result<Plan> plan_one_playbook(const Context& context) {
   fleet::Problems problems;
   Plan plan;
   const NodeList targets = find(context, problems, verifiable);
@@ -132,7 +134,8 @@ Result<Plan> plan_verify(const Context& context) {
                                      fleet::word(node->status.lifecycle)),
                          into_service_hint(*node), node->name});
   }
-  if (!problems.empty()) return problems.refuse("nothing is verified");
+  if (!problems.empty())
+    return problems.refuse(fmt::format("nothing is {}", kind_of(context.request().kind).done));
   fill(context, targets, plan);
   return plan;
 }

@@ -12,7 +12,7 @@ namespace clusterctl::plan {
 Result<Plan> plan_commission(const Context& context);
 Result<Plan> plan_decommission(const Context& context);
 Result<Plan> plan_check(const Context& context);
-Result<Plan> plan_verify(const Context& context);
+Result<Plan> plan_one_playbook(const Context& context);
 Result<Plan> plan_observe(const Context& context);
 Result<Plan> plan_availability(const Context& context);  // drain, pause, activate
 Result<Plan> plan_update(const Context& context);
@@ -72,11 +72,12 @@ constexpr std::array kTable{
          .in_maintenance = true,
          .failure_reason = "check_failed"},
     Kind{.name = kind_name::kVerify,
-         .make = plan_verify,
+         .make = plan_one_playbook,
          .takes = kUsual,
          .read_only = true,
          .verifies_health = true,
-         .in_maintenance = true},
+         .in_maintenance = true,
+         .done = "verified"},
     Kind{.name = "observe",
          .make = plan_observe,
          .takes = kUsual,

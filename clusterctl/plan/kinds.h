@@ -175,7 +175,7 @@ struct Kind {
   // batches (see budget_for).
   BudgetCheck asks_budget = BudgetCheck::kNever;
   // The past participle in the refusal "nothing is drained". The shared planners
-  // (plan_availability, plan_reassign, plan_rolling) need it.
+  // (plan_one_playbook, plan_availability, plan_reassign, plan_rolling) need it.
   std::string_view done = {};
   // The job's `reason` code when nodes have failed and no more specific reason is known.
   std::string_view failure_reason = "node_failed";

@@ -13,7 +13,7 @@ from jinja2 import Environment, nodes
 TOP = pathlib.Path(__file__).resolve().parents[2]
 DOORS = ("check", "main", "upgrade", "verify", "cleanup", "forget")
 ROLES = sorted(path for path in (TOP / "roles").iterdir() if path.is_dir())
-PLAYBOOKS = ("site", "check", "verify", "observe", "cleanup", "forget", "show", "availability", "handover", "reboot", "upgrade")
+PLAYBOOKS = sorted(path.stem for path in (TOP / "playbooks").glob("*.yml") if path.stem not in ("catalog", "hints"))
 FORBIDDEN = {"serial", "run_once", "throttle", "tags", "import_role", "ansible.builtin.import_role"}
 
 

@@ -31,7 +31,8 @@ def test_the_model_of_a_kind_is_named_in_exactly_the_listed_sources():
     assert files_with(r'"reboot"|\bplan_reboot\b') == set(LISTS["A kind of work"]) & set(SOURCES)
 
 
-def test_only_the_routes_of_contiv_compare_the_name_of_a_kind():
+def test_code_reads_a_column_of_the_kinds_instead_of_comparing_names():
+    """The exception translates the three verbs of contiv's routes."""
     assert files_with(r'\b(job_?|plan_?|request_?(\(\))?)(\.|->)kind [!=]= "|\bkind [!=]= "(de)?commission"') == {"clusterctl/api/compat/work.cpp"}
 
 
@@ -47,6 +48,12 @@ def test_only_listed_files_enumerate_the_fields_of_a_node():
     assert "clusterctl/fleet/spec_fields.cpp" in enumerating
     # `node inspect` lists the fields that have a layout of their own, and shows any other one as text.
     assert enumerating - set(LISTS["A field of a node"]) == {"clusterctl/cli/node_inspect.cpp"}
+
+
+def test_the_help_of_the_import_names_every_field():
+    fields = re.findall(r'^ +\{(?:\.field = )?"(\w+)"', SOURCES["clusterctl/inventory/spec_variables.h"], re.M)
+    assert len(fields) >= 6
+    assert not [field for field in fields if f"clusterctl_{field} " not in SOURCES["clusterctl/cli/inventory.cpp"]]
 
 
 def test_every_role_has_the_files_that_the_guide_lists():

@@ -130,10 +130,9 @@ TEST(Operation, VerifiedMeansNothingIsOwed) {
   Node n = make_node("n1", 1);
   for (const ConditionType& type : condition_types()) set_condition(n, type.word, "r", "j", at(1));
   set_applied(n, Applied{});
-  std::vector<std::string> left;
-  for (const Condition& c : n.status.conditions) left.push_back(c.type);
-  EXPECT_EQ(left, (std::vector<std::string>{"HardwareReplaced", "IdentityConflict",
-                                            "LeaveRequested", "MaintenanceOverdue", "Pending"}));
+  const auto cleared = conditions_cleared_by(Milestone::kApplied);
+  for (const std::string_view type : cleared) EXPECT_FALSE(has_condition(n.status, type)) << type;
+  EXPECT_EQ(n.status.conditions.size(), condition_types().size() - cleared.size());
 }
 
 TEST(Operation, PatchRefusesWhatNeedsAJobAndWhatIsTaken) {
