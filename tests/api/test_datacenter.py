@@ -71,7 +71,7 @@ REFUSALS = [
     (422, "unknown_bootstrap_node", "dtr_bootstrap_node_name", commission("dtr-replica", dtr_bootstrap_node_name="node9")),
     (422, "port_conflict", "7946", commission("dtr-replica", dtr_http_port=7946)),
     (422, "version_too_old", "needs ucp 3.6 or newer", commission("dtr-replica", dtr_version="2.10.0")),
-    (409, "minor_left_out", "leaves out 3.3", upgrade("ucp", "3.4.1")),
+    (409, "minor_left_out", "skips 3.3", upgrade("ucp", "3.4.1")),
     (409, "downgrade", "3.1.9 is older", upgrade("ucp", "3.1.9")),
     (409, "minor_left_out", "leaves out 2.8", upgrade("dtr", "2.9.1")),
     (409, "downgrade", "2.6.4 is older", upgrade("dtr", "2.6.4")),
