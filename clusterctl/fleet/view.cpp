@@ -28,36 +28,21 @@ std::string host_of(std::string_view addr) {
   return canonical_addr(addr);
 }
 
-// Member -> node record: by the recorded id, else by name, else by address.
-class Matcher {
- public:
-  Matcher(const Snapshot& snapshot, const std::string& service) {
-    for (const auto& [id, node] : snapshot.nodes) {
-      const auto it = node.status.services.find(service);
-      if (it != node.status.services.end() && !it->second.member_id.empty())
-        by_id_[it->second.member_id] = &node;
-      by_name_[node.name] = &node;
-      by_addr_[canonical_addr(node.spec.addr)] = &node;
-    }
-  }
-  const Node* match(const Member& m) const {
-    if (const Node* node = lookup(by_id_, m.id)) return node;
-    if (const Node* node = lookup(by_name_, lower(m.name))) return node;
-    return lookup(by_addr_, host_of(m.addr));
-  }
-
- private:
-  static const Node* lookup(const std::map<std::string, const Node*>& index,
-                            const std::string& key) {
-    const auto it = index.find(key);
-    return key.empty() || it == index.end() ? nullptr : it->second;
-  }
-  std::map<std::string, const Node*> by_id_, by_name_, by_addr_;
-};
-
 const ServiceStatus* report(const Node& node, const std::string& service) {
   const auto it = node.status.services.find(service);
   return it == node.status.services.end() ? nullptr : &it->second;
+}
+
+// Finds a member's node by the recorded id, or else by name, or else by address. A service has so
+// few voters that searching for each is cheaper than indexing the fleet.
+const Node* node_of_member(const Snapshot& snapshot, const std::string& service, const Member& m) {
+  const Node* found = nullptr;
+  for (const auto& [id, node] : snapshot.nodes) {
+    const ServiceStatus* own = report(node, service);
+    if (own && !m.id.empty() && own->member_id == m.id) found = &node;
+  }
+  if (!found) found = snapshot.by_name(lower(m.name));
+  return found ? found : snapshot.by_addr(host_of(m.addr));
 }
 
 // Names of unknown members are untrusted. The suffix keeps them out of suggested commands.
@@ -112,15 +97,13 @@ bool has_vote(const Node& node) {
 std::vector<CorrectedReport> without_votes(const Snapshot& snapshot,
                                            const RemainingVotes& given_up) {
   std::vector<CorrectedReport> out;
-  std::map<std::string, Matcher> matchers;
   for (const auto& [id, node] : snapshot.nodes) {
     for (const auto& [service, status] : node.status.services) {
       if (given_up.count(id) || std::none_of(status.members.begin(), status.members.end(), votes))
         continue;
-      const Matcher& matcher = matchers.try_emplace(service, snapshot, service).first->second;
       CorrectedReport report{id, service, status};
       for (Member& m : report.status.members) {
-        const Node* who = votes(m) ? matcher.match(m) : nullptr;
+        const Node* who = votes(m) ? node_of_member(snapshot, service, m) : nullptr;
         const auto it = who ? given_up.find(who->id) : given_up.end();
         if (it == given_up.end() || it->second.count(service)) continue;
         m.role = "worker";
@@ -166,10 +149,9 @@ View observe(const Snapshot& snapshot, const std::string& service,
   view.service = service;
   if (const ServiceStatus* seen = freshest(snapshot, service)) {
     view.observed = seen->observed;
-    const Matcher matcher(snapshot, service);
     for (const Member& m : seen->members) {
       if (!votes(m)) continue;
-      const Node* node = matcher.match(m);
+      const Node* node = node_of_member(snapshot, service, m);
       const bool reachable = m.reachable && (!node || answers(*node, service, seen->observed));
       view.members.push_back({node ? node->id : "", node ? node->name : stranger(m), m.id,
                               reachable, m.leader && reachable});
