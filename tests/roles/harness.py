@@ -79,7 +79,10 @@ class Lab(object):
     def __init__(self, name="roles", nodes=4):
         self.script = os.environ.get("CLUSTERCTL_LAB_SCRIPT", str(TOP / "scripts" / "lab"))
         worker = os.environ.get("PYTEST_XDIST_WORKER", "")  # side by side, each with its own
-        self.environment = dict(os.environ, CLUSTERCTL_LAB_NAME=os.environ.get("CLUSTERCTL_LAB_NAME", name) + worker,
+        given = os.environ.get("CLUSTERCTL_LAB_NAME", "")
+        # A file with nodes of its own needs a name of its own, or it would take down the nodes that the other files share.
+        name = given if given and name == "roles" else given + name
+        self.environment = dict(os.environ, CLUSTERCTL_LAB_NAME=name + worker,
                                 CLUSTERCTL_LAB_DIR=os.environ.get("CLUSTERCTL_LAB_DIR", str(TOP / ".lab")))
         self.count = nodes
         self.services = [name for name in os.environ.get("CLUSTERCTL_TEST_SERVICES", "").split(",") if name]

@@ -103,10 +103,11 @@ void check_node(const UcpWorld& w, const Plan& plan, const Stage& site, const st
   const Json& globals = snapshot.globals;
   const bool local = globals.value("dtr_storage", "local") == "local";
   if (plan.kind != "commission") return;
-  RC_ASSERT(!local || !node.status.hardware || node.status.hardware->series != "b-series");
+  // RC_ASSERT evaluates both sides of ||, so it cannot guard the optional itself.
+  if (local && node.status.hardware) RC_ASSERT(node.status.hardware->series != "b-series");
   RC_ASSERT(globals.value("dtr_http_port", 80) != globals.value("dtr_https_port", 443));
   // 256 + 256 + 2048 + 4096 MB are what its services need at least.
-  RC_ASSERT(!node.status.hardware || node.status.hardware->memory_mb >= 6656);
+  if (node.status.hardware) RC_ASSERT(node.status.hardware->memory_mb >= 6656);
 }
 
 void check_fleet(const UcpWorld& w, const Plan& plan, const Stage& site) {
@@ -201,10 +202,10 @@ TEST(PlacementProperties, EveryStateHasAWayOut) {
   const std::set<Event> asked{Event::kCommission, Event::kMaintain, Event::kDecommission};
   for (Lifecycle from : kAll) {
     std::set<Lifecycle> reached{from};
-    bool is_usable_peer = false;
+    bool has_way_out = false;
     for (const fleet::Transition& t : fleet::transitions())
-      is_usable_peer = is_usable_peer || (t.from == from && asked.count(t.event));
-    EXPECT_TRUE(is_usable_peer) << static_cast<int>(from);
+      has_way_out = has_way_out || (t.from == from && asked.count(t.event));
+    EXPECT_TRUE(has_way_out) << static_cast<int>(from);
     for (int step = 0; step < 6; ++step) {
       for (const fleet::Transition& t : fleet::transitions()) {
         if (reached.count(t.from)) reached.insert(t.to);
