@@ -11,7 +11,7 @@
 namespace clusterctl::cli {
 
 std::string job_help(const std::string& details) {
-  const std::string note =
+  std::string note =
       "The command shows the job's progress, and its exit code tells whether the job\n"
       "succeeded. Ctrl-C stops watching but not the job; clusterctl job wait watches again.";
   if (details.empty()) return note;

@@ -25,7 +25,7 @@ OwnHostMatch match_own_host(const OwnHost& own, const Node& node) {
 }
 
 std::string own_host_hint(OwnHostMatch by, const std::string& name) {
-  const std::string meant = "correct the address, or confirm it with --controller-host";
+  std::string meant = "correct the address, or confirm it with --controller-host";
   if (by != OwnHostMatch::kMachineId) return meant;
   return fmt::format(
       "{}; if it is another machine, made from the same image: {}, and "
