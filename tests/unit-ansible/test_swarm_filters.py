@@ -130,3 +130,10 @@ def test_a_manager_is_judged_by_another_one(plugin):
     known = hosts(m1={"swarm_seen": dict(SEEN, node_id="id-m1", members=[member("m1", "leader")])},
                   m2={"swarm_seen": dict(SEEN, node_id="id-m2", members=[member("m2", "leader")])})
     assert "does not list" in plugin("filter", "clusterctl_swarm").swarm_verdict(known, "m1")["message"]
+
+
+def test_the_fact_of_a_large_swarm_fits_and_keeps_managers_and_lost_workers(plugin):
+    members = [member("w%d" % i, "worker", reachable=i != 4000) for i in range(5000)] + [member("a"), member("b", "leader")]
+    fact = plugin("filter", "clusterctl_swarm").verdict(dict(SEEN, members=members), members, "manager", "active")
+    assert fact["healthy"] and len(fact["members"]) == 1000 and len(str(fact)) < 256 * 1024
+    assert [m["name"] for m in fact["members"][:3]] == ["a", "b", "w4000"]

@@ -8,6 +8,8 @@ import ipaddress
 import os
 from importlib import util
 
+MAX_REPORTED_MEMBERS = 1000  # The controller refuses a fact with more.
+
 
 def _filters(name="clusterctl"):
     path = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../playbooks/plugins/filter", name + ".py")
@@ -141,6 +143,13 @@ def swarm_moved(here, node):
     return bool(here.get("state") == "active" and here.get("addr") and own and here["addr"] not in own)
 
 
+def reported_members(members: list) -> list:
+    """Returns the members for the fact. A swarm that is too large for it reports its managers first, then the unreachable workers."""
+    if len(members) <= MAX_REPORTED_MEMBERS:
+        return members
+    return sorted(members, key=lambda m: (m["role"] == "worker", m["reachable"]))[:MAX_REPORTED_MEMBERS]
+
+
 def verdict(seen, members, wanted_role, availability, moved=False, ingress_subnets=None):
     """The verify fact from what the node says (`seen`) and what a manager says (`members`, None when nobody could be asked)."""
     fact = {"v": 1, "version": seen.get("version", ""), "healthy": False, "message": "", "member_id": seen.get("node_id", "")}
@@ -148,7 +157,7 @@ def verdict(seen, members, wanted_role, availability, moved=False, ingress_subne
     if own:
         fact["role"] = own["role"]
     if seen.get("members"):
-        fact["members"] = [{key: m[key] for key in ("id", "name", "addr", "role", "reachable", "leader")} for m in seen["members"]]
+        fact["members"] = [{key: m[key] for key in ("id", "name", "addr", "role", "reachable", "leader")} for m in reported_members(seen["members"])]
     if not seen.get("answers", True):
         fact["message"] = seen.get("message") or "the engine does not answer"
     elif seen.get("state") != "active":
