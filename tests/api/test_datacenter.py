@@ -73,7 +73,7 @@ REFUSALS = [
     (422, "version_too_old", "needs ucp 3.6 or newer", commission("dtr-replica", dtr_version="2.10.0")),
     (409, "minor_left_out", "skips 3.3", upgrade("ucp", "3.4.1")),
     (409, "downgrade", "3.1.9 is older", upgrade("ucp", "3.1.9")),
-    (409, "minor_left_out", "leaves out 2.8", upgrade("dtr", "2.9.1")),
+    (409, "minor_left_out", "skips 2.8", upgrade("dtr", "2.9.1")),
     (409, "downgrade", "2.6.4 is older", upgrade("dtr", "2.6.4")),
     (409, "last_member", "dtr_remove_last", {"kind": "decommission", "nodes": CARRIERS, "force": True}),
 ]
