@@ -48,3 +48,10 @@ endforeach()
 standin_sources(sources volplugin)
 add_executable(volplugin ${sources})
 target_link_libraries(volplugin PRIVATE ddc)
+
+# tests/contract/test_reconciler.py builds and runs this.
+find_package(GTest QUIET)
+if(GTest_FOUND)
+  add_executable(ucp_reconcile_test ${DOUBLES}/ucp/tests/reconcile_test.cpp)
+  target_link_libraries(ucp_reconcile_test PRIVATE ucp_parts GTest::gtest_main)
+endif()

@@ -59,7 +59,16 @@ int start_reconcile(const ddc::Engine& engine) {
   return engine.follow(container, [](const std::string&) {});
 }
 
+// A new role or version replaces the agent, but the work that the old one started goes on.
+bool is_reconciling(const ddc::Engine& engine) {
+  return std::ranges::any_of(engine.containers(kVersionLabel), [](const ddc::Json& container) {
+    return container.at("Names").at(0) == std::string("/") + kReconcile &&
+           container.at("State") == "running";
+  });
+}
+
 void look_once(const ddc::Engine& engine, const State& state) {
+  if (is_reconciling(engine)) return;
   const Self self = look_at_self(engine);
   const Difference difference = compare(engine, self, state);
   if (difference.create.empty() && difference.remove.empty()) return;

@@ -139,6 +139,13 @@ void remove_unused_volumes(const ddc::Engine& engine, const Self& self) {
   }
 }
 
+// A container that was never started is left from an interrupted run, and its volumes may be empty.
+// One that somebody has stopped is left alone.
+bool is_complete(const Json& container, const Json& wanted) {
+  return container.at("State") != "created" && container.at("State") != "dead" &&
+         container.at("Labels").value(kMadeFor, "") == wanted.at("Labels").at(kMadeFor);
+}
+
 }  // namespace
 
 Self look_at_self(const ddc::Engine& engine) {
@@ -169,23 +176,23 @@ Self look_at_self(const ddc::Engine& engine) {
 Difference compare(const ddc::Engine& engine, const Self& self, const State& state) {
   std::map<std::string, Json> there;
   for (const Json& container : engine.containers(kVersionLabel)) {
-    there[container.at("Names").at(0).get<std::string>().substr(1)] = container.at("Labels");
+    there[container.at("Names").at(0).get<std::string>().substr(1)] = container;
   }
   there.erase("ucp-reconcile");
   Difference difference;
-  for (const auto& [name, labels] : there) {
-    if (labels.at(kVersionLabel) != own_version().text()) difference.is_upgrade = true;
+  for (const auto& [name, container] : there) {
+    if (container.at("Labels").at(kVersionLabel) != own_version().text())
+      difference.is_upgrade = true;
   }
   for (const Part& part : parts_of(own_version(), self.manager)) {
     const auto found = there.find(part.name);
     const Json wanted = specification(part, self, state);
-    if (found == there.end() ||
-        found->second.value(kMadeFor, "") != wanted.at("Labels").at(kMadeFor)) {
+    if (found == there.end() || !is_complete(found->second, wanted)) {
       difference.create.push_back(part);
     }
     if (found != there.end()) there.erase(found);
   }
-  for (const auto& [name, labels] : there) difference.remove.push_back(name);
+  for (const auto& [name, container] : there) difference.remove.push_back(name);
   return difference;
 }
 
