@@ -140,6 +140,17 @@ def test_again_without_a_change(registry):
     assert registry.run("site", *CARRIERS).must().changed() == {}
 
 
+def test_compare_names_a_difference_and_changes_nothing(registry):
+    def differences(**more):
+        run = registry.run("check", "node2", common={"clusterctl_compare": True}, **more).must()
+        assert run.changed() == {}
+        return {host: [entry["message"] for entry in found if entry["service"] == "dtr"] for host, found in run.facts("clusterctl_differences").items()}
+
+    assert differences() == {"node2": []}
+    assert differences(dtr_certificate_renew_days=36500) == {"node2": ["gave the registry a new certificate"]}
+    assert registry.commands("node2", "reconfigure") == "0" and registry.on("node2", "ls /run/clusterctl-dtr 2>/dev/null || true") == ""
+
+
 def test_no_secret_is_left(registry):
     for node in registry.cluster.nodes:
         found = registry.on(node, f"exec 2>/dev/null; ps axww -o args | grep -F '{PASSWORD}' | grep -v grep; journalctl --no-pager | grep -F '{PASSWORD}'; "

@@ -158,6 +158,19 @@ def test_the_second_converge_changes_nothing(cluster):
     assert cluster.play("site", ["node1"]).must().changed() == {}
 
 
+def test_compare_names_a_difference_and_changes_nothing(cluster):
+    def differences(**more):
+        run = cluster.play("check", ["node1"], clusterctl_compare=True, **more).must()
+        assert run.changed() == {}
+        return {host: [entry["message"] for entry in found if entry["service"] == "ucp"] for host, found in run.facts("clusterctl_differences").items()}
+
+    assert differences() == {"node1": []}
+    # The certificate has this name already, so verify finds nothing wrong.
+    message, = differences(ucp_names=["ucp.example.com", "localhost"])["node1"]
+    assert "com.docker.ucp.SANs" in message and "localhost" in message
+    assert "localhost" not in cluster.on("node1", "docker node inspect --format '{{.Spec.Labels}}' self")
+
+
 def test_managers_and_a_worker_join(cluster):
     joining = ["node2", "node3", "node4"]
     cluster.play("check", joining, ["node1"]).must()

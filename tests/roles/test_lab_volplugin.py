@@ -133,6 +133,19 @@ def test_second_converge_changes_nothing(nodes):
     assert nodes.converge().must().changed() == {}
 
 
+def test_compare_names_a_difference_and_changes_nothing(nodes):
+    def differences(**more):
+        run = nodes.run("check", clusterctl_compare=True, **more).must()
+        assert run.changed() == {}
+        return {host: [entry["message"] for entry in found if entry["service"] == "volplugin"] for host, found in run.facts("clusterctl_differences").items()}
+
+    assert differences() == {"node1": [], "node2": [], "node3": []}
+    before = nodes.on("node1", HOME + "/volcli global get")
+    upload = ["uploaded the global settings"]
+    assert differences(extra={"volplugin_global": {"TTL": 77}}) == {"node1": upload, "node2": upload, "node3": []}
+    assert nodes.on("node1", HOME + "/volcli global get") == before
+
+
 def test_every_node_is_healthy_and_verify_leaves_no_volume(nodes):
     facts = nodes.facts()
     members = nodes.members()

@@ -1,6 +1,7 @@
 """The role dtr without a cluster: how nodes come into the registry, stay in it and leave it."""
 
 import base64
+import copy
 import json
 import socket
 
@@ -10,7 +11,7 @@ from ansible.module_utils import dtr_certificate, dtr_settings
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.dtr_certificate import prepare
 from ansible.module_utils.dtr_check import check
-from ansible.module_utils.dtr_converge import converge
+from ansible.module_utils.dtr_converge import compare, converge
 from ansible.module_utils.dtr_overlay import left_over_links, owners
 from ansible.module_utils.dtr_registry import PARTS, replicas_of
 from ansible.module_utils.dtr_remove import forget, leave
@@ -188,6 +189,55 @@ def test_when_a_certificate_is_wanted(world, tmp_path, monkeypatch, left, own, o
     for number in others:
         world.add(number, "n2")
     assert prepare(world.node("n1", tmp_path, own_certificate=own))["csr"] == ("request" if wanted else "")
+
+
+# ---- comparing --------------------------------------------------------------------------------
+
+def differences(world, node):
+    before = copy.deepcopy((vars(world), node.note))
+    assert compare(node) == {"changed": False} and (vars(world), node.note) == before
+    return node.changes
+
+
+@pytest.mark.parametrize("state, note, settings, count", [
+    ({}, {}, {}, 0),
+    ({"certificate": CERTIFICATE, "left": 1}, {}, {"certificate": CERTIFICATE, "own_certificate": True}, 0),
+    ({}, {}, {"certificate": CERTIFICATE, "own_certificate": True}, 1),
+    ({"state": "exited", "healthy": False}, {}, {}, 1),
+    ({"parts": PARTS - {"dtr-api"}}, {}, {}, 1),
+    ({}, {}, {"http_port": 81, "version": "2.8.2"}, 2),
+    ({}, {"address": "old:443"}, {}, 1),
+    ({}, {"upgrading": "2.7.1"}, {}, 1),
+])
+def test_compare_names_what_a_converge_then_does(world, tmp_path, state, note, settings, count):
+    world.add(FIRST, "n1", **state)
+    node = world.node("n1", tmp_path, **settings)
+    node.remember(**note)
+    named = differences(world, world.node("n1", tmp_path, **settings))
+    converge(node)
+    assert named == node.changes and len(named) == count
+    assert differences(world, world.node("n1", tmp_path, **settings)) == []
+
+
+def test_compare_names_a_renewal_and_makes_no_key(world, tmp_path):
+    world.add(FIRST, "n1", left=60 * 86400)
+    assert differences(world, world.node("n1", tmp_path)) == ["gave the registry a new certificate"]
+    assert not (tmp_path / "key").exists()
+
+
+def test_compare_names_what_an_interrupted_run_left(world, tmp_path):
+    three(world)
+    world.replicas[SECOND]["healthy"] = False
+    world.pending["dtr-join"] = lambda: None
+    key = tmp_path / "key"
+    key.touch()
+    node = world.node("n2", tmp_path)
+    node.remember(began="join")
+    get = node.engine.get
+    node.engine.get = lambda path, *query: {"State": {"Status": "exited"}} if "phase2" in path else get(path, *query)
+    assert differences(world, node) == ["followed the join that an earlier run had started", "cleared the container dtr-phase2 of an earlier command",
+                                        "set up the replica", "removed %s" % key]
+    assert key.exists()
 
 
 # ---- leaving ----------------------------------------------------------------------------------

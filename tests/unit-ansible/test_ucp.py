@@ -187,6 +187,19 @@ def test_own_certificates_have_the_names_that_the_operator_wants(node):
     assert ucp_converge.converge(made.node)["version"] == "3.2.0"
 
 
+@pytest.mark.parametrize("state, named", [
+    ({}, []),
+    ({"labels": {}}, ["set Labels={'com.docker.ucp.SANs': '10.0.0.100'} of n1"]),
+    ({"labels": {}, "settings": {"role": "worker"}}, []),
+    ({"services": []}, ["removed what was left of an earlier UCP", "installed UCP 3.2.0"]),
+    ({"containers": FINE + [container("ucp-kv", "exited")]}, ["started ucp-kv"]),
+])
+def test_compare_names_changes_without_making_them(node, state, named):
+    made = node(**{"containers": FINE, "services": ["ucp-agent"], "labels": {"com.docker.ucp.SANs": "10.0.0.100"}, **state})
+    assert ucp_converge.compare(made.node) == {"changed": False} and made.node.changes == named
+    assert made.tools == made.commands == [] and {method for method, _path, _body in made.engine.calls} == {"GET"}
+
+
 # ---- upgrade ----------------------------------------------------------------------------------
 
 def cluster(**versions):

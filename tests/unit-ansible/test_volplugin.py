@@ -11,7 +11,7 @@ import types
 
 import pytest
 
-from ansible.module_utils import clusterctl_engine, volplugin_node, volplugin_release, volplugin_settings, volplugin_tool, volplugin_trial
+from ansible.module_utils import clusterctl_engine, volplugin_layout, volplugin_node, volplugin_release, volplugin_settings, volplugin_tool, volplugin_trial
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.volplugin_layout import DRIVER, daemons
 from ansible.module_utils.volplugin_networks import firewall_rules, outsiders
@@ -188,6 +188,46 @@ def test_nothing_is_uploaded_twice(volcli):
     assert volplugin_settings.Settings(wanted).changed_policies() == ["a"]
     assert converge() == ["policy upload a"]
     assert len(converge(data_dir="/of/another/store")) == 3
+
+
+def test_a_dry_run_names_uploads_without_making_them(volcli):
+    wanted = dict(SETTINGS, policies={"a": NFS})
+    named = volplugin_settings.Settings(wanted, dry=True).converge()
+    assert volcli.uploads() == []
+    assert named == volplugin_settings.Settings(wanted).converge() == ["uploaded the global settings", "uploaded the policy a"]
+    assert not volplugin_settings.Settings(wanted, dry=True).converge()
+
+
+@pytest.mark.parametrize("user, more, named", [
+    ("no-such-user", {}, "made the user no-such-user"),
+    ("root", {"checksum": "other"}, "installed volplugin 0.4"),
+    ("root", {}, "set mode or owner of {}/home"),
+    ("root", {}, "wrote {}/config/rules.v4"),
+    ("root", {}, "closed the ports of the store"),
+    ("root", {}, "started " + DRIVER),
+    ("root", {}, "uploaded the global settings"),
+    ("root", {"store": False}, "removed the member of the store"),
+])
+def test_compare_names_changes_without_making_them(plugin, release, volcli, monkeypatch, user, more, named):
+    def run_command(words):
+        assert words[1] in ("show", "check")
+        return int(words[1] == "check"), "", ""
+
+    def disk():
+        return {path: path.stat().st_ctime_ns for path in volcli.folder.rglob("*") if path.name != "calls"}
+
+    settings = dict(SETTINGS, store=True, driver=True, networks=[], peer_port=2390, firewall="", **release.bring(archive(*volplugin_release.PROGRAMS)))
+    volplugin_release.install(settings)
+    release.home.chmod(0o777)
+    for name in ("HOME", "CONFIG", "DATA", "SYSTEMD"):
+        monkeypatch.setattr(volplugin_layout, name, str(volcli.folder / name.lower()))
+    monkeypatch.setattr(volplugin_node, "USER", user)
+    monkeypatch.setattr(volplugin_node.Node, "has_store", lambda _node: True)
+    params = {"settings": dict(settings, **more), "store_waits": False}
+    node = volplugin_node.Node(types.SimpleNamespace(params=params, check_mode=False, run_command=run_command))
+    before = disk()
+    plugin("modules", "volplugin_node").compare(node)
+    assert named.format(volcli.folder) in node.changes and disk() == before
 
 
 def test_a_refused_policy_is_named(volcli):

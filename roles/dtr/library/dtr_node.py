@@ -10,11 +10,12 @@ description:
   - C(prepare) makes a key and a certificate request when the registry needs a new certificate.
   - C(converge) makes the node carry a healthy replica. The first one installs the registry, others join it through any healthy replica.
     What is there is brought in line, upgraded where C(version) says so, and what an earlier run had started is followed.
+  - C(compare) lists in C(changes) what C(prepare) and C(converge) would do, and changes nothing.
   - C(verify) reports the replica as seen from the node, and changes nothing.
   - C(leave) takes the replica of this node out of the registry, through another one.
   - C(forget) takes lost replicas out.
 options:
-  operation: {type: str, required: true, choices: [trust, check, prepare, converge, verify, leave, forget]}
+  operation: {type: str, required: true, choices: [trust, check, prepare, converge, compare, verify, leave, forget]}
   settings: {type: dict, required: true, description: Where things are and how long to wait. See the role's vars/main.yml.}
   certificate: {type: str, default: "", description: "Certificate of the registry (PEM). Empty: it keeps the one it has."}
   key: {type: str, default: "", description: "Key of the certificate (PEM). Empty: the one that C(prepare) has made."}
@@ -39,13 +40,14 @@ from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_problem import Problem, in_words
 from ansible.module_utils.dtr_certificate import prepare
 from ansible.module_utils.dtr_check import check
-from ansible.module_utils.dtr_converge import converge
+from ansible.module_utils.dtr_converge import compare, converge
 from ansible.module_utils.dtr_node import Node
 from ansible.module_utils.dtr_remove import forget, leave
 from ansible.module_utils.dtr_trust import trust
 from ansible.module_utils.dtr_verify import verify
 
-OPERATIONS = {"trust": trust, "check": check, "prepare": prepare, "converge": converge, "verify": verify, "leave": leave, "forget": forget}
+OPERATIONS = {"trust": trust, "check": check, "prepare": prepare, "converge": converge, "compare": compare,
+              "verify": verify, "leave": leave, "forget": forget}
 TEXT: Dict[str, Any] = {"type": "str", "default": ""}
 SECRET: Dict[str, Any] = {"type": "str", "default": "", "no_log": True}
 NUMBER: Dict[str, Any] = {"type": "int", "required": True}

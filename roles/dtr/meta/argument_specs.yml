@@ -93,6 +93,9 @@ argument_specs:
   verify:
     short_description: "Read-only: report the replica on this node"
     options: *options
+  compare:
+    short_description: "Read-only: list what main would change in clusterctl_changes_dtr"
+    options: *options
   cleanup:
     short_description: Take the replica out of the registry and remove it
     options: *options

@@ -12,7 +12,9 @@ def prepare(node: Any) -> Dict[str, Any]:
     """A certificate request when a new one is needed: the registry is not there yet, or shows one that is not good enough any more."""
     node.follow()
     needed = not node.s["own_certificate"] and is_needed(node)
-    return {"csr": new_request(node) if needed else "", "changed": bool(node.changes)}
+    if needed and node.dry:
+        node.changes.append("gave the registry a new certificate")
+    return {"csr": new_request(node) if needed and not node.dry else "", "changed": bool(node.changes)}
 
 
 def is_needed(node: Any) -> bool:

@@ -3,6 +3,7 @@
 from typing import Any, Dict, List, Optional
 
 from ansible.module_utils.clusterctl_problem import Problem
+from ansible.module_utils.dtr_certificate import prepare
 from ansible.module_utils.dtr_keep import keep
 from ansible.module_utils.dtr_registry import NETWORK, Replica
 from ansible.module_utils.dtr_remove import take_out
@@ -14,7 +15,20 @@ def converge(node: Any) -> Dict[str, Any]:
     try:
         return {"member_id": run_replica(node).id}
     finally:
-        forget_key()
+        forget_key(node)
+
+
+def compare(node: Any) -> Dict[str, Any]:
+    """Takes the steps of the door main as a dry run. A replica that is not established yet is a single difference."""
+    node.dry = True
+    prepare(node)
+    mine = None if node.note.get("began") else own_replica(node)
+    if mine:
+        keep(node, mine)
+    else:
+        node.changes.append("set up the replica")
+    forget_key(node)
+    return {"changed": False}
 
 
 def run_replica(node: Any) -> Replica:

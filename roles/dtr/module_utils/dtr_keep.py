@@ -20,8 +20,10 @@ def keep(node: Any, mine: Replica) -> None:
     mine = node.here()[0]
     reasons = reasons_to_reconfigure(node, mine)
     if reasons:
-        reconfigure(node, mine, reasons)
-    wrong = node.comes_up(mine)
+        if not node.dry:
+            reconfigure(node, mine, reasons)
+        node.changes.append("reconfigured the registry: %s" % ", ".join(reasons))
+    wrong = "" if node.dry else node.comes_up(mine)
     if wrong:
         raise Problem("replica %s of the registry: %s; `docker ps -a --filter name=%s` on %s shows its containers" % (mine.id, wrong, mine.id, node.name))
 
@@ -36,6 +38,13 @@ def upgrade(node: Any) -> None:
         forbidden, advice = forbidden_step(replica.version, wanted)
         if forbidden:
             raise Problem("%s: %s" % (forbidden, advice))
+    if not node.dry:
+        run_upgrade(node, everywhere, wanted)
+    node.changes.append("upgraded the registry from %s to %s" % (behind[0].version, wanted) if behind else "ended the upgrade to %s" % wanted)
+
+
+def run_upgrade(node: Any, everywhere: List[Replica], wanted: str) -> None:
+    """Gives the vendor's command and checks its outcome."""
     node.remember(upgrading=wanted)
     fatal = node.tool("upgrade", ["--existing-replica-id", node.healthy(everywhere).id], wanted)
     now = {replica.node: replica.version for replica in node.replicas()}
@@ -43,13 +52,12 @@ def upgrade(node: Any) -> None:
         raise Problem("the upgrade to %s stopped: %s. Versions now: %s. Mend the cause and repeat the upgrade, which goes on from there"
                       % (wanted, fatal or "not every replica has the version", ", ".join("%s %s" % item for item in sorted(now.items()))))
     node.remember(upgrading="")
-    node.changes.append("upgraded the registry from %s to %s" % (behind[0].version, wanted) if behind else "ended the upgrade to %s" % wanted)
 
 
 def start_stopped(node: Any, mine: Replica) -> None:
     """Containers that somebody has stopped stay so, also when the machine restarts."""
     stopped = sorted(part for part, container in mine.parts.items() if container.get("State") in ("exited", "created"))
-    for part in stopped:
+    for part in [] if node.dry else stopped:
         try:
             node.engine.post("/containers/%s/start" % mine.parts[part]["Id"])
         except EngineError as error:
@@ -91,4 +99,3 @@ def reconfigure(node: Any, mine: Replica, reasons: List[str]) -> None:
     if fatal:
         raise Problem("the registry could not be given its %s: %s" % (", ".join(reasons), fatal))
     node.remember(address=node.s["registry"])
-    node.changes.append("reconfigured the registry: %s" % ", ".join(reasons))

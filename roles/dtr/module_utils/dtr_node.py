@@ -28,6 +28,7 @@ class Node:
         self.s: Dict[str, Any] = module.params["settings"]
         self.engine: Any = Engine()
         self.changes: List[str] = []
+        self.dry = False  # Steps only note their changes.
         self.note_file = note
         self._ucp: Any = None
         self._name = ""
@@ -143,8 +144,9 @@ class Node:
         for step in STEPS:
             vendor = self.vendor(step)
             if vendor.pending():
-                # If it ends in this very moment without success, the words are used: they change nothing.
-                vendor.run(self.image(self.s["version"]), ["images"], wait=self.s["wait"])
+                if not self.dry:
+                    # If it ends in this very moment without success, the words are used: they change nothing.
+                    vendor.run(self.image(self.s["version"]), ["images"], wait=self.s["wait"])
                 self.changes.append("followed the %s that an earlier run had started" % step)
         try:
             self.follow_second_half()
@@ -154,7 +156,10 @@ class Node:
 
     def follow_second_half(self) -> None:
         """The tool makes a container on a node for the second half of its work. It goes on when the tool has been killed, and holds secrets."""
-        if self.engine.get(PHASE2 + "/json")["State"]["Status"] == "exited":
+        status = self.engine.get(PHASE2 + "/json")["State"]["Status"]
+        if self.dry:
+            self.changes.append("cleared the container dtr-phase2 of an earlier command")
+        elif status == "exited":
             self.engine.delete(PHASE2, {"force": "true"})  # left by a power cut: the tool removes it at once
         else:
             self.engine.call("POST", PHASE2 + "/wait", timeout=self.s["wait"])

@@ -100,7 +100,7 @@ def remove_network(node: Any) -> None:
 
 def tidy(node: Any, ids: Sequence[str]) -> None:
     """Removes what the tool left on this node, or could not remove because UCP is gone."""
-    forget_key()
+    forget_key(node)
     node.forget_note()
     if not ids:
         return

@@ -44,9 +44,13 @@ def secrets_of(node: Any) -> Dict[str, str]:
     return {variable(name, node.s["version"]): text for name, text in values.items()}
 
 
-def forget_key() -> None:
+def forget_key(node: Any) -> None:
     """The registry has the key, or nobody needs it."""
-    if os.path.exists(KEY):
+    if not os.path.exists(KEY):
+        return
+    if node.dry:
+        node.changes.append("removed %s" % KEY)
+    else:
         os.unlink(KEY)
 
 

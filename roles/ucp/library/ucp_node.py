@@ -13,6 +13,7 @@ description:
   - C(look) tells the version and the state of UCP on this node, and on a manager what the controller thinks of all nodes. It changes nothing.
   - C(converge) installs UCP when the swarm of this manager has none. Everywhere else UCP's own agents do the work; the module waits for them and
     says what hinders them.
+  - C(compare) lists in C(changes) what C(converge) would do, and changes nothing.
   - C(upgrade) gives the vendor's command on the manager with O(leads), and waits until this node has the wanted version.
   - C(release) lets UCP upgrade the workers in O(members). It runs on a manager.
   - C(forget) ends when UCP does not list O(members) any more. It runs on a manager.
@@ -20,7 +21,7 @@ description:
   - C(clean) removes containers and volumes from a node that is in no swarm.
   - Commands of the vendor's tool run as units of their own. A run that follows one that was broken off waits for its command.
 options:
-  operation: {type: str, required: true, choices: [check, look, converge, upgrade, release, forget, leave, clean]}
+  operation: {type: str, required: true, choices: [check, look, converge, compare, upgrade, release, forget, leave, clean]}
   settings: {type: dict, required: true, description: What the operator wants. See the role's vars/main.yml.}
   run_id: {type: str, default: "", description: Id of the run. It is part of the names of units.}
   leads: {type: bool, default: false, description: This manager gives the vendor's command (C(upgrade)).}
@@ -40,14 +41,15 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_problem import Problem, in_words
 from ansible.module_utils.ucp_check import check
-from ansible.module_utils.ucp_converge import converge
+from ansible.module_utils.ucp_converge import compare, converge
 from ansible.module_utils.ucp_leave import clean, leave
 from ansible.module_utils.ucp_node import Node
 from ansible.module_utils.ucp_upgrade import release, upgrade
 from ansible.module_utils.ucp_verify import forget, look
 
 OPERATIONS = {
-    "check": check, "look": look, "converge": converge, "upgrade": upgrade, "release": release, "forget": forget, "leave": leave, "clean": clean,
+    "check": check, "look": look, "converge": converge, "compare": compare,
+    "upgrade": upgrade, "release": release, "forget": forget, "leave": leave, "clean": clean,
 }
 TEXT = {"type": "str", "default": ""}
 SECRET = {"type": "str", "default": "", "no_log": True}
@@ -75,7 +77,8 @@ def main() -> None:
         answer = OPERATIONS[module.params["operation"]](node)
     except (Problem, EngineError, OSError) as problem:
         module.fail_json(msg=in_words(problem), changes=node.changes)
-    module.exit_json(changed=bool(node.changes), changes=node.changes, **answer)
+    answer.setdefault("changed", bool(node.changes))
+    module.exit_json(changes=node.changes, **answer)
 
 
 if __name__ == "__main__":

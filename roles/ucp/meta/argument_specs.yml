@@ -108,6 +108,9 @@ argument_specs:
   verify:
     short_description: "Read-only: set the verify fact"
     options: *options
+  compare:
+    short_description: "Read-only: list what main would change in clusterctl_changes_ucp"
+    options: *options
   cleanup:
     short_description: Undo, as far as clusterctl_cleanup_level says
     options: *options

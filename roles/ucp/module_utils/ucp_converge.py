@@ -16,12 +16,23 @@ KUBELET = "ucp-kubelet"
 
 
 def converge(node: Node) -> Dict[str, Any]:
+    bring_in_line(node)
+    return wait_until_fine(node)
+
+
+def compare(node: Node) -> Dict[str, Any]:
+    """Takes the steps of a converge in check mode."""
+    node.module.check_mode = node.swarm.check = True
+    bring_in_line(node)
+    return {"changed": False}
+
+
+def bring_in_line(node: Node) -> None:
     if node.s["role"] == "manager":
         name_controller(node)
         if node.vendor("ucp-install").pending() or not node.agents():
             install(node)
     start_stopped(node)
-    return wait_until_fine(node)
 
 
 def docker(node: Node, kind: str, verb: List[str], names: List[str], problem: str) -> None:

@@ -9,10 +9,11 @@ description:
   - C(prepare) brings the user, the programs and the firewall of the store. When the archive is on the control host and this node does not have its
     release, C(upload) says where the archive is wanted, and nothing else is done.
   - C(run) starts the daemons of this node, and on managers uploads global settings and policies.
+  - C(compare) lists in C(changes) what C(prepare) and C(run) would do, and changes nothing.
   - C(verify) reports volplugin as seen from the node. For each policy it makes, mounts and removes a volume through Docker.
   - C(wipe) removes what the level promises. The member of the store has to be gone before (C(etcd_node)).
 options:
-  operation: {type: str, required: true, choices: [check, prepare, run, verify, wipe]}
+  operation: {type: str, required: true, choices: [check, prepare, run, compare, verify, wipe]}
   settings: {type: dict, required: true, description: Where things are and what they shall be. See the role's vars/main.yml.}
   member: {type: dict, default: {}, description: What C(etcd_node) reports of the store's member on this node (C(verify)).}
   store_waits: {type: bool, default: false, description: "The store has no majority before other managers had their turn: they upload the settings (C(run))."}
@@ -58,8 +59,15 @@ def run(node: Node) -> Dict[str, Any]:
     for wanted in node.wanted_daemons(node.servers()).values():
         node.apply(wanted)
     if node.s["store"] and not node.module.params["store_waits"]:
-        node.changes += Settings(node.s).converge()
+        node.changes += Settings(node.s, node.dry).converge()
     return {}
+
+
+def compare(node: Node) -> Dict[str, Any]:
+    node.dry = True
+    if node.has_store() and not node.s["store"]:
+        node.changes.append("removed the member of the store")
+    return run(node) if node.prepare() else {}
 
 
 def report(node: Node) -> Dict[str, Any]:
@@ -71,7 +79,7 @@ def remove(node: Node) -> Dict[str, Any]:
     return {}
 
 
-OPERATIONS = {"check": look, "prepare": prepare, "run": run, "verify": report, "wipe": remove}
+OPERATIONS = {"check": look, "prepare": prepare, "run": run, "compare": compare, "verify": report, "wipe": remove}
 TEXT = {"type": "str", "default": ""}
 SETTINGS = {
     "name": {"type": "str", "required": True}, "address": TEXT, "managers": {"type": "list", "elements": "dict", "default": []},
@@ -104,7 +112,7 @@ def main() -> None:
         result = OPERATIONS[module.params["operation"]](node)
     except (Problem, OSError) as error:
         module.fail_json(msg=in_words(error), changes=node.changes)
-    module.exit_json(changed=bool(node.changes), changes=node.changes, **result)
+    module.exit_json(changed=bool(node.changes) and not node.dry, changes=node.changes, **result)
 
 
 if __name__ == "__main__":

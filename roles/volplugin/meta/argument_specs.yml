@@ -79,6 +79,9 @@ argument_specs:
   verify:
     short_description: Report volplugin on this node as the fact clusterctl_service_volplugin
     options: *options
+  compare:
+    short_description: "Read-only: list what main would change in clusterctl_changes_volplugin"
+    options: *options
   cleanup:
     short_description: Leave the store of volplugin and remove what the level promises
     options: *options

@@ -76,6 +76,12 @@ def socket_of(plugin_name: str) -> str:
     return "/run/docker/plugins/%s.sock" % plugin_name
 
 
+def folders(store_group: int) -> Dict[str, Any]:
+    """The directories of programs, configuration and data."""
+    rows = ((HOME, "0755", 0), (CONFIG, "0750", store_group), (DATA, "0711", 0))
+    return dict(parts(), directories=[{"path": path, "mode": mode, "owner": "root", "group": str(group)} for path, mode, group in rows])
+
+
 def firewall(settings: Dict[str, Any]) -> Dict[str, Any]:
     """The rules are loaded by the program when they change: a restart of the unit would stop the store, which needs it."""
     rules = firewall_rules(settings["networks"], [settings["etcd_port"], settings["peer_port"], settings["api_port"]])

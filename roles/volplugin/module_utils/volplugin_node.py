@@ -10,7 +10,7 @@ from ansible.module_utils.clusterctl_engine import Engine, EngineError
 from ansible.module_utils.clusterctl_machine import read_text
 from ansible.module_utils.clusterctl_parts import Parts
 from ansible.module_utils.clusterctl_problem import Problem
-from ansible.module_utils.volplugin_layout import APISERVER, CONFIG, DATA, DRIVER, ETCD, HOME, SUPERVISOR, SYSTEMD, daemons, firewall, link, without
+from ansible.module_utils.volplugin_layout import APISERVER, DATA, DRIVER, ETCD, HOME, SUPERVISOR, SYSTEMD, daemons, firewall, folders, link, without
 from ansible.module_utils.volplugin_release import UPLOAD, install, installed, is_current
 
 USER = "clusterctl-volplugin"  # of the store; volplugin's own programs mount and format, so they are root's
@@ -23,6 +23,7 @@ class Node:
         self.module = module
         self.s: Dict[str, Any] = module.params["settings"]
         self.changes: List[str] = []
+        self.dry = False  # Steps only note their changes.
 
     def run(self, *command: str) -> Any:
         return self.module.run_command(list(command))
@@ -34,7 +35,7 @@ class Node:
         return str(out)
 
     def apply(self, wanted: Dict[str, Any]) -> None:
-        made = Parts(self.module, wanted)
+        made = Parts(self.module, wanted, check=self.dry)
         try:
             made.converge()
         finally:
@@ -49,25 +50,29 @@ class Node:
     # ---- what is there ------------------------------------------------------------------------
 
     def prepare(self) -> bool:
-        """User, folders, programs and firewall. False when the archive has to be brought from the control host first."""
+        """User, folders, programs and firewall.
+
+        False when the archive has to be brought from the control host first, or when a dry run lacks what later steps need.
+        """
         try:
             pwd.getpwnam(USER)
         except KeyError:
-            self.must("useradd", "--system", "--user-group", "--no-create-home", "--home-dir", DATA, "--shell", "/usr/sbin/nologin", USER)
             self.changes.append("made the user %s" % USER)
-        for path, mode, group in ((HOME, 0o755, 0), (CONFIG, 0o750, pwd.getpwnam(USER).pw_gid), (DATA, 0o711, 0)):
-            if not os.path.isdir(path):
-                os.makedirs(path)
-                self.changes.append("made %s" % path)
-            os.chmod(path, mode)
-            os.chown(path, 0, group)
+            if self.dry:
+                return False
+            self.must("useradd", "--system", "--user-group", "--no-create-home", "--home-dir", DATA, "--shell", "/usr/sbin/nologin", USER)
+        self.apply(folders(pwd.getpwnam(USER).pw_gid))
         if not is_current(self.s):
+            if self.dry:
+                self.changes.append("installed volplugin %s" % self.s["version"])
+                return False
             if not self.s["url"] and not os.path.exists(UPLOAD):
                 return False
             self.changes += install(self.s)
         self.apply(firewall(self.s))
         if self.run(HOME + "/firewall", "check")[0] != 0:
-            self.must(HOME + "/firewall", "up")
+            if not self.dry:
+                self.must(HOME + "/firewall", "up")
             self.changes.append("closed the ports of the store")
         return True
 

@@ -25,7 +25,8 @@ class Settings:
     policy leaves a revision behind, so nothing is uploaded twice. The note is for one store: another one begins empty.
     """
 
-    def __init__(self, settings: Dict[str, Any]) -> None:
+    def __init__(self, settings: Dict[str, Any], dry: bool = False) -> None:
+        self.dry = dry
         self.settings = settings
         store = (data_of(settings["data_dir"]) or {}).get("cluster", 0)
         self.apiserver = "127.0.0.1:%d" % settings["api_port"]
@@ -48,25 +49,30 @@ class Settings:
         return [name for name, policy in sorted(self.settings["policies"].items()) if left.get(name) != [digest(policy), self.shown(name)]]
 
     def upload(self, title: str, words: List[str], value: Any) -> str:
-        worked, text = volcli(self.apiserver, words, json.dumps(value))
+        worked, text = (True, "") if self.dry else volcli(self.apiserver, words, json.dumps(value))
         if not worked:
             raise Problem("volplugin refuses the %s: %s" % (title, text))
         return "uploaded the %s" % title
 
+    def save(self) -> None:
+        if not self.dry:
+            write_note(NOTE, self.note)
+
     def converge(self) -> List[str]:
-        """What was uploaded."""
-        wrong = still_wrong(self.silent, self.settings["wait"])
+        """What was uploaded, or would be in a dry run."""
+        wait = 0 if self.dry else self.settings["wait"]
+        wrong = still_wrong(self.silent, wait)
         if wrong:
-            raise Problem("the interface of volplugin does not answer within %d s: %s" % (self.settings["wait"], wrong))
+            raise Problem("the interface of volplugin does not answer within %d s: %s" % (wait, wrong))
         done = []
         wanted = digest(self.settings["global"])
         if self.note["global"] != wanted:
             done.append(self.upload("global settings", ["global", "upload"], self.settings["global"]))
             self.note["global"] = wanted
-            write_note(NOTE, self.note)
+            self.save()
         for name in self.changed_policies():
             policy = self.settings["policies"][name]
             done.append(self.upload("policy %s" % name, ["policy", "upload", name], policy))
             self.note["policies"][name] = [digest(policy), self.shown(name)]
-            write_note(NOTE, self.note)
+            self.save()
         return done
