@@ -19,6 +19,10 @@ namespace clusterctl::ansible {
 // Limits memory use. Only a broken or hostile writer reports more hosts than a fleet can have.
 inline constexpr size_t kMaxHosts = 20000;
 
+// The action of a task that encloses the tasks of many roles. Each of those begins with a "task"
+// event that names one host, and several of them may be open on a host at once.
+inline constexpr std::string_view kEnclosingAction = "clusterctl_doors";
+
 // One decoded line; fields that the kind does not have are empty.
 struct Event {
   std::string kind;  // "start", "play", "task", "result", "fact", "stats", "cancelled"
@@ -62,7 +66,7 @@ class RunResult {
   // Returns nullopt if the host did not fail. Without stats, its first failed result decides.
   std::optional<Cause> cause(const std::string& host) const;
   // Returns true if the run may have changed the host: it reported a change, or a result of a
-  // modifying door (any but check and verify), or the run was cut off during a task of such a door.
+  // modifying door (any but check, verify and compare), or a task of such a door began on it.
   bool touched(const std::string& host) const {
     return touched_.count(host) != 0 || in_flight_.count(host) != 0;
   }

@@ -25,7 +25,7 @@ Cause cause_of(const Event& event) {
 }
 
 bool changes_something(std::string_view door) {
-  return !door.empty() && door != "check" && door != "verify";
+  return !door.empty() && door != "check" && door != "verify" && door != "compare";
 }
 
 }  // namespace
@@ -46,6 +46,10 @@ void RunResult::feed(const Event& event) {
       if (host.is_string() && play_hosts_.size() < kMaxHosts)
         play_hosts_.insert(one_line(host.get_ref<const std::string&>()));
     }
+  } else if (event.kind == "task" && !event.host.empty()) {
+    items_.erase(event.host);
+    // Such a task always runs a module, so no result can show that it left the host alone.
+    if (changes_something(event.door) && touched_.size() < kMaxHosts) touched_.insert(event.host);
   } else if (event.kind == "task") {
     items_.clear();
     in_flight_ = changes_something(event.door) ? play_hosts_ : std::set<std::string>();
@@ -82,8 +86,9 @@ void RunResult::feed_result(const Event& event) {
   if (event.status == "ok" && event.module) answered_[where] = true;
   // The connection may have broken after the task made its change.
   const bool reached = event.module || event.status == "unreachable";
-  if (event.changed || (changes_something(event.door) && reached)) touched_.insert(event.host);
-  if (event.changed && !event.service.empty()) changed_services_[event.host].insert(event.service);
+  const bool changed = event.changed && event.door != "compare";  // which only predicts changes
+  if (changed || (changes_something(event.door) && reached)) touched_.insert(event.host);
+  if (changed && !event.service.empty()) changed_services_[event.host].insert(event.service);
   if (failed && !event.ignored) {
     first_failure_.try_emplace(event.host, cause_of(event));
   }

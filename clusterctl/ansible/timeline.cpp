@@ -9,6 +9,7 @@ namespace clusterctl::ansible {
 namespace {
 
 constexpr size_t kMaxServices = 64;  // per host
+constexpr size_t kMaxOpenTasks = 256;
 constexpr size_t kSlowest = 5;
 constexpr size_t kMaxName = 200;
 
@@ -60,7 +61,7 @@ class PlainFields final : public nlohmann::json_sax<Json> {
     const std::pair<const char*, std::string*> texts[] = {
         {"event", &event_.kind}, {"t", &event_.time},          {"host", &event_.host},
         {"task", &event_.task},  {"service", &event_.service}, {"status", &event_.status},
-        {"item", &event_.item}};
+        {"item", &event_.item},  {"action", &event_.action}};
     for (const auto& [word, target] : texts) {
       if (name == word) text_ = target;
     }
@@ -91,6 +92,16 @@ std::optional<Time> time_of(const Event& event) {
   return t ? std::optional(*t) : std::nullopt;
 }
 
+std::pair<std::string, std::string> task_name(const Event& event) {
+  return {truncate_utf8(event.service, kMaxName), truncate_utf8(event.task, kMaxName)};
+}
+
+Time first_start(const std::multimap<std::string, Time>& hosts) {
+  Time first = Time::max();
+  for (const auto& [host, since] : hosts) first = std::min(first, since);
+  return first;
+}
+
 }  // namespace
 
 void RunTimeline::feed_line(std::string_view line) {
@@ -118,6 +129,8 @@ void RunTimeline::feed(const Event& event) {
       if (host.is_string() && play_hosts_.size() < kMaxHosts)
         play_hosts_.insert(one_line(host.get_ref<const std::string&>()));
     }
+  } else if (event.kind == "task" && !event.host.empty()) {
+    if (at) begin_enclosed(event, *at);
   } else if (event.kind == "task") {
     end_task(at);
     current_ = Current{play_, truncate_utf8(event.service, kMaxName),
@@ -130,9 +143,55 @@ void RunTimeline::feed(const Event& event) {
   }
 }
 
+std::optional<RunTimeline::Current> RunTimeline::current() const {
+  if (open_.empty()) return current_;
+  const auto& [name, hosts] = *std::ranges::min_element(
+      open_, {}, [](const auto& task) { return first_start(task.second); });
+  Current out{play_, name.first, name.second, first_start(hosts), {}};
+  for (const auto& [host, since] : hosts) out.waiting_for.insert(host);
+  return out;
+}
+
+void RunTimeline::begin_enclosed(const Event& event, Time at) {
+  encloses_ = true;
+  if (open_.size() >= kMaxOpenTasks) return;
+  auto& hosts = open_[task_name(event)];
+  if (hosts.size() < kMaxHosts) hosts.emplace(event.host, at);
+}
+
+// The result of the enclosing task ends all tasks that are still open on its host.
+void RunTimeline::end_enclosed(const Event& event, int64_t ms) {
+  if (event.action == kEnclosingAction) {
+    for (auto& [name, hosts] : open_) hosts.erase(event.host);
+  } else if (const auto task = open_.find(task_name(event)); task != open_.end()) {
+    task->second.extract(event.host);
+    rank_enclosed(task->first, ms);
+  }
+  std::erase_if(open_, [](const auto& task) { return task.second.empty(); });
+}
+
 void RunTimeline::end_task(const std::optional<Time>& at) {
-  if (!current_ || !current_->since || !at) return;
-  TaskSpan span{current_->service, current_->task, (*at - *current_->since).count()};
+  if (at) {
+    for (const auto& [name, hosts] : open_) rank_enclosed(name, (*at - first_start(hosts)).count());
+    if (current_ && current_->since && !encloses_)
+      rank({current_->service, current_->task, (*at - *current_->since).count()});
+  }
+  open_.clear();
+  encloses_ = false;
+}
+
+void RunTimeline::rank_enclosed(const TaskName& name, int64_t ms) {
+  const auto known = std::ranges::find_if(slowest_, [&](const TaskSpan& s) {
+    return s.service == name.first && s.task == name.second;
+  });
+  if (known != slowest_.end()) {
+    if (known->ms >= ms) return;
+    slowest_.erase(known);
+  }
+  rank({name.first, name.second, ms});
+}
+
+void RunTimeline::rank(TaskSpan span) {
   const auto place = std::find_if(slowest_.begin(), slowest_.end(),
                                   [&](const TaskSpan& s) { return s.ms < span.ms; });
   slowest_.insert(place, std::move(span));
@@ -155,11 +214,13 @@ void RunTimeline::feed_result(const Event& event, const std::optional<Time>& at)
   if ((event.status == "failed" || event.status == "unreachable") && !event.ignored)
     span->state = event.status;
   if (!event.item.empty()) return;  // the result of the whole loop comes as well
-  span->busy_ms += took.count();
+  if (encloses_) end_enclosed(event, took.count());
+  // The time of an enclosing task is already counted for its services.
+  if (event.action != kEnclosingAction) span->busy_ms += took.count();
   ++span->tasks;
   span->changed += event.changed;
   // When nodes advance independently, a result may arrive after the next task has started.
-  if (current_ && current_->task == truncate_utf8(event.task, kMaxName))
+  if (current_ && TaskName(current_->service, current_->task) == task_name(event))
     current_->waiting_for.erase(event.host);
 }
 

@@ -11,6 +11,8 @@
 namespace clusterctl::cli {
 namespace {
 
+constexpr size_t kMaxPerNode = 256;  // open tasks, and services
+
 std::optional<Time> time_of(const Json& value) {
   const auto t = parse_time(text(value));
   return t ? std::optional(*t) : std::nullopt;
@@ -61,6 +63,7 @@ std::vector<std::string> Progress::feed_task(const Json& event) {
   }
   stage_over_ = false;
   const std::string kind = text(event, "event");
+  if (kind == "task" && event.contains("host")) return feed_begin(event);
   if (kind == "task") {
     service_ = text(event, "service");
     task_ = text(event, "task");
@@ -71,22 +74,43 @@ std::vector<std::string> Progress::feed_task(const Json& event) {
   return {};
 }
 
+// Returns a line for the first task of a service on a node, since services may take turns.
+std::vector<std::string> Progress::announce(const std::string& name, Node& node,
+                                            const std::string& service) const {
+  if (service.empty() || node.announced.size() >= kMaxPerNode ||
+      !node.announced.insert(service).second)
+    return {};
+  return {since_start(last_) + " " + name + ": " + service};
+}
+
+std::vector<std::string> Progress::feed_begin(const Json& event) {
+  const auto it = nodes_.find(text(event, "host"));
+  if (it == nodes_.end()) return {};
+  auto& [name, node] = *it;
+  const std::string service = text(event, "service");
+  node.last = last_;
+  if (node.open.size() < kMaxPerNode) node.open.push_back(what(service, text(event, "task")));
+  return announce(name, node, service);
+}
+
 std::vector<std::string> Progress::feed_result(const Json& event) {
   const auto it = nodes_.find(text(event, "host"));
   if (it == nodes_.end()) return {};  // a peer or an unknown host
   auto& [name, node] = *it;
   const std::string service = text(event, "service");
   node.last = last_;
-  node.task = text(event, "task");
-  if (field(event, "changed") == true) ++node.changed;
-  std::vector<std::string> lines;
-  if (!service.empty() && service != node.service)
-    lines.push_back(since_start(last_) + " " + name + ": " + service);
-  node.service = service;
+  if (text(event, "action") == "clusterctl_doors") {
+    node.open.clear();
+    if (!node.failure.empty()) return {};  // It repeats the failure of a task that it encloses.
+  }
+  node.latest = what(service, text(event, "task"));
+  if (!event.contains("item")) std::erase(node.open, node.latest);
+  if (field(event, "changed") == true && text(event, "door") != "compare") ++node.changed;
+  std::vector<std::string> lines = announce(name, node, service);
   const std::string status = text(event, "status");
   if ((status == "failed" || status == "unreachable") && field(event, "ignored") != true) {
     const std::string message = text(event, "msg");
-    node.failure = what(service, node.task) + ": " + (message.empty() ? status : message);
+    node.failure = node.latest + ": " + (message.empty() ? status : message);
     lines.push_back(since_start(last_) + " " + name + ": " + status + ": " + node.failure);
   }
   return lines;
@@ -146,7 +170,8 @@ std::string Progress::node_line(const std::string& name, const Node& node,
   const std::string at = node.last && stage_start_ && *node.last > *stage_start_
                              ? format_duration(*node.last - *stage_start_)
                              : format_duration(Ms{0});
-  return fmt::format("  {}  {:<7}  {}{}", padded, at, what(node.service, node.task),
+  return fmt::format("  {}  {:<7}  {}{}", padded, at,
+                     node.open.empty() ? node.latest : node.open.front(),
                      node.changed > 0 ? fmt::format(" ({} changed)", node.changed) : "");
 }
 

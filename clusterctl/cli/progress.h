@@ -5,6 +5,7 @@
 #include <chrono>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -30,7 +31,9 @@ class Progress {
 
  private:
   struct Node {
-    std::string service, task, failure;
+    std::string latest, failure;      // `latest` names the last task that has ended
+    std::vector<std::string> open;    // tasks that have begun on this node alone, oldest first
+    std::set<std::string> announced;  // services that have had their line in this stage
     int changed = 0;
     bool in_stage = false;
     std::optional<Time> last;
@@ -38,6 +41,9 @@ class Progress {
 
   std::vector<std::string> feed_state(const Json& document);
   std::vector<std::string> feed_task(const Json& event);
+  std::vector<std::string> feed_begin(const Json& event);
+  std::vector<std::string> announce(const std::string& name, Node& node,
+                                    const std::string& service) const;
   std::vector<std::string> feed_result(const Json& event);
   std::vector<std::string> feed_stage(const Json& stage);
   std::vector<std::string> begin_stage(const std::string& key, const Json& stage);

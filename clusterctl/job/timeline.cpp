@@ -142,7 +142,7 @@ Json Timelines::of(const Job& job) {
     out["stages"].push_back(stage(s, job, entry));
     if (is_final(s.state) || s.state == StageState::kPrepared) continue;
     out["silence_ms"] = between(last_sign(s), now);
-    if (const auto& current = entry.timeline.current())
+    if (const auto current = entry.timeline.current())
       out["current"] = current_json(s, *current, now);
   }
   while (entries_.size() > kMaxEntries) {

@@ -290,5 +290,37 @@ TEST(HardwareFact, ThePythonMustBeAPlainPath) {
   EXPECT_EQ(interpreter_of(Json::array()), "");
 }
 
+std::vector<std::string> enclosed(const std::string& door) {
+  return {line({{"event", "play"}, {"hosts", Json::array({"n1", "n2"})}}),
+          line({{"event", "task"}, {"task", "Converge"}, {"action", "clusterctl_doors"}}),
+          line({{"event", "task"}, {"host", "n1"}, {"service", "etcd"}, {"door", door}})};
+}
+
+TEST(EnclosedTask, TouchesOnlyItsHost) {
+  for (const char* door : {"main", "found"}) {
+    RunResult run = feed(enclosed(door));
+    run.feed_line(line({{"event", "task"}, {"host", "n2"}, {"door", "verify"}}));
+    run.feed_line(result("n1", "ok", {{"door", "verify"}}));
+    EXPECT_TRUE(run.touched("n1")) << door;
+    EXPECT_FALSE(run.touched("n2")) << door;
+  }
+}
+
+TEST(EnclosedTask, TouchesNothingWhenItCompares) {
+  RunResult run = feed(enclosed("compare"));
+  run.feed_line(result("n1", "ok", {{"door", "compare"}, {"changed", true}}));
+  EXPECT_FALSE(run.touched("n1"));
+  EXPECT_TRUE(run.changed_services("n1").empty());
+}
+
+TEST(EnclosedTask, IsTheRootCause) {
+  RunResult run = feed(enclosed("main"));
+  run.feed_line(result("n1", "failed", {{"msg", "no space"}}));
+  run.feed_line(
+      result("n1", "failed", {{"msg", "no space"}, {"service", ""}, {"task", "Converge"}}));
+  run.feed_line(stats({{"n1", {{"failures", 1}}}}));
+  EXPECT_EQ(run.cause("n1").value().line(), "n1: etcd: start the member: no space");
+}
+
 }  // namespace
 }  // namespace clusterctl::ansible

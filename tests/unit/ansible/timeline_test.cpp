@@ -123,5 +123,51 @@ TEST_F(Timeline, HostileLinesAreBounded) {
   EXPECT_LE(t_.current()->task.size(), 200u);
 }
 
+class EnclosedTasks : public Timeline {
+ protected:
+  using Hosts = std::set<std::string>;
+  EnclosedTasks() {
+    play({"a", "b", "c"});
+    task(0, "", "Converge");
+    begin(100, "a", "etcd");
+    begin(200, "a", "docker");
+    begin(300, "b", "etcd");
+  }
+  void begin(int64_t ms, const std::string& host, const std::string& service) {
+    write({{"event", "task"}, {"task", "Start"}, {"service", service}, {"host", host}}, ms);
+  }
+  const Json etcd_{{"service", "etcd"}, {"task", "Start"}};
+  const Json docker_{{"service", "docker"}, {"task", "Start"}};
+  const Json enclosing_{{"action", "clusterctl_doors"}};
+};
+
+TEST_F(EnclosedTasks, TheOldestOpenOneIsCurrent) {
+  EXPECT_EQ(t_.current()->service, "etcd");
+  EXPECT_EQ(t_.current()->waiting_for, (Hosts{"a", "b"}));
+  result(1100, "a", 1000, etcd_);
+  EXPECT_EQ(t_.current()->service, "docker");
+  EXPECT_EQ(t_.current()->waiting_for, Hosts{"a"});
+  result(1200, "a", 1200, enclosing_);
+  EXPECT_EQ(t_.current()->waiting_for, Hosts{"b"});
+  result(1300, "b", 1000, etcd_);
+  EXPECT_EQ(t_.current()->task, "Converge");
+  EXPECT_EQ(t_.current()->waiting_for, (Hosts{"b", "c"}));
+}
+
+TEST_F(EnclosedTasks, HaveOneRowEachAndCountOnce) {
+  result(1100, "a", 1000, etcd_);
+  result(2200, "a", 2000, docker_);
+  result(2300, "a", 2300, enclosing_);
+  result(3300, "b", 3000, etcd_);
+  task(4000, "", "Report");
+  ASSERT_EQ(t_.slowest().size(), 2U);
+  EXPECT_EQ(t_.slowest()[0].service, "etcd");
+  EXPECT_EQ(t_.slowest()[0].ms, 3000);
+  EXPECT_EQ(t_.slowest()[1].ms, 2000);
+  int64_t busy = 0;
+  for (const ServiceSpan& span : t_.hosts().at("a")) busy += span.busy_ms;
+  EXPECT_EQ(busy, 3000);
+}
+
 }  // namespace
 }  // namespace clusterctl::ansible
