@@ -30,7 +30,8 @@ class View {
   void message(const client::SseMessage& m) {
     const auto lines = progress_.feed(m, session_.timer.now());
     // The block shows the rest.
-    const bool keep = !redraw_ || m.event == "stage" || m.event == "state";
+    const bool keep =
+        !redraw_ || m.event == "stage" || m.event == "state" || progress_.named_differences();
     if (!keep) return draw(false);
     for (const std::string& line : lines) append(line);
     draw(true);

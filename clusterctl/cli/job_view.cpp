@@ -155,6 +155,19 @@ std::string findings(const Json& job) {
   return out.empty() ? "" : "Found:\n" + out;
 }
 
+// Lists what the check of an update found to differ.
+std::string differences_found(const Json& job) {
+  std::string out;
+  for (const Json& node : field(job, "nodes")) {
+    for (const Json& d : field(node, "differences")) {
+      const std::string service = text(d, "service");
+      out += fmt::format("  {}: {}{}\n", text(node, "name"), service.empty() ? "" : service + ": ",
+                         text(d, "message"));
+    }
+  }
+  return out.empty() ? "" : "Differences:\n" + out;
+}
+
 std::string reason_of(const Json& node) {
   std::vector<std::string> cause;
   for (const char* key : {"service", "task", "message"}) {
@@ -201,13 +214,15 @@ std::string outcome_table(const Json& job) {
   for (const Json& node : field(job, "nodes")) {
     const bool failed = text(node, "state") == "failed" || text(node, "state") == "cancelled";
     std::string cause = failed || !text(node, "message").empty() ? reason_of(node) : "";
+    if (field(node, "up_to_date") == true) cause = "up to date";
     const std::string name = text(node, "name");
     if (const auto it = shared.also_on.find(name); it != shared.also_on.end()) cause += it->second;
     if (const auto it = shared.same_as.find(name); it != shared.same_as.end()) cause = it->second;
     table.add({text(node, "name"), text(node, "state"), failed ? text(node, "stage") : "",
                text(node, "cleanup"), cause});
   }
-  return (table.empty() ? "" : table.render()) + hints(job) + findings(job);
+  return (table.empty() ? "" : table.render()) + hints(job) + findings(job) +
+         differences_found(job);
 }
 
 std::string job_details(const Json& job, const Json& timeline, bool wide) {

@@ -143,7 +143,10 @@ class Update final : public RollingCommand {
   explicit Update(const JobKind& kind)
       : RollingCommand(kind, "Roll out the desired configuration to commissioned nodes") {
     details = job_help(
-        "Updates nodes in place. Managers go one at a time, with a quorum check before each.\n"
+        "Compares all nodes with the desired configuration, names what differs, and updates\n"
+        "those nodes in place. Nodes that are up to date are left alone, unless --always is "
+        "given.\n\n"
+        "Managers go one at a time, with a quorum check before each.\n"
         "Workers follow, at most --max-unavailable at once, counting those already down. Each\n"
         "batch is drained (if a change could stop its workloads), updated and verified before\n"
         "the next starts. After --max-failures failed nodes, the remaining nodes are left\n"
@@ -167,6 +170,7 @@ class Update final : public RollingCommand {
     batches(o);
     list(o, "services", "--service,--services", "NAMES",
          "update only these services; others are neither changed nor restarted");
+    flag(o, "always", "--always", "update every node, even if nothing differs");
     draining(o);
     value(o, "host_group", "-g,--host-group", "GROUP",
           "with names: the host group to assign; without: select all nodes in this group");

@@ -35,6 +35,7 @@ Progress::Progress(const std::vector<std::string>& nodes) {
 }
 
 std::vector<std::string> Progress::feed(const client::SseMessage& message, Ms now) {
+  named_differences_ = false;
   if (message.event == "end") {
     ended_ = true;
     return {};
@@ -70,6 +71,8 @@ std::vector<std::string> Progress::feed_task(const Json& event) {
     return {};
   }
   if (kind == "result") return feed_result(event);
+  if (kind == "fact" && text(event, "name") == "clusterctl_differences")
+    return feed_differences(event);
   if (kind == "cancelled") return {since_start(last_) + " the run was cancelled"};
   return {};
 }
@@ -113,6 +116,22 @@ std::vector<std::string> Progress::feed_result(const Json& event) {
     node.failure = node.latest + ": " + (message.empty() ? status : message);
     lines.push_back(since_start(last_) + " " + name + ": " + status + ": " + node.failure);
   }
+  return lines;
+}
+
+std::vector<std::string> Progress::feed_differences(const Json& event) {
+  constexpr size_t kShown = 10;
+  const std::string name = text(event, "host");
+  const Json& found = field(event, "value");
+  if (!nodes_.count(name) || !found.is_array()) return {};
+  const std::string prefix = since_start(last_) + " " + name + ": ";
+  if (found.empty()) return {prefix + "its services are up to date"};
+  named_differences_ = true;
+  std::vector<std::string> lines;
+  for (size_t i = 0; i < std::min(found.size(), kShown); ++i)
+    lines.push_back(prefix +
+                    "differs: " + what(text(found[i], "service"), text(found[i], "message")));
+  if (found.size() > kShown) lines.back() += fmt::format(" (and {} more)", found.size() - kShown);
   return lines;
 }
 

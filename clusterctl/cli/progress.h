@@ -28,6 +28,8 @@ class Progress {
   std::vector<std::string> block(int width, int max_lines, Ms now) const;
 
   bool ended() const { return ended_; }
+  // Returns true if the last event named differences, for which the block has no room.
+  bool named_differences() const { return named_differences_; }
 
  private:
   struct Node {
@@ -45,6 +47,7 @@ class Progress {
   std::vector<std::string> announce(const std::string& name, Node& node,
                                     const std::string& service) const;
   std::vector<std::string> feed_result(const Json& event);
+  std::vector<std::string> feed_differences(const Json& event);
   std::vector<std::string> feed_stage(const Json& stage);
   std::vector<std::string> begin_stage(const std::string& key, const Json& stage);
   std::string since_start(const std::optional<Time>& t) const;
@@ -55,7 +58,7 @@ class Progress {
   std::string stage_, stage_key_, service_, task_;
   std::optional<Time> first_, stage_start_, last_;
   Ms last_local_{};
-  bool stage_over_ = false, ended_ = false, paused_ = false;
+  bool stage_over_ = false, ended_ = false, paused_ = false, named_differences_ = false;
 };
 
 }  // namespace clusterctl::cli

@@ -26,6 +26,10 @@ inline constexpr std::string_view kPending = "Pending";
 inline constexpr std::string_view kReplaced = "Replaced";
 }  // namespace condition
 
+// Begins the reason of NeedsVerification after a drain that could not be undone.
+// Stored conditions are recognised by this prefix, so it must not be reworded.
+inline constexpr std::string_view kUnsureAvailability = "its availability may be ";
+
 enum class Severity {
   kNote,          // `clusterctl status` does not list it as a problem.
   kProblem,       // `clusterctl status` lists it.

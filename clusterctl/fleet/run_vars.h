@@ -27,6 +27,7 @@ struct RunVars {
   std::string cleanup_level = "state";
   // Seconds that a drain may take. With 0 the run does not wait; without a value the role decides.
   std::optional<int> drain_deadline;
+  bool compare = false;  // The check also reports what a converge would change.
 };
 
 }  // namespace clusterctl::fleet

@@ -16,10 +16,8 @@
 namespace clusterctl::job {
 namespace {
 
+using fleet::kUnsureAvailability;
 using plan::Kind;
-
-// Stored conditions are recognised by this prefix, so it must not be reworded.
-constexpr std::string_view kUnsureAvailability = "its availability may be ";
 
 // Returns true if nodes start and finish with their batch, or with their half of a replacement.
 bool is_rolling(const Job& job) {
@@ -52,6 +50,7 @@ class Finish {
   NodeChange change_of(const NodeOutcome& n) const {
     const Kind& kind = plan::kind_of(job_.part_of(n.node));
     const bool done = n.state == OutcomeState::kSucceeded;
+    if (is_up_to_date(n)) return unchanged(n);  // It was recorded after the check.
     if (plan::kind_of(job_.kind).sets) return scheduled(n);
     if (is_maintenance(job_)) return maintenance_change(job_, n, fleet_.nodes.at(n.node), now_);
     if (!kind.events) return without_lifecycle(n);

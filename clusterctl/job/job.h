@@ -58,6 +58,12 @@ struct StageStatus {
 enum class OutcomeState { kPending, kRunning, kSucceeded, kFailed, kCancelled, kUntouched };
 std::string_view to_word(OutcomeState s);
 
+// What the check of an update found on one node (job/comparison.h).
+struct Comparison {
+  std::map<std::string, std::string> differences;  // service, or "" for the node -> one line
+  bool disrupts = false;                           // Converging the node would stop its workloads.
+};
+
 // The result of the job for one node.
 struct NodeOutcome {
   std::string node;  // id
@@ -74,7 +80,12 @@ struct NodeOutcome {
   std::string hint;
   std::string code;     // known cause: its word in hints.yml, or the code of the check's finding
   std::string cleanup;  // after a failure: "", "cleaned", "failed: <message>", "kept"
+  std::optional<Comparison> comparison = std::nullopt;
 };
+// Returns true if the node has succeeded without being worked on.
+inline bool is_up_to_date(const NodeOutcome& n) {
+  return n.state == OutcomeState::kSucceeded && n.comparison && n.comparison->differences.empty();
+}
 // A node that was cancelled halfway counts as failed.
 inline bool has_failed(const NodeOutcome& n) {
   return n.state == OutcomeState::kFailed || n.state == OutcomeState::kCancelled;

@@ -51,6 +51,19 @@ Json stage_view(const StageStatus& stage, const Job& job, const fleet::Snapshot&
           {"ended", time_or_null(stage.ended)}};
 }
 
+Json outcome_view(const NodeOutcome& n) {
+  Json out{{"node", n.node},       {"name", n.name},       {"state", to_word(n.state)},
+           {"stage", n.stage},     {"service", n.service}, {"task", n.task},
+           {"message", n.message}, {"hint", n.hint},       {"code", n.code},
+           {"cleanup", n.cleanup}};
+  if (!n.comparison) return out;
+  out["up_to_date"] = is_up_to_date(n);
+  out["differences"] = Json::array();
+  for (const auto& [service, message] : n.comparison->differences)
+    out["differences"].push_back({{"service", service}, {"message", message}});
+  return out;
+}
+
 }  // namespace
 
 Json to_json(const Job& job, const fleet::Snapshot& fleet, const std::optional<Conflict>& waiting) {
@@ -81,18 +94,7 @@ Json to_json(const Job& job, const fleet::Snapshot& fleet, const std::optional<C
     out["stages"].push_back(stage_view(stage, job, fleet));
   if (!job.work.later.empty()) out["later"] = job.work.later.size();
   out["nodes"] = Json::array();
-  for (const NodeOutcome& n : job.nodes) {
-    out["nodes"].push_back({{"node", n.node},
-                            {"name", n.name},
-                            {"state", to_word(n.state)},
-                            {"stage", n.stage},
-                            {"service", n.service},
-                            {"task", n.task},
-                            {"message", n.message},
-                            {"hint", n.hint},
-                            {"code", n.code},
-                            {"cleanup", n.cleanup}});
-  }
+  for (const NodeOutcome& n : job.nodes) out["nodes"].push_back(outcome_view(n));
   out["causes"] = causes_json(job, fleet);
   out["undo"] = Json::array();
   for (const UndoEntry& e : job.undo_steps) {

@@ -81,15 +81,17 @@ Json vars_json(const plan::RunVars& v) {
   Json lost = Json::array();
   for (const fleet::LostMember& l : v.lost)
     lost.push_back({{"name", l.name}, {"addr", l.addr}, {"ids", l.ids}});
-  return {{"initiator", v.initiator},
-          {"peer", v.peer},
-          {"managers", v.managers},
-          {"endpoint", v.endpoint},
-          {"lost", lost},
-          {"leaving", v.leaving},
-          {"level", v.cleanup_level},
-          {"only", v.only_services},
-          {"drain_deadline", v.drain_deadline ? Json(*v.drain_deadline) : Json()}};
+  Json out{{"initiator", v.initiator},
+           {"peer", v.peer},
+           {"managers", v.managers},
+           {"endpoint", v.endpoint},
+           {"lost", lost},
+           {"leaving", v.leaving},
+           {"level", v.cleanup_level},
+           {"only", v.only_services},
+           {"drain_deadline", v.drain_deadline ? Json(*v.drain_deadline) : Json()}};
+  if (v.compare) out["compare"] = true;
+  return out;
 }
 
 plan::RunVars vars_from(const Json& j) {
@@ -101,6 +103,7 @@ plan::RunVars vars_from(const Json& j) {
   v.leaving = j.at("leaving");
   v.cleanup_level = j.at("level");
   v.only_services = j.at("only");
+  v.compare = j.value("compare", false);
   if (const Json deadline = j.value("drain_deadline", Json()); !deadline.is_null())
     v.drain_deadline = deadline.get<int>();
   for (const Json& l : j.at("lost")) v.lost.push_back({l.at("name"), l.at("addr"), l.at("ids")});
@@ -178,20 +181,24 @@ StageStatus stage_from(const Json& j) {
 }
 
 Json outcome_json(const NodeOutcome& n) {
-  return {{"node", n.node},
-          {"name", n.name},
-          {"state", to_word(n.state)},
-          {"touched", n.touched},
-          {"begun", n.begun},
-          {"was_out", n.was_out},
-          {"generation", n.generation},
-          {"stage", n.stage},
-          {"service", n.service},
-          {"task", n.task},
-          {"message", n.message},
-          {"hint", n.hint},
-          {"code", n.code},
-          {"cleanup", n.cleanup}};
+  Json out{{"node", n.node},
+           {"name", n.name},
+           {"state", to_word(n.state)},
+           {"touched", n.touched},
+           {"begun", n.begun},
+           {"was_out", n.was_out},
+           {"generation", n.generation},
+           {"stage", n.stage},
+           {"service", n.service},
+           {"task", n.task},
+           {"message", n.message},
+           {"hint", n.hint},
+           {"code", n.code},
+           {"cleanup", n.cleanup}};
+  if (n.comparison)
+    out["comparison"] = {{"differences", n.comparison->differences},
+                         {"disrupts", n.comparison->disrupts}};
+  return out;
 }
 
 NodeOutcome outcome_from(const Json& j) {
@@ -210,6 +217,8 @@ NodeOutcome outcome_from(const Json& j) {
   n.hint = j.at("hint");
   n.cleanup = j.at("cleanup");
   n.code = j.value("code", "");  // absent in records of the first version
+  if (const auto found = j.find("comparison"); found != j.end())
+    n.comparison = Comparison{found->at("differences"), found->at("disrupts")};
   return n;
 }
 

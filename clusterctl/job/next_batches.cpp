@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "job/comparison.h"
 #include "plan/plan.h"
 
 namespace clusterctl::job {
@@ -41,7 +42,7 @@ void fail_node(Job& job, const std::string& name, const Problem& why) {
 Result<plan::Plan> plan_possible(Job& job, const fleet::Snapshot& fleet,
                                  const catalog::Catalog& catalog, std::vector<std::string> names) {
   while (!names.empty()) {
-    plan::Request request = job.request;
+    plan::Request request = request_after_comparison(job);
     request.nodes = names;
     auto plan = plan::make_plan(fleet, catalog, request);
     if (plan) return plan;

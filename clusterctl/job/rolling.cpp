@@ -74,6 +74,8 @@ std::string hint_to_continue(const Job& job, const NodeOutcome& first) {
                      plan::command_words(job.kind));
 }
 
+}  // namespace
+
 std::optional<Stop> too_many_failures(const Job& job) {
   const auto failed = std::count_if(job.nodes.begin(), job.nodes.end(), has_failed);
   if (failed == 0 || failed < job.request.max_failures) return std::nullopt;
@@ -86,8 +88,6 @@ std::optional<Stop> too_many_failures(const Job& job) {
               cause_line(*first) + (changed ? "" : "; nothing was changed"),
               changed ? hint_to_continue(job, *first) : ""};
 }
-
-}  // namespace
 
 bool ordered_by_tool(const Job& job, int batch) {
   return std::any_of(job.stages.begin(), job.stages.end(), [&](const StageStatus& s) {

@@ -25,6 +25,8 @@ bool completes_batch(const Job& job, const StageStatus& stage);
 struct Stop {
   std::string reason, error, hint;
 };
+// Stops the job if `max_failures` nodes have failed.
+std::optional<Stop> too_many_failures(const Job& job);
 // Stops the job if too many nodes have failed or the budget is used up. If only part of the batch
 // fits, this splits it in `job.stages`. `waiting` comes from Surroundings::waiting_drains().
 std::optional<Stop> pass_gate(Job& job, const StageStatus& stage, const fleet::Snapshot& fleet,

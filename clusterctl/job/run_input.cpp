@@ -126,7 +126,7 @@ class InputBuilder {
 
 void note_rendered(Job& job, const StageStatus& stage, const fleet::Snapshot& fleet,
                    const catalog::Catalog& catalog) {
-  if (!plan::converges(stage.def)) return;
+  if (!plan::converges(stage.def) && !stage.def.vars.compare) return;
   for (const std::string& id : stage.nodes) {
     const auto node = fleet.nodes.find(id);
     if (node == fleet.nodes.end()) continue;

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/strings.h"
 #include "fleet/conditions.h"
+#include "job/comparison.h"
 #include "job/evaluate.h"
 #include "job/fence.h"
 #include "job/hardware_fit.h"
@@ -46,7 +47,7 @@ void Stepper::run(std::stop_token stop) {
 
 void Stepper::run_stages(std::stop_token stop) {
   for (;;) {
-    if (!advance_batches()) return;
+    if (!act_on_comparison() || !advance_batches()) return;
     const auto next = std::find_if(job_.stages.begin(), job_.stages.end(),
                                    [](const StageStatus& s) { return !is_final(s.state); });
     if (next == job_.stages.end() && job_.reason.empty() && !job_.work.later.empty()) {
@@ -68,6 +69,19 @@ void Stepper::run_stages(std::stop_token stop) {
     }
     if (step(*next, stop) == Next::kDetached) return;
   }
+}
+
+// Narrows the job to the nodes that differ. Returns false if that could not be stored.
+bool Stepper::act_on_comparison() {
+  if (!has_just_compared(job_)) return true;
+  const auto fleet = c_.surroundings.fleet();
+  auto done = finish_up_to_date(job_, *fleet, c_.catalog);
+  if (!plan_differing(job_, *fleet, c_.catalog)) {
+    if (auto stop = too_many_failures(job_)) give_up(stop->reason, stop->error);
+  }
+  const std::string message = fmt::format(
+      "{} of {} up to date", std::ranges::count_if(job_.nodes, is_up_to_date), job_.nodes.size());
+  return propose(std::move(done), "job.stage", message);
 }
 
 // Finishes ended batches and checks whether the next one may start. Returns false if a step could
@@ -238,6 +252,7 @@ bool Stepper::conclude(StageStatus& stage, const run::RunState& state,
     }
   }
   record_outcome(job_, stage, outcome, touched);
+  record_comparison(job_, stage, *fleet, c_.catalog, result, outcome);
   note_fences(stage, result.complete(), outcome);
   settle_changes(job_, stage, outcome);
   if (auto known_hosts = c_.runs.read_known_hosts(stage.run)) {

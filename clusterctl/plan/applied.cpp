@@ -2,6 +2,7 @@
 #include <set>
 
 #include "base/strings.h"
+#include "plan/compared.h"
 #include "plan/drift.h"
 #include "plan/kinds.h"
 #include "plan/plan.h"
@@ -56,6 +57,20 @@ fleet::Applied partly_applied(const fleet::Snapshot& snapshot, const catalog::Ca
   return out;
 }
 
+// Adds the digests of the variables and catalog entries that the node now has.
+fleet::Applied with_digests(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
+                            const fleet::Node& node, fleet::Applied out, const NameSet& only) {
+  if (!only.empty() && node.status.applied)
+    return partly_applied(snapshot, catalog, node, std::move(out), only);
+  out.vars_fingerprint = vars_fingerprint(snapshot, catalog, node, out.host_group);
+  out.vars = variable_digests(snapshot, catalog, node, out.host_group);
+  for (const std::string& name : out.services) {
+    if (const catalog::Service* service = catalog.service(name))
+      out.catalog[name] = entry_digest(*service);
+  }
+  return out;
+}
+
 }  // namespace
 
 fleet::Applied applied_after(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
@@ -84,15 +99,20 @@ fleet::Applied applied_after(const fleet::Snapshot& snapshot, const catalog::Cat
     if (const auto it = stage.services.find(node.id); it != stage.services.end())
       out.services = it->second;
   }
-  if (const auto only = narrowed_to(plan, node); !only.empty() && node.status.applied)
-    return partly_applied(snapshot, catalog, node, std::move(out), only);
-  out.vars_fingerprint = vars_fingerprint(snapshot, catalog, node, out.host_group);
-  out.vars = variable_digests(snapshot, catalog, node, out.host_group);
-  for (const std::string& name : out.services) {
-    if (const catalog::Service* service = catalog.service(name))
-      out.catalog[name] = entry_digest(*service);
-  }
-  return out;
+  return with_digests(snapshot, catalog, node, std::move(out), narrowed_to(plan, node));
+}
+
+fleet::Applied applied_as_compared(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
+                                   const Request& request, const Stage& check,
+                                   const fleet::Node& node) {
+  fleet::Applied out;
+  out.host_group = node.status.applied->host_group;
+  out.capabilities = catalog.capabilities_for(out.host_group, node.status.applied->capabilities);
+  out.availability = last_availability(node);
+  out.versions = node.spec.versions;
+  out.services = check.services.at(node.id);
+  return with_digests(snapshot, catalog, node, std::move(out),
+                      {request.services.begin(), request.services.end()});
 }
 
 }  // namespace clusterctl::plan

@@ -57,6 +57,7 @@ enum class Field : uint8_t {
   kFor,
   kKeepOnFailure,
   kVersion,
+  kAlways,
   kForce,
   kAllowOutage
 };
@@ -174,6 +175,9 @@ struct Kind {
   // Set this for rolling work that makes workers unavailable. The planner still has to size its
   // batches (see budget_for).
   BudgetCheck asks_budget = BudgetCheck::kNever;
+  // The check of plan_rolling also compares the nodes, and only those that differ are worked on
+  // (job/comparison.h). Such a kind should take Field::kAlways, which turns this off.
+  bool compares = false;
   // The past participle in the refusal "nothing is drained". The shared planners
   // (plan_one_playbook, plan_availability, plan_reassign, plan_rolling) need it.
   std::string_view done = {};

@@ -49,6 +49,7 @@ struct Request {
   std::string drain = "auto";   // update: "auto", "always", "never"
   std::optional<int> deadline;  // drain, update: seconds a drain may take; else the role's default
   std::vector<std::string> services;  // update: only these; empty: all of them
+  bool always = false;                // update: converge also the nodes that do not differ
   std::string version;                // service-upgrade: the new version
   std::string with;                   // replace: the new node
   bool take_vars = false;             // replace: the new node inherits the old one's variables
@@ -56,6 +57,9 @@ struct Request {
   std::string reason, owner;
   std::optional<Time> until;
   std::optional<std::chrono::seconds> lasts;  // the expected end, relative to the start
+  // Ids of the nodes on which a comparison found a change that stops workloads. A running job sets
+  // this to plan its batches; it is not part of the JSON.
+  std::set<std::string> disrupted;
 };
 Result<Request> parse_request(const Json& body);
 // The timeouts of a request. They can be replaced when a job is resumed or retried.

@@ -27,7 +27,7 @@ const std::vector<std::string> kKeys{"kind",         "nodes",           "host_gr
                                      "drain",        "silence_timeout", "controller_host",
                                      "with",         "take_vars",       "reason",
                                      "owner",        "until",           "for",
-                                     "services",     "version"};
+                                     "services",     "version",         "always"};
 const std::vector<std::string> kLevels{"membership", "state", "packages", "images"};
 
 void one_of(fleet::Problems& problems, const std::string& value,
@@ -91,6 +91,7 @@ void read_rolling(fleet::Problems& problems, const Json& body, Request& r) {
     if (fits) r.max_failures = given->get<int>();
     if (!fits) bad("max_failures", "a number of at least 1");
   }
+  r.always = problems.take(get_bool(body, "always"));
   r.drain = problems.take(get_string(body, "drain", "auto"));
   one_of(problems, r.drain, {"auto", "always", "never"}, "unknown_word", "value of drain");
   if (const auto given = body.find("deadline"); given != body.end()) {
@@ -257,6 +258,7 @@ Json to_json(const Request& r) {
   if (!r.max_unavailable.empty()) out["max_unavailable"] = r.max_unavailable;
   if (r.max_failures != 1) out["max_failures"] = r.max_failures;
   if (r.drain != "auto") out["drain"] = r.drain;
+  if (r.always) out["always"] = true;
   if (r.deadline) out["deadline"] = *r.deadline;
   if (!r.services.empty()) out["services"] = r.services;
   if (!r.version.empty()) out["version"] = r.version;

@@ -18,6 +18,7 @@
 #include "fleet/vars.h"
 #include "fleet/words.h"
 #include "plan/candidates.h"
+#include "plan/compared.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
 #include "plan/update_stages.h"
@@ -54,6 +55,16 @@ class Update {
     return std::move(plan_);
   }
 
+  // The job checks quorum and budget before each batch, so nothing is refused here.
+  Plan remake(NodeList targets) {
+    accepted_ = true;
+    targets_ = std::move(targets);
+    sort_targets();
+    cut_batches();
+    fill();
+    return std::move(plan_);
+  }
+
  private:
   void check_services();
   void find_targets();
@@ -79,7 +90,8 @@ class Update {
   NodeList targets_;            // in the order of work
   NodeList managers_, others_;  // the targets; all quorum members count as managers
   std::vector<NodeList> batches_;
-  bool by_tool_ = false;  // the service's own tool upgrades the first batch
+  bool by_tool_ = false;   // the service's own tool upgrades the first batch
+  bool accepted_ = false;  // the job is already running
   Plan plan_;
 };
 
@@ -305,7 +317,7 @@ void Update::cut_workers() {
   for (const Node* node : others_) {
     if (last_availability(*node) != Availability::kDrain) stay_away.erase(node->id);
   }
-  const int room = may - static_cast<int>(stay_away.size());
+  const int room = std::max(may - static_cast<int>(stay_away.size()), accepted_ ? 1 : 0);
   NodeList batch;
   const auto close = [&] {
     if (!batch.empty()) batches_.push_back(std::move(batch));
@@ -363,6 +375,12 @@ void Update::fill() {
 
 Result<Plan> plan_rolling(const Context& context) {
   return Update(context).make();
+}
+
+Plan plan_remaining(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
+                    const Request& request, std::vector<const fleet::Node*> nodes) {
+  const Context context(snapshot, catalog, request);
+  return Update(context).remake(std::move(nodes));
 }
 
 Result<Plan> plan_update(const Context& context) {

@@ -7,12 +7,11 @@
 #include "base/strings.h"
 #include "fleet/conditions.h"
 #include "plan/drift.h"
+#include "plan/kinds.h"
 
 namespace clusterctl::plan {
 
 using fleet::Availability;
-
-namespace {
 
 bool is_intact(const Node* node) {
   const auto& conditions = node->status.conditions;
@@ -22,10 +21,10 @@ bool is_intact(const Node* node) {
          });
 }
 
-}  // namespace
-
 void UpdateStages::begin(const NodeList& targets) {
   plan_.stages.push_back(stage(stage_name::kCheck, targets));
+  const bool every_node = request_.always || request_.drain == "always";
+  plan_.stages.back().vars.compare = kind_of(request_.kind).compares && !every_node;
   plan_.stages.push_back(stage(stage_name::kObserve, context_.managers()));
 }
 
@@ -34,7 +33,7 @@ void UpdateStages::begin(const NodeList& targets) {
 bool UpdateStages::should_drain(const Node& node) const {
   if (request_.drain == "never" || !context_.is_scheduled(node)) return false;
   if (last_availability(node) == Availability::kDrain) return false;
-  if (request_.drain == "always") return true;
+  if (request_.drain == "always" || request_.disrupted.count(node.id)) return true;
   const auto services = services_.after(node);
   const bool disrupts = std::any_of(services.begin(), services.end(), [&](const std::string& s) {
     return services_.covers(s) && context_.catalog().service(s)->disrupts == "node";

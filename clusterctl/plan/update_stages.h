@@ -11,6 +11,9 @@
 
 namespace clusterctl::plan {
 
+// Returns true if the node is in service and has no condition other than Drifted.
+bool is_intact(const Node* node);
+
 class UpdateStages {
  public:
   // Stages and warnings go to `plan`.

@@ -92,6 +92,8 @@ def tour_of_jobs(daemon):
         daemon.get("/v1/jobs/%s/%s" % (job["id"], path), headers={"Last-Event-ID": "end"}).ok(204)
     daemon.double.orders()
     daemon.commission("w1", "w2")
+    daemon.double.orders(check="differs:w1:base:wrote /etc/hosts")
+    daemon.wait(daemon.submit("update", nodes=["w1", "w2"], always=False)["id"], "succeeded")
 
     failed = ended_badly(daemon, "w3", "fail-host:w3:docker:no space left on device")
     daemon.send("POST", "/v1/jobs/%s/retry" % failed, {"dry_run": True}).ok()

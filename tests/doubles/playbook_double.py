@@ -111,6 +111,8 @@ class Playbook:
                  "message": ":".join(words[2:]) or "the double found a problem", "hint": "take it out of control.json"})
         for service in self.ordered(hosts):
             self.service_task([h for h in hosts if service in self.services(h)], service, "check", lambda host: False)
+        if self.given.vars.get("clusterctl_compare") and (self.orders.has("compare") or self.orders.has("differs")):
+            self.compare(self.alive(hosts))
         self.events.task("Report problems", action="ansible.builtin.fail")
         for host in self.alive(hosts):
             if not self.orders.has("nofacts"):
@@ -118,6 +120,21 @@ class Playbook:
             if problems[host]:
                 self.events.result(host, "failed", module=False, msg="; ".join(p["message"] for p in problems[host]))
                 self.failed.add(host)
+
+    def compare(self, hosts):
+        """One task encloses those of the services, which begin on each host separately."""
+        self.events.task("Compare", action="clusterctl_doors")
+        for host in hosts:
+            found = [{"service": w[1], "message": ":".join(w[2:])} for w in self.orders.all("differs") if w[0] == host]
+            for service in self.services(host):
+                task = {"host": host, "task": "verify " + service, "service": service, "door": "verify", "action": "command"}
+                self.events.write("task", **task)
+                self.events.write("result", status="ok", changed=False, ignored=False, ms=0, module=True, **task)
+                fact = self.report(host, service)
+                if not fact["healthy"]:
+                    found.append({"service": service, "message": fact["message"]})
+            self.events.result(host, module=False)
+            self.events.fact(host, "clusterctl_differences", found)
 
     def ordered(self, hosts):
         """The services of all hosts in provisioning order."""
@@ -129,6 +146,15 @@ class Playbook:
                     out.insert(min(later) if later else len(out), service)
         return out
 
+    def report(self, host, service):
+        fact = self.cluster.fact(host, service, self.orders.down, self.orders.about("unhealthy"),
+                                 self.var(host, "clusterctl_availability", "active"),
+                                 self.var(host, "clusterctl_role", ""))
+        if (host, service) in self.orders.about("certificate"):
+            fact["certificate_ends"] = self.orders.about("certificate")[(host, service)]
+        self.events.fact(host, "clusterctl_service_" + service, fact)
+        return fact
+
     def look(self, name, hosts, ignore_unreachable, quorum_only):
         self.events.play(name, hosts)
         for host in self.begin(hosts, ignore_unreachable):
@@ -137,12 +163,7 @@ class Playbook:
                     continue
                 self.service_task([host], service, "verify", lambda host: False)
                 if host not in self.failed and not self.orders.has("nofacts"):
-                    fact = self.cluster.fact(host, service, self.orders.down, self.orders.about("unhealthy"),
-                                             self.var(host, "clusterctl_availability", "active"),
-                                             self.var(host, "clusterctl_role", ""))
-                    if (host, service) in self.orders.about("certificate"):
-                        fact["certificate_ends"] = self.orders.about("certificate")[(host, service)]
-                    self.events.fact(host, "clusterctl_service_" + service, fact)
+                    fact = self.report(host, service)
                     if not ignore_unreachable and not fact["healthy"]:
                         self.unhealthy.setdefault(host, []).append("%s: %s" % (service, fact["message"]))
 

@@ -63,6 +63,8 @@ def test_commission_goes_on_when_the_daemon_is_killed(lab, c):
 
 def test_a_second_converge_changes_nothing(c):
     job = c.do("update", ALL)
+    assert all(n["up_to_date"] for n in job["nodes"]), job["nodes"]
+    job = c.do("update", ALL, always=True)
     assert c.changed(job["id"]) == {} and not job["undo"]
 
 

@@ -102,6 +102,8 @@ def test_an_update_rolls_over_a_real_cluster(lab, c):
 def test_a_second_update_changes_nothing_and_drains_nothing(lab, c):
     before = engine_starts(lab, ALL)
     job = c.do("update", ALL)
+    assert [s["name"] for s in job["stages"]] == ["check"] and all(n["up_to_date"] for n in job["nodes"]), job["nodes"]
+    job = c.do("update", ALL, always=True)
     assert c.changed(job["id"]) == {} and engine_starts(lab, ALL) == before
     assert not job["undo"]
 

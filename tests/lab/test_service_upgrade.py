@@ -57,7 +57,7 @@ def test_the_engine_is_upgraded_and_nothing_else(lab, c):
         assert c.lifecycle(node) == "Allocated" and not c.conditions(node)
     assert c.rest("GET", "/v1/globals")["vars"]["docker_version"] == new
     assert new in c.cli("service", "ls").stdout
-    job = c.do("update", NODES, allow_outage=True)
+    job = c.do("update", NODES, allow_outage=True, always=True)
     assert c.changed(job["id"]) == {}, "a second converge changes nothing"
 
 

@@ -63,5 +63,15 @@ TEST_F(ManyBatches, WhatWentAwayMeanwhileHasFailed) {
   EXPECT_THAT(job.outcome(lost)->message, HasSubstr("does not answer"));
 }
 
+TEST_F(ManyBatches, TheComparisonHoldsForLaterOnes) {
+  auto& found = runs_.scripts["check"].differences;
+  found[name(101)] = Json::array();
+  found[name(102)] = Json::array({{{"service", "docker"}, {"message", "wrote daemon.json"}}});
+  const auto job = run({{"kind", "update"}, {"host_group", "service-worker"}});
+  EXPECT_EQ(job.state, job::State::kSucceeded) << job.error;
+  EXPECT_EQ(std::ranges::count(runs_.stages(), "site"), kWorkers - 1);
+  EXPECT_EQ(runs_.targets("drain"), std::vector{name(102)});
+}
+
 }  // namespace
 }  // namespace clusterctl::controller

@@ -34,6 +34,8 @@ class FakeRuns final : public run::Runs {
     std::function<void()> before;         // called when the run starts
     std::map<std::string, Json> members;  // service -> members of its fact, for managers
     std::map<std::string, std::string> versions = {};  // service -> version of its fact, not 1.0
+    // host -> its fact clusterctl_differences; these hosts also report their services
+    std::map<std::string, Json> differences = {};
   };
 
   std::map<std::string, Script> scripts;  // by stage name
@@ -293,7 +295,14 @@ class FakeRuns final : public run::Runs {
             {"name", "clusterctl_scheduling"},
             {"value", {{"v", 1}, {"availability", vars.at("clusterctl_availability")}}}});
     }
-    if (spec.stage != "verify" && spec.stage != "observe") return;
+    if (const auto found = script.differences.find(host); found != script.differences.end()) {
+      line({{"event", "fact"},
+            {"host", host},
+            {"name", "clusterctl_differences"},
+            {"value", found->second}});
+    } else if (spec.stage != "verify" && spec.stage != "observe") {
+      return;
+    }
     for (const Json& item : vars.value("clusterctl_services", Json::array())) {
       const std::string service = text_of(item);
       const auto bad = script.unhealthy.find(host);

@@ -1,0 +1,159 @@
+#include "job/comparison.h"
+
+#include <algorithm>
+
+#include "base/strings.h"
+#include "plan/compared.h"
+#include "plan/drift.h"
+
+namespace clusterctl::job {
+namespace {
+
+// A job's record is written at every step, so its texts are limited.
+constexpr size_t kMaxBytesPerService = 400;
+constexpr size_t kMaxBytesPerJob = 128 << 10;
+
+bool is_updated(const Job& job, const std::string& service) {
+  return job.request.services.empty() || contains(job.request.services, service);
+}
+
+// Joins the entries of the fact by service. A service without a healthy fact differs in any case.
+Comparison read_differences(const Job& job, const std::vector<std::string>& services,
+                            const Json& fact, const NodeChange& seen) {
+  Comparison out;
+  for (const Json& entry : fact) {
+    std::string service = get_string(entry, "service").value_or("");
+    if (!contains(services, service)) service.clear();
+    if (!service.empty() && !is_updated(job, service)) continue;  // `base` is always checked.
+    std::string& line = out.differences[service];
+    if (!line.empty()) line += "; ";
+    line += one_line(get_string(entry, "message").value_or(""));
+  }
+  for (const std::string& service : services) {
+    if (!is_updated(job, service)) continue;
+    const auto status = seen.services.find(service);
+    if (status == seen.services.end()) {
+      out.differences.try_emplace(service, "verify reported nothing");
+    } else if (!status->second.healthy) {
+      out.differences.try_emplace(service, status->second.message);
+    }
+  }
+  return out;
+}
+
+void shorten(Comparison& comparison, size_t& stored) {
+  for (auto& [service, line] : comparison.differences) {
+    if (line.empty() || stored >= kMaxBytesPerJob) line = "see the events of the check";
+    if (line.size() > kMaxBytesPerService) line = truncate_utf8(line, kMaxBytesPerService) + "…";
+    stored += line.size();
+  }
+}
+
+// A node whose engine is down has no workloads to move, and a drain could block its repair. The
+// engine runs if it or the scheduler is healthy.
+bool stops_workloads(const Comparison& comparison, const NodeChange& seen,
+                     const catalog::Catalog& catalog) {
+  bool differs = false, runs = false;
+  for (const auto& [name, status] : seen.services) {
+    const catalog::Service* service = catalog.service(name);
+    if (!service) continue;
+    const bool engine = service->disrupts == "node";
+    differs = differs || (engine && comparison.differences.count(name));
+    runs = runs || ((engine || service->schedules) && status.healthy);
+  }
+  return differs && runs;
+}
+
+// Returns the node if the job still has to deal with it.
+const fleet::Node* unfinished_node(const NodeOutcome& n, const fleet::Snapshot& fleet) {
+  if (has_failed(n) || is_up_to_date(n)) return nullptr;
+  const auto it = fleet.nodes.find(n.node);
+  return it != fleet.nodes.end() && it->second.status.applied ? &it->second : nullptr;
+}
+
+}  // namespace
+
+void record_comparison(Job& job, const StageStatus& stage, const fleet::Snapshot& fleet,
+                       const catalog::Catalog& catalog, const ansible::RunResult& result,
+                       StageOutcome& outcome) {
+  if (!stage.def.vars.compare) return;
+  size_t stored = 0;
+  for (NodeChange& seen : outcome.observations) {
+    NodeOutcome* n = job.outcome(seen.id);
+    const fleet::Node* node = n && outcome.error.empty() ? unfinished_node(*n, fleet) : nullptr;
+    const Json* fact = node ? result.fact(node->name, "clusterctl_differences") : nullptr;
+    if (!fact || !fact->is_array()) {
+      seen.services.clear();
+      continue;
+    }
+    Comparison found = read_differences(job, stage.def.services.at(seen.id), *fact, seen);
+    found.disrupts = stops_workloads(found, seen, catalog);
+    shorten(found, stored);
+    std::erase_if(seen.services, [&](const auto& entry) {
+      return !found.differences.empty() || !is_updated(job, entry.first);
+    });
+    n->comparison = std::move(found);
+  }
+}
+
+bool has_just_compared(const Job& job) {
+  return job.stages.size() > 1 && job.stages[1].state == StageState::kPending &&
+         job.reason.empty() && std::ranges::any_of(job.nodes, [](const NodeOutcome& n) {
+           return n.comparison.has_value();
+         });
+}
+
+std::vector<NodeChange> finish_up_to_date(Job& job, const fleet::Snapshot& fleet,
+                                          const catalog::Catalog& catalog) {
+  const plan::Stage& check = job.stages.front().def;
+  std::vector<NodeChange> out;
+  for (NodeOutcome& n : job.nodes) {
+    const fleet::Node* node = unfinished_node(n, fleet);
+    if (!node || !n.comparison || !n.comparison->differences.empty()) continue;
+    const bool current =
+        job.rendered[n.node] ==
+        plan::config_fingerprint(fleet, catalog, *node, node->status.applied->host_group);
+    std::string reason = current ? plan::reason_to_converge(job.request, check, *node)
+                                 : "its variables changed during the check";
+    if (!reason.empty()) {
+      n.comparison->differences[""] = std::move(reason);
+      continue;
+    }
+    n.state = OutcomeState::kSucceeded;
+    NodeChange& change = out.emplace_back();
+    change.id = n.node;
+    change.applied = plan::applied_as_compared(fleet, catalog, job.request, check, *node);
+    change.reach(fleet::Milestone::kWorkSucceeded);
+  }
+  job.rendered.clear();  // Each batch notes its own.
+  return out;
+}
+
+bool plan_differing(Job& job, const fleet::Snapshot& fleet, const catalog::Catalog& catalog) {
+  std::vector<const fleet::Node*> nodes;
+  for (const NodeOutcome& n : job.nodes) {
+    if (const fleet::Node* node = unfinished_node(n, fleet)) nodes.push_back(node);
+  }
+  job.stages.resize(1);
+  job.work.later.clear();
+  std::erase_if(job.warnings, [](const Problem& w) { return w.code == "not_drained"; });
+  if (nodes.empty()) return false;
+  plan::Plan plan =
+      plan::plan_remaining(fleet, catalog, request_after_comparison(job), std::move(nodes));
+  for (plan::Stage& def : plan.stages) {
+    if (def.name != plan::stage_name::kCheck) job.stages.emplace_back().def = std::move(def);
+  }
+  job.work.later = std::move(plan.work.later);
+  job.warnings.insert(job.warnings.end(), plan.warnings.begin(), plan.warnings.end());
+  return true;
+}
+
+plan::Request request_after_comparison(const Job& job) {
+  plan::Request out = job.request;
+  for (const NodeOutcome& n : job.nodes) {
+    if (n.comparison && n.comparison->disrupts) out.disrupted.insert(n.node);
+  }
+  return out;
+}
+
+}  // namespace clusterctl::job

@@ -1,0 +1,135 @@
+"""An update compares all nodes first, and works only on those that differ."""
+
+import json
+
+import pytest
+
+from harness import wait_for
+
+
+def update(daemon, *findings, state="succeeded", **request):
+    daemon.double.orders(check=["compare", *findings])
+    return daemon.wait(daemon.submit("update", **request)["id"], state)
+
+
+def targets(job, stage):
+    return [s["nodes"] for s in job["stages"] if s["name"] == stage and s["run"]]
+
+
+def stages(job):
+    return [s["name"] for s in job["stages"]]
+
+
+def conditions(daemon, name):
+    return [c["type"] for c in daemon.node(name)["status"]["conditions"]]
+
+
+def test_with_nothing_to_do_there_is_one_run(cluster):
+    cluster.send("PATCH", "/v1/globals", {"vars": {"note": "new"}}).ok()
+    assert conditions(cluster, "w1") == ["Drifted"]
+    before = cluster.node("w1")["status"]["services"]["docker"]["observed"]
+    job = update(cluster, vars={"colour": "red"})
+    assert stages(job) == ["check"] and not job["undo"]
+    assert all(node["up_to_date"] and node["differences"] == [] for node in job["nodes"])
+    assert not conditions(cluster, "w1") and cluster.lifecycle("w1") == "Allocated"
+    assert cluster.node("w1")["status"]["services"]["docker"]["observed"] > before
+    inventory = json.loads((cluster.double.calls("check")[-1]["dir"] / "inventory.json").read_text())
+    given = inventory["all"]["children"]["clusterctl_targets"]["hosts"]["w1"]
+    assert given["clusterctl_availability"] == "active" and "colour" in given
+
+
+def test_differences_are_named(cluster):
+    cluster.double.orders(check=["differs:m2:etcd:wrote /etc/a", "differs:m2:etcd:restarted etcd", "differs:m3:base:wrote /etc/b"])
+    out = cluster.cli("node", "update", "--yes").stdout
+    assert "m2: differs: etcd: wrote /etc/a" in out and "w1: its services are up to date" in out
+    cluster.restart()
+    job = cluster.job("last")
+    assert stages(job) == ["check"] + ["observe", "site", "verify"] * 2 and targets(job, "site") == [["m2"], ["m3"]]
+    shown = [" ".join(line.split()) for line in cluster.cli("job", "inspect", "last").stdout.splitlines()]
+    assert "m2: etcd: wrote /etc/a; restarted etcd" in shown and "w1 succeeded - - up to date" in shown
+
+
+@pytest.mark.parametrize("option", ["--always", "--drain"])
+def test_every_node_is_converged_on_request(cluster, option):
+    cluster.double.orders(check="compare")
+    assert cluster.cli("node", "update", "w1", option).returncode == 0
+    assert targets(cluster.job("last"), "site") == [["w1"]]
+    cluster.send("POST", "/v1/jobs", {"kind": "verify", "always": True}).problem(400, "not_for_kind")
+
+
+@pytest.mark.parametrize("findings, drain, drained", [
+    (["differs:w1:docker:x"], "auto", True),
+    (["differs:w1:docker:x"], "never", False),
+    (["differs:w1:base:x"], "auto", False),
+    (["unhealthy:w1:docker", "unhealthy:w1:swarm"], "auto", False),
+])
+def test_a_running_engine_that_differs_is_drained(cluster, findings, drain, drained):
+    job = update(cluster, *findings, drain=drain)
+    assert targets(job, "site") == [["w1"]] and targets(job, "drain") == [["w1"]] * drained
+
+
+def test_the_remaining_nodes_share_batches(workers):
+    assert targets(update(workers, "differs:w1:base:x", "differs:w4:base:x", max_unavailable=2), "site") == [["w1", "w4"]]
+
+
+def test_unhealthy_findings_do_not_block_the_repair(workers):
+    job = update(workers, "differs:w1:base:x", "unhealthy:w2:docker", *(f"unhealthy:m{i}:etcd" for i in (1, 2, 3)))
+    assert targets(job, "site") == [["m1"], ["m2"], ["m3"], ["w1"], ["w2"]]
+
+
+def test_the_budget_still_holds(workers):
+    job = update(workers, "differs:w1:base:x", "unreachable:w2", max_failures=2, state="failed")
+    assert job["reason"] == "budget" and not targets(job, "site")
+
+
+@pytest.mark.parametrize("differing, reason", [("w1", ""), ("m1", "quorum_lost")])
+def test_only_managers_that_differ_need_a_spare_vote(cluster, differing, reason):
+    cluster.double.orders(check=f"differs:{differing}:base:x", down=["m3"])
+    assert cluster.wait(cluster.submit("update", nodes=["m1", "w1"])["id"])["reason"] == reason
+
+
+def test_a_service_that_is_no_longer_needed_is_removed(cluster):
+    cluster.send("PATCH", "/v1/globals", {"vars": {"vip_provider": "external"}}).ok()
+    job = update(cluster)
+    assert targets(job, "cleanup") == targets(job, "site") == [["m1"], ["m2"], ["m3"]]
+    assert job["nodes"][0]["differences"] == [{"service": "", "message": "ucarp is no longer needed"}]
+
+
+def test_one_service_is_compared_alone_unless_the_node_had_failed(cluster):
+    assert stages(update(cluster, "differs:w1:base:x", services=["docker"])) == ["check"]
+    update(cluster, "problem:w1", state="failed")
+    assert targets(update(cluster, services=["docker"]), "verify") == [["w1"]]
+
+
+@pytest.mark.parametrize("how", ["resume", "retry"])
+def test_a_failed_check_is_repeated(cluster, how):
+    job = update(cluster, "problem:w1", state="failed")
+    assert job["reason"] == "check_failed" and conditions(cluster, "w1") == ["Failed"]
+    cluster.double.orders(check="compare")
+    job = cluster.wait(cluster.send("POST", f"/v1/jobs/{job['id']}/{how}", {}).ok(202)["id"], "succeeded")
+    assert stages(job) == ["check"] and targets(job, "check") == [["w1"]] and not conditions(cluster, "w1")
+
+
+def test_a_node_left_halfway_is_converged(cluster):
+    cluster.double.orders(check="differs:w1:base:x", site="fail-host:w1:swarm")
+    cluster.wait(cluster.submit("update")["id"], "failed")
+    assert targets(update(cluster), "site") == [["w1"]] and cluster.lifecycle("w1") == "Allocated"
+
+
+def test_a_drain_that_could_not_be_undone_is_converged(cluster):
+    cluster.double.orders(availability="nofacts")
+    cluster.wait(cluster.submit("drain", nodes=["w1"])["id"], "failed")
+    assert targets(update(cluster), "site") == [["w1"]]
+
+
+def test_an_operators_maintenance_continues(cluster):
+    cluster.wait(cluster.submit("maintenance-enter", nodes=["w1"])["id"], "succeeded")
+    assert stages(update(cluster, nodes=["w1"])) == ["check"] and cluster.lifecycle("w1") == "Maintenance"
+
+
+def test_the_drift_policy_compares_too(cluster):
+    cluster.double.orders(check="compare")
+    assert cluster.cli("cluster", "update", "--drift-policy", "auto").returncode == 0
+    cluster.send("PATCH", "/v1/globals", {"vars": {"note": "new"}}).ok()
+    wait_for(lambda: not conditions(cluster, "w1"), "the update")
+    assert stages(cluster.wait(cluster.get("/v1/jobs?limit=1").ok()["jobs"][0]["id"], "succeeded")) == ["check"]
