@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -101,9 +102,11 @@ void recognize_machines(Edit& edit, const job::Proposal& proposal) {
   fleet::Snapshot fleet = *now->fleet;
   for (const auto& [id, node] : edit.change.nodes) fleet.nodes.put(id, node);
   std::set<std::string> changed;
-  const fleet::SharedEvidence evidence(fleet);
+  std::optional<fleet::SharedEvidence> evidence;
+  if (reported.size() > 1) evidence.emplace(fleet);  // One node is faster without the index.
   for (const std::string& id : reported) {
-    fleet::recognize_facts(fleet, id, proposal.job.id, edit.now(), changed, &evidence);
+    fleet::recognize_facts(fleet, id, proposal.job.id, edit.now(), changed,
+                           evidence ? &*evidence : nullptr);
     const std::string was = host_name(now->fleet->nodes.at(id)), is = host_name(fleet.nodes.at(id));
     if (was.empty() || was == is) continue;
     edit.change.add_event(

@@ -107,10 +107,11 @@ std::string hint_for(std::string_view code, const std::string& node) {
 }
 
 plan::NodeList waiting_for_acceptance(const fleet::Snapshot& fleet) {
-  plan::NodeList out = fleet.sorted();
-  std::erase_if(out, [](const fleet::Node* node) {
-    return node->spec.acceptance != fleet::Acceptance::kPending;
-  });
+  plan::NodeList out;
+  for (const auto& [id, node] : fleet.nodes) {
+    if (node.spec.acceptance == fleet::Acceptance::kPending) out.push_back(&node);
+  }
+  plan::sort_by_name(out);
   return out;
 }
 

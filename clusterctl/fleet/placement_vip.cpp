@@ -139,15 +139,16 @@ Status check_new_vip(const Snapshot& fleet, const Json& vars) {
 std::vector<const Node*> vip_holders(const Snapshot& fleet) {
   std::vector<const Node*> out;
   Time newest{};
-  for (const Node* node : fleet.sorted()) {
-    const auto ucarp = node->status.services.find("ucarp");
-    if (ucarp == node->status.services.end() || ucarp->second.role != "holder" ||
-        node->status.presence == Presence::kDisappeared || ucarp->second.observed < newest)
+  for (const auto& [id, node] : fleet.nodes) {
+    const auto ucarp = node.status.services.find("ucarp");
+    if (ucarp == node.status.services.end() || ucarp->second.role != "holder" ||
+        node.status.presence == Presence::kDisappeared || ucarp->second.observed < newest)
       continue;
     if (ucarp->second.observed > newest) out.clear();
     newest = ucarp->second.observed;
-    out.push_back(node);
+    out.push_back(&node);
   }
+  std::ranges::sort(out, {}, &Node::name);
   return out;
 }
 

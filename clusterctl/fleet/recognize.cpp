@@ -157,9 +157,11 @@ void settle_conflicts(Snapshot& fleet, const std::set<std::string>& ids, Time no
   constexpr size_t kMany = 10;  // beyond this, the index is faster than scanning the fleet
   std::optional<SharedEvidence> evidence;
   if (ids.size() > kMany) evidence.emplace(fleet);
+  std::map<std::string, std::vector<const Node*>> searched;
   const auto twins_of = [&](const Node& node) {
-    return evidence && !evidence->of_node(node.id) ? std::vector<const Node*>()
-                                                   : twins(fleet, node);
+    const auto [entry, fresh] = searched.try_emplace(node.id);
+    if (fresh && (!evidence || evidence->of_node(node.id))) entry->second = twins(fleet, node);
+    return entry->second;
   };
   std::set<std::string> affected = ids;
   for (const std::string& id : ids) {

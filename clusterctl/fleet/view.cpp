@@ -33,17 +33,32 @@ const ServiceStatus* report(const Node& node, const std::string& service) {
   return it == node.status.services.end() ? nullptr : &it->second;
 }
 
-// Finds a member's node by the recorded id, or else by name, or else by address. A service has so
-// few voters that searching for each is cheaper than indexing the fleet.
-const Node* node_of_member(const Snapshot& snapshot, const std::string& service, const Member& m) {
-  const Node* found = nullptr;
-  for (const auto& [id, node] : snapshot.nodes) {
-    const ServiceStatus* own = report(node, service);
-    if (own && !m.id.empty() && own->member_id == m.id) found = &node;
+// Finds the nodes of a report's voters: by the recorded id, or else by name, or else by address.
+class Voters {
+ public:
+  Voters(const Snapshot& snapshot, const std::string& service, const ServiceStatus& seen)
+      : snapshot_(snapshot) {
+    for (const Member& m : seen.members) {
+      if (votes(m)) by_id_[m.id] = nullptr;
+    }
+    for (const auto& [id, node] : snapshot.nodes) {
+      const ServiceStatus* own = report(node, service);
+      if (!own || own->member_id.empty()) continue;
+      if (const auto voter = by_id_.find(own->member_id); voter != by_id_.end())
+        voter->second = &node;
+    }
   }
-  if (!found) found = snapshot.by_name(lower(m.name));
-  return found ? found : snapshot.by_addr(host_of(m.addr));
-}
+
+  const Node* node_of(const Member& voter) const {
+    const Node* found = by_id_.at(voter.id);
+    if (!found) found = snapshot_.by_name(lower(voter.name));
+    return found ? found : snapshot_.by_addr(host_of(voter.addr));
+  }
+
+ private:
+  const Snapshot& snapshot_;
+  std::map<std::string, const Node*> by_id_;
+};
 
 // Names of unknown members are untrusted. The suffix keeps them out of suggested commands.
 std::string stranger(const Member& m) {
@@ -101,9 +116,10 @@ std::vector<CorrectedReport> without_votes(const Snapshot& snapshot,
     for (const auto& [service, status] : node.status.services) {
       if (given_up.count(id) || std::none_of(status.members.begin(), status.members.end(), votes))
         continue;
+      const Voters voters(snapshot, service, status);
       CorrectedReport report{id, service, status};
       for (Member& m : report.status.members) {
-        const Node* who = votes(m) ? node_of_member(snapshot, service, m) : nullptr;
+        const Node* who = votes(m) ? voters.node_of(m) : nullptr;
         const auto it = who ? given_up.find(who->id) : given_up.end();
         if (it == given_up.end() || it->second.count(service)) continue;
         m.role = "worker";
@@ -149,9 +165,10 @@ View observe(const Snapshot& snapshot, const std::string& service,
   view.service = service;
   if (const ServiceStatus* seen = freshest(snapshot, service)) {
     view.observed = seen->observed;
+    const Voters voters(snapshot, service, *seen);
     for (const Member& m : seen->members) {
       if (!votes(m)) continue;
-      const Node* node = node_of_member(snapshot, service, m);
+      const Node* node = voters.node_of(m);
       const bool reachable = m.reachable && (!node || answers(*node, service, seen->observed));
       view.members.push_back({node ? node->id : "", node ? node->name : stranger(m), m.id,
                               reachable, m.leader && reachable});

@@ -28,15 +28,16 @@ Context::Context(const fleet::Snapshot& snapshot, const catalog::Catalog& catalo
     : snapshot_(snapshot),
       catalog_(catalog),
       request_(request),
-      views_(observe_members(snapshot, catalog)) {}
+      views_(observe_members(snapshot, catalog)) {
+  for (const auto& [id, node] : snapshot.nodes) {
+    if (serves(node) && role_of(catalog, node) == fleet::Role::kManager) managers_.push_back(&node);
+  }
+  sort_by_name(managers_);
+}
 
 NodeList Context::managers(const std::set<std::string>& except) const {
-  NodeList out;
-  for (const auto& [id, node] : snapshot_.nodes) {
-    if (!serves(node) || except.count(id)) continue;
-    if (role_of(catalog_, node) == fleet::Role::kManager) out.push_back(&node);
-  }
-  sort_by_name(out);
+  NodeList out = managers_;
+  std::erase_if(out, [&](const Node* node) { return except.count(node->id) != 0; });
   return out;
 }
 
@@ -88,10 +89,11 @@ bool Context::is_scheduled(const Node& node) const {
 }
 
 bool Context::others_take_work(const std::set<std::string>& except) const {
-  const NodeList others = commissioned(except);
-  return std::any_of(others.begin(), others.end(), [&](const Node* node) {
-    return node->status.applied && node->status.presence != fleet::Presence::kDisappeared &&
-           last_availability(*node) == fleet::Availability::kActive && is_scheduled(*node);
+  return std::any_of(snapshot_.nodes.begin(), snapshot_.nodes.end(), [&](const auto& entry) {
+    const Node& node = entry.second;
+    return is_commissioned(node) && !except.count(node.id) && node.status.applied &&
+           node.status.presence != fleet::Presence::kDisappeared &&
+           last_availability(node) == fleet::Availability::kActive && is_scheduled(node);
   });
 }
 

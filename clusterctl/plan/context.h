@@ -74,6 +74,7 @@ class Context {
   const catalog::Catalog& catalog_;
   const Request& request_;
   std::vector<fleet::View> views_;
+  NodeList managers_;
 };
 
 // Returns true if the node is Allocated or in Maintenance and has been verified.

@@ -50,6 +50,7 @@ std::optional<fleet::Role> role_of(const catalog::Catalog& catalog, const fleet:
   if (group.empty()) return std::nullopt;
   const auto& given =
       node.status.applied ? node.status.applied->capabilities : node.spec.capabilities;
+  if (!given.empty()) return catalog.role(group, given);  // without a copy for each node
   return catalog.role(group, catalog.capabilities_for(group, given));
 }
 
