@@ -1,5 +1,6 @@
 ---
 # Read-only: can every service of every target work there? Every problem of every host is reported.
+# With `clusterctl_compare`, the run also verifies each target and reports what a converge would change there.
 - name: Check
   hosts: clusterctl_targets
   strategy: linear
@@ -7,6 +8,8 @@
   become: true
   any_errors_fatal: false
   environment: {CLUSTERCTL_RUN_ID: "{{ clusterctl_run_id | default('') }}"}
+  vars:
+    clusterctl_selected: "{{ clusterctl_services | clusterctl_select(clusterctl_only_services | default([])) }}"
   tasks:
     - name: Begin
       clusterctl_node:
@@ -18,14 +21,16 @@
       ansible.builtin.set_fact:
       args: "{{ clusterctl_begun.facts }}"
 
-    - name: Check
-      ansible.builtin.include_role:
-        name: "{{ clusterctl_service }}"
-        tasks_from: check
-      loop: "{{ clusterctl_services | clusterctl_select(clusterctl_only_services | default([])) }}"
-      loop_control: {loop_var: clusterctl_service}
+    - name: Check the bundled services
+      ansible.builtin.import_tasks: tasks/examine.yml
+      vars:
+        clusterctl_comparing_doors: >-
+          {{ clusterctl_selected | clusterctl_door('verify', may_fail=true)
+          + [clusterctl_machine_role] | clusterctl_door('compare_packages', may_fail=true, optional=true)
+          + clusterctl_selected | clusterctl_door('compare', may_fail=true, optional=true) }}
+        clusterctl_wanted_doors: >-
+          {{ clusterctl_selected | clusterctl_door('check') + (clusterctl_comparing_doors if clusterctl_compare | default(false) | bool else []) }}
 
-    - name: Report problems
-      ansible.builtin.fail:
-        msg: "{{ clusterctl_problems | map(attribute='message') | join('; ') }}"
-      when: clusterctl_problems | length > 0
+    - name: Check the other services and report
+      ansible.builtin.include_tasks: tasks/finish_check.yml
+      when: (clusterctl_doors_left + clusterctl_problems) | length > 0 or clusterctl_compare | default(false) | bool is true

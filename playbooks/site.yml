@@ -7,6 +7,9 @@
   become: true
   any_errors_fatal: false
   environment: {CLUSTERCTL_RUN_ID: "{{ clusterctl_run_id | default('') }}"}
+  vars:
+    clusterctl_selected: "{{ clusterctl_services | clusterctl_select(clusterctl_only_services | default([])) }}"
+    clusterctl_standalone: "{{ clusterctl_selected | reject('in', clusterctl_services | clusterctl_clustered) | list }}"
   tasks:
     - name: Begin
       clusterctl_node:
@@ -17,30 +20,23 @@
       ansible.builtin.set_fact:
       args: "{{ clusterctl_begun.facts }}"
 
-    - name: Sort hosts by role
-      ansible.builtin.group_by:
-        key: clusterctl_role_{{ clusterctl_role }}
-      changed_when: false
+    - name: Install packages and converge the bundled services that need no cluster
+      clusterctl_doors:
+        doors: "{{ [clusterctl_machine_role] | clusterctl_door('packages') + clusterctl_standalone | clusterctl_door('main') }}"
+        in_order: true
+      register: clusterctl_bundled
 
-    - name: Install packages
-      ansible.builtin.include_role:
-        name: "{{ clusterctl_machine_role }}"
-        tasks_from: packages
-
-    # The controller cannot know what the packages brought.
-    - name: Let the manager with the oldest release begin a new cluster
+    - name: Keep the results
       ansible.builtin.set_fact:
-        clusterctl_initiator: "{{ hostvars | clusterctl_founder(inventory_hostname) }}"
-      when: clusterctl_initiator | default('') != ''
+      args: "{{ clusterctl_bundled.facts }}"
 
-    - name: Converge what needs no cluster
-      ansible.builtin.include_role:
-        name: "{{ clusterctl_service }}"
-        tasks_from: main
-      loop: >-
-        {{ clusterctl_services | reject('in', clusterctl_services | clusterctl_clustered) | list
-        | clusterctl_select(clusterctl_only_services | default([])) }}
-      loop_control: {loop_var: clusterctl_service}
+    - name: Prepare what could not be bundled
+      ansible.builtin.include_tasks: tasks/prepare.yml
+      when: clusterctl_doors_left | length > 0
+
+    - name: Found a new cluster on all nodes at once
+      ansible.builtin.include_tasks: tasks/found.yml
+      when: clusterctl_initiator | default('') != ''
 
 # Managers and workers are one play: Ansible ends the playbook when all hosts of a play have failed, and then nobody would say
 # that the workers were not attempted.
@@ -59,6 +55,24 @@
       else clusterctl_of_cluster | clusterctl_in_turn(clusterctl_role) }}
     clusterctl_out_of_turn: "{{ clusterctl_of_cluster | reject('in', clusterctl_of_turn) | list }}"
   tasks:
+    - name: End if the founding has left nothing to do
+      ansible.builtin.meta: end_play
+      when:
+        - clusterctl_founded | default(false)
+        - ansible_play_hosts_all | map('extract', hostvars) | map(attribute='clusterctl_founded', default=false) | reject | list == []
+        - clusterctl_initiator in ansible_play_hosts
+
+    - name: Sort hosts by role
+      ansible.builtin.group_by:
+        key: clusterctl_role_{{ clusterctl_role }}
+      changed_when: false
+
+    # The controller cannot know what the packages brought.
+    - name: Let the manager with the oldest release begin a new cluster
+      ansible.builtin.set_fact:
+        clusterctl_initiator: "{{ hostvars | clusterctl_founder(inventory_hostname) }}"
+      when: clusterctl_initiator | default('') != ''
+
     - name: One manager after another
       ansible.builtin.include_tasks: tasks/turn.yml
       loop: "{{ clusterctl_turns if clusterctl_role == 'manager' else [] }}"
@@ -89,3 +103,28 @@
         clusterctl_turn_does: join.yml
         clusterctl_joining: "{{ clusterctl_of_turn }}"
         clusterctl_turns: "{{ hostvars | clusterctl_worker_turns(ansible_play_hosts_all) }}"
+
+# The controller asks for this to save the start of another run. It fails no host: whatever is not reported healthy is verified again.
+- name: Verify in the same run
+  hosts: clusterctl_targets
+  strategy: linear
+  gather_facts: false
+  become: true
+  any_errors_fatal: false
+  ignore_unreachable: true
+  environment: {CLUSTERCTL_RUN_ID: "{{ clusterctl_run_id | default('') }}"}
+  tasks:
+    - name: End unless this is asked for and all hosts have converged
+      ansible.builtin.meta: end_play
+      when: not clusterctl_verify | default(false) | bool or ansible_play_hosts | length < groups.clusterctl_targets | length
+
+    - name: Verify without failing
+      block:
+        - name: Look at all services
+          ansible.builtin.import_tasks: tasks/look.yml
+          vars:
+            clusterctl_looked_at: "{{ clusterctl_services | clusterctl_select(clusterctl_only_services | default([])) }}"
+      rescue:
+        - name: Give up verifying
+          ansible.builtin.debug:
+            msg: This node has to be verified by a run of its own.

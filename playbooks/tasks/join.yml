@@ -6,11 +6,11 @@
   when: hostvars | clusterctl_first_failed(inventory_hostname, ansible_limit is defined)
 
 - name: Converge the services of the cluster
-  ansible.builtin.include_role:
-    name: "{{ clusterctl_service }}"
-    tasks_from: main
+  ansible.builtin.include_tasks: converge.yml
   loop: "{{ clusterctl_joining | clusterctl_select(clusterctl_only_services | default([])) }}"
   loop_control: {loop_var: clusterctl_service}
+  vars:
+    clusterctl_due: "{{ clusterctl_services | clusterctl_unfounded(hostvars[inventory_hostname]) }}"
 
 - name: Others may join through this host
   ansible.builtin.set_fact:

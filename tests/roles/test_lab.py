@@ -42,11 +42,11 @@ def test_commission(cluster):
 
 
 def test_managers_join_one_after_another_and_the_initiator_first(cluster):
-    """By the events: no task of a manager's turn before the turn of the one before it has ended."""
-    site = cluster.first[1]
-    turns = [r["host"] for r in site.results if r["service"] == "swarm" and cluster.role_of(r["host"]) == "manager"]
-    order = list(dict.fromkeys(turns))
-    assert order == ["node1", "node2", "node3"] and turns == sorted(turns, key=order.index)
+    """The initiator makes the swarm, the others join it as workers, and the initiator promotes the managers in order."""
+    changes = [(r["host"], r["msg"]) for r in cluster.first[1].results if r["service"] == "swarm" and r["changed"]]
+    assert changes[0] == ("node1", "made a swarm") and sorted(changes[1:-1]) == [(node, "joined") for node in ("node2", "node3", "node4")]
+    ids = cluster.on("node1", "docker node inspect -f '{{.ID}}' node2 node3").split()
+    assert changes[-1] == ("node1", "; ".join("set Availability=active, Role=manager of " + one for one in ids))
 
 
 def test_facts_are_complete(cluster):

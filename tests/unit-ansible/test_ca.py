@@ -130,3 +130,13 @@ def test_many_at_once_make_one_authority(sign):
     with concurrent.futures.ThreadPoolExecutor(6) as pool:
         answers = list(pool.map(sign, ["n%d" % n for n in range(6)]))
     assert len({a["authority"] for a in answers}) == 1 and len({a["certificate"] for a in answers}) == 6
+
+
+def test_check_mode_tells_what_is_due_and_writes_nothing(sign):
+    assert sign(_ansible_check_mode=True)["changed"] and not sign.pki.exists()
+    first = sign(revocable=True)
+    before = {path: path.read_bytes() for path in sign.pki.iterdir()}
+    same = sign(_ansible_check_mode=True, revocable=True, certificate=first["certificate"])
+    assert not same["changed"] and all(same[name] == first[name] for name in ("certificate", "authority", "revoked"))
+    assert sign(_ansible_check_mode=True, revocable=True, certificate=first["certificate"], renew_days=5000)["changed"]
+    assert {path: path.read_bytes() for path in sign.pki.iterdir()} == before

@@ -164,3 +164,15 @@ def test_remove_by_id_beats_name_and_needs_the_address_for_a_name(swarm):
     assert made.remove() == {"alike": ["id-w"]} and gone == [], "it may be the one that this machine was copied from"
     made.params["members"] = [{"name": "anything", "addr": "", "ids": ["id-w"]}]
     assert made.remove() == {"alike": []} and gone == ["id-w"]
+
+
+def test_the_next_manager_is_promoted_only_when_the_last_is_reachable(swarm):
+    nodes = {name: node(name) for name in "wabc"}
+    answers = {("GET", "/nodes"): lambda _body: list(nodes.values())}
+    for name, reachability in (("a", "reachable"), ("b", "unreachable"), ("c", "reachable")):
+        promoted = {name: node(name, "manager", manager={"Reachability": reachability})}
+        answers["GET", "/nodes/id-" + name] = nodes[name]
+        answers["POST", "/nodes/id-%s/update" % name] = lambda _body, promoted=promoted: nodes.update(promoted)
+    members = [{"name": name, "node_id": "id-" + name, "role": "worker" if name == "w" else "manager", "availability": "active"} for name in nodes]
+    result = swarm(Manager, answers, members=members, wait=0)[0].admit_all()
+    assert result["admitted"] == ["w", "a"] and "b to be a reachable manager" in result["msg"] and nodes["c"]["Spec"]["Role"] == "worker"

@@ -7,12 +7,18 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import importlib.util
 import os
+import sys
 import time
 
 from ansible.errors import AnsibleActionFail, AnsibleError
-from ansible.plugins.action import ActionBase
+
+sys.path.append(os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "lib"))
+from clusterctl_bundle.action import BundlingAction
+from clusterctl_bundle.payload import Call
+from clusterctl_bundle.preload import preload
 
 
 def load_filters():
@@ -24,13 +30,14 @@ def load_filters():
 
 
 filters = load_filters()
+preload()  # Every playbook begins with this action.
 
 
 def missing_variables(variables, catalog):
     """What an inventory that no controller wrote leaves open: only names that are not set."""
     host, groups = variables["inventory_hostname"], variables["groups"]
     hostvars = variables["hostvars"]
-    mine = dict(hostvars[host])
+    mine = collections.ChainMap({}, hostvars[host])  # A copy would evaluate every variable.
     mine.update(inventory_hostname=host, group_names=variables["group_names"])
 
     def capabilities(name):
@@ -69,7 +76,7 @@ def missing_variables(variables, catalog):
     return found
 
 
-class ActionModule(ActionBase):
+class ActionModule(BundlingAction):
     TRANSFERS_FILES = False
     _VALID_ARGS = frozenset(("fence", "fence_wait", "problems", "leaving"))
 
@@ -91,7 +98,7 @@ class ActionModule(ActionBase):
             found["clusterctl_problems"] = []
         result["changed"] = False
         before = time.time()
-        result.update(self._execute_module("clusterctl_node", module_args=arguments, task_vars=task_vars))
+        result.update(self.call_on_node([Call("clusterctl_node", arguments, bool(self._task.check_mode))], task_vars)[0])
         after = time.time()
         # Only what is expected: a node says what it is, it does not set variables.
         result.pop("ansible_facts", None)
@@ -110,5 +117,5 @@ class ActionModule(ActionBase):
             return task_vars
         host = task_vars["inventory_hostname"]
         hostvars = {name: task_vars["hostvars"][name] for name in task_vars["hostvars"]}
-        hostvars[host] = dict(hostvars[host], **found)
+        hostvars[host] = collections.ChainMap(dict(found), hostvars[host])
         return dict(task_vars, hostvars=hostvars)

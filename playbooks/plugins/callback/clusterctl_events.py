@@ -18,8 +18,10 @@ requirements:
   - enable with C(callbacks_enabled = clusterctl_events)
 """
 
+import fcntl
 import functools
 import json
+import mmap
 import os
 import sys
 import time
@@ -38,6 +40,8 @@ CONTROL = {
     "add_host", "assert", "debug", "fail", "group_by", "import_playbook", "import_role", "import_tasks", "include_role",
     "include_tasks", "include_vars", "meta", "pause", "set_fact", "set_stats", "validate_argument_spec",
 }
+# This action reports each task that it runs, so its own result counts neither as a module nor as a change.
+BUNDLE = "clusterctl_doors"
 
 
 def quiet(method):
@@ -111,7 +115,7 @@ def with_causes(message, exception):
 
 
 def is_wanted_fact(name):
-    return name.startswith("clusterctl_service_") or name in ("clusterctl_hardware", "clusterctl_problems", "clusterctl_scheduling")
+    return name.startswith("clusterctl_service_") or name in ("clusterctl_hardware", "clusterctl_problems", "clusterctl_scheduling", "clusterctl_differences")
 
 
 class CallbackModule(CallbackBase):
@@ -119,12 +123,14 @@ class CallbackModule(CallbackBase):
     CALLBACK_TYPE = "aggregate"
     CALLBACK_NAME = "clusterctl_events"
     CALLBACK_NEEDS_ENABLED = True
+    active = None  # The instance of this run. Worker processes inherit it and write through it.
 
     def __init__(self, *arguments, **named):
         super(CallbackModule, self).__init__(*arguments, **named)
         self.directory = os.environ.get("CLUSTERCTL_RUN_DIR", "")
         self.descriptor = None
-        self.number = 0
+        self.written = memoryview(mmap.mmap(-1, 8)).cast("Q")  # The number of lines, shared with the workers.
+        CallbackModule.active = self
         self.task = {}
         self.task_began = 0.0
         self.began = {}
@@ -144,8 +150,15 @@ class CallbackModule(CallbackBase):
         if self.descriptor is None:
             path = os.path.join(self.directory, "events.jsonl")
             self.descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_APPEND | os.O_CLOEXEC, 0o600)
+        fcntl.lockf(self.descriptor, fcntl.LOCK_EX)
+        try:
+            self.write_locked(event, fields)
+        finally:
+            fcntl.lockf(self.descriptor, fcntl.LOCK_UN)
+
+    def write_locked(self, event: str, fields: dict) -> None:
         now = datetime.now(timezone.utc)
-        line = {"v": 1, "n": self.number + 1, "t": now.strftime("%Y-%m-%dT%H:%M:%S.") + "%03dZ" % (now.microsecond // 1000), "event": event}
+        line = {"v": 1, "n": self.written[0] + 1, "t": now.strftime("%Y-%m-%dT%H:%M:%S.") + "%03dZ" % (now.microsecond // 1000), "event": event}
         line.update(clean(fields))
         data = json.dumps(line, ensure_ascii=False, separators=(",", ":")).encode("utf-8", "replace") + b"\n"
         # json.dumps escapes newlines; the two Unicode line separators are left to readers that split at "\n" only.
@@ -153,7 +166,16 @@ class CallbackModule(CallbackBase):
         if written != len(data):
             os.ftruncate(self.descriptor, os.fstat(self.descriptor).st_size - written)
             raise OSError("the disk is full")
-        self.number += 1
+        self.written[0] += 1
+
+    @quiet
+    def bundled_task(self, line: dict) -> None:
+        self.write("task", **line)
+
+    @quiet
+    def bundled_result(self, line: dict, values: dict, hidden: bool) -> None:
+        self.texts(line, values, line["status"], hidden)
+        self.write("result", **line)
 
     # ---- play and task ------------------------------------------------------------------------
 
@@ -179,8 +201,11 @@ class CallbackModule(CallbackBase):
         self.cancel_if_asked()
         self.note_task(task)
 
+    def cancel_is_asked(self) -> bool:
+        return bool(self.directory) and os.path.exists(os.path.join(self.directory, "cancel"))
+
     def cancel_if_asked(self):
-        if not self.directory or not os.path.exists(os.path.join(self.directory, "cancel")):
+        if not self.cancel_is_asked():
             return
         try:
             self.write("cancelled")
@@ -240,7 +265,7 @@ class CallbackModule(CallbackBase):
         began = self.began.get((host, task._uuid), self.task_began)
         line = {
             "host": host, "task": cut(to_text(task.name or task.get_name()).strip()), "service": service, "door": door, "action": action,
-            "status": status, "changed": bool(values.get("changed")), "ignored": ignored,
+            "status": status, "changed": action != BUNDLE and bool(values.get("changed")), "ignored": ignored,
             "ms": int((time.time() - began) * 1000), "module": self.ran_module(action, values, status),
         }
         # An unreachable delegate comes without its variables: then the field of the task names it.
@@ -254,7 +279,7 @@ class CallbackModule(CallbackBase):
 
     @staticmethod
     def ran_module(action, values, status):
-        if action in CONTROL or status == "unreachable":
+        if action in CONTROL or action == BUNDLE or status == "unreachable":
             return False
         if action == "clusterctl_node":
             return "fenced" in values or status == "failed"

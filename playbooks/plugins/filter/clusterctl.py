@@ -26,6 +26,7 @@ SERVICE_KEYS = {
 FIRST_CAPABILITIES = {
     "ucp-controller": {"registry": "forbidden"}, "dtr-controller": {"registry": "controller"}, "dtr-replica": {"registry": "replica"},
 }
+SAFE_LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 _cache = {}
 
 
@@ -33,7 +34,7 @@ def read_catalog(path=CATALOG):
     stamp = os.stat(path).st_mtime_ns
     if _cache.get(path, (None,))[0] != stamp:
         with open(path) as handle:
-            catalog = yaml.safe_load(handle)
+            catalog = yaml.load(handle, SAFE_LOADER)
         for service in catalog["services"].values():
             if True in service:  # YAML 1.1 reads a bare `on` as true
                 service["on"] = service.pop(True)
@@ -299,7 +300,7 @@ def packages_of(service, family, edition="", roles=None):
     if not os.path.exists(path):
         return None, []
     with open(path) as handle:
-        known = yaml.safe_load(handle) or {}
+        known = yaml.load(handle, SAFE_LOADER) or {}
     usual = {"packages": known.get(service + "_packages", []), "version_package": known.get(service + "_version_package")}
     chosen = (known.get(service + "_editions") or {}).get(edition, usual)
     pinned = chosen["version_package"] or []

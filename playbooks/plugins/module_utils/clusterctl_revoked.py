@@ -6,7 +6,7 @@ import shutil
 import tempfile
 import time
 
-from typing import Any, Dict, List
+from typing import Any, Dict, List, Optional
 
 from ansible.module_utils.clusterctl_notes import read_note, write_note
 from ansible.module_utils.clusterctl_problem import Problem
@@ -68,10 +68,20 @@ class Certificates:
             self.save()
         return bool(ending)
 
+    def revoked_serials(self) -> List[str]:
+        return sorted(serial for serial, entry in self.known.items() if "revoked" in entry)
+
+    def list_is_current(self) -> bool:
+        return self.note["listed"] == self.revoked_serials() and os.path.exists(self.list_file)
+
+    def unchanged_list(self, certificate: str) -> Optional[str]:
+        """Returns the list of revoked certificates, or None if it is outdated or this certificate has not been remembered yet."""
+        return self.revoked() if self.list_is_current() and (not certificate or self.serial(certificate) in self.known) else None
+
     def revoked(self) -> str:
         """The list of revoked certificates (DER, in base64). It is made anew only when it lacks one: a new text would be a change on each node."""
-        serials = sorted(serial for serial, entry in self.known.items() if "revoked" in entry)
-        if self.note["listed"] != serials or not os.path.exists(self.list_file):
+        if not self.list_is_current():
+            serials = self.revoked_serials()
             self.write_list(serials)
             self.note["listed"] = serials
             self.save()

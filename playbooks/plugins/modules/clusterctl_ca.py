@@ -7,6 +7,7 @@ short_description: Certificate authority of one service
 description:
   - Runs on the control host. Makes the authority once (C(ca.key), mode 0600, and C(ca.crt)) and signs certificate requests.
   - A certificate is kept as long as it fits the request, the names and the authority and does not expire within O(renew_days).
+  - In check mode it reports a change, and returns empty texts, if it would create, sign or record anything.
   - Several runs at once are safe (a lock on the directory). The private key of a certificate never comes here.
 options:
   directory: {description: Directory of the authority., type: path, required: true}
@@ -220,6 +221,21 @@ class Authority:
             certificate = self.sign() if self.params["name"] else ""
             return {"certificate": certificate, "authority": authority, "revoked": self.revoked(certificate), "changed": self.changed}
 
+    def preview(self) -> Dict[str, Any]:
+        """Returns the result of the module in check mode."""
+        pending = {"certificate": "", "authority": "", "revoked": "", "changed": True}
+        if self.params["revoke"] or not is_filled(self.certificate) or not is_filled(self.key) or os.stat(self.key).st_mode & 0o077:
+            return pending
+        with tempfile.TemporaryDirectory() as scratch:
+            if self.params["name"] and not self.is_current(scratch):
+                return pending
+        certificate = self.params["certificate"] if self.params["name"] else ""
+        revoked = Certificates(self).unchanged_list(certificate) if self.params["revocable"] else ""
+        if revoked is None:
+            return pending
+        with open(self.certificate) as handle:
+            return {"certificate": certificate, "authority": handle.read(), "revoked": revoked, "changed": False}
+
     def revoked(self, certificate: str) -> str:
         """The list of revoked certificates, after this one was remembered and those of O(revoke) have ended."""
         if not self.params["revocable"]:
@@ -248,9 +264,10 @@ ARGUMENTS = {
 
 def main() -> None:
     """Runs the module."""
-    module = AnsibleModule(argument_spec=ARGUMENTS)
+    module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
+    authority = Authority(module)
     try:
-        module.exit_json(**Authority(module).run())
+        module.exit_json(**(authority.preview() if module.check_mode else authority.run()))
     except (Problem, OSError) as error:
         module.fail_json(msg=in_words(error, module.params["directory"]))
 

@@ -4,6 +4,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import functools
 import ipaddress
 import re
 
@@ -11,6 +12,7 @@ from importlib import util
 import os
 
 
+@functools.lru_cache(maxsize=None)
 def _filters():
     path = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../playbooks/plugins/filter", "clusterctl.py")
     spec = util.spec_from_file_location("clusterctl_filters", path)
@@ -106,14 +108,26 @@ def package_advice(package, service, variable):
     return "correct base_extra_packages, or configure a repository that has it"
 
 
+def package_owners(services: list, variables: dict) -> dict:
+    """Returns the first service that needs each package."""
+    filters, owners = _filters(), {}
+    for service in services:
+        for spec in filters.clusterctl_packages([service], variables["clusterctl_node"]["family"], variables):
+            owners.setdefault(spec.partition("=")[0].rstrip("?"), service)
+    return owners
+
+
+def base_package_changes(names: list, services: list, variables: dict) -> list:
+    """Returns a difference for each package that is missing or has the wrong version."""
+    owners = package_owners(services, variables) if names else {}
+    return [{"service": owners.get(name, "base"), "message": "to do: install the package " + name} for name in names]
+
+
 def base_package_problems(missing, services, variables):
     """What is wrong with packages that no repository has. `missing`: as clusterctl_packages tells them."""
-    filters = _filters()
-    catalog, family = filters.read_catalog()["services"], variables["clusterctl_node"]["family"]
-    owners = {}
-    for service in services:
-        for spec in filters.clusterctl_packages([service], family, variables):
-            owners.setdefault(spec.partition("=")[0].rstrip("?"), service)
+    if not missing:
+        return []
+    catalog, owners = _filters().read_catalog()["services"], package_owners(services, variables)
     found = []
     for package in missing:
         service = owners.get(package["name"], "")
@@ -139,4 +153,5 @@ class FilterModule(object):
         return {
             "base_hosts": base_hosts, "base_is_address": is_address, "base_own_lines": base_own_lines, "base_problems": base_problems,
             "base_family_problems": base_family_problems, "base_package_problems": base_package_problems, "base_verdict": base_verdict,
+            "base_package_changes": base_package_changes,
         }

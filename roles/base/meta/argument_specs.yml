@@ -69,3 +69,9 @@ argument_specs:
   packages:
     short_description: Install the packages of every service of the host
     options: *options
+  compare:
+    short_description: "Read-only: name what main would change"
+    options: *options
+  compare_packages:
+    short_description: "Read-only: name the packages that would be installed"
+    options: *options

@@ -5,7 +5,6 @@
     blocks: "{{ base_blocks }}"
 
 - name: Set the host name
-  ansible.builtin.command:
-    argv: [hostname, "{{ base_host_name }}"]
+  base_host_name:
+    name: "{{ base_host_name }}"
   when: base_host_name != '' and clusterctl_hardware.host_name != base_host_name
-  changed_when: true

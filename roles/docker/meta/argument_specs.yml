@@ -93,3 +93,6 @@ argument_specs:
   forget:
     short_description: "Through a manager: remove lost members"
     options: *options
+  compare:
+    short_description: "Read-only: name what main would change"
+    options: *options

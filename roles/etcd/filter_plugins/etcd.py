@@ -81,7 +81,15 @@ def etcd_version_problems(hostvars, host):
     return []
 
 
+def etcd_certificate_changes(on_node: dict, issued: dict) -> list:
+    """Returns what a converge would replace, given what the node has and what the authority would issue."""
+    if not issued.get("certificate"):
+        return ["renew the member's certificate"]
+    texts = {"authority": "wrote the authority's certificate", "revoked": "wrote the list of revoked certificates"}
+    return [text for name, text in texts.items() if on_node[name] != issued[name]]
+
+
 class FilterModule(object):
     def filters(self):
         return {"etcd_address_of": etcd_address_of, "etcd_peers": etcd_peers, "etcd_pending": etcd_pending, "etcd_lost": etcd_lost,
-                "etcd_version_problems": etcd_version_problems}
+                "etcd_version_problems": etcd_version_problems, "etcd_certificate_changes": etcd_certificate_changes}

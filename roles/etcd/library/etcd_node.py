@@ -16,6 +16,8 @@ description:
   - C(converge) makes the node a healthy voting member. Whether it is new is decided by its data directory and by the member
     list of a usable other member, never by a marker. It joins as a learner and is promoted when it is in sync; a join that
     fails takes its own entry away again. The unit is restarted when what it was started with differs from what is on disk.
+  - C(found) starts a member of a new cluster at the same time as the others, and C(finish_founding) waits until it is healthy.
+  - C(compare) names what C(converge) would write or restart, and changes nothing.
   - C(verify) reports one member as seen from the node, and changes nothing.
   - C(remove) takes members off the list, through the member that runs on this node.
   - C(distrust) gives the member the list of revoked certificates, which it reads at each connection.
@@ -23,7 +25,7 @@ description:
   - Other roles run etcd clusters of their own with it. Their settings name the C(role), a unit that is wholly theirs (C(own_unit)), and whether
     members show certificates (C(secure)) and have the old interface (C(v2)).
 options:
-  operation: {type: str, required: true, choices: [check, releases, prepare, probe, converge, verify, remove, distrust, wipe]}
+  operation: {type: str, required: true, choices: [check, releases, prepare, probe, found, finish_founding, converge, compare, verify, remove, distrust, wipe]}
   settings: {type: dict, required: true, description: Where things are and how long to wait. See the role's vars/main.yml.}
   peers: {type: list, elements: dict, default: [], description: The other managers, each with name and address.}
   certificate: {type: str, default: "", description: The member's certificate (PEM).}
@@ -31,6 +33,9 @@ options:
   revoked: {type: str, default: "", description: "The list of revoked certificates (DER, in base64)."}
   pending: {type: list, elements: str, default: [], description: Other managers that are converged after this one in the same run.}
   holders: {type: list, elements: str, default: [], description: Other managers whose data directory belongs to a cluster.}
+  founding: {type: dict, default: {}, description: "The id, token and members ({name: peer URL}) of the new cluster (C(found))."}
+  remaining: {type: list, elements: str, default: [], description: The founders that have not failed in this run (C(finish_founding)).}
+  dissolving: {type: bool, default: false, description: "All members are wiped, so this one may stay listed (C(wipe))."}
   bootstrap: {type: bool, default: false, description: The node may start a new cluster when it finds none.}
   others: {type: dict, default: {}, description: "{id: node} of members that are recorded for other nodes. They are neither changed nor removed."}
   members: {type: list, elements: dict, default: [], description: "Members to remove, each with name, address and id (hexadecimal); with by_name the name alone is enough."}
@@ -45,8 +50,10 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_network import NAME
 from ansible.module_utils.clusterctl_problem import Problem, in_words
 from ansible.module_utils.etcd_check import check
+from ansible.module_utils.etcd_compare import compare
 from ansible.module_utils.etcd_config import write_revoked
 from ansible.module_utils.etcd_converge import converge
+from ansible.module_utils.etcd_found import finish_founding, found
 from ansible.module_utils.etcd_node import Node
 from ansible.module_utils.etcd_prepare import prepare
 from ansible.module_utils.etcd_releases import releases
@@ -71,7 +78,7 @@ def distrust(node):
 
 OPERATIONS = {
     "check": check, "releases": tell_releases, "prepare": prepare, "probe": probe, "converge": converge, "verify": verify, "remove": remove,
-    "distrust": distrust, "wipe": wipe,
+    "distrust": distrust, "wipe": wipe, "found": found, "finish_founding": finish_founding, "compare": compare,
 }
 ARGUMENTS = dict(
     operation=dict(type="str", required=True, choices=list(OPERATIONS)),
@@ -92,6 +99,9 @@ ARGUMENTS = dict(
     certificate=dict(type="str", default=""),
     authority=dict(type="str", default=""),
     revoked=dict(type="str", default=""),
+    founding=dict(type="dict", default={}),
+    remaining=dict(type="list", elements="str", default=[]),
+    dissolving=dict(type="bool", default=False),
     bootstrap=dict(type="bool", default=False),
     pending=dict(type="list", elements="str", default=[]),
     holders=dict(type="list", elements="str", default=[]),

@@ -119,3 +119,9 @@ argument_specs:
   forget:
     short_description: Take lost members off the member list, on clusterctl_peer
     options: *options
+  compare:
+    short_description: "Read-only: name what main would change"
+    options: *options
+  found:
+    short_description: Start a new cluster on all managers at once
+    options: *options

@@ -101,15 +101,19 @@ def write_certificates(node):
     write_revoked(node)
 
 
-def write_files(node):
+def write_settings(node, **start) -> None:
     user = node.s["user"]
-    if node.s["secure"]:
-        write_certificates(node)
     write(node, "environment", environment_text(node), restart=False)
     write(node, "unit_file", unit_text(node))
     node.files.directory({"path": node.s["data_dir"], "mode": "0700", "owner": user, "group": user})
     # An ordinary run ends with the lasting configuration; what an interrupted join left is replaced here, too.
-    write_configuration(node)
+    write_configuration(node, **start)
+
+
+def write_files(node, **start):
+    if node.s["secure"]:
+        write_certificates(node)
+    write_settings(node, **start)
     if node.unit().get("NeedDaemonReload") == "yes" or node.files.reload:
         node.must("systemctl", "daemon-reload")
 

@@ -39,6 +39,9 @@ def converge(node):
         view = views[0] if views else None
         if data:
             if view and view.cluster != data["cluster"]:
+                if node.founding.read() and node.client.healthy(node.endpoint):
+                    discard(node, "removed the data of an unfinished founding")
+                    continue
                 raise Problem("%s holds data of etcd cluster %x, the managers are in %x: clean this node and commission it again"
                               % (node.s["data_dir"], data["cluster"], view.cluster))
             if view and not view.by_id(data["member"]):

@@ -48,6 +48,7 @@ def join(node, view, deadline):
     stale = stale_entries(node, view)
     stop(node)
     empty(node.s["data_dir"])
+    node.founding.remove()
     for entry in stale:
         remove_through(node, view.endpoint, entry["id"])
         node.changes.append("removed the stale member %x" % entry["id"])

@@ -15,6 +15,7 @@ from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_systemd import Record, show
 from ansible.module_utils.etcd_client import Client
 from ansible.module_utils.etcd_data import data_of
+from ansible.module_utils.etcd_founding_note import FoundingNote
 from ansible.module_utils.etcd_names import hexadecimal, url
 
 
@@ -34,6 +35,7 @@ class Node(object):
         self.others = module.params.get("others") or {}
         self.client = Client(self.s)
         self.record = Record(self.s["unit"])
+        self.founding = FoundingNote(self.s["unit"])
         self.files = Files(module, self.record.forget)
         self.changes = self.files.changes
         self.crash_count = 0

@@ -14,6 +14,14 @@ from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.etcd_check import holds_foreign_keys
 
 
+def config_directory(node) -> dict:
+    return {"path": node.s["config_dir"], "mode": "0750", "owner": "root", "group": node.s["user"]}
+
+
+def request_command(node) -> list:
+    return ["openssl", "req", "-new", "-key", node.s["key"], "-subj", "/CN=" + node.s["name"]]
+
+
 def prepare(node):
     for program in ("etcd", "etcdctl", "openssl"):
         if not node.module.get_bin_path(program):
@@ -25,9 +33,9 @@ def prepare(node):
     node.address = node.find_address()
     adopt(node)
     user = node.s["user"]
-    node.files.directory({"path": node.s["config_dir"], "mode": "0750", "owner": "root", "group": user})
+    node.files.directory(config_directory(node))
     key = node.s["key"]
-    if node.run("openssl", "pkey", "-in", key, "-noout")[0] != 0:
+    if not os.path.exists(key) or node.run("openssl", "pkey", "-in", key, "-noout")[0] != 0:
         descriptor, temporary = tempfile.mkstemp(prefix=".clusterctl-", dir=node.s["config_dir"])
         os.close(descriptor)
         node.must("openssl", "genpkey", "-algorithm", "EC", "-pkeyopt", "ec_paramgen_curve:P-256", "-out", temporary)
@@ -35,9 +43,11 @@ def prepare(node):
         node.changes.append("made %s" % key)
     if node.files.attributes(key, 0o600, user, user) and "made %s" % key not in node.changes:
         node.changes.append("set mode or owner of %s" % key)
-    csr = node.must("openssl", "req", "-new", "-key", key, "-subj", "/CN=" + node.s["name"])
+    csr = node.must(*request_command(node))
+    founding = node.founding.read().get("id", "")
     return {"address": node.address, "csr": csr, "certificate": read_text(node.s["crt"]), "authority": read_text(node.s["ca"]),
-            "has_data": node.data() is not None}
+            "has_data": node.data() is not None, "peer_url": node.peer_url, "nonce": os.urandom(8).hex(), "founding": founding,
+            "serves": bool(founding) and not node.client.listening(node.endpoint) and not node.client.healthy(node.endpoint)}
 
 
 def adopt(node):

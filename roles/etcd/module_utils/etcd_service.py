@@ -88,6 +88,7 @@ def wait_healthy(node, seconds=None):
         else:
             reason = node.client.healthy(node.endpoint)
             if not reason and node.unit().get("ActiveState") == "active":
+                node.founding.remove()
                 return status
         state = node.unit()
         if crashing(node, state):

@@ -42,7 +42,7 @@ def examine(node, fact):
     if "error" not in mine:
         fact["version"], fact["member_id"] = mine["version"], hexadecimal(mine["member"])
         if not mine["learner"]:
-            fill_members(node, fact, mine)
+            fill_members(node, fact, mine, peers)
     stranger = membership_problem(node, mine, data, peers, fact)
     if stranger:
         return "; ".join([stranger] + wrong)
@@ -60,10 +60,11 @@ def examine(node, fact):
     return "; ".join(wrong)
 
 
-def fill_members(node, fact, mine):
+def fill_members(node, fact, mine, peers):
     members = node.client.members(node.endpoint)
     known = {mine["member"]: mine}
-    rest = [m for m in members if m["id"] != mine["member"]]
+    known.update((m["id"], peer) for m in members for peer in peers if m["client_urls"][:1] == [peer["endpoint"]])
+    rest = [m for m in members if m["id"] not in known]
     for entry, answer in zip(rest, node.client.of_members(rest)):
         known[entry["id"]] = answer
     leader = mine["leader"]
@@ -126,6 +127,8 @@ def majority_problem(fact):
 def certificate_problem(node):
     wrong = []
     for path in (node.s["ca"], node.s["crt"]):
+        if node.run("openssl", "x509", "-in", path, "-noout", "-checkend", str(node.s["cert_min_days"] * 86400))[0] == 0:
+            continue
         if node.run("openssl", "x509", "-in", path, "-noout")[0] != 0:
             wrong.append("%s is missing, empty or damaged" % path)
             continue

@@ -19,7 +19,11 @@ def wipe(node):
     level = node.module.params["level"]
     state = node.unit()
     if ours(node):
-        leave(node)
+        try:
+            leave(node)
+        except Problem:
+            if not node.module.params["dissolving"]:
+                raise
         if state.get("LoadState") not in ("not-found", "masked"):
             stop(node)
         if node.unit().get("UnitFileState") in ("enabled", "enabled-runtime"):
@@ -30,6 +34,7 @@ def wipe(node):
         return {}
     if empty(node.s["data_dir"]):
         node.changes.append("removed the data")
+    node.founding.remove()
     if os.path.isdir(node.s["data_dir"]) and not os.path.ismount(node.s["data_dir"]):
         os.rmdir(node.s["data_dir"])
     mine = [node.s[name] for name in ("key", "crt", "ca", "revoked", "config", "environment", "unit_file")]

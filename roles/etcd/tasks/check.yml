@@ -20,6 +20,9 @@
   failed_when: false
   ignore_unreachable: true
 
+- name: Wait for the versions of the other managers
+  ansible.builtin.meta: noop
+
 - name: Add the findings  # noqa: jinja[invalid]
   ansible.builtin.set_fact:
     clusterctl_problems: "{{ clusterctl_problems | default([]) + etcd_checked.problems + hostvars | etcd_version_problems(inventory_hostname) }}"

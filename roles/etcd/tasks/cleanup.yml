@@ -11,6 +11,8 @@
     others: "{{ etcd_others }}"
   delegate_to: "{{ etcd_through or inventory_hostname }}"
   when: etcd_through | length > 0
+  register: etcd_removed
+  failed_when: etcd_removed is failed and not etcd_dissolving
   vars:
     etcd_through: "{{ hostvars | clusterctl_peer_for(inventory_hostname, anyone=true) }}"
 
@@ -20,6 +22,7 @@
     settings: "{{ etcd_settings }}"
     others: "{{ etcd_others }}"
     level: "{{ clusterctl_cleanup_level | default('state') }}"
+    dissolving: "{{ etcd_dissolving }}"
 
 - name: Revoke the certificate that stays on the node
   ansible.builtin.include_tasks: revoke.yml

@@ -29,3 +29,7 @@ etcd_settings:
 
 etcd_others: "{{ hostvars | clusterctl_recorded_elsewhere(inventory_hostname, 'etcd') }}"
 etcd_other_managers: "{{ hostvars | etcd_peers(inventory_hostname, clusterctl_managers | default([]) + [clusterctl_peer | default('')], etcd_client_port) }}"
+# When all managers lose their data, the member list need not be kept right. After an unfinished founding it may lack the majority for that.
+etcd_dissolving: >-
+  {{ not clusterctl_peer | default('') and clusterctl_cleanup_level | default('state') != 'membership'
+  and clusterctl_managers | default([]) | difference(ansible_play_hosts_all) == [] }}

@@ -47,3 +47,6 @@ argument_specs:
   forget:
     short_description: Does nothing, a registry knows no nodes
     options: *options
+  compare:
+    short_description: "Read-only: name what main would change"
+    options: *options

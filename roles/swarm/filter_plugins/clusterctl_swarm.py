@@ -4,6 +4,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import functools
 import ipaddress
 import os
 from importlib import util
@@ -11,6 +12,7 @@ from importlib import util
 MAX_REPORTED_MEMBERS = 1000  # The controller refuses a fact with more.
 
 
+@functools.lru_cache(maxsize=None)
 def _filters(name="clusterctl"):
     path = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../playbooks/plugins/filter", name + ".py")
     spec = util.spec_from_file_location(name + "_filters", path)
@@ -198,10 +200,35 @@ def swarm_verdict(hostvars, host):
                    swarm_moved(seen, mine.get("clusterctl_node")), ingress[0] if ingress else None)
 
 
+def swarm_stale_entries(hostvars: dict, host: str) -> list:
+    """Returns the ids of the node's former entries that a converge would remove, by the views of the door verify."""
+    mine = hostvars[host]
+    seen, recorded = mine["swarm_seen"], (mine.get("clusterctl_recorded") or {}).get("swarm")
+    views = [mine.get("swarm_witness"), seen] + [hostvars[name].get("swarm_seen") for name in mine["clusterctl_managers"] if name in hostvars]
+    members = next((view["members"] for view in views if view and view.get("members")), [])
+    addresses = (mine["clusterctl_node"]["address"], "", "0.0.0.0")
+    alike = [m for m in members if m["id"] == recorded or (m["name"] == seen["name"] and m["addr"] in addresses)]
+    return swarm_own([m["id"] for m in alike if m["id"] != seen["node_id"] and m["state"] != "ready"], hostvars, host)
+
+
+def swarm_possible_members(hostvars: dict, hosts: list) -> list:
+    """Returns the hosts that have not said in this run that they are in no swarm."""
+    answers = {name: hostvars[name].get("swarm_here") or {} if name in hostvars else {} for name in hosts}
+    return [name for name, here in answers.items() if not here.get("answers") or here["state"] != "inactive"]
+
+
+def swarm_newcomers(hostvars: dict, hosts: list) -> list:
+    """Returns the hosts that have joined in this run, as the step admit_all takes them."""
+    known = ((name, hostvars[name]) for name in hosts)
+    return [{"name": name, "node_id": one["swarm_joined"]["node_id"], "role": one["clusterctl_role"], "availability": one["clusterctl_availability"]}
+            for name, one in known if (one.get("swarm_joined") or {}).get("node_id")]
+
+
 class FilterModule(object):
     def filters(self):
         return {
             "swarm_peer": swarm_peer, "swarm_witness": swarm_witness, "swarm_entry": swarm_entry, "swarm_lost": swarm_lost,
             "swarm_scheduled": swarm_scheduled, "swarm_moved": swarm_moved, "swarm_copy_of": swarm_copy_of, "swarm_own": swarm_own,
             "swarm_problems": swarm_problems, "swarm_pool_problems": swarm_pool_problems, "swarm_verdict": swarm_verdict,
+            "swarm_stale_entries": swarm_stale_entries, "swarm_possible_members": swarm_possible_members, "swarm_newcomers": swarm_newcomers,
         }

@@ -11,12 +11,13 @@ short_description: One step of joining, leaving or looking at a swarm
 description:
   - On the node itself C(status), C(init), C(join) and C(leave). On a manager C(ask), C(admit), C(demote), C(remove), C(schedule) and
     C(vacate).
+  - C(admit_all) admits O(members), given as C({name, node_id, role, availability}), one after another.
   - The result of C(ask) may hold a join token, so that task needs C(no_log).
 options:
   op:
     description: The step.
     type: str
-    choices: [status, init, join, leave, ask, admit, demote, remove, schedule, vacate]
+    choices: [status, init, join, leave, ask, admit, admit_all, demote, remove, schedule, vacate]
     default: status
   wait:
     description: Seconds to wait for the state the step is about.
@@ -119,6 +120,7 @@ state: {description: inactive pending active error locked, type: str, returned: 
 addr: {description: the address that the node told the swarm when it joined, type: str, returned: by status}
 members: {description: the members as this manager sees them, type: list, elements: dict, returned: by status on a manager}
 ingress_subnets: {description: "subnets of the ingress network; null without such a network", type: list, elements: str, returned: by status on a manager}
+admitted: {description: names of the members that have their role, type: list, elements: str, returned: by admit_all}
 known: {description: whether the cluster knows the node, type: bool, returned: by ask}
 slots: {description: places of services that the member holds, type: list, elements: str, returned: by schedule}
 settled: {description: whether its entry is as wanted, type: bool, returned: by ask}
@@ -137,7 +139,7 @@ from ansible.module_utils.clusterctl_swarm_scheduler import Scheduler
 # Who takes which step.
 STEPS = {
     "status": Swarm, "init": Node, "join": Node, "leave": Node,
-    "ask": Manager, "admit": Manager, "demote": Manager, "remove": Manager,
+    "ask": Manager, "admit": Manager, "admit_all": Manager, "demote": Manager, "remove": Manager,
     "schedule": Scheduler, "vacate": Scheduler,
 }
 

@@ -64,3 +64,9 @@ argument_specs:
   forget:
     short_description: "Through a manager: remove lost members"
     options: *options
+  compare:
+    short_description: "Read-only: name what main would change"
+    options: *options
+  found:
+    short_description: Create a new swarm on all nodes at once
+    options: *options

@@ -97,7 +97,7 @@ class Swarm(object):
     def wait_for(self, what, look):
         """Calls `look` until it gives something true, and returns that."""
         until = time.time() + self.params["wait"]
-        last = ""
+        last, pause = "", 0.03
         while True:
             try:
                 value = look()
@@ -107,4 +107,5 @@ class Swarm(object):
                 last = ": %s" % error
             if time.time() >= until:
                 raise Problem("after %d s still waiting for %s%s" % (self.params["wait"], what, last))
-            time.sleep(0.5)
+            time.sleep(pause)
+            pause = min(pause * 1.2, 0.5)

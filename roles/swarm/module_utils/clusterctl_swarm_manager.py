@@ -7,6 +7,7 @@ __metaclass__ = type
 import time
 
 from ansible.module_utils.clusterctl_engine import EngineError, segment
+from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import Swarm
 
 
@@ -60,6 +61,23 @@ class Manager(Swarm):
             return now if now and self.as_wanted(now) and now["voter"] == (p["role"] == "manager") else None
 
         return {"member": self.wait_for("%s to be a reachable %s" % (p["name"], p["role"]), settled)}
+
+    def admit_all(self) -> dict:
+        """Promotes a manager only when the previous one is reachable: of two quick promotions one may stay unreachable (swarmkit #2196).
+
+        It stops without failing at the first node that does not get there. That node tries again in its own turn, and fails under its own name.
+        """
+        admitted, entries = [], {m["id"]: m for m in self.members()}
+        for newcomer in self.params["members"]:
+            step = Manager(self.engine, dict(self.params, **newcomer), self.check)
+            step.changes = self.changes
+            try:
+                if newcomer["node_id"] not in entries or not step.as_wanted(entries[newcomer["node_id"]]):
+                    step.admit()
+            except (Problem, EngineError) as error:
+                return {"admitted": admitted, "msg": str(error)}
+            admitted.append(newcomer["name"])
+        return {"admitted": admitted}
 
     def set_spec(self, node_id, **values):
         self.changes.append("set %s of %s" % (", ".join("%s=%s" % item for item in sorted(values.items())), node_id))

@@ -1,8 +1,11 @@
 ---
 - name: Look at this node
   clusterctl_swarm:
-    wait: "{{ swarm_verify_wait }}"
+    wait: "{{ 0 if swarm_seen is defined else swarm_verify_wait }}"  # A bundle that left this door to Ansible has waited already.
   register: swarm_seen
+
+- name: Wait for the views of the managers
+  ansible.builtin.meta: noop
 
 # Only a manager outside the targets, or when no target is a manager: the others have looked in the step before.
 - name: Ask a manager

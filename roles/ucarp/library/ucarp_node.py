@@ -232,7 +232,8 @@ class Node(object):
             return "this node is not the holder, but the address is on %s" % ", ".join(where)
         if any(a[0] == self.p["vip"] and a[1] != 32 for name in where for a in have[name]):
             return "the address was added with a subnet route"
-        macs = sorted(ask(interface, [self.p["vip"]], self.p["listen"])[0][self.p["vip"]])
+        # Answers come at once. Only the check needs the whole time, to hear announcements that come once a second.
+        macs = sorted(ask(interface, [self.p["vip"]], self.p["listen"] / 2)[0][self.p["vip"]])
         if held and macs:
             return "this node is the holder, but %s answers for the address, too" % ", ".join(macs)
         if not held and not macs:

@@ -74,7 +74,7 @@ argument_specs:
       ucarp_listen:
         type: float
         default: 1.5
-        description: Seconds that check and verify wait for answers on the network.
+        description: Seconds that check listens on the network. Verify needs only answers to its own questions and takes half as long.
   upgrade:
     short_description: Like main, after other packages were installed
     options: *options
@@ -94,3 +94,9 @@ argument_specs:
   forget:
     short_description: Nothing to do, a lost node is in no list
     options: {}
+  compare:
+    short_description: "Read-only: name what main would change"
+    options: *options
+  found:
+    short_description: Start on all managers of a new cluster at once
+    options: *options

@@ -1,7 +1,7 @@
 ---
 # Group id and secret differ between clusters on one network segment.
 ucarp_group: "{{ ucarp_vhid | int if ucarp_vhid | int > 0 else (clusterctl_cluster_name | hash('sha256'))[:8] | int(base=16) % 255 + 1 }}"
-ucarp_key: "{{ ucarp_secret if ucarp_secret | length > 0 else lookup('ansible.builtin.password', clusterctl_pki_dir ~ '/ucarp/secret', length=16, chars=['ascii_letters', 'digits']) }}"
+ucarp_key: "{{ ucarp_secret if ucarp_secret | length > 0 else (clusterctl_pki_dir ~ '/ucarp/secret') | ucarp_stored_secret }}"
 
 ucarp_directory: /usr/local/lib/clusterctl-ucarp
 ucarp_config_directory: /etc/clusterctl-ucarp
@@ -24,3 +24,24 @@ ucarp_config:
   check_interval: "{{ ucarp_check_interval | int }}"
   check_timeout: "{{ ucarp_check_timeout | int }}"
   check_failures: "{{ ucarp_check_failures | int }}"
+
+# The doors main, found and compare share these.
+ucarp_secret_directories:
+  - {path: "{{ ucarp_config_directory }}", mode: "0700"}
+ucarp_secret_files:
+  - {path: "{{ ucarp_config_directory }}/secret", content: "{{ ucarp_key }}\n", mode: "0600", restart: false}
+ucarp_directories:
+  - {path: "{{ ucarp_directory }}"}
+ucarp_files:
+  - {path: "{{ ucarp_config_directory }}/config.json", content: "{{ ucarp_config | to_nice_json }}\n", mode: "0600"}
+  - {path: "{{ ucarp_directory }}/vip", content: "{{ lookup('ansible.builtin.file', 'vip', rstrip=false) }}", mode: "0755"}
+  - {path: "{{ ucarp_directory }}/vip-up", content: "{{ lookup('ansible.builtin.file', 'vip-up', rstrip=false) }}", mode: "0755"}
+  - {path: "{{ ucarp_directory }}/vip-down", content: "{{ lookup('ansible.builtin.file', 'vip-down', rstrip=false) }}", mode: "0755"}
+  - {path: /etc/systemd/system/clusterctl-ucarp.service, content: "{{ lookup('ansible.builtin.file', 'clusterctl-ucarp.service', rstrip=false) }}"}
+  - {path: /etc/systemd/system/clusterctl-ucarp-watchdog.service, content: "{{ lookup('ansible.builtin.file', 'clusterctl-ucarp-watchdog.service', rstrip=false) }}"}
+ucarp_units:
+  - {name: clusterctl-ucarp.service, state: started, enabled: true}
+  - {name: clusterctl-ucarp-watchdog.service, state: started, enabled: true}
+ucarp_inputs:
+  # Another secret asks for a restart, too, but is not shown.
+  secret: "{{ (ucarp_key ~ clusterctl_cluster_name | default('')) | hash('sha256') | truncate(12, true, '', 0) }}"

@@ -1,0 +1,117 @@
+"""Runs doors of several roles on a host within one task. Modules that are due at the same time share one Python process on the node.
+
+doors:     [{service, door, optional?, may_fail?}]. An optional door is left out if the role lacks it. Without this argument the task continues
+           the doors that waited for the other hosts (`meta: noop`) in the previous one.
+in_order:  a door starts only when those before it are done.
+leading:   only the doors before the first one that cannot be bundled are run.
+
+Register the result as `clusterctl_bundled` and give its `facts` to set_fact. Among them is `clusterctl_doors_left`, for include_role.
+"""
+
+import dataclasses
+import itertools
+import json
+import os
+import sys
+
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any, Dict, List, Tuple
+
+from ansible.errors import AnsibleConnectionFailure
+
+sys.path.append(os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "lib"))
+# pylint: disable=wrong-import-position
+from clusterctl_bundle.action import BundlingAction
+from clusterctl_bundle.door import DONE, FAILED, LEFT_TO_ANSIBLE, READY, WAITING, Door, Progress
+from clusterctl_bundle.payload import Call
+from clusterctl_bundle.report import Report
+from clusterctl_bundle.role import find_role
+from clusterctl_bundle.variables import Variables
+
+
+def saved_state(host_variables: Any) -> Dict[str, Any]:
+    """The state is one JSON text, because Ansible searches each string of a variable for templates."""
+    return json.loads(host_variables.get("clusterctl_bundled", {}).get("state") or '{"doors": [], "variables": {}, "secret_names": []}')
+
+
+def failure_in(progress: List[Progress]) -> List[str]:
+    return [door.failure for door in progress if door.state == FAILED and not door.may_fail]
+
+
+class ActionModule(BundlingAction):  # type: ignore[misc]
+    TRANSFERS_FILES = False
+    _VALID_ARGS = frozenset(("doors", "in_order", "leading"))
+
+    def run(self, tmp: Any = None, task_vars: Any = None) -> Dict[str, Any]:
+        result: Dict[str, Any] = super().run(tmp, task_vars)
+        variables = Variables(task_vars, self._task.get_variable_manager().extra_vars, self._templar)
+        report = Report(variables.host)
+        progress = self._start(task_vars) if "doors" in self._task.args else self._resume(task_vars, variables)
+        doors = [Door(one, find_role(one.service), variables, report) for one in progress if one.state == READY]
+        while not failure_in(progress) and not report.cancelled():
+            due = self._due_calls(doors, progress)
+            if not due or failure_in(progress):
+                break
+            self._run_calls(due, task_vars, report)
+        result["changed"] = report.changed
+        if failure_in(progress):
+            return dict(result, failed=True, msg=failure_in(progress)[0])
+        state = {"doors": [dataclasses.asdict(one) for one in progress], "variables": variables.assigned, "secret_names": variables.secret_names}
+        left = [{"service": one.service, "door": one.door} for one in progress if one.state not in (DONE, FAILED)]
+        if not self._task.no_log:  # Ansible prints this result with -v.
+            state["variables"] = variables.public()
+        return dict(result, state=json.dumps(state, default=str), facts=dict(variables.public(), clusterctl_doors_left=left))
+
+    def _start(self, task_vars: Dict[str, Any]) -> List[Progress]:
+        progress = []
+        for wanted in self._task.args["doors"]:
+            service, door = str(wanted["service"]), str(wanted["door"])
+            role = find_role(service)
+            if wanted.get("optional") and not (role and role.has_door(door)):
+                continue
+            bundled = role and door in role.bundled_doors and self.bundles(task_vars)
+            progress.append(Progress(service, door, wanted.get("may_fail", False), READY if bundled else LEFT_TO_ANSIBLE))
+        return list(itertools.takewhile(lambda one: one.state == READY, progress)) if self._task.args.get("leading") else progress
+
+    @staticmethod
+    def _resume(task_vars: Dict[str, Any], variables: Variables) -> List[Progress]:
+        """A manager sees the results of all hosts. A worker sees only the managers', which keeps the cost linear."""
+        state, hostvars = saved_state(task_vars), task_vars["hostvars"]
+        variables.assign(state["variables"])
+        variables.secret_names = state["secret_names"]
+        for host in task_vars["ansible_play_hosts" if task_vars["clusterctl_role"] == "manager" else "clusterctl_managers"]:
+            if host != variables.host and host in hostvars:
+                variables.show_in_hostvars(host, saved_state(hostvars[host])["variables"])
+        return [Progress(**dict(one, state=READY if one["state"] == WAITING else one["state"])) for one in state["doors"]]
+
+    def _due_calls(self, doors: List[Door], progress: List[Progress]) -> List[Tuple[Door, Call]]:
+        due = []
+        for door in doors:
+            earlier = progress[:progress.index(door.progress)]
+            if self._task.args.get("in_order") and any(one.state != DONE for one in earlier):
+                break
+            # A door may need the results of an earlier door of its role, so it follows that one to Ansible.
+            if any(one.service == door.progress.service and one.state == LEFT_TO_ANSIBLE for one in earlier):
+                continue
+            call = door.next_call(bool(self._task.check_mode))
+            due += [(door, call)] if call else []
+        return due
+
+    def _run_calls(self, due: List[Tuple[Door, Call]], task_vars: Dict[str, Any], report: Report) -> None:
+        for door, _call in due:
+            report.began(door.step)
+        on_node = {door: call for door, call in due if not call.on_control_host}
+        with ThreadPoolExecutor() as pool:
+            local = {door: pool.submit(self.call_on_control_host, call) for door, call in due if call.on_control_host}
+            try:
+                results = dict(zip(on_node, self.call_on_node(list(on_node.values()), task_vars))) if on_node else {}
+            except AnsibleConnectionFailure as error:
+                report.ended(next(iter(on_node)).step._replace(no_log=False), "unreachable", {"msg": str(error)}, bool(self._task.ignore_unreachable))
+                raise
+        for door, _call in due:
+            result = local[door].result() if door in local else results[door]
+            if result is None:
+                report.ended(door.step, "ok", {})
+                door.progress.state = LEFT_TO_ANSIBLE
+            else:
+                door.finish_task(result)

@@ -1,0 +1,41 @@
+"""Filters that name the doors to run and sum up what they found."""
+
+from typing import Any, Callable, Dict, List, Mapping
+
+# Modules word their changes as done, even in check mode.
+IMPERATIVES = {"wrote": "write", "made": "make", "removed": "remove", "emptied": "empty", "started": "start", "restarted": "restart",
+               "stopped": "stop", "enabled": "enable", "disabled": "disable", "unmasked": "unmask", "loaded": "load", "installed": "install"}
+
+
+def as_order(change: str) -> str:
+    verb, space, rest = change.partition(" ")
+    return IMPERATIVES.get(verb, verb) + space + rest
+
+
+def clusterctl_door(services: List[str], door: str, **options: bool) -> List[Dict[str, Any]]:
+    """Returns this door of each service, as the action clusterctl_doors takes it."""
+    return [{"service": service, "door": door, **options} for service in services]
+
+
+def clusterctl_differences(variables: Mapping[str, Any], services: List[str]) -> List[Dict[str, str]]:
+    """Returns the reasons to converge a host. A door that has reported nothing is such a reason."""
+    found = list(variables.get("clusterctl_package_changes", [{"service": variables["clusterctl_machine_role"], "message": "packages were not compared"}]))
+    for service in services:
+        fact, changes = variables.get("clusterctl_service_" + service) or {}, variables.get("clusterctl_changes_" + service)
+        messages = [] if fact.get("healthy") is True else [fact.get("message") or "it could not be verified"]
+        if changes is None:
+            messages = messages or ["its role cannot tell what an update would change"]
+        unnamed = [change for change in changes or [] if change not in "".join(messages)]
+        messages += ["to do: " + ", ".join(map(as_order, unnamed))] if unnamed else []
+        found += [{"service": service, "message": message} for message in messages]
+    return found
+
+
+def clusterctl_unfounded(services: List[str], variables: Mapping[str, Any]) -> List[str]:
+    """Returns the services that the door `found` has not completed on a host."""
+    return [service for service in services if not variables.get("clusterctl_founded_" + service)]
+
+
+class FilterModule:
+    def filters(self) -> Dict[str, Callable[..., Any]]:
+        return {"clusterctl_door": clusterctl_door, "clusterctl_differences": clusterctl_differences, "clusterctl_unfounded": clusterctl_unfounded}

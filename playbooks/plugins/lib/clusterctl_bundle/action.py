@@ -1,0 +1,52 @@
+"""The base class of actions that run modules without Ansible's packing."""
+
+import shlex
+import subprocess
+import sys
+
+from typing import Any, Dict, List, Optional
+
+from ansible import constants
+from ansible.module_utils.parsing.convert_bool import boolean
+from ansible.plugins.action import ActionBase
+
+from clusterctl_bundle import payload
+from clusterctl_bundle.payload import Call
+from clusterctl_bundle.versions import as_data
+
+USUAL_PYTHON = "/usr/bin/python3"
+# Later runs keep the Python that the first one used, so an unasked choice has to suit every supported Ansible.
+OLDEST_USUAL_PYTHON = [3, 9]
+OLDEST_PYTHON = [3, 6]
+
+
+class BundlingAction(ActionBase):  # type: ignore[misc]  # pylint: disable=abstract-method
+    def bundles(self, variables: Dict[str, Any]) -> bool:
+        return bool(boolean(self._templar.template(variables.get("clusterctl_bundle", True))))
+
+    def call_on_node(self, calls: List[Call], variables: Dict[str, Any]) -> List[Dict[str, Any]]:
+        """Runs the calls side by side in one Python process. Ansible runs those that cannot start there."""
+        results: List[Optional[Dict[str, Any]]] = [None] * len(calls)
+        if self.bundles(variables) and self._is_pipelining_enabled("new") and all(payload.files_of(call.module) for call in calls):
+            results = self._call_together(calls, variables)
+        return [self._call_by_ansible(call, variables) if result is None else as_data(result) for call, result in zip(calls, results)]
+
+    @staticmethod
+    def call_on_control_host(call: Call) -> Optional[Dict[str, Any]]:
+        """Returns None if the call was declined."""
+        done = subprocess.run([sys.executable, "-I"], input=payload.program([call], OLDEST_PYTHON), capture_output=True, check=False)
+        return as_data(payload.results_in(done.stdout.decode(), done.stderr.decode(errors="replace"), 1)[0])
+
+    def _call_together(self, calls: List[Call], variables: Dict[str, Any]) -> List[Optional[Dict[str, Any]]]:
+        chosen = self._templar.template(variables.get("ansible_python_interpreter")) or constants.config.get_config_value("INTERPRETER_PYTHON")
+        python, oldest = (USUAL_PYTHON, OLDEST_USUAL_PYTHON) if chosen.startswith("auto") else (chosen, OLDEST_PYTHON)
+        command = "%s %s -I" % (self._compute_environment_string(), shlex.quote(python))
+        done = self._low_level_execute_command(command.strip(), in_data=payload.program(calls, oldest))
+        return payload.results_in(done["stdout"], done["stderr"], len(calls))
+
+    def _call_by_ansible(self, call: Call, variables: Dict[str, Any]) -> Dict[str, Any]:
+        usual, self._task.check_mode = self._task.check_mode, call.check_mode
+        try:
+            return self._execute_module(call.module, module_args=dict(call.arguments), task_vars=variables)
+        finally:
+            self._task.check_mode = usual

@@ -1,0 +1,85 @@
+"""Packs module calls and the code that they import into one Python program."""
+
+import base64
+import functools
+import importlib.util
+import json
+import marshal
+import pathlib
+import re
+import zlib
+
+from typing import Any, Dict, List, NamedTuple, Optional
+
+from ansible.plugins.loader import module_loader, module_utils_loader
+
+from clusterctl_bundle import node_main
+
+HERE = pathlib.Path(__file__).resolve().parent
+TOP = HERE.parents[3]
+NODE_FILES = {"clusterctl_bundle." + name: HERE / (name + ".py") for name in ("node_arguments", "node_module")}
+IMPORT = re.compile(r"^\s*from ansible\.module_utils(?:\.| import )([\w.]+)", re.M)
+API_USE = re.compile(r"\bmodule\.([a-z_]+)")
+API = {"params", "check_mode", "exit_json", "fail_json", "get_bin_path", "run_command"}
+
+
+class Call(NamedTuple):
+    module: str
+    arguments: Dict[str, Any]
+    check_mode: bool = False
+    on_control_host: bool = False
+
+
+@functools.lru_cache(maxsize=None)
+def files_of(module: str) -> Optional[Dict[str, pathlib.Path]]:
+    """Returns the files of a module by import name, or None if it needs more of Ansible than node_module.py offers."""
+    files: Dict[str, pathlib.Path] = {}
+    pending = ["ansible.modules." + module]
+    while pending:
+        name = pending.pop()
+        if name in files or name in node_main.REPLACED:
+            continue
+        _, kind, stem = name.split(".", 2)
+        found = "." not in stem and (module_loader if kind == "modules" else module_utils_loader).find_plugin(stem, ".py")
+        if not found or TOP not in pathlib.Path(found).resolve().parents:
+            return None
+        files[name] = pathlib.Path(found)
+        source = files[name].read_text(encoding="utf-8")
+        if set(API_USE.findall(source)) - API or (kind == "modules" and 'if __name__ == "__main__":\n    main()' not in source):
+            return None
+        pending += ["ansible.module_utils." + imported for imported in IMPORT.findall(source)]
+    return files
+
+
+@functools.lru_cache(maxsize=None)
+def packed_file(path: pathlib.Path) -> Dict[str, str]:
+    source = path.read_bytes()
+    forms = {"source": source, "bytecode": marshal.dumps(compile(source, path.name, "exec", dont_inherit=True, optimize=0))}
+    return {form: base64.b64encode(zlib.compress(data, 1)).decode() for form, data in forms.items()}
+
+
+def packed_files(modules: List[str]) -> Dict[str, Dict[str, str]]:
+    files = dict(NODE_FILES)
+    for module in modules:
+        files.update(files_of(module) or {})
+    return {name: packed_file(path) for name, path in files.items()}
+
+
+def program(calls: List[Call], oldest_python: List[int]) -> bytes:
+    request = {"magic": importlib.util.MAGIC_NUMBER.hex(), "oldest_python": oldest_python, "calls": [call._asdict() for call in calls],
+               "files": packed_files([call.module for call in calls])}
+    return (HERE / "node_main.py").read_bytes() + ("\nmain(%r)\n" % json.dumps(request, default=str)).encode()
+
+
+def results_in(output: str, errors: str, count: int) -> List[Optional[Dict[str, Any]]]:
+    """Returns one result for each of `count` calls. None stands for a call that has not run."""
+    _banner, started, rest = output.partition(node_main.STARTED)
+    if not started:
+        return [None] * count
+    try:
+        results = json.JSONDecoder().raw_decode(rest.lstrip())[0]
+    except ValueError:
+        results = None
+    if isinstance(results, list) and len(results) == count and all(result is None or isinstance(result, dict) for result in results):
+        return results
+    return [{"failed": True, "msg": "Python ended on the node without a result", "module_stderr": errors} for _ in range(count)]

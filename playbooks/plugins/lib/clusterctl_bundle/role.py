@@ -1,0 +1,75 @@
+"""Reads a role's variables and doors, and decides which of its tasks a bundle can run."""
+
+import functools
+import pathlib
+
+from typing import Any, Dict, List, NamedTuple, Optional
+
+from ansible import constants
+from ansible.plugins.loader import action_loader, add_all_plugin_dirs
+
+from clusterctl_bundle import payload
+from clusterctl_bundle.versions import read_yaml
+
+KEYWORDS = {"name", "when", "vars", "register", "changed_when", "failed_when", "check_mode", "no_log"}
+ON_CONTROL_HOST = {"delegate_to": "localhost", "become": False}
+BUILTIN = "ansible.builtin."
+SET_FACT, FAIL, ASSERT, WAIT, IMPORT = (BUILTIN + name for name in ("set_fact", "fail", "assert", "meta", "import_tasks"))
+
+
+class Task(NamedTuple):
+    action: str  # Empty if only Ansible can run the task.
+    fields: Dict[str, Any]
+
+    def conditions(self, keyword: str) -> List[Any]:
+        given = self.fields.get(keyword, [])
+        return given if isinstance(given, list) else [given]
+
+
+def action_of(fields: Dict[str, Any]) -> str:
+    """Returns the task's action if a bundle understands all of the task, or else ""."""
+    is_local = all(fields.get(key) == value for key, value in ON_CONTROL_HOST.items())
+    others = set(fields) - KEYWORDS - set(ON_CONTROL_HOST if is_local else ())
+    if len(others) != 1 or not all(isinstance(fields.get(key, False), bool) for key in ("check_mode", "no_log")):
+        return ""
+    action = str(others.pop())
+    if action == WAIT:
+        return action if fields[action] == "noop" else ""
+    if not isinstance(fields[action] or {}, dict):
+        return ""
+    return action if action in (SET_FACT, FAIL, ASSERT) or (payload.files_of(action) and action not in action_loader) else ""
+
+
+class Role:
+    def __init__(self, path: pathlib.Path) -> None:
+        self.path = path
+        self.bundled_doors: List[str] = (read_yaml(path / "meta/bundle.yml") or {}).get("doors", [])
+        if not self.bundled_doors:
+            return
+        add_all_plugin_dirs(str(path))
+        self.defaults: Dict[str, Any] = read_yaml(path / "defaults/main.yml") or {}
+        self.variables: Dict[str, Any] = read_yaml(path / "vars/main.yml") or {}
+        self.specs: Dict[str, Any] = (read_yaml(path / "meta/argument_specs.yml") or {}).get("argument_specs", {})
+        self.tasks = {door: self._read_tasks(door + ".yml") for door in self.bundled_doors}
+
+    def has_door(self, door: str) -> bool:
+        return (self.path / "tasks" / (door + ".yml")).is_file()
+
+    def _read_tasks(self, name: str) -> List[Task]:
+        listed = read_yaml(self.path / "tasks" / name)
+        if not isinstance(listed, list):
+            return [Task("", {})]  # Ansible reports what is wrong with the file.
+        tasks: List[Task] = []
+        for fields in listed:
+            tasks += self._read_tasks(fields[IMPORT]) if set(fields) == {"name", IMPORT} else [Task(action_of(fields), fields)]
+        return tasks
+
+
+read_role = functools.lru_cache(maxsize=None)(Role)
+
+
+def find_role(name: str) -> Optional[Role]:
+    """Returns the role that Ansible would take for this name."""
+    folders = [payload.TOP / "playbooks/roles", *constants.config.get_config_value("DEFAULT_ROLES_PATH")]
+    paths = [pathlib.Path(folder, str(name)) for folder in folders]
+    return next((read_role(path) for path in paths if path.is_dir()), None)

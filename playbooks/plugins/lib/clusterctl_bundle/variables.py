@@ -1,0 +1,53 @@
+"""The variables of one host while its doors run, with Ansible's order of precedence."""
+
+from typing import Any, Dict, List
+
+from clusterctl_bundle.role import Role
+from clusterctl_bundle.versions import as_data, compile_templates_once, holds
+
+
+class Variables:
+    def __init__(self, task_vars: Dict[str, Any], extra_vars: Dict[str, Any], templar: Any) -> None:
+        self.host: str = task_vars["inventory_hostname"]
+        self.assigned: Dict[str, Any] = {}  # by `register` and `set_fact`
+        self.secret_names: List[str] = []
+        self._task_vars, self._extra_vars, self._templar = task_vars, extra_vars, templar
+        # Each `hostvars[name]` would collect that host's variables anew.
+        self._collected: Dict[str, Any] = {}
+        self._collect, task_vars["hostvars"].raw_get = task_vars["hostvars"].raw_get, self._hostvars_of
+        compile_templates_once(templar)
+
+    def _hostvars_of(self, host: str) -> Any:
+        if host not in self._collected:
+            self._collected[host] = self._collect(host)
+        return self._collected[host]
+
+    def assign(self, values: Dict[str, Any], secret: bool = False) -> None:
+        values = as_data(values)
+        self.assigned.update(values)
+        self.secret_names += list(values) if secret else []
+        self._hostvars_of(self.host).update(values)
+
+    def show_in_hostvars(self, host: str, values: Dict[str, Any]) -> None:
+        """Affects only this worker process, which has its own copy of Ansible's variables."""
+        self._hostvars_of(host).update(as_data(values))
+
+    def public(self) -> Dict[str, Any]:
+        return {name: value for name, value in self.assigned.items() if name not in self.secret_names}
+
+    def enter(self, role: Role, of_task: Dict[str, Any]) -> Dict[str, Any]:
+        """Selects and returns the variables that `evaluate` and `all_hold` see."""
+        of_role = {"role_name": role.path.name, "role_path": str(role.path), "ansible_search_path": [str(role.path)]}
+        visible = {**role.defaults, **self._task_vars, **role.variables, **of_task, **self.assigned, **self._extra_vars, **of_role}
+        self._templar.available_variables = visible
+        return visible
+
+    def evaluate(self, value: Any) -> Any:
+        return self._templar.template(value)
+
+    def arguments(self, given: Dict[str, Any]) -> Dict[str, Any]:
+        omit = self._task_vars.get("omit", NotImplemented)
+        return {name: value for name, value in self.evaluate(given).items() if value != omit}
+
+    def all_hold(self, conditions: List[Any]) -> bool:
+        return all(holds(self._templar, condition) for condition in conditions)

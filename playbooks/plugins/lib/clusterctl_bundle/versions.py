@@ -1,0 +1,38 @@
+"""Hides how Ansible tells templates from data: up to 2.18 data is marked as unsafe, and from 2.19 on templates are marked as trusted."""
+
+import functools
+import pathlib
+
+from typing import Any
+
+from ansible import template
+from ansible.parsing.dataloader import DataLoader
+from ansible.utils import unsafe_proxy
+
+MARKS_TRUST = hasattr(template, "trust_as_template")
+
+
+def as_data(value: Any) -> Any:
+    """Returns the value in a form whose strings are never evaluated."""
+    return value if MARKS_TRUST else unsafe_proxy.wrap_var(value)
+
+
+def read_yaml(path: pathlib.Path) -> Any:
+    """Returns the content of a role's file, whose strings may be templates, or None without such a file."""
+    options = {"trusted_as_template": True} if MARKS_TRUST else {}
+    return DataLoader().load_from_file(str(path), unsafe=True, **options) if path.is_file() else None  # "unsafe" only spares a copy.
+
+
+def compile_templates_once(templar: Any) -> None:
+    """Spares this templar from compiling a variable's template at every use. From 2.19 on, its environment is private."""
+    if not MARKS_TRUST:
+        templar.environment.optimized = False  # Optimizing takes longer than rendering.
+        templar.environment.compile = functools.lru_cache(maxsize=None)(templar.environment.compile)
+
+
+def holds(templar: Any, condition: Any) -> bool:
+    if isinstance(condition, bool):
+        return condition
+    if MARKS_TRUST:
+        return bool(templar.evaluate_conditional(condition))
+    return bool(templar.template("{{ 'holds' if (%s) else 'fails' }}" % condition) == "holds")

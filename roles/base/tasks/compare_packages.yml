@@ -1,0 +1,21 @@
+---
+- name: Compare the operator's packages of the engine
+  ansible.builtin.include_role:
+    name: docker
+    tasks_from: repository
+    apply: {check_mode: true}
+  when: base_engine_source
+
+- name: Compare the packages of all services
+  clusterctl_packages:
+    names: "{{ base_selected | clusterctl_packages(clusterctl_node.family, hostvars[inventory_hostname]) + base_extra_packages }}"
+    family: "{{ clusterctl_node.family }}"
+  check_mode: true
+  changed_when: false
+  register: base_lacking
+
+- name: Report the changes
+  ansible.builtin.set_fact:
+    clusterctl_package_changes: >-
+      {{ base_lacking.installed | base_package_changes(base_selected, hostvars[inventory_hostname])
+      + ([{'service': 'docker', 'message': 'to do: change its package source'}] if base_engine_source and docker_source is changed else []) }}

@@ -1,0 +1,28 @@
+"""The secret that the managers of a cluster share, kept in a file on the control host."""
+
+import contextlib
+import os
+import secrets
+import string
+import tempfile
+
+from typing import Any, Callable, Dict
+
+
+def ucarp_stored_secret(path: str) -> str:
+    """Returns the secret in the file, which the first caller creates. Ansible's lookup `password` makes concurrent callers sleep."""
+    path = os.path.expanduser(path)
+    if not os.path.exists(path):
+        os.makedirs(os.path.dirname(path), 0o700, exist_ok=True)
+        with tempfile.NamedTemporaryFile("w", dir=os.path.dirname(path)) as draft, contextlib.suppress(FileExistsError):
+            draft.write("".join(secrets.choice(string.ascii_letters + string.digits) for _ in range(16)) + "\n")
+            draft.flush()
+            os.fsync(draft.fileno())
+            os.link(draft.name, path)
+    with open(path, encoding="utf-8") as stored:
+        return stored.read().rstrip()
+
+
+class FilterModule:
+    def filters(self) -> Dict[str, Callable[..., Any]]:
+        return {"ucarp_stored_secret": ucarp_stored_secret}

@@ -1,0 +1,34 @@
+---
+- name: Check the settings and write the secret
+  ansible.builtin.import_tasks: secret.yml
+
+# A node that had the secret already may hold the address. It is left to main, which does not restart all managers at once.
+- name: Run ucarp and its watchdog
+  clusterctl_unit:
+    directories: "{{ ucarp_directories }}"
+    files: "{{ ucarp_files }}"
+    units: "{{ ucarp_units }}"
+    inputs: "{{ ucarp_inputs }}"
+    settle: 0  # The last task looks at the units again.
+  when: ucarp_secret_written.changes | length > 0
+
+- name: Wait until all managers have started it
+  ansible.builtin.meta: noop
+
+- name: Give the units time to fail while other services start
+  ansible.builtin.meta: noop
+
+- name: Give them more time while nodes join
+  ansible.builtin.meta: noop
+
+- name: Look whether the units still run
+  clusterctl_unit:
+    units: "{{ ucarp_units | map('combine', {'restart': false}) | list }}"
+  when: ucarp_secret_written.changes | length > 0
+  check_mode: true
+  changed_when: false
+  register: ucarp_running
+
+- name: Report whether the service is complete
+  ansible.builtin.set_fact:
+    clusterctl_founded_ucarp: "{{ ucarp_running.changes is defined and ucarp_running.changes == [] }}"

@@ -1,0 +1,17 @@
+---
+- name: Refuse settings that ucarp cannot take
+  ansible.builtin.assert:
+    that:
+      - ucarp_group | int >= 1 and ucarp_group | int <= 255
+      - ucarp_key | length >= 1 and ucarp_key | length <= 19 and ucarp_key is not search('[^ -~]')
+      - ucarp_advskew | int >= 0 and ucarp_advskew | int <= 239
+      - service_vip is match('^[0-9]{1,3}([.][0-9]{1,3}){3}$')
+    fail_msg: "service_vip must be an IPv4 address, ucarp_vhid 1 to 255, ucarp_secret 1 to 19 printable characters, ucarp_advskew 0 to 239"
+    quiet: true
+
+- name: Write the secret
+  clusterctl_unit:
+    directories: "{{ ucarp_secret_directories }}"
+    files: "{{ ucarp_secret_files }}"
+  register: ucarp_secret_written
+  no_log: true

@@ -1,0 +1,159 @@
+"""Bundled doors under a real ansible-playbook on this machine. They have to behave like the same doors run by Ansible."""
+
+import json
+import os
+import shutil
+import subprocess
+import types
+
+import pytest
+import yaml
+
+ANSIBLE_PLAYBOOK = os.environ.get("CLUSTERCTL_TEST_ANSIBLE", "/usr/bin/ansible-playbook")
+
+MODULE = '''#!/usr/bin/python
+import os
+import pathlib
+from ansible.module_utils.basic import AnsibleModule
+
+
+def main():
+    module = AnsibleModule(supports_check_mode=True, argument_spec={
+        "text": {"type": "str", "default": ""}, "number": {"type": "int", "default": 1}, "secret": {"type": "str", "no_log": True},
+        "touch": {"type": "path"}, "fails": {"type": "bool", "default": False}})
+    given = module.params
+    if given["touch"]:
+        pathlib.Path(given["touch"]).touch()
+    if given["fails"]:
+        module.fail_json(msg="refused %s" % given["secret"])
+    module.exit_json(changed=True, text=given["text"], share=12 // given["number"], pid=os.getpid(), dry=module.check_mode,
+                     hostile="{{ 6 * 7 }}", run=os.environ["CLUSTERCTL_RUN_ID"], ansible_facts={"from_inventory": "node"})
+
+
+if __name__ == "__main__":
+    main()
+'''
+WAIT = {"name": "Wait", "ansible.builtin.meta": "noop"}
+
+
+def report(service, **values):
+    return {"name": "Report", "ansible.builtin.set_fact": {"clusterctl_service_" + service: dict(values, healthy=True)}}
+
+
+def ask(name="answer", **arguments):
+    return {"name": "Ask", "echo": arguments, "register": name}
+
+
+@pytest.fixture
+def play(top, tmp_path):
+    """Runs a playbook on the hosts a and b. `doors` maps "role/door" to tasks, and all of them may be bundled."""
+    shutil.copytree(top / "playbooks", tmp_path / "playbooks")
+    shutil.copy(top / "ansible.cfg", tmp_path)
+    (tmp_path / "playbooks/plugins/modules/echo.py").write_text(MODULE)
+    (tmp_path / "ip").symlink_to("/bin/false")  # The system of the newer Ansible has no such program.
+
+    def write(path, value):
+        (tmp_path / path).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / path).write_text(yaml.safe_dump(value, sort_keys=False))
+
+    def run(doors, *options, playbook="verify", of_b=None, **variables):
+        roles = {}
+        for key, tasks in doors.items():
+            role, door = key.split("/")
+            roles.setdefault(role, []).append(door)
+            write(f"roles/{role}/tasks/{door}.yml", tasks)
+        for role, names in roles.items():
+            write(f"roles/{role}/meta/bundle.yml", {"doors": names})
+            write(f"roles/{role}/meta/argument_specs.yml", {"argument_specs": {"verify": {"options": {"count": {"type": "int"}}}}})
+            write(f"roles/{role}/defaults/main.yml", dict.fromkeys(["from_defaults", "from_inventory"], "defaults"))
+            write(f"roles/{role}/vars/main.yml", dict.fromkeys(["from_role", "from_task", "from_extra"], "role"))
+        common = {"ansible_connection": "local", "ansible_become": False, "ansible_python_interpreter": "/usr/bin/python3", "clusterctl_run_id": "r1",
+                  "clusterctl_managers": ["a", "b"], "clusterctl_role": "manager", "clusterctl_services": list(roles), **variables}
+        write("hosts.yml", {"clusterctl_targets": {"hosts": {"a": {}, "b": of_b or {}}, "vars": common}})
+        (tmp_path / "events.jsonl").write_text("")
+        done = subprocess.run([ANSIBLE_PLAYBOOK, "-i", "hosts.yml", *options, f"playbooks/{playbook}.yml"], cwd=tmp_path, text=True,
+                              env=dict(os.environ, LANG="C.UTF-8", PATH=f"{os.environ['PATH']}:{tmp_path}",
+                                       ANSIBLE_CONFIG=str(tmp_path / "ansible.cfg"), CLUSTERCTL_RUN_DIR=str(tmp_path)),
+                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        print(done.stdout)
+        events = [json.loads(line) for line in (tmp_path / "events.jsonl").read_text().splitlines()]
+        assert [event["n"] for event in events] == list(range(1, len(events) + 1))
+        return types.SimpleNamespace(
+            code=done.returncode, output=done.stdout, events=events,
+            facts={(e["host"], e["name"].rpartition("_")[2]): e["value"] for e in events if e["event"] == "fact"},
+            bundled=sorted({(e["host"], e["service"]) for e in events if e["event"] == "task" and "host" in e}),
+            causes={e["host"]: e for e in reversed(events) if e["event"] == "result" and e["status"] != "ok" and not e["ignored"]})
+
+    return run
+
+
+def test_a_bundled_door_gives_what_ansible_gives(play):
+    tasks = [
+        dict(ask(text="{{ from_defaults }} {{ from_inventory }} {{ from_role }} {{ from_task }} {{ from_extra }}", number="4", touch="{{ omit }}"),
+             vars={"from_task": "task"}, check_mode=True, changed_when="answer.share == 0"),
+        dict(ask("skipped"), when=["true", "answer.share == 0"]),
+        dict(ask("forgiven", fails=True), failed_when=False),
+        ask("converted", fails="no", text="{{ answer.hostile }}"),
+        {"name": "Assert", "ansible.builtin.assert": {"that": ["skipped is skipped", "answer is not changed", "forgiven is not failed"]}},
+        WAIT,
+        report("one", seen="{{ [answer.text, answer.share, answer.dry, answer.run, answer.hostile, converted.text, from_inventory] }}"),
+    ]
+    run = play({"one/verify": tasks}, "-e", "from_extra=extra", of_b={"clusterctl_bundle": False}, from_inventory="inventory", from_role="inventory")
+    assert run.code == 0 and run.bundled == [("a", "one")]
+    assert run.facts["a", "one"] == run.facts["b", "one"]
+    assert run.facts["a", "one"]["seen"] == ["defaults inventory role task extra", 3, True, "r1", "{{ 6 * 7 }}", "{{ 6 * 7 }}", "inventory"]
+
+
+def test_services_share_a_process_and_hosts_see_each_other_after_waiting(play):
+    run = play({"one/verify": [ask("first"), report("one", pid="{{ [first.pid] }}")],
+                "two/verify": [ask("second"), WAIT, report("two", pid="{{ [hostvars.b.second.pid] }}", text="{{ hostvars.b.second.hostile }}")]})
+    assert run.facts["a", "two"]["pid"] == run.facts["b", "one"]["pid"] != run.facts["a", "one"]["pid"]
+    assert run.facts["a", "two"]["text"] == "{{ 6 * 7 }}"
+    changed = [(e["service"], e["door"], e["task"], e["action"], e["module"]) for e in run.events if e.get("changed") and e["host"] == "a"]
+    assert changed == [("one", "verify", "Ask", "echo", True), ("two", "verify", "Ask", "echo", True)]
+
+
+def test_ansible_takes_over_doors_with_other_tasks(play):
+    command = {"name": "Run", "ansible.builtin.command": {"argv": ["echo", "ran"]}, "register": "command"}
+    run = play({"always/verify": [ask(), command, report("always", said="{{ command.stdout }}")],
+                "once/verify": [ask(), dict(command, when="inventory_hostname == 'b'"), report("once", said="{{ command.stdout | default('') }}")]})
+    assert run.bundled == [("a", "once"), ("b", "once")]
+    assert [run.facts[host, service]["said"] for service in ("always", "once") for host in "ab"] == ["ran", "ran", "", "ran"]
+
+
+@pytest.mark.parametrize("of_b, words", [
+    ({"refuses": True}, "refused ********"), ({"number": 0}, "ZeroDivisionError"), ({"number": "many"}, "cannot be converted to an int"),
+    ({"number": "{{ nowhere }}"}, "'nowhere' is undefined"), ({"count": "many"}, "Validation of arguments failed")])
+def test_a_failure_names_its_service_and_spares_other_hosts(play, of_b, words):
+    run = play({"one/verify": [ask(fails="{{ refuses }}", number="{{ number }}", secret="hunter22"), report("one")]}, of_b=of_b, refuses=False, number=1)
+    assert run.code == 2 and list(run.causes) == ["b"] and run.facts["a", "one"]["healthy"]
+    assert run.causes["b"]["service"] == "one" and words in run.causes["b"]["msg"] and words in run.output
+
+
+def test_cancel_acts_between_the_tasks_of_a_bundle(play, tmp_path):
+    run = play({"one/verify": [ask(touch=str(tmp_path / "cancel")), ask(touch=str(tmp_path / "late")), report("one")]})
+    assert (run.code, run.events[-1]["event"]) == (250, "cancelled") and not (tmp_path / "late").exists()
+
+
+def test_a_founding_passes_secrets_unseen_and_leaves_the_rest_to_main(play):
+    done = {"name": "Done", "ansible.builtin.set_fact": {"clusterctl_founded_one": "{{ inventory_hostname == 'b' and hostvars.a.token.text | length == 8 }}"}}
+    run = play({"base/packages": [ask()], "base/main": [ask()], "one/main": [ask()],
+                "one/found": [dict(ask("token", text="hunter22"), no_log=True), WAIT, done]},
+               "-vvv", playbook="site", clusterctl_initiator="a")
+    assert run.code == 0 and "hunter22" not in run.output + json.dumps(run.events)
+    doors = {host: [e["service"] + "/" + e["door"] for e in run.events if e.get("changed") and e["host"] == host] for host in "ab"}
+    assert doors == {"a": ["base/packages", "base/main", "one/found", "one/main"], "b": ["base/packages", "base/main", "one/found"]}
+
+
+def test_a_comparison_counts_what_it_cannot_tell_as_a_difference(play):
+    def assign(**values):
+        return {"name": "Assign", "ansible.builtin.set_fact": values}
+
+    doors = {service + "/" + door: [report(service)] for service in ("base", "edited", "silent", "broken") for door in ("check", "verify")}
+    doors.update({"base/compare_packages": [assign(clusterctl_package_changes=[])], "base/compare": [assign(clusterctl_changes_base=[])],
+                  "edited/compare": [assign(clusterctl_changes_edited=["wrote /etc/x"])],
+                  "broken/compare": [ask(fails=True), assign(clusterctl_changes_broken=[])]})
+    run = play(doors, playbook="check", clusterctl_compare=True, of_b={"clusterctl_bundle": False})
+    assert run.code == 0 and run.facts["a", "differences"] == run.facts["b", "differences"]
+    assert {found["service"]: found["message"] for found in run.facts["a", "differences"]} == {
+        "edited": "to do: write /etc/x", **dict.fromkeys(["silent", "broken"], "its role cannot tell what an update would change")}

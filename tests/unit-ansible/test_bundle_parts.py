@@ -1,0 +1,67 @@
+"""The parts of a bundle that need no playbook, and the doors of our own roles."""
+
+import json
+import os
+import pathlib
+import subprocess
+import sys
+
+import pytest
+
+from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
+
+LIB = pathlib.Path(__file__).resolve().parents[2] / "playbooks/plugins/lib"
+sys.path.append(str(LIB))
+from clusterctl_bundle import node_main, payload
+from clusterctl_bundle.node_arguments import Declined, validated
+
+SPEC = {"name": {"type": "str", "required": True, "choices": ["a", "b"]}, "wait": {"type": "int", "default": 3}, "pause": {"type": "float"},
+        "files": {"type": "list", "elements": "dict", "default": [], "options": {"path": {"type": "path"}, "keep": {"type": "bool", "default": True}}},
+        "settings": {"type": "dict", "apply_defaults": True, "options": {"user": {"type": "str", "default": "root"}}}}
+
+
+@pytest.mark.parametrize("given", [{}, {"wait": "7", "pause": "1.5"}, {"pause": 2}, {"files": [{"path": "~/x"}, {"keep": False}]},
+                                   {"settings": {"user": "me"}}])
+def test_arguments_come_out_as_with_ansible(given):
+    given = dict(given, name="a")
+    assert validated(SPEC, given, []) == ArgumentSpecValidator(SPEC).validate(given).validated_parameters
+
+
+@pytest.mark.parametrize("given", [{"name": "c"}, {"name": None}, {"wait": "soon"}, {"wait": True}, {"wait": 1.5}, {"other": 1}, {"files": "a,b"},
+                                   {"files": [{"keep": "no"}]}, {"settings": {"other": 1}}])
+def test_unusual_arguments_are_left_to_ansible(given):
+    with pytest.raises(Declined):
+        validated(SPEC, {"name": "a", **given}, [])
+
+
+def test_calls_are_repeated_only_if_they_never_started():
+    assert payload.results_in("Welcome\n", "python3: not found", 2) == [None, None]
+    assert payload.results_in("Welcome\n" + node_main.STARTED + '\n[{"a": 1}, null]\nGoodbye', "", 2) == [{"a": 1}, None]
+    for rest in ("", "[{}]", "[1, 2]", "{}"):
+        assert [dict(result)["failed"] for result in payload.results_in(node_main.STARTED + "\n" + rest, "Killed", 2)] == [True, True]
+
+
+def in_ansible(top, code):
+    return subprocess.run([sys.executable, "-c", code], check=True, stdout=subprocess.PIPE,
+                          env=dict(os.environ, PYTHONPATH=str(LIB), ANSIBLE_CONFIG=str(top / "ansible.cfg"))).stdout
+
+
+def test_another_python_version_gets_the_source(top):
+    program = in_ansible(top, "import importlib.util as u, marshal; from clusterctl_bundle.payload import *\n"
+                              "u.MAGIC_NUMBER, marshal.dumps = b'other', lambda code: b'unreadable'\n"
+                              "print(program([Call('clusterctl_unit', {})], [3, 6]).decode())")
+    output = subprocess.run([sys.executable, "-I"], input=program, check=True, stdout=subprocess.PIPE).stdout.decode()
+    assert payload.results_in(output, "", 1)[0]["changes"] == []
+
+
+def test_our_bundled_doors_need_ansible_only_for_known_tasks(top):
+    """Any other such task would silently make every run slower."""
+    names = [path.parents[1].name for path in top.glob("roles/*/meta/bundle.yml")]
+    doors = json.loads(in_ansible(top, "import json; from clusterctl_bundle.role import find_role\n"
+                                       f"print(json.dumps([(name, door, tasks) for name in {names} for door, tasks in find_role(name).tasks.items()]))"))
+    assert {(name, fields["name"]) for name, _door, tasks in doors for action, fields in tasks if not action} == {
+        ("base", "Ask whether the node knows the operator's packages of the engine"), ("base", "Know the operator's packages of the engine"),
+        ("base", "Compare the operator's packages of the engine"), ("etcd", "Ask the cluster for the versions of its members"), ("swarm", "Ask a manager")}
+    for name, door, tasks in doors:
+        waits = sum(action == "ansible.builtin.meta" for action, _fields in tasks)
+        assert waits <= {"found": 4, "main": 0, "packages": 0}.get(door, 1), (name, door)
