@@ -141,6 +141,7 @@ Json all_vars(const RunInput& input) {
   if (!input.vars.endpoint.empty()) out["clusterctl_endpoint"] = unsafe_text(input.vars.endpoint);
   if (!input.vars.only_services.empty()) out["clusterctl_only_services"] = input.vars.only_services;
   if (input.vars.compare) out["clusterctl_compare"] = true;
+  if (input.also_verify) out["clusterctl_verify"] = true;
   if (!input.order.empty()) out["clusterctl_order"] = input.order;
   if (!input.members.empty()) out["clusterctl_members"] = unsafe_text(input.members);
   if (input.vars.drain_deadline) out["clusterctl_drain_deadline"] = *input.vars.drain_deadline;

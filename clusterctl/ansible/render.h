@@ -35,6 +35,7 @@ struct RunInput {
   std::string cluster_name;
   std::vector<Host> hosts;  // targets in the order of work, then peers
   fleet::RunVars vars;
+  bool also_verify = false;  // site.yml ends by verifying its targets.
   std::vector<std::string> fence_runs;
   std::string members;  // member_lines() of the fleet
   std::string order;    // an id shared by a job and the jobs that continue it

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "job/early_verify.h"
 #include "job/undo.h"
 #include "plan/drift.h"
 #include "plan/plan.h"
@@ -53,6 +54,7 @@ class InputBuilder {
   Result<ansible::RunInput> build(const std::string& run_id) {
     ansible::RunInput in;
     in.vars = stage_.def.vars;
+    in.also_verify = verify_within(job_, stage_).has_value();
     in.run_id = run_id;
     in.cluster_name = fleet_->cluster.name;
     in.order = job_.continuation.order.empty() ? job_.id : job_.continuation.order;

@@ -8,6 +8,7 @@
 #include "base/strings.h"
 #include "fleet/conditions.h"
 #include "job/comparison.h"
+#include "job/early_verify.h"
 #include "job/evaluate.h"
 #include "job/fence.h"
 #include "job/hardware_fit.h"
@@ -224,7 +225,28 @@ Stepper::Next Stepper::follow(StageStatus& stage, std::stop_token stop) {
     return Next::kDetached;
   if (!conclude(stage, state, result)) return Next::kDetached;
   if (!job_.reason.empty() && !stage.added_to_undo) skip_planned();
-  return Next::kContinue;
+  return conclude_early_verify(stage, state, result) ? Next::kContinue : Next::kDetached;
+}
+
+// Ends the verify stage after `site` if that run has shown all nodes to be healthy. Returns false
+// if this could not be stored.
+bool Stepper::conclude_early_verify(const StageStatus& site, const run::RunState& state,
+                                    const ansible::RunResult& result) {
+  const auto index = verify_within(job_, site);
+  if (!index || site.state != StageState::kSucceeded || cancel_wanted() || pause_wanted())
+    return true;
+  const Time now = c_.clock.now();
+  StageStatus verify = job_.stages[*index];
+  verify.nodes = site.nodes;
+  StageOutcome outcome =
+      evaluate(verify, *c_.surroundings.fleet(), result, state, "", now, c_.defaults.hints.get());
+  refuse_other_version(job_, verify, outcome);
+  if (outcome.state != StageState::kSucceeded) return true;
+  verify.state = outcome.state;
+  verify.started = verify.ended = now;
+  job_.stages[*index] = std::move(verify);
+  record_outcome(job_, job_.stages[*index], outcome, {});
+  return propose(std::move(outcome.observations), "job.stage", "verify succeeded");
 }
 
 // Returns false if the result could not be stored. The run's files then stay, to be read again.

@@ -32,6 +32,8 @@ class Stepper {
   Next prepare(StageStatus& stage);
   Next follow(StageStatus& stage, std::stop_token stop);
   bool conclude(StageStatus& stage, const run::RunState& state, const ansible::RunResult& result);
+  bool conclude_early_verify(const StageStatus& site, const run::RunState& state,
+                             const ansible::RunResult& result);
   bool act_on_comparison();
   bool advance_batches();
   std::set<std::string> own_nodes() const;

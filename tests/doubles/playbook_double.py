@@ -216,6 +216,8 @@ class Playbook:
                     if service not in first:
                         self.service_task([h for h in hosts if service in self.services(h)], service, "main",
                                           lambda host: self.converge(host, service))
+        if self.given.vars.get("clusterctl_verify") and self.orders.has("verify") and not self.failed:
+            self.look("Verify in the same run", self.targets, True, False)
 
     def upgrade(self):
         self.events.play("Upgrade", self.targets)
