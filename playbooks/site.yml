@@ -24,6 +24,7 @@
       clusterctl_doors:
         doors: "{{ [clusterctl_machine_role] | clusterctl_door('packages') + clusterctl_standalone | clusterctl_door('main') }}"
         in_order: true
+        last: true
       register: clusterctl_bundled
 
     - name: Keep the results
@@ -120,8 +121,12 @@
 
     - name: Verify without failing
       block:
-        - name: Look at all services
-          ansible.builtin.import_tasks: tasks/look.yml
+        - name: Gather the facts again if the node may have been renamed
+          ansible.builtin.include_tasks: tasks/greet.yml
+          when: clusterctl_hardware.host_name != inventory_hostname
+
+        - name: Verify
+          ansible.builtin.import_tasks: tasks/verify_doors.yml
           vars:
             clusterctl_looked_at: "{{ clusterctl_services | clusterctl_select(clusterctl_only_services | default([])) }}"
       rescue:

@@ -17,17 +17,10 @@
       ansible.builtin.set_fact:
       args: "{{ clusterctl_begun.facts }}"
 
-    - name: Verify the bundled services
-      ansible.builtin.import_tasks: tasks/examine.yml
-      vars:
-        clusterctl_wanted_doors: "{{ clusterctl_services | clusterctl_select(clusterctl_only_services | default([])) | clusterctl_door('verify') }}"
-
     - name: Verify
-      ansible.builtin.include_role:
-        name: "{{ clusterctl_service }}"
-        tasks_from: verify
-      loop: "{{ clusterctl_doors_left | map(attribute='service') | list }}"
-      loop_control: {loop_var: clusterctl_service}
+      ansible.builtin.import_tasks: tasks/verify_doors.yml
+      vars:
+        clusterctl_looked_at: "{{ clusterctl_services | clusterctl_select(clusterctl_only_services | default([])) }}"
 
     - name: Report unhealthy services
       ansible.builtin.fail:

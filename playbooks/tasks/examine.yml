@@ -7,6 +7,7 @@
 
 - name: Judge with the answers of all nodes
   clusterctl_doors:
+    last: true
   register: clusterctl_bundled
 
 - name: Keep the findings

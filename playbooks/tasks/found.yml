@@ -25,6 +25,7 @@
 
 - name: Conclude the founding
   clusterctl_doors:
+    last: true
   register: clusterctl_bundled
   no_log: true
 

@@ -23,8 +23,8 @@ KILL_MODULES = "for file in $(grep -lsa '^CLUSTERCTL_RUN_ID=' -z /proc/[0-9]*/en
 
 START, ADMIT = "Start the member together with the others", "Admit the nodes and promote the managers in turn"
 # The run is killed this many seconds after the task has begun on its first node.
-MOMENTS = [("Prepare key and certificate request", 0), ("Write the secret", 0.3), ("Sign the certificate", 0.1), (START, 0), (START, 0.4),
-           ("Make a swarm", 0.8), ("Run ucarp and its watchdog", 1.4), ("Fetch the join token", 0), ("Join as a worker", 0), ("Join as a worker", 0.4),
+MOMENTS = [("Prepare key and certificate request", 0), ("Write the secret", 0.3), ("Sign the certificate", 0.1), ("Make a swarm", 0.4),
+           ("Run ucarp and its watchdog", 0.8), ("Fetch the join token", 0), (START, 0), ("Join as a worker", 0.2), (START, 0.5), (START, 0.9),
            ("Wait until the member is healthy", 0), (ADMIT, 0.3), (ADMIT, 0.6), (ADMIT, 1.0), ("Conclude the founding", 0)]
 
 

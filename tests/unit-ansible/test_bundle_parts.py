@@ -47,11 +47,12 @@ def in_ansible(top, code):
 
 
 def test_another_python_version_gets_the_source(top):
+    """The module imports shared code of its own name, which must not be taken for the module."""
     program = in_ansible(top, "import importlib.util as u, marshal; from clusterctl_bundle.payload import *\n"
                               "u.MAGIC_NUMBER, marshal.dumps = b'other', lambda code: b'unreadable'\n"
-                              "print(program([Call('clusterctl_unit', {})], [3, 6]).decode())")
+                              "print(program([Call('clusterctl_swarm', {'socket': '/nowhere'})], [3, 6]).decode())")
     output = subprocess.run([sys.executable, "-I"], input=program, check=True, stdout=subprocess.PIPE).stdout.decode()
-    assert payload.results_in(output, "", 1)[0]["changes"] == []
+    assert payload.results_in(output, "", 1)[0]["answers"] is False
 
 
 def test_our_bundled_doors_need_ansible_only_for_known_tasks(top):

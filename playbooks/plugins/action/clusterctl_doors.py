@@ -4,8 +4,9 @@ doors:     [{service, door, optional?, may_fail?}]. An optional door is left out
            the doors that waited for the other hosts (`meta: noop`) in the previous one.
 in_order:  a door starts only when those before it are done.
 leading:   only the doors before the first one that cannot be bundled are run.
+last:      no further task continues these doors. The result has `facts` for set_fact, among them `clusterctl_doors_left` for include_role.
 
-Register the result as `clusterctl_bundled` and give its `facts` to set_fact. Among them is `clusterctl_doors_left`, for include_role.
+Register the result as `clusterctl_bundled`.
 """
 
 import dataclasses
@@ -40,7 +41,7 @@ def failure_in(progress: List[Progress]) -> List[str]:
 
 class ActionModule(BundlingAction):  # type: ignore[misc]
     TRANSFERS_FILES = False
-    _VALID_ARGS = frozenset(("doors", "in_order", "leading"))
+    _VALID_ARGS = frozenset(("doors", "in_order", "leading", "last"))
 
     def run(self, tmp: Any = None, task_vars: Any = None) -> Dict[str, Any]:
         result: Dict[str, Any] = super().run(tmp, task_vars)
@@ -60,7 +61,8 @@ class ActionModule(BundlingAction):  # type: ignore[misc]
         left = [{"service": one.service, "door": one.door} for one in progress if one.state not in (DONE, FAILED)]
         if not self._task.no_log:  # Ansible prints this result with -v.
             state["variables"] = variables.public()
-        return dict(result, state=json.dumps(state, default=str), facts=dict(variables.public(), clusterctl_doors_left=left))
+        result["state"] = json.dumps(state, default=str)
+        return dict(result, facts=dict(variables.public(), clusterctl_doors_left=left)) if self._task.args.get("last") else result
 
     def _start(self, task_vars: Dict[str, Any]) -> List[Progress]:
         progress = []

@@ -9,6 +9,9 @@ import time
 
 from typing import Any, Iterable
 
+# `openssl x509` would first read all public authorities of the system, which takes five times as long as its work.
+X509 = ["env", "SSL_CERT_FILE=/dev/null", "openssl", "x509"]
+
 
 def as_fact(seconds: float) -> str:
     """Seconds since 1970 as the controller reads them."""
@@ -19,7 +22,7 @@ def first_end(module: Any, paths: Iterable[str]) -> str:
     """The earliest end of the certificates in these files, or "" when none can be read."""
     ends = []
     for path in paths:
-        code, out, _error = module.run_command(["openssl", "x509", "-in", path, "-noout", "-enddate"])
+        code, out, _error = module.run_command(X509 + ["-in", path, "-noout", "-enddate"])
         if code == 0:
             ends.append(ssl.cert_time_to_seconds(out.strip().split("=", 1)[-1]))
     return as_fact(min(ends)) if ends else ""

@@ -42,14 +42,15 @@ class Parts:
 
     def enable_and_reload(self, started: List[Dict[str, Any]]) -> None:
         """Reloads systemd at most once for all new files and all newly enabled units."""
-        stale = self.files.reload
+        changed, stale = self.files.reload, False
         for unit in started:
             state = self.units.show(unit["name"])
             enables = unit["enabled"] and state.get("UnitFileState") == "disabled"
             if enables:
                 self.units.enable_before_reload(unit["name"])
-            stale = stale or enables or state.get("NeedDaemonReload") == "yes"
-        if stale:
+            changed = changed or enables
+            stale = stale or state.get("NeedDaemonReload") == "yes" or (changed and state.get("LoadState") == "not-found")
+        if stale or (changed and self.wanted.get("reload", True)):
             self.units.must("daemon-reload")
 
     def converge(self) -> None:

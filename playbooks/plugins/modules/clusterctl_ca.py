@@ -88,7 +88,8 @@ class Authority:
 
     def attempt(self, *arguments: str, data: Optional[str] = None) -> Tuple[str, str]:
         """(output, "") of openssl, or ("", what it said against it)."""
-        code, out, error = self.module.run_command(["openssl"] + list(arguments), data=data)
+        # The public authorities of the system are of no use here, and take long to read.
+        code, out, error = self.module.run_command(["openssl"] + list(arguments), data=data, environ_update={"SSL_CERT_FILE": os.devnull})
         return (out, "") if code == 0 else ("", (error or out).strip() or "exit code %d" % code)
 
     def openssl(self, *arguments: str, data: Optional[str] = None) -> str:

@@ -73,6 +73,10 @@ options:
     description: Seconds a unit that does not report its own readiness must stay active after it was started.
     type: float
     default: 1.0
+  reload:
+    description: If false, systemd is reloaded only when it lacks the current file of one of the units. The caller has to reload it later.
+    type: bool
+    default: true
 author: [clusterctl]
 """
 
@@ -133,6 +137,7 @@ ARGUMENTS = dict(
     ),
     inputs=dict(type="dict", default={}),
     settle=dict(type="float", default=1.0),
+    reload=dict(type="bool", default=True),
 )
 
 

@@ -6,7 +6,7 @@ __metaclass__ = type
 
 import os
 
-from ansible.module_utils.clusterctl_certificate import first_end
+from ansible.module_utils.clusterctl_certificate import X509, first_end
 from ansible.module_utils.clusterctl_network import host_of
 from ansible.module_utils.clusterctl_problem import still_wrong
 from ansible.module_utils.etcd_client import in_parallel
@@ -127,13 +127,13 @@ def majority_problem(fact):
 def certificate_problem(node):
     wrong = []
     for path in (node.s["ca"], node.s["crt"]):
-        if node.run("openssl", "x509", "-in", path, "-noout", "-checkend", str(node.s["cert_min_days"] * 86400))[0] == 0:
+        if node.run(*X509, "-in", path, "-noout", "-checkend", str(node.s["cert_min_days"] * 86400))[0] == 0:
             continue
-        if node.run("openssl", "x509", "-in", path, "-noout")[0] != 0:
+        if node.run(*X509, "-in", path, "-noout")[0] != 0:
             wrong.append("%s is missing, empty or damaged" % path)
             continue
         for days, text in ((0, "has expired"), (node.s["cert_min_days"], "expires in less than %d days" % node.s["cert_min_days"])):
-            if node.run("openssl", "x509", "-in", path, "-noout", "-checkend", str(days * 86400))[0] != 0:
+            if node.run(*X509, "-in", path, "-noout", "-checkend", str(days * 86400))[0] != 0:
                 wrong.append("the certificate %s %s" % (path, text))
                 break
     if not wrong and node.run("openssl", "verify", "-CAfile", node.s["ca"], node.s["crt"])[0] != 0:

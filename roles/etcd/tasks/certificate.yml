@@ -1,10 +1,4 @@
 ---
-- name: Prepare key and certificate request
-  etcd_node:
-    operation: prepare
-    settings: "{{ etcd_settings }}"
-  register: etcd_prepared
-
 - name: Sign the certificate
   clusterctl_ca:
     directory: "{{ clusterctl_pki_dir }}/etcd"

@@ -1,8 +1,14 @@
 ---
+- name: Get a key
+  ansible.builtin.import_tasks: key.yml
+
+- name: Wait for the answers of all managers
+  ansible.builtin.meta: noop
+
 - name: Get a certificate
   ansible.builtin.import_tasks: certificate.yml
 
-- name: Wait for the answers of all managers
+- name: Wait until all managers have a certificate
   ansible.builtin.meta: noop
 
 - name: Start the member together with the others
@@ -19,9 +25,6 @@
     etcd_founding: "{{ hostvars | etcd_founding_plan(inventory_hostname) }}"
 
 - name: Wait until all members have started
-  ansible.builtin.meta: noop
-
-- name: Let other services go on during the election
   ansible.builtin.meta: noop
 
 - name: Wait until the member is healthy

@@ -1,4 +1,7 @@
 ---
+- name: Get a key
+  ansible.builtin.import_tasks: key.yml
+
 - name: Get a certificate
   ansible.builtin.import_tasks: certificate.yml
 

@@ -108,4 +108,4 @@ class Swarm(object):
             if time.time() >= until:
                 raise Problem("after %d s still waiting for %s%s" % (self.params["wait"], what, last))
             time.sleep(pause)
-            pause = min(pause * 1.2, 0.5)
+            pause = min(pause * 1.05, 0.5)

@@ -2,6 +2,9 @@
 - name: Check the settings and write the secret
   ansible.builtin.import_tasks: secret.yml
 
+- name: Wait until all managers are prepared
+  ansible.builtin.meta: noop
+
 # A node that had the secret already may hold the address. It is left to main, which does not restart all managers at once.
 - name: Run ucarp and its watchdog
   clusterctl_unit:
@@ -10,15 +13,13 @@
     units: "{{ ucarp_units }}"
     inputs: "{{ ucarp_inputs }}"
     settle: 0  # The last task looks at the units again.
+    reload: false  # systemd finds new units by itself, and the start of etcd reloads it next.
   when: ucarp_secret_written.changes | length > 0
-
-- name: Wait until all managers have started it
-  ansible.builtin.meta: noop
 
 - name: Give the units time to fail while other services start
   ansible.builtin.meta: noop
 
-- name: Give them more time while nodes join
+- name: Wait for the last phase that runs modules
   ansible.builtin.meta: noop
 
 - name: Look whether the units still run

@@ -30,6 +30,12 @@ class Call(NamedTuple):
     on_control_host: bool = False
 
 
+def find_module_util(name: str) -> Optional[pathlib.Path]:
+    """The loader's own search cannot be used: it shares its cache with the modules, and some have the same name."""
+    paths = (pathlib.Path(folder, name + ".py") for folder in module_utils_loader._get_paths(subdirs=False))  # pylint: disable=protected-access
+    return next((path for path in paths if path.is_file()), None)
+
+
 @functools.lru_cache(maxsize=None)
 def files_of(module: str) -> Optional[Dict[str, pathlib.Path]]:
     """Returns the files of a module by import name, or None if it needs more of Ansible than node_module.py offers."""
@@ -40,7 +46,7 @@ def files_of(module: str) -> Optional[Dict[str, pathlib.Path]]:
         if name in files or name in node_main.REPLACED:
             continue
         _, kind, stem = name.split(".", 2)
-        found = "." not in stem and (module_loader if kind == "modules" else module_utils_loader).find_plugin(stem, ".py")
+        found = "." not in stem and (module_loader.find_plugin(stem, ".py") if kind == "modules" else find_module_util(stem))
         if not found or TOP not in pathlib.Path(found).resolve().parents:
             return None
         files[name] = pathlib.Path(found)
