@@ -12,6 +12,7 @@ pytestmark = pytest.mark.full
 
 MANAGERS = ["node1", "node2", "node3"]
 ALL = MANAGERS + ["node4"]
+WAYS = {"resume": ["resume"], "retry": ["retry", "--yes"]}
 lab = product.running_lab("founding")
 
 # Much quicker than a decommission, and packages and engine stay.
@@ -66,15 +67,15 @@ def assert_one_cluster(lab, c):
     assert not [path for path in c.state.rglob("*") if path.is_file() and b"SWMTKN-1-" in path.read_bytes()], "a join token was stored"
 
 
-@pytest.mark.parametrize("way", ["resume", "retry"])
+@pytest.mark.parametrize("way", WAYS)
 @pytest.mark.parametrize("moment", range(len(MOMENTS)))
 def test_a_killed_founding_ends_in_one_cluster(lab, c, moment, way):
     victims = [[], ["node1"], ["node2", "node3"], ALL][(moment + (way == "retry")) % 4]
-    c.cli("job", way, interrupted_commission(lab, c, *MOMENTS[moment], victims))
+    c.cli("job", *WAYS[way], interrupted_commission(lab, c, *MOMENTS[moment], victims))
     assert_one_cluster(lab, c)
 
 
-@pytest.mark.parametrize("way", ["resume", "retry"])
+@pytest.mark.parametrize("way", WAYS)
 def test_data_that_never_had_a_majority_is_no_obstacle(lab, c, way):
     for node in MANAGERS:
         lab.sh(node, "iptables -I INPUT -p tcp --dport 2380 -j REJECT")
@@ -84,7 +85,7 @@ def test_data_that_never_had_a_majority_is_no_obstacle(lab, c, way):
     for node in MANAGERS:
         lab.sh(node, "iptables -D INPUT -p tcp --dport 2380 -j REJECT")
     assert lab.sh("node2", "ls /var/lib/etcd/clusterctl") == "member"
-    c.cli("job", way, job)
+    c.cli("job", *WAYS[way], job)
     assert_one_cluster(lab, c)
 
 

@@ -61,7 +61,8 @@ def test_a_failing_first_master_stops_everything(lab, c):
     assert all(word in job["error"] for word in ("node1", "fragile", "told to break")), job["error"]
     begun = {event["service"] for event in c.events(job["id"])
              if event.get("stage") == "site" and event["event"] == "result" and event["host"] != "node1"}
-    assert not begun & {"etcd", "ucarp", "swarm", "fragile"}, "no other node has come to a service of the cluster"
+    assert not begun & {"fragile", "noise"}, "no other node has gone beyond the founding"
+    assert all("not attempted" in str(node) for node in job["nodes"][1:]), job["nodes"]
     for node in ALL:
         assert c.lifecycle(node) == "Unallocated"
         assert product.leftovers(lab, node) == {}

@@ -41,6 +41,11 @@ def test_calls_are_repeated_only_if_they_never_started():
         assert [dict(result)["failed"] for result in payload.results_in(node_main.STARTED + "\n" + rest, "Killed", 2)] == [True, True]
 
 
+def test_a_node_cannot_steer_ansible():
+    sent = [{"address": "kept", "add_host": {}, "add_group": "x", "ansible_facts": {}, "_ansible_no_log": False}]
+    assert payload.results_in(node_main.STARTED + json.dumps(sent), "", 1) == [{"address": "kept"}]
+
+
 def in_ansible(top, code):
     return subprocess.run([sys.executable, "-c", code], check=True, stdout=subprocess.PIPE,
                           env=dict(os.environ, PYTHONPATH=str(LIB), ANSIBLE_CONFIG=str(top / "ansible.cfg"))).stdout

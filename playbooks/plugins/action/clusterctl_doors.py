@@ -21,7 +21,6 @@ from typing import Any, Dict, List, Tuple
 from ansible.errors import AnsibleConnectionFailure
 
 sys.path.append(os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "lib"))
-# pylint: disable=wrong-import-position
 from clusterctl_bundle.action import BundlingAction
 from clusterctl_bundle.door import DONE, FAILED, LEFT_TO_ANSIBLE, READY, WAITING, Door, Progress
 from clusterctl_bundle.payload import Call

@@ -38,7 +38,8 @@ class BundlingAction(ActionBase):  # type: ignore[misc]  # pylint: disable=abstr
         return as_data(payload.results_in(done.stdout.decode(), done.stderr.decode(errors="replace"), 1)[0])
 
     def _call_together(self, calls: List[Call], variables: Dict[str, Any]) -> List[Optional[Dict[str, Any]]]:
-        chosen = self._templar.template(variables.get("ansible_python_interpreter")) or constants.config.get_config_value("INTERPRETER_PYTHON")
+        of_node = variables["ansible_delegated_vars"][self._task.delegate_to] if self._task.delegate_to else variables
+        chosen = self._templar.template(of_node.get("ansible_python_interpreter")) or constants.config.get_config_value("INTERPRETER_PYTHON")
         python, oldest = (USUAL_PYTHON, OLDEST_USUAL_PYTHON) if chosen.startswith("auto") else (chosen, OLDEST_PYTHON)
         command = "%s %s -I" % (self._compute_environment_string(), shlex.quote(python))
         done = self._low_level_execute_command(command.strip(), in_data=payload.program(calls, oldest))

@@ -19,6 +19,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 TOP = HERE.parents[3]
 NODE_FILES = {"clusterctl_bundle." + name: HERE / (name + ".py") for name in ("node_arguments", "node_module")}
 IMPORT = re.compile(r"^\s*from ansible\.module_utils(?:\.| import )([\w.]+)", re.M)
+STEERING_KEYS = ("ansible_", "_ansible_", "add_host", "add_group")  # A node may neither set variables nor steer Ansible.
 API_USE = re.compile(r"\bmodule\.([a-z_]+)")
 API = {"params", "check_mode", "exit_json", "fail_json", "get_bin_path", "run_command"}
 
@@ -87,5 +88,5 @@ def results_in(output: str, errors: str, count: int) -> List[Optional[Dict[str, 
     except ValueError:
         results = None
     if isinstance(results, list) and len(results) == count and all(result is None or isinstance(result, dict) for result in results):
-        return results
+        return [result and {key: value for key, value in result.items() if not key.startswith(STEERING_KEYS)} for result in results]
     return [{"failed": True, "msg": "Python ended on the node without a result", "module_stderr": errors} for _ in range(count)]

@@ -48,7 +48,7 @@ class Report:
 
     def began(self, step: Step) -> None:
         self._began[step] = time.monotonic()
-        Display().display("started: [%s] %s : %s" % (self._host, step.service, step.task))
+        Display().display("TASK [%s : %s] on %s" % (step.service, step.task, self._host))
         if self._events:
             self._events.bundled_task(dict(step.event_fields(), host=self._host))
 

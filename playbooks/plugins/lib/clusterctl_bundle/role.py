@@ -26,6 +26,15 @@ class Task(NamedTuple):
         return given if isinstance(given, list) else [given]
 
 
+@functools.lru_cache(maxsize=None)
+def is_plain_module(name: str) -> bool:
+    """Returns whether the module can run in a bundle and has no action plugin that does more."""
+    if not payload.files_of(name):
+        return False
+    plugin = action_loader.get(name, class_only=True)
+    return plugin is None or getattr(plugin, "only_runs_its_module", False)
+
+
 def action_of(fields: Dict[str, Any]) -> str:
     """Returns the task's action if a bundle understands all of the task, or else ""."""
     is_local = all(fields.get(key) == value for key, value in ON_CONTROL_HOST.items())
@@ -37,7 +46,7 @@ def action_of(fields: Dict[str, Any]) -> str:
         return action if fields[action] == "noop" else ""
     if not isinstance(fields[action] or {}, dict):
         return ""
-    return action if action in (SET_FACT, FAIL, ASSERT) or (payload.files_of(action) and action not in action_loader) else ""
+    return action if action in (SET_FACT, FAIL, ASSERT) or is_plain_module(action) else ""
 
 
 class Role:
