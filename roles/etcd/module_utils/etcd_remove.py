@@ -17,7 +17,7 @@ def remove(node):
     endpoint = node.loopback
     if not node.managed() and not node.data():
         return {"removed": []}  # this node is in no cluster, so nobody is listed here
-    deadline = time.time() + node.s["remove_wait"]
+    deadline = time.time() + (0 if node.founding.read() else node.s["remove_wait"])  # An unfinished founding may never get a majority.
     while True:
         views, others, errors = look(node.client, [endpoint])
         if views:
