@@ -78,12 +78,16 @@ std::vector<std::string> Progress::feed_task(const Json& event) {
 }
 
 // Returns a line for the first task of a service on a node, since services may take turns.
+// If the run of site includes the verification, that gets a line of its own.
 std::vector<std::string> Progress::announce(const std::string& name, Node& node,
-                                            const std::string& service) const {
+                                            const Json& event) const {
+  const std::string service = text(event, "service");
+  const bool verifies = stage_ == "site" && text(event, "door") == "verify";
+  const std::string label = verifies ? "verifying " + service : service;
   if (service.empty() || node.announced.size() >= kMaxPerNode ||
-      !node.announced.insert(service).second)
+      !node.announced.insert(label).second)
     return {};
-  return {since_start(last_) + " " + name + ": " + service};
+  return {since_start(last_) + " " + name + ": " + label};
 }
 
 std::vector<std::string> Progress::feed_begin(const Json& event) {
@@ -93,7 +97,7 @@ std::vector<std::string> Progress::feed_begin(const Json& event) {
   const std::string service = text(event, "service");
   node.last = last_;
   if (node.open.size() < kMaxPerNode) node.open.push_back(what(service, text(event, "task")));
-  return announce(name, node, service);
+  return announce(name, node, event);
 }
 
 std::vector<std::string> Progress::feed_result(const Json& event) {
@@ -109,7 +113,7 @@ std::vector<std::string> Progress::feed_result(const Json& event) {
   node.latest = what(service, text(event, "task"));
   if (!event.contains("item")) std::erase(node.open, node.latest);
   if (field(event, "changed") == true && text(event, "door") != "compare") ++node.changed;
-  std::vector<std::string> lines = announce(name, node, service);
+  std::vector<std::string> lines = announce(name, node, event);
   const std::string status = text(event, "status");
   if ((status == "failed" || status == "unreachable") && field(event, "ignored") != true) {
     const std::string message = text(event, "msg");

@@ -44,8 +44,7 @@ class Progress {
   std::vector<std::string> feed_state(const Json& document);
   std::vector<std::string> feed_task(const Json& event);
   std::vector<std::string> feed_begin(const Json& event);
-  std::vector<std::string> announce(const std::string& name, Node& node,
-                                    const std::string& service) const;
+  std::vector<std::string> announce(const std::string& name, Node& node, const Json& event) const;
   std::vector<std::string> feed_result(const Json& event);
   std::vector<std::string> feed_differences(const Json& event);
   std::vector<std::string> feed_stage(const Json& stage);

@@ -41,6 +41,12 @@ TEST_F(ProgressLines, ServicesThatTakeTurnsGetOneEach) {
               testing::ElementsAre(testing::_, testing::EndsWith("etcd: Start"), "  b  waiting"));
 }
 
+TEST_F(ProgressLines, AVerificationWithinSiteIsShown) {
+  for (const char* door : {"found", "main", "verify", "verify"})
+    on_a("task", "etcd", {{"door", door}});
+  EXPECT_THAT(lines_, testing::ElementsAre("a: etcd", "a: verifying etcd"));
+}
+
 TEST_F(ProgressLines, TheEnclosingTaskDoesNotRepeatAFailure) {
   on_a("result", "etcd", {{"status", "failed"}, {"msg", "no space"}});
   on_a("result", "", {{"status", "failed"}, {"msg", "no space"}, {"action", "clusterctl_doors"}});
