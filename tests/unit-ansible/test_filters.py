@@ -380,3 +380,9 @@ def test_daemon_options_that_stop_the_engine(plugin, options, start, swarm, text
     found = plugin("filter", "clusterctl_docker").docker_option_problems(options, start, swarm)
     assert [problem["code"] for problem in found] == (["daemon_option"] if text else [])
     assert not text or text in found[0]["message"] and list(options)[0] in found[0]["hint"]
+
+
+@pytest.mark.parametrize("size, files, wrong", [
+    ("50m", 3, []), ("1.5 GiB", 1, []), (1000, 1, []), ("banana", 3, ["docker_log_max_size"]), ("0", 0, ["docker_log_max_size", "docker_log_max_files"])])
+def test_log_limits_with_which_no_container_starts(plugin, size, files, wrong):
+    assert [problem["message"].split()[0] for problem in plugin("filter", "clusterctl_docker").docker_log_problems(size, files)] == wrong

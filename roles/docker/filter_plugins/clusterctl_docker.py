@@ -101,6 +101,14 @@ def docker_option_problems(options, start="", swarm=True):
     return found
 
 
+def docker_log_problems(size: str, files: int) -> list:
+    """The engine accepts any log limits when it starts, and reads them only when it starts a container."""
+    found = re.fullmatch(r"(\d*\.?\d+) ?[kmgtp]?i?b?", str(size), re.I)
+    wrong = [] if found and float(found.group(1)) > 0 else [("docker_log_max_size is %r, which is not a size" % str(size), "write it like 50m")]
+    wrong += [] if files >= 1 else [("docker_log_max_files is %d" % files, "set it to 1 or more")]
+    return [{"service": "docker", "code": "daemon_option", "message": message, "hint": hint} for message, hint in wrong]
+
+
 def docker_source_problems(files, folder="", key_file="", family="Debian", version=""):
     """What is wrong with the operator's packages on the control host. `files`: the packages in `folder`."""
     found = []
@@ -178,5 +186,5 @@ class FilterModule(object):
             "docker_proxy": docker_proxy, "docker_proxy_accepts": docker_proxy_accepts, "docker_problems": docker_problems,
             "docker_image_store": docker_image_store, "docker_option_problems": docker_option_problems,
             "docker_source_problems": docker_source_problems, "docker_verdict": docker_verdict,
-            "clusterctl_no_proxy": clusterctl_no_proxy,
+            "clusterctl_no_proxy": clusterctl_no_proxy, "docker_log_problems": docker_log_problems,
         }

@@ -19,6 +19,7 @@
     docker_found: >-
       {{ docker_answer | docker_problems(docker_data_root, docker_min_free_mb | int, docker_edition)
       + docker_daemon_options | docker_option_problems(docker_answer.start, 'swarm' in clusterctl_services)
+      + ([] if 'log-opts' in docker_daemon_options else docker_log_max_size | docker_log_problems(docker_log_max_files | int))
       + docker_package_files | docker_source_problems(docker_packages_dir, docker_repository_key_file, clusterctl_node.family,
       docker_version) }}
   when: docker_found | length > 0
