@@ -90,8 +90,9 @@ std::string stage_table(const Json& job, const Json& timeline) {
         slowest = fmt::format("{} ({})", fit(what(tasks[0]), 40), took(field(tasks[0], "ms")));
       if (time.empty()) time = took(field(t, "ms"));
     }
-    table.add({text(s, "name"), text(s, "state"), std::to_string(field(s, "nodes").size()), time,
-               slowest, text(s, "run")});
+    const bool within_site = text(s, "run").empty() && text(s, "state") == "succeeded";
+    table.add({text(s, "name"), text(s, "state"), std::to_string(field(s, "nodes").size()),
+               within_site ? "" : time, slowest, within_site ? "within site" : text(s, "run")});
   }
   return table.empty() ? "" : "\n" + table.render();
 }

@@ -13,6 +13,7 @@ def commission(daemon, state, **orders):
 def test_a_healthy_node_needs_no_further_run(cluster):
     assert commission(cluster, "succeeded", site=["verify"]) == [("site", "succeeded", True), ("verify", "succeeded", False)]
     cluster.restart()
+    assert "verify succeeded 1 - - within site" in " ".join(cluster.cli("job", "inspect", "last").stdout.split())
     status = cluster.node("new")["status"]
     assert (status["lifecycle"], status["conditions"]) == ("Allocated", []) and status["services"]["swarm"]["member_id"]
 

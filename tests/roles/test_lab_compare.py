@@ -14,7 +14,7 @@ STATES = {
         ("node2", "echo '# edited' >>/usr/local/lib/clusterctl-ucarp/vip-up", "ucarp", "vip-up"),
         ("node2", "chmod 644 /etc/etcd/member.key", "etcd", "mode or owner of /etc/etcd/member.key"),
         ("node3", "grep -v ' node1$' /etc/hosts >/tmp/hosts; cat /tmp/hosts >/etc/hosts", "base", "block hosts"),
-        ("node4", "echo '{}' >/etc/docker/daemon.json", "docker", "daemon.json"),
+        ("node4", "echo '{}' >/etc/docker/daemon.json", "docker", "to do: write /etc/docker/daemon.json, restart docker.service"),
     ],
     "stopped units, removed members and a removed package": [
         ("node1", "systemctl stop clusterctl-ucarp-watchdog", "ucarp", "clusterctl-ucarp-watchdog.service is inactive"),

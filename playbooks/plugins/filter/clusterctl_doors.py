@@ -12,6 +12,12 @@ def as_order(change: str) -> str:
     return IMPERATIVES.get(verb, verb) + space + rest
 
 
+def as_orders(message: str) -> str:
+    """Rewords a verdict that lists changes, so that they do not read as if they had been made."""
+    before, mark, changes = message.partition("to be repaired: ")
+    return before + "to do: " + ", ".join(map(as_order, changes.split(", "))) if mark else message
+
+
 def clusterctl_door(services: List[str], door: str, **options: bool) -> List[Dict[str, Any]]:
     """Returns this door of each service, as the action clusterctl_doors takes it."""
     return [{"service": service, "door": door, **options} for service in services]
@@ -27,7 +33,7 @@ def clusterctl_differences(variables: Mapping[str, Any], services: List[str]) ->
             messages = messages or ["its role cannot tell what an update would change"]
         unnamed = [change for change in changes or [] if change not in "".join(messages)]
         messages += ["to do: " + ", ".join(map(as_order, unnamed))] if unnamed else []
-        found += [{"service": service, "message": message} for message in messages]
+        found += [{"service": service, "message": as_orders(message)} for message in messages]
     return found
 
 

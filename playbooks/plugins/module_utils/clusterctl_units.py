@@ -18,6 +18,7 @@ class Units(object):
         self.changes = []
         self.started = []
         self.restarted = []
+        self.forgotten = set()  # In check mode the records stay, and this tells which restarts would be due.
         self.settling = []  # (name, digest, what systemd showed, when it began): started now, to be looked at once more
 
     def systemctl(self, *arguments):
@@ -35,6 +36,7 @@ class Units(object):
         return state
 
     def forget(self, name):
+        self.forgotten.add(name)
         if not self.check:
             Record(name).forget()
 
@@ -81,7 +83,7 @@ class Units(object):
         active = now.get("ActiveState") in ("active", "reloading")
         if unit["state"] is None and not active:
             return
-        stale = unit["restart"] and (Record(name).outdated(now, digest, newest) or (unit.get("program") and replaced(now)))
+        stale = unit["restart"] and (name in self.forgotten or Record(name).outdated(now, digest, newest) or (unit.get("program") and replaced(now)))
         if active and not stale:
             if unit["restart"]:
                 self.remember(name, digest)

@@ -40,7 +40,7 @@ def finish_founding(node: Any) -> Dict[str, Any]:
         raise
     write_configuration(node)
     remember(node)
-    node.changes.append("started a new cluster")
+    node.changes.append("became a founding member")
     if node.s["name"] == remaining[0]:
         remove_silent(node, {link: name for name, link in founders.items() if name not in remaining})
     return dict(node.result(status["member"], status["cluster"]), founded=True)
