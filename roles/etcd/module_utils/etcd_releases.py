@@ -11,17 +11,32 @@ from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.etcd_names import port_of
 
 
+def ask_version(settings: Dict[str, Any], endpoint: str) -> Any:
+    context = ssl.create_default_context(cafile=settings["ca"])
+    context.load_cert_chain(settings["crt"], settings["key"])
+    connection = http.client.HTTPSConnection(host_of(endpoint), port_of(endpoint), timeout=settings["command_timeout"], context=context)
+    try:
+        connection.request("GET", "/version")
+        return json.loads(connection.getresponse().read().decode("utf-8", "replace"))
+    finally:
+        connection.close()
+
+
+def hangs_up(settings: Dict[str, Any], endpoint: str) -> bool:
+    """Returns whether the member closes the connection on seeing this node's certificate, as it does with a revoked one."""
+    try:
+        ask_version(settings, endpoint)
+    except (ConnectionResetError, BrokenPipeError, ssl.SSLEOFError, ssl.SSLZeroReturnError):
+        return True
+    except (OSError, ValueError, http.client.HTTPException):
+        pass
+    return False
+
+
 def cluster_version(settings: Dict[str, Any], endpoint: str) -> str:
     """The version that all members speak, as the member at `endpoint` knows it; "" when it does not answer."""
     try:
-        context = ssl.create_default_context(cafile=settings["ca"])
-        context.load_cert_chain(settings["crt"], settings["key"])
-        connection = http.client.HTTPSConnection(host_of(endpoint), port_of(endpoint), timeout=settings["command_timeout"], context=context)
-        try:
-            connection.request("GET", "/version")
-            answer = json.loads(connection.getresponse().read().decode("utf-8", "replace"))
-        finally:
-            connection.close()
+        answer = ask_version(settings, endpoint)
     except (OSError, ValueError, http.client.HTTPException):
         return ""
     found = answer.get("etcdcluster", "") if isinstance(answer, dict) else ""

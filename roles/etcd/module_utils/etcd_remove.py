@@ -40,7 +40,14 @@ def remove(node):
         left = [m for m in own_members(node, endpoint) if matches(m, wanted, recorded)]
         if left:
             raise Problem("the member %s is still listed" % (wanted["name"] or wanted["id"]))
-    return {"removed": removed}
+    return {"removed": removed, "namesakes": namesakes(node, endpoint)}
+
+
+def namesakes(node, endpoint: str) -> list:
+    """Returns the names to remove that also belong to another member, which answers."""
+    names = {wanted.get("name") for wanted in node.module.params["members"]}
+    entries = [entry for entry in node.client.members(endpoint) if entry["name"] in names]
+    return [entry["name"] for entry, status in zip(entries, node.client.of_members(entries)) if "error" not in status]
 
 
 def own_members(node, endpoint):

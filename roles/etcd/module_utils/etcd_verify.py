@@ -12,6 +12,7 @@ from ansible.module_utils.clusterctl_problem import still_wrong
 from ansible.module_utils.etcd_client import in_parallel
 from ansible.module_utils.etcd_cluster import peer_endpoints
 from ansible.module_utils.etcd_names import hexadecimal
+from ansible.module_utils.etcd_releases import hangs_up
 
 
 def verify(node):
@@ -44,6 +45,8 @@ def examine(node, fact):
         if not mine["learner"]:
             fill_members(node, fact, mine, peers)
     stranger = membership_problem(node, mine, data, peers, fact)
+    if not stranger and not wrong and not peers and node.s["secure"] and any(in_parallel(lambda link: hangs_up(node.s, link), peer_endpoints(node))):
+        stranger = "the other managers refuse this node's certificate, so it probably is not a member of the cluster any more"
     if stranger:
         return "; ".join([stranger] + wrong)
     if state.get("ActiveState") != "active":
