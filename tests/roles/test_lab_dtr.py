@@ -147,7 +147,7 @@ def test_compare_names_a_difference_and_changes_nothing(registry):
         return {host: [entry["message"] for entry in found if entry["service"] == "dtr"] for host, found in run.facts("clusterctl_differences").items()}
 
     assert differences() == {"node2": []}
-    assert differences(dtr_certificate_renew_days=36500) == {"node2": ["gave the registry a new certificate"]}
+    assert differences(dtr_certificate_renew_days=36500) == {"node2": ["to do: give the registry a new certificate"]}
     assert registry.commands("node2", "reconfigure") == "0" and registry.on("node2", "ls /run/clusterctl-dtr 2>/dev/null || true") == ""
 
 

@@ -141,7 +141,7 @@ def test_compare_names_a_difference_and_changes_nothing(nodes):
 
     assert differences() == {"node1": [], "node2": [], "node3": []}
     before = nodes.on("node1", HOME + "/volcli global get")
-    upload = ["uploaded the global settings"]
+    upload = ["to do: upload the global settings"]
     assert differences(extra={"volplugin_global": {"TTL": 77}}) == {"node1": upload, "node2": upload, "node3": []}
     assert nodes.on("node1", HOME + "/volcli global get") == before
 

@@ -4,7 +4,8 @@ from typing import Any, Callable, Dict, List, Mapping
 
 # Modules word their changes as done, even in check mode.
 IMPERATIVES = {"wrote": "write", "made": "make", "removed": "remove", "emptied": "empty", "started": "start", "restarted": "restart",
-               "stopped": "stop", "enabled": "enable", "disabled": "disable", "unmasked": "unmask", "loaded": "load", "installed": "install"}
+               "stopped": "stop", "enabled": "enable", "disabled": "disable", "unmasked": "unmask", "loaded": "load", "installed": "install",
+               "uploaded": "upload", "gave": "give", "joined": "join", "reconfigured": "reconfigure", "upgraded": "upgrade", "closed": "close"}
 
 
 def as_order(change: str) -> str:
