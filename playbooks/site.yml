@@ -20,6 +20,11 @@
       ansible.builtin.set_fact:
       args: "{{ clusterctl_begun.facts }}"
 
+    - name: Sort hosts by role
+      ansible.builtin.group_by:
+        key: clusterctl_role_{{ clusterctl_role }}
+      changed_when: false
+
     - name: Install packages and converge the bundled services that need no cluster
       clusterctl_doors:
         doors: "{{ [clusterctl_machine_role] | clusterctl_door('packages') + clusterctl_standalone | clusterctl_door('main') }}"
@@ -62,11 +67,6 @@
         - clusterctl_founded | default(false)
         - ansible_play_hosts_all | map('extract', hostvars) | map(attribute='clusterctl_founded', default=false) | reject | list == []
         - clusterctl_initiator in ansible_play_hosts
-
-    - name: Sort hosts by role
-      ansible.builtin.group_by:
-        key: clusterctl_role_{{ clusterctl_role }}
-      changed_when: false
 
     # The controller cannot know what the packages brought.
     - name: Let the manager with the oldest release begin a new cluster

@@ -1,9 +1,4 @@
 ---
-- name: Sort hosts by role
-  ansible.builtin.group_by:
-    key: clusterctl_role_{{ clusterctl_role }}
-  changed_when: false
-
 - name: Install packages
   ansible.builtin.include_role:
     name: "{{ clusterctl_machine_role }}"
