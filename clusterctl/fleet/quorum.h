@@ -55,7 +55,8 @@ struct View {
 // Builds the view from the best reported member list. In this order, it prefers nodes in service to
 // other commissioned ones, then reachable nodes, healthy reports and newer reports. Without any
 // list, the members are the commissioned nodes that run the service and satisfy `is_manager`.
-// A member is unreachable if its node has disappeared or its own report is newer and unhealthy.
+// A member is unreachable if its node has disappeared, or if its own report is unhealthy and either
+// newer, or from the same run and without a member list.
 // Learners and workers do not vote.
 View observe(const Snapshot& snapshot, const std::string& service,
              const std::function<bool(const Node&)>& is_manager);

@@ -95,7 +95,10 @@ const ServiceStatus* freshest(const Snapshot& snapshot, const std::string& servi
 bool answers(const Node& node, const std::string& service, Time seen) {
   if (node.status.presence == Presence::kDisappeared) return false;
   const ServiceStatus* own = report(node, service);
-  return !own || own->healthy || own->observed <= seen;
+  if (!own || own->healthy || own->observed < seen) return true;
+  // A member can stop during a run, after its peers have asked it. One that still runs lists the
+  // members, whatever else is wrong with it.
+  return own->observed == seen && !own->members.empty();
 }
 
 }  // namespace

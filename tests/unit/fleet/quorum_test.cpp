@@ -243,6 +243,19 @@ TEST(View, AnOldHealthyReportDoesNotHideNewerSickness) {
   EXPECT_EQ(observe(fleet.snapshot(), "etcd", by_group).count(), (Count{3, 1}));
 }
 
+TEST(View, AMemberThatStoppedDuringTheRunIsBelievedOverItsPeers) {
+  FleetBuilder fleet;
+  for (const char* name : {"n1", "n2", "n3"}) fleet.manager(name);
+  fleet.report({}, 100);
+  const auto missing = [&] { return observe(fleet.snapshot(), "etcd", by_group).missing(); };
+  fleet["n2"].status.services["etcd"].healthy = false;
+  EXPECT_TRUE(missing().empty()) << "it lists the members, so it still votes";
+  fleet["n2"].status.services["etcd"].members.clear();
+  EXPECT_EQ(missing(), (std::vector<std::string>{"n2"}));
+  fleet["n2"].status.services["etcd"].observed = at(50);
+  EXPECT_TRUE(missing().empty()) << "its peers have reached it since";
+}
+
 TEST(View, DisappearedNodesDoNotAnswer) {
   FleetBuilder fleet;
   for (const char* name : {"n1", "n2", "n3"}) fleet.manager(name);
