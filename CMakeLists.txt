@@ -58,6 +58,7 @@ find_package(CLI11 REQUIRED)
 
 include(cmake/clusterctl_library.cmake)
 include(cmake/clusterctl_embed.cmake)
+include(cmake/clusterctl_page.cmake)
 add_subdirectory(clusterctl)
 if(CLUSTERCTL_TESTS)
   enable_testing()

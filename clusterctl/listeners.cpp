@@ -1,6 +1,7 @@
 #include "listeners.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <cstdio>
 
@@ -23,6 +24,14 @@ bool any_address(const std::string& host) {
 // Link-local addresses come and go with containers, and clients do not use them.
 bool link_local(const std::string& address) {
   return address.starts_with("fe80:") || address.starts_with("169.254.");
+}
+
+// Returns a name under which the TCP listener is reached and which its certificate covers.
+std::string public_host(const DaemonConfig& config) {
+  if (!any_address(config.tcp_host)) return config.tcp_host;
+  if (!config.hosts.empty()) return config.hosts.front();
+  char name[256] = {};
+  return ::gethostname(name, sizeof name - 1) == 0 ? name : "localhost";
 }
 
 fs::path token_file(const DaemonConfig& config) {
@@ -103,6 +112,7 @@ api::AuthOptions Listeners::auth_options(const controller::Controller& controlle
     for (const std::string& name : names()) out.hosts.push_back(name);
   }
   out.group = http::find_group(unix_group_);
+  out.sessions = sessions_.get();
   out.clock = &clock_;
   out.find_token = [&controller](const std::string& id) -> std::optional<access::ApiToken> {
     const auto state = controller.core().state();
@@ -117,10 +127,13 @@ Status Listeners::listen_tcp() {
   if (config_.tcp_host.empty()) return {};
   auto port = engine_->listen_tcp(config_.tcp_host, config_.tcp_port, tls_);
   if (!port) return fail(port.error());
-  const bool v6 = config_.tcp_host.find(':') != std::string::npos;
+  const auto url_of = [&](const std::string& host) {
+    const bool v6 = host.find(':') != std::string::npos && !host.starts_with('[');
+    return fmt::format("{}://{}:{}", tls_ ? "https" : "http", v6 ? "[" + host + "]" : host, *port);
+  };
+  url_ = url_of(public_host(config_));
   announcement_ =
-      fmt::format("listening on {}://{}:{} (token in {}{})", tls_ ? "https" : "http",
-                  v6 ? "[" + config_.tcp_host + "]" : config_.tcp_host, *port,
+      fmt::format("listening on {} (token in {}{})", url_of(config_.tcp_host),
                   token_file(config_).string(), tls_ ? ", CA SHA-256 " + fingerprint_ : "");
   return {};
 }

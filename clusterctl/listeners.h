@@ -34,6 +34,9 @@ class Listeners {
   const std::string& fingerprint() const { return fingerprint_; }
   // Returns the TLS listener's key for curl's --pinnedpubkey, or "" without TLS. Any thread.
   std::string key_pin() const { return keeper_ ? keeper_->key_pin() : ""; }
+  // Returns the address of the TCP listener for a browser, or "". Any thread, once it is open.
+  const std::string& url() const { return url_; }
+  const std::shared_ptr<api::Sessions>& sessions() const { return sessions_; }
   // Opens the sockets, prints their addresses to standard output and sets `meters.engine`. All
   // three arguments must stay alive until stop() returns.
   Status open(const http::Router& router, const controller::Controller& controller,
@@ -51,6 +54,8 @@ class Listeners {
   std::unique_ptr<access::Authority> authority_;
   std::string fingerprint_;
   std::string token_;
+  std::string url_;
+  const std::shared_ptr<api::Sessions> sessions_ = std::make_shared<api::Sessions>();
   std::string unix_group_;
   std::string announcement_;  // the "listening on" line for TCP
   std::unique_ptr<api::CertificateKeeper> keeper_;

@@ -81,6 +81,8 @@ class Daemon {
     about_ = {CLUSTERCTL_VERSION, version.value_or("not found"), config_.playbooks.string(),
               listeners_->fingerprint(), [this] { return problems(); }};
     about_.packages = {offered_packages(config_), [this] { return listeners_->key_pin(); }};
+    about_.url = [this] { return listeners_->url(); };
+    about_.sessions = listeners_->sessions();
     return open_listeners();
   }
 

@@ -19,7 +19,7 @@ struct ApiToken {
   std::string by;      // the creator
   Time created{};
   std::optional<Time> expires;
-  bool read_only = false;  // GET and HEAD only
+  bool read_only = false;  // reading and dry runs only
 };
 
 // Returns "CCTA-1-<id>-<secret>". The id has 12 base32 characters, the secret 40 hex digits.

@@ -9,6 +9,8 @@
 #include <algorithm>
 #include <array>
 
+#include "api/page.h"
+#include "api/read_only.h"
 #include "base/ids.h"
 #include "base/strings.h"
 #include "base/time.h"
@@ -35,6 +37,15 @@ std::string_view host_of(std::string_view authority) {
   return authority.substr(0, authority.find(':'));
 }
 
+// A page on plain HTTP sends neither Origin nor Sec-Fetch-Site with a GET to its own host, as after
+// DNS rebinding. The browser still adds its name and Accept-Language.
+bool is_from_browser(const Request& request) {
+  constexpr std::array kSigns{"Accept-Language", "Origin", "Referer", "Sec-Fetch-Site"};
+  return request.headers.get("User-Agent").value_or("").starts_with("Mozilla/") ||
+         std::ranges::any_of(kSigns,
+                             [&](const char* name) { return request.headers.count(name) > 0; });
+}
+
 tl::unexpected<Error> wrong_token() {
   return fail(Code::kUnauthenticated, "wrong_token", "the token is wrong or was revoked",
               "use the daemon's token file, or a token that clusterctl cluster token ls lists");
@@ -52,12 +63,19 @@ Auth::Auth(AuthOptions options) : options_(std::move(options)) {
 
 Result<http::Identity> Auth::check(const Request& request) const {
   if (auto browser = check_browser(request); !browser) return fail(browser.error());
-  if (request.peer.transport == http::Transport::kUnix) return check_unix(request.peer);
-  if (auto host = check_host(request); !host) return fail(host.error());
+  const bool on_socket = request.peer.transport == http::Transport::kUnix;
+  if (!on_socket || is_from_browser(request)) {
+    if (auto host = check_host(request); !host) return fail(host.error());
+  }
+  if (on_socket) return check_unix(request.peer);
   const std::string path = request.target.substr(0, request.target.find('?'));
-  const auto& open = options_.open_paths;
-  if (std::find(open.begin(), open.end(), path) != open.end()) return http::Identity{"anonymous"};
-  return check_token(request);
+  if (contains(options_.open_paths, path) || asks_for_page(request))
+    return http::Identity{"anonymous"};
+  auto identity = check_token(request);
+  if (!identity || !identity->read_only) return identity;
+  const std::string token_name = identity->name.substr(identity->name.find(':') + 1);
+  if (auto ok = check_read_only(request, token_name); !ok) return fail(ok.error());
+  return identity;
 }
 
 Result<http::Identity> Auth::check_unix(const http::Peer& peer) const {
@@ -81,8 +99,10 @@ Status Auth::check_host(const Request& request) const {
               "list the name under auth.hosts in the daemon's configuration");
 }
 
-// A browser says where a request comes from; only pages of this daemon may call it.
+// A browser says where a request comes from; only pages of this daemon may call it. Links
+// from anywhere may lead to the page.
 Status Auth::check_browser(const Request& request) const {
+  if (request.headers.get("Sec-Fetch-Mode") == "navigate" && asks_for_page(request)) return {};
   const auto origin = request.headers.get("Origin");
   const auto site = request.headers.get("Sec-Fetch-Site");
   bool ours = !site || *site == "same-origin" || *site == "none";
@@ -107,25 +127,40 @@ Result<http::Identity> Auth::check_token(const Request& request) const {
                 "send Authorization: Bearer with the content of the daemon's token file");
   }
   const std::string given = trim(header->substr(kScheme.size()));
-  if (const auto id = access::api_token_id(given)) return check_named_token(request, *id, given);
+  if (const auto id = access::api_token_id(given)) return check_named_token(*id, given);
+  if (given.starts_with(Sessions::kTokenPrefix)) return check_session(given);
   if (options_.token.empty() || !same_secret(given, options_.token)) return wrong_token();
   return http::Identity{"token"};
 }
 
+Result<http::Identity> Auth::check_session(std::string_view text) const {
+  if (options_.sessions) {
+    const auto identity = options_.sessions->find(Sessions::id_of(text), options_.clock->now());
+    if (identity && is_valid(*identity)) return *identity;
+  }
+  return fail(Code::kUnauthenticated, "session_ended", "the session has ended",
+              "run clusterctl ui again");
+}
+
+bool Auth::is_valid(const http::Identity& identity) const {
+  if (!identity.session.empty() &&
+      !options_.sessions->find(identity.session, options_.clock->now()))
+    return false;
+  if (!identity.named_token) return true;
+  const auto token = options_.find_token(identity.token);
+  return token && !has_expired(*token);
+}
+
 http::StillAllowed Auth::still_allowed(const http::Identity& identity) const {
-  if (!identity.named_token) return {};  // only named tokens expire or are revoked
-  return [this, id = identity.token] {
-    const auto token = options_.find_token(id);
-    return token && !has_expired(*token);
-  };
+  if (!identity.named_token && identity.session.empty()) return {};  // nothing else ever ends
+  return [this, identity] { return is_valid(identity); };
 }
 
 bool Auth::has_expired(const access::ApiToken& token) const {
   return token.expires && options_.clock->now() >= *token.expires;
 }
 
-Result<http::Identity> Auth::check_named_token(const Request& request, const std::string& id,
-                                               std::string_view text) const {
+Result<http::Identity> Auth::check_named_token(const std::string& id, std::string_view text) const {
   const auto token = options_.find_token ? options_.find_token(id) : std::nullopt;
   if (!token || !access::token_matches(*token, text)) return wrong_token();
   if (has_expired(*token)) {
@@ -134,12 +169,7 @@ Result<http::Identity> Auth::check_named_token(const Request& request, const std
         fmt::format("the token {} has expired on {}", token->name, format_time(*token->expires)),
         "make a new one: clusterctl cluster token create");
   }
-  const bool reads = request.method == "GET" || request.method == "HEAD";
-  if (token->read_only && !reads) {
-    return fail(Code::kForbidden, "read_only",
-                fmt::format("the token {} is for reading only", token->name));
-  }
-  return http::Identity{"token:" + token->name, true, id};
+  return http::Identity{"token:" + token->name, true, id, token->read_only, token->expires};
 }
 
 bool Auth::known_host(std::string_view authority, const http::Peer& peer) const {

@@ -3,9 +3,9 @@
 // after construction; any thread.
 //
 // Unix socket: the kernel identifies the caller. Root, the daemon's user and the members of one
-// group may do everything.
-// TCP: the caller needs a bearer token, either the daemon's own or a named one, which may be
-// read-only. Host and Origin must be a name of this daemon or the address that the client connected
+// group may do everything. The socket may be forwarded to a port, so a browser's Host is checked.
+// TCP: the caller needs a bearer token, the daemon's own, a named one or that of a session.
+// Host and Origin must be a name of this daemon or the address that the client connected
 // to, which prevents DNS rebinding.
 #pragma once
 
@@ -16,6 +16,7 @@
 
 #include "access/api_token.h"
 #include "api/http_types.h"
+#include "api/sessions.h"
 #include "base/files.h"
 
 namespace clusterctl::api {
@@ -26,11 +27,12 @@ struct AuthOptions {
   std::vector<std::string> hosts;
   std::optional<gid_t> group;  // members of this group may use the Unix socket
   // Paths that need no token. Host and Origin are checked there too.
-  std::vector<std::string> open_paths = {"/healthz", "/v1/join", "/v1/join/leave",
-                                         "/v1/join/install", "/v1/join/package"};
+  std::vector<std::string> open_paths = {"/healthz",         "/v1/join",         "/v1/join/leave",
+                                         "/v1/join/install", "/v1/join/package", "/v1/sessions"};
   // Looks up a named token on each request. If it is null, no named token is accepted.
   std::function<std::optional<access::ApiToken>(const std::string& id)> find_token = nullptr;
-  const Clock* clock = nullptr;  // checks expiry; required if find_token is set
+  const Clock* clock = nullptr;        // checks expiry; required for named tokens and sessions
+  const Sessions* sessions = nullptr;  // null: no session is accepted
 };
 
 class Auth {
@@ -47,8 +49,9 @@ class Auth {
   Status check_host(const Request& request) const;
   Status check_browser(const Request& request) const;
   Result<http::Identity> check_token(const Request& request) const;
-  Result<http::Identity> check_named_token(const Request& request, const std::string& id,
-                                           std::string_view text) const;
+  Result<http::Identity> check_named_token(const std::string& id, std::string_view text) const;
+  Result<http::Identity> check_session(std::string_view text) const;
+  bool is_valid(const http::Identity& identity) const;
   bool has_expired(const access::ApiToken& token) const;
   bool known_host(std::string_view authority, const http::Peer& peer) const;
 

@@ -1,4 +1,5 @@
 // Routes for the cluster as a whole.
+#include "api/fields.h"
 #include "api/resources.h"
 #include "controller/cluster_settings.h"
 #include "controller/cluster_views.h"
@@ -13,8 +14,12 @@ namespace {
 
 using controller::Controller;
 
-Json status(const Controller& c, const notify::Notifier* notifier, const About& about) {
-  Json out = controller::status_view(*c.core().state(), c.core().catalog(), c.core().clock().now());
+Json status(const Controller& c, const notify::Notifier* notifier, const About& about,
+            const FieldSelection& fields) {
+  const controller::StatusParts parts{fields.wants("problems"), fields.wants("failed_jobs"),
+                                      fields.wants("running_jobs")};
+  Json out =
+      controller::status_view(*c.core().state(), c.core().catalog(), c.core().clock().now(), parts);
   std::vector<Problem> more;
   if (const auto trouble = c.core().store_trouble())
     more.push_back({trouble->reason, trouble->message, trouble->hint, ""});
@@ -24,8 +29,11 @@ Json status(const Controller& c, const notify::Notifier* notifier, const About& 
   if (about.problems) {
     for (Problem& p : about.problems()) more.push_back(std::move(p));
   }
-  for (Json& problem : http::warnings_json(more)) out["problems"].push_back(std::move(problem));
-  return out;
+  for (Json& problem : http::warnings_json(more)) {
+    problem["remedies"] = Json::array();
+    out["problems"].push_back(std::move(problem));
+  }
+  return fields.apply(std::move(out));
 }
 
 Response answer(const fleet::Cluster& cluster, const Controller& c) {
@@ -46,14 +54,17 @@ Response answer(const fleet::Cluster& cluster, const Controller& c) {
 void add_cluster_routes(Router& router, Controller& c, const notify::Notifier* notifier,
                         About about) {
   router.get("/v1/status",
-             [&c, notifier, about = std::move(about)](const Request&) -> Result<Response> {
-               return Response::json(status(c, notifier, about));
-             });
+             [&c, notifier, about = std::move(about)](const Request& r) -> Result<Response> {
+               const auto fields = FieldSelection::read(r);
+               if (!fields) return fail(fields.error());
+               return Response::json(status(c, notifier, about, *fields));
+             },
+             {"fields"});
   router.get(
       "/v1/notifications",
       [notifier](const Request& r) {
-        return http::page_of(r, notifier ? notifier->view() : Json{{"receivers", Json::array()}},
-                             "receivers", false);
+        return paged_answer(r, notifier ? notifier->view() : Json{{"receivers", Json::array()}},
+                            "receivers", false);
       },
       http::paged());
   router.get("/v1/cluster", [&c](const Request&) -> Result<Response> {
@@ -75,15 +86,15 @@ void add_cluster_routes(Router& router, Controller& c, const notify::Notifier* n
   router.get(
       "/v1/managers",
       [&c](const Request& r) {
-        return http::page_of(r, controller::managers_view(*c.core().state(), c.core().catalog()),
-                             "managers", true);
+        return paged_answer(r, controller::managers_view(*c.core().state(), c.core().catalog()),
+                            "managers", true);
       },
       http::paged());
   router.get(
       "/v1/services",
       [&c](const Request& r) {
-        return http::page_of(r, controller::services_view(*c.core().state(), c.core().catalog()),
-                             "services", false);
+        return paged_answer(r, controller::services_view(*c.core().state(), c.core().catalog()),
+                            "services", false);
       },
       http::paged());
   router.get("/v1/inventory", [&c](const Request&) -> Result<Response> {

@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 
+#include "api/fields.h"
 #include "api/resources.h"
 #include "controller/core.h"
 #include "http/paging.h"
@@ -108,7 +109,13 @@ Result<Response> events(Controller& c, const std::shared_ptr<EventTopic>& topic,
   if (r.query.count("since") && r.query.count("after"))
     return fail(Code::kInvalid, "bad_query", "\"since\" and \"after\" cannot be used together",
                 "give one of them");
-  int64_t since = 0;
+  if (*follow && r.query.count("fields"))
+    return fail(Code::kInvalid, "bad_query", "\"fields\" and \"follow\" cannot be used together",
+                "a stream sends whole events");
+  const auto tail = r.query_int("tail", -1, 0, EventLog::kKept);
+  if (!tail) return fail(tail.error());
+  const auto newest = static_cast<int64_t>(c.core().events().last());
+  int64_t since = *tail < 0 ? 0 : std::max<int64_t>(0, newest - *tail);
   // A browser's EventSource reconnects with the original URL, so the header takes precedence.
   if (const auto last = last_event(r)) {
     since = *last;
@@ -124,7 +131,7 @@ Result<Response> events(Controller& c, const std::shared_ptr<EventTopic>& topic,
   }
   if (*follow)
     return Response::sse(std::make_unique<FleetEvents>(topic, static_cast<uint64_t>(since)));
-  const auto asked = http::read_page(r, 1000, 10000);
+  const auto asked = http::read_page(r, std::max<int64_t>(*tail, 1000), 10000);
   if (!asked) return fail(asked.error());
   const auto page = c.core().events().since(static_cast<uint64_t>(since), asked->limit);
   Json out{{"events", Json::array()}, {"last", page.last}};
@@ -132,7 +139,7 @@ Result<Response> events(Controller& c, const std::shared_ptr<EventTopic>& topic,
   if (!page.events.empty() && page.events.back().seq < page.last)
     out["next"] = std::to_string(page.events.back().seq);
   if (page.gap_from != 0) out["gap"] = {{"from", page.gap_from}, {"to", page.gap_to}};
-  return Response::json(out);
+  return list_answer(r, std::move(out), "events");
 }
 
 }  // namespace
@@ -141,7 +148,7 @@ void add_event_routes(Router& router, Controller& c) {
   const auto topic = std::make_shared<EventTopic>(c.core().events());
   router.get(
       "/v1/events", [&c, topic](const Request& r) { return events(c, topic, r); },
-      http::paged({"since", "follow"}));
+      http::paged({"since", "follow", "tail"}));
 }
 
 }  // namespace clusterctl::api

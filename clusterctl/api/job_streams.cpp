@@ -5,6 +5,7 @@
 #include <charconv>
 
 #include "api/job_log.h"
+#include "api/last_lines.h"
 #include "api/resources.h"
 #include "base/strings.h"
 #include "controller/jobs.h"
@@ -18,6 +19,8 @@ using controller::Controller;
 constexpr size_t kLongestText = 64 << 10;   // longer log lines are split across messages
 constexpr size_t kLongestEvent = 16 << 20;  // an event can only be parsed whole
 constexpr std::string_view kEndId = "end";  // id of a job's final message
+constexpr int64_t kMaxTail = 1'000'000;
+constexpr const char* kEventsFile = "events.jsonl";
 
 // A position written as "<run>:<number>", where the number counts bytes or lines. "" is the
 // beginning, and "end" means that the client has received everything.
@@ -25,6 +28,7 @@ struct Cursor {
   std::string run;
   uint64_t position = 0;
   bool at_end = false;
+  std::optional<Chunk> exact;  // replaces `position` if the place in the file is known
 
   static Result<Cursor> parse(const std::string& text) {
     Cursor c;
@@ -132,6 +136,7 @@ class RunWalker : public http::StreamSource {
     run_ = stage.run;
     done_ = announced_ = false;
     at_ = Chunk{nullptr, skip_to(run_ == r_.from.run ? r_.from.position : 0), 0};
+    if (run_ == r_.from.run && r_.from.exact) at_ = *r_.from.exact;
   }
 
   const StreamRequest r_;
@@ -268,6 +273,22 @@ class TaskEvents final : public RunWalker {
   uint64_t skip_ = 0;
 };
 
+// Returns the position before the last `lines` lines of all runs.
+Cursor tail_cursor(const Controller& c, const job::Job& job, const std::string& file,
+                   uint64_t lines) {
+  for (auto stage = job.stages.rbegin(); stage != job.stages.rend(); ++stage) {
+    if (stage->run.empty()) continue;
+    const fs::path path = c.core().run_dir(stage->run) / file;
+    const LastLines found = find_last_lines(path, lines, job::is_final(stage->state));
+    lines -= found.count;
+    if (lines > 0) continue;
+    // The ids of events are line numbers.
+    const uint64_t line = file == kEventsFile ? count_lines_before(path, found.offset) : 0;
+    return {.run = stage->run, .exact = Chunk{nullptr, found.offset, line}};
+  }
+  return {};
+}
+
 Result<StreamRequest> read_request(const Controller& c, const std::shared_ptr<JobTails>& tails,
                                    const char* file, const Request& r) {
   StreamRequest out;
@@ -294,7 +315,11 @@ Result<StreamRequest> read_request(const Controller& c, const std::shared_ptr<Jo
   if (!known)
     return fail(Code::kInvalid, "bad_cursor",
                 fmt::format("job {} has no run \"{}\"", out.job, one_line(cursor->run)));
-  out.from = std::move(*cursor);
+  const auto tail = r.query_int("tail", -1, 0, kMaxTail);
+  if (!tail) return fail(tail.error());
+  out.from = since.empty() && *tail >= 0
+                 ? tail_cursor(c, **job, out.file, static_cast<uint64_t>(*tail))
+                 : std::move(*cursor);
   return out;
 }
 
@@ -319,11 +344,11 @@ void add_job_stream_routes(Router& router, Controller& c) {
                return Response::streamed("text/plain; charset=utf-8",
                                          std::make_unique<PlainLog>(std::move(*q)));
              },
-             {"follow", "since"});
+             {"follow", "since", "tail"});
   router.get("/v1/jobs/{id}/events",
              [&c, tails](const Request& r) -> Result<Response> {
                if (auto gone = log_expired(c, r.param("id"))) return std::move(*gone);
-               auto q = read_request(c, tails, "events.jsonl", r);
+               auto q = read_request(c, tails, kEventsFile, r);
                if (!q) return fail(q.error());
                if (q->from.at_end) return Response::no_content();
                const bool follow = q->follow;
@@ -331,7 +356,7 @@ void add_job_stream_routes(Router& router, Controller& c) {
                if (follow) return Response::sse(std::move(source));
                return Response::streamed("application/x-ndjson", std::move(source));
              },
-             {"follow", "since"});
+             {"follow", "since", "tail"});
 }
 
 }  // namespace clusterctl::api

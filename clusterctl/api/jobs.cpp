@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "api/fields.h"
 #include "api/resources.h"
 #include "base/strings.h"
 #include "controller/core.h"
@@ -77,7 +78,7 @@ Result<Response> list(const Controller& c, const Request& request) {
     }
     out["jobs"].push_back(resumable.view(job, waiting_of(job, waiting)));
   }
-  return Response::json(out);
+  return list_answer(request, std::move(out), "jobs");
 }
 
 Result<Response> create_job(Controller& c, const Request& request) {

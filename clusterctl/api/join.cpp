@@ -3,6 +3,7 @@
 
 #include <memory>
 
+#include "api/fields.h"
 #include "api/resources.h"
 #include "controller/core.h"
 #include "controller/join_requests.h"
@@ -21,14 +22,6 @@ constexpr size_t kMaxAnnouncement = 32 << 10;
 // A join takes two requests. An attacker would have to guess 130 bits.
 constexpr int kBurst = 30;
 constexpr std::chrono::milliseconds kInterval{1000};
-
-Status check_rate(http::RateLimit& limit, const Request& r) {
-  if (r.peer.transport != http::Transport::kTcp ||
-      limit.admit(http::address_without_port(r.peer.address)))
-    return {};
-  return fail(Code::kTooMany, "too_many", "too many requests from this address",
-              "wait as long as Retry-After says, and try again");
-}
 
 // Limits the rate and size of an unauthenticated request before parsing its body.
 Result<Json> unauthenticated_body(http::RateLimit& limit, const Request& r) {
@@ -101,7 +94,7 @@ void add_join_routes(Router& router, Controller& c, const PackageOffer& packages
         Json tokens = Json::array();
         const auto now = c.core().state();
         for (const auto& [id, token] : now->join_tokens) tokens.push_back(shown_token(c, token));
-        return http::page_of(r, {{"tokens", std::move(tokens)}}, "tokens", true, "id");
+        return paged_answer(r, {{"tokens", std::move(tokens)}}, "tokens", true, "id");
       },
       http::paged());
   router.post("/v1/join-tokens", [&c, packages](const Request& r) -> Result<Response> {

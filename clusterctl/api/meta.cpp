@@ -13,6 +13,7 @@ void add_meta_routes(Router& router, Controller& c, About about) {
                            {"api", 1},
                            {"ansible", about.ansible},
                            {"playbooks", about.playbooks},
+                           {"url", about.url ? about.url() : ""},
                            {"ca_fingerprint", about.ca_fingerprint}});
   });
   router.get("/healthz", [](const Request&) -> Result<Response> { return Response::text("ok\n"); });
@@ -37,6 +38,7 @@ void add_routes(Router& router, Controller& controller, About about,
   add_cluster_routes(router, controller, notifier, about);
   add_metrics_route(router, controller, about, notifier, meters ? *meters : kNothingMeasured);
   add_token_routes(router, controller);
+  add_sign_in_routes(router, controller, about.sessions);
   add_meta_routes(router, controller, std::move(about));
   add_openapi_route(router);
 }

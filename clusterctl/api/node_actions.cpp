@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "api/fields.h"
 #include "api/resources.h"
 #include "base/strings.h"
 #include "controller/core.h"
@@ -62,7 +63,7 @@ Result<Response> history(const Controller& c, const Request& r) {
   if (!node) return fail(node.error());
   Json out{{"node", (*node)->name}, {"history", Json::array()}};
   const auto it = now->history.find((*node)->id);
-  if (it == now->history.end()) return Response::json(out);
+  if (it == now->history.end()) return list_answer(r, std::move(out), "history");
   uint64_t last = 0;
   for (auto e = it->second.rbegin(); e != it->second.rend(); ++e) {
     if (*after != 0 && e->number >= *after) continue;
@@ -73,7 +74,7 @@ Result<Response> history(const Controller& c, const Request& r) {
     out["history"].push_back(controller::to_json(*e));
     last = e->number;
   }
-  return Response::json(out);
+  return list_answer(r, std::move(out), "history");
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/json.h"
+#include "http/gzip.h"
 
 namespace clusterctl::api {
 
@@ -20,6 +21,13 @@ http::SharedText NodeJsonCache::list(const fleet::Snapshot& fleet,
                                      const std::string& next) {
   const MutexLock lock(mutex_);
   return join(fleet, nodes, next);
+}
+
+http::SharedText NodeJsonCache::gzipped(const http::SharedText& text) {
+  const MutexLock lock(gzip_mutex_);
+  if (!plain_ || (text != plain_ && *text != *plain_)) gzipped_ = http::gzip(*text);
+  plain_ = text;
+  return gzipped_;
 }
 
 http::SharedText NodeJsonCache::join(const fleet::Snapshot& fleet,

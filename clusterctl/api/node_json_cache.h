@@ -26,6 +26,8 @@ class NodeJsonCache {
   // Returns these nodes of `fleet` in the given order, with "next" unless `next` is empty.
   http::SharedText list(const fleet::Snapshot& fleet, const std::vector<const fleet::Node*>& nodes,
                         const std::string& next) EXCLUDES(mutex_);
+  // Compresses a result of all(), once for as long as it stays the same.
+  http::SharedText gzipped(const http::SharedText& text) EXCLUDES(gzip_mutex_);
 
  private:
   struct Known {
@@ -42,6 +44,9 @@ class NodeJsonCache {
   std::map<std::string, Known> known_ GUARDED_BY(mutex_);  // by id
   std::shared_ptr<const fleet::Snapshot> fleet_ GUARDED_BY(mutex_);
   http::SharedText all_ GUARDED_BY(mutex_);  // the full list for fleet_
+  Mutex gzip_mutex_;
+  http::SharedText plain_ GUARDED_BY(gzip_mutex_);
+  http::SharedText gzipped_ GUARDED_BY(gzip_mutex_);
 };
 
 }  // namespace clusterctl::api

@@ -4,8 +4,9 @@
 
 #include <algorithm>
 
+#include "api/fields.h"
 #include "api/node_actions.h"
-#include "api/node_json_cache.h"
+#include "api/node_lists.h"
 #include "api/resources.h"
 #include "base/strings.h"
 #include "controller/core.h"
@@ -16,6 +17,7 @@
 #include "http/body.h"
 #include "http/paging.h"
 #include "http/problem.h"
+#include "http/response_writer.h"
 #include "plan/plan.h"
 
 namespace clusterctl::api {
@@ -75,18 +77,28 @@ struct Filter {
   }
 };
 
-Result<Response> list(const Controller& c, NodeJsonCache& texts, const Request& request) {
+Result<Response> list(const Controller& c, NodeLists& lists, const Request& request) {
   const auto filter = Filter::read(request);
   if (!filter) return fail(filter.error());
   const auto page = http::read_page(request, 10000, 10000);
   if (!page) return fail(page.error());
+  const auto fields = FieldSelection::read(request, "nodes");
+  if (!fields) return fail(fields.error());
+  const auto texts = lists.texts(*fields);
   const auto fleet = c.core().fleet();
-  const bool whole = !filter->any && page->after.empty() && fleet->nodes.size() <= page->limit;
-  if (whole) return Response::json(texts.all(fleet));
   std::vector<const fleet::Node*> nodes;
-  for (const auto& [id, node] : fleet->nodes) {
-    if (node.name > page->after && filter->matches(node)) nodes.push_back(&node);
+  if (request.query.contains("names")) {
+    nodes = lists.named(fleet, split(request.query_string("names"), ',', true));
+  } else if (!filter->any && page->after.empty() && fleet->nodes.size() <= page->limit) {
+    Response whole = Response::json(texts->all(fleet));
+    if (http::accepts_gzip(request.headers)) whole.gzipped = texts->gzipped(whole.shared);
+    return whole;
+  } else {
+    for (const auto& [id, node] : fleet->nodes) nodes.push_back(&node);
   }
+  std::erase_if(nodes, [&](const fleet::Node* node) {
+    return node->name <= page->after || !filter->matches(*node);
+  });
   std::sort(nodes.begin(), nodes.end(),
             [](const fleet::Node* a, const fleet::Node* b) { return a->name < b->name; });
   std::string next;
@@ -94,7 +106,7 @@ Result<Response> list(const Controller& c, NodeJsonCache& texts, const Request& 
     nodes.resize(page->limit);
     next = nodes.back()->name;
   }
-  return Response::json(texts.list(*fleet, nodes, next));
+  return Response::json(texts->list(*fleet, nodes, next));
 }
 
 // Returns the created or changed node, with warnings about the variables that `body` set.
@@ -117,11 +129,11 @@ Response node_answer(const fleet::Node& node, const Controller& c) {
 }
 
 void add_node_routes(Router& router, Controller& c) {
-  const auto texts = std::make_shared<NodeJsonCache>(
-      [&c](const fleet::Node& node) { return dump_json(view(node, c.core().catalog())); });
+  const auto lists = std::make_shared<NodeLists>(
+      [&c](const fleet::Node& node) { return view(node, c.core().catalog()); });
   router.get(
-      "/v1/nodes", [&c, texts](const Request& r) { return list(c, *texts, r); },
-      http::paged({"lifecycle", "host_group", "presence", "capability", "selector"}));
+      "/v1/nodes", [&c, lists](const Request& r) { return list(c, *lists, r); },
+      http::paged({"lifecycle", "host_group", "presence", "capability", "selector", "names"}));
   router.post_idempotent("/v1/nodes", [&c](const Request& r) -> Result<Response> {
     auto body = http::json_body(r);
     if (!body) return fail(body.error());

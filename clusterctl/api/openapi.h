@@ -13,4 +13,8 @@ extern const std::string_view kOpenapiText;
 // Adds GET /openapi.json.
 void add_openapi_route(Router& router);
 
+// Returns the fields that the document gives for the answer to a GET of the route, or for the
+// entries of its member `list` unless that is empty. Both must be described.
+std::vector<std::string> described_fields(const std::string& route, const std::string& list);
+
 }  // namespace clusterctl::api

@@ -1,5 +1,6 @@
 #include "controller/plans.h"
 
+#include "api/fields.h"
 #include "api/resources.h"
 #include "base/time.h"
 #include "controller/core.h"
@@ -81,7 +82,7 @@ Result<Response> revisions(const Controller& c, const Request& request) {
   for (; it != now->revisions.rend() && out["revisions"].size() < page->limit; ++it)
     out["revisions"].push_back(controller::to_json(*it->second));
   if (it != now->revisions.rend()) out["next"] = std::to_string(std::prev(it)->first);
-  return Response::json(out);
+  return list_answer(request, std::move(out), "revisions");
 }
 
 Result<Response> plans(const Controller& c, const Request& request) {
@@ -94,7 +95,7 @@ Result<Response> plans(const Controller& c, const Request& request) {
   for (; it != now->plans.rend() && out["plans"].size() < page->limit; ++it)
     out["plans"].push_back(view(*it->second));
   if (it != now->plans.rend()) out["next"] = std::prev(it)->first;
-  return Response::json(out);
+  return list_answer(request, std::move(out), "plans");
 }
 
 }  // namespace

@@ -4,11 +4,13 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "api/http_types.h"
 #include "api/join_package.h"
+#include "api/sessions.h"
 #include "controller/controller.h"
 #include "fleet/node.h"
 #include "notify/notifier.h"
@@ -26,6 +28,9 @@ struct About {
   // Returns the daemon's own problems for /v1/status. Any thread; may be null.
   std::function<std::vector<Problem>()> problems = {};
   PackageOffer packages = {};
+  // Returns the address of the TCP listener, or "" if there is none. Any thread; may be null.
+  std::function<std::string()> url = {};
+  std::shared_ptr<Sessions> sessions = std::make_shared<Sessions>();  // shared with Auth
 };
 
 void add_node_routes(Router& router, controller::Controller& controller);
@@ -47,6 +52,9 @@ void add_metrics_route(Router& router, const controller::Controller& controller,
                        const notify::Notifier* notifier, const Meters& meters);
 // Adds GET and POST /v1/tokens and DELETE /v1/tokens/{t}.
 void add_token_routes(Router& router, controller::Controller& controller);
+// Adds /v1/me, /v1/sign-in-codes and /v1/sessions.
+void add_sign_in_routes(Router& router, const controller::Controller& controller,
+                        const std::shared_ptr<Sessions>& sessions);
 // Checks that the caller may create and revoke tokens, including join tokens. This needs the Unix
 // socket or the daemon's own token: otherwise a leaked token could create another one that survives
 // its revocation.

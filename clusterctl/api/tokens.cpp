@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/fields.h"
 #include "api/resources.h"
 #include "controller/core.h"
 #include "http/body.h"
@@ -16,6 +17,9 @@ using controller::Controller;
 }  // namespace
 
 Status may_manage_tokens(const Request& request) {
+  if (!request.identity.session.empty())
+    return fail(Code::kForbidden, "not_by_session", "a session cannot make or revoke tokens",
+                "use the command line on the controller");
   if (!request.identity.named_token) return {};
   return fail(Code::kForbidden, "not_by_token", "a named token cannot make or revoke tokens",
               "use the Unix socket, or the token of the daemon's token file");
@@ -30,7 +34,7 @@ void add_token_routes(Router& router, Controller& c) {
         for (const auto& [id, token] : state->tokens) list.push_back(access::token_view(token));
         std::sort(list.begin(), list.end(),
                   [](const Json& a, const Json& b) { return a["name"] < b["name"]; });
-        return http::page_of(r, {{"tokens", std::move(list)}}, "tokens", true);
+        return paged_answer(r, {{"tokens", std::move(list)}}, "tokens", true);
       },
       http::paged());
   router.post("/v1/tokens", [&c](const Request& r) -> Result<Response> {

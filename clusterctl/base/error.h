@@ -37,6 +37,8 @@ struct Problem {
   std::string message;
   std::string hint;
   std::string node;
+  // The boolean fields of a job request that together lift this reason; "override" in the API.
+  std::vector<std::string> lifted_by = {};
   bool operator==(const Problem&) const = default;
 };
 

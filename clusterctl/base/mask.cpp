@@ -1,5 +1,6 @@
 #include "base/mask.h"
 
+#include <algorithm>
 #include <cctype>
 
 #include "base/strings.h"
@@ -7,7 +8,7 @@
 namespace clusterctl {
 namespace {
 
-constexpr std::string_view kMarks[] = {"ccta-", "cctj-"};
+constexpr std::string_view kMarks[] = {"ccta-", "cctj-", "ccts-"};
 constexpr size_t kMarkSize = 5;
 constexpr size_t kShortest = 8;  // fewer characters after the prefix reveal no secret
 constexpr size_t kLongHex = 32;
@@ -29,7 +30,7 @@ size_t run_from(std::string_view text, size_t from, bool (*fits)(char)) {
 
 bool mark_at(std::string_view text, size_t at) {
   const std::string piece = lower(text.substr(at, kMarkSize));
-  return piece == kMarks[0] || piece == kMarks[1];
+  return std::ranges::count(kMarks, std::string_view(piece)) > 0;
 }
 
 std::string unescaped(std::string_view text) {

@@ -163,6 +163,7 @@ Result<int> run_command(Command& command, const Dependencies& d, const Globals& 
   Session session{d.terminal, *rest, d.timer, tree, d.version, format_of(g), g.quiet, color};
   session.today = d.today;
   session.connect = connect;
+  session.env = d.env;
   session.given = g.given;
   session.contexts_path = contexts_path(d.env);
   session.second_client = [&] { return connect(*settings); };

@@ -106,6 +106,7 @@ Noun cluster_noun();
 CommandPtr make_backup();
 CommandPtr make_restore();
 CommandPtr make_status();
+CommandPtr make_ui();
 CommandPtr make_version();
 CommandPtr make_events();
 CommandPtr make_completion();

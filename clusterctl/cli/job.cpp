@@ -170,6 +170,7 @@ class JobLogs final : public Command {
   void options(Options& o) override {
     o.argument("JOB", id_, "job id, id prefix, last (default) or active", false);
     o.flag("-f,--follow", follow_, "keep printing until the job ends");
+    o.number("--tail", "N", tail_, "begin with the last N lines");
   }
   Result<int> run(Session& session) override {
     if (id_.empty()) id_ = "last";
@@ -182,9 +183,15 @@ class JobLogs final : public Command {
     session.terminal.out(session.terminal.can_redraw() ? clean_lines(piece) : std::string(piece));
   }
 
+  Query query() const {
+    Query out;
+    if (tail_) out.emplace_back("tail", std::to_string(*tail_));
+    return out;
+  }
+
   Result<int> print(Session& session) {
     std::string line;
-    const client::Request request{"GET", path_of(id_) + "/log", {}, std::nullopt, {}};
+    const client::Request request{"GET", path_of(id_) + "/log", query(), std::nullopt, {}};
     auto done = session.rest.stream(
         request,
         [&](std::string_view piece) {
@@ -210,7 +217,8 @@ class JobLogs final : public Command {
     std::string state, error;
     client::Follow what;
     what.request.path = path_of(id) + "/log";
-    what.request.query = {{"follow", "true"}};
+    what.request.query = query();
+    what.request.query.emplace_back("follow", "true");
     what.on_message = [&](const client::SseMessage& m) {
       const auto data = parse_json_object(m.data, "log");
       if (!data) return true;
@@ -247,6 +255,7 @@ class JobLogs final : public Command {
   }
 
   std::string id_;
+  std::optional<int64_t> tail_;
   bool follow_ = false;
 };
 

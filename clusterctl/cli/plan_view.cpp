@@ -61,6 +61,18 @@ std::string order_text(const Json& plan) {
          fmt::format("\npoint of no return: {}; nothing is changed on nodes before it\n", first);
 }
 
+// Returns "" unless the service tolerates less during the job than both before and after it.
+std::string meanwhile_text(const std::string& service, const Json& quorum) {
+  if (!quorum.contains("tolerates_meanwhile") || number(field(quorum, "after")) == 0) return "";
+  const auto lowest = number(field(quorum, "tolerates_meanwhile"));
+  if (lowest >= number(field(quorum, "tolerates_now")) ||
+      lowest >= number(field(quorum, "tolerates")))
+    return "";
+  if (lowest < 0) return fmt::format("meanwhile: {} has no majority\n", clean(service));
+  return fmt::format("meanwhile: {} tolerates {}\n", clean(service),
+                     count(static_cast<size_t>(lowest), "failure"));
+}
+
 }  // namespace
 
 std::vector<std::string> plan_nodes(const Json& plan) {
@@ -92,12 +104,14 @@ std::string plan_text(const Json& plan) {
   out += order_text(plan);
   Table quorum({"QUORUM", "BEFORE", "AFTER", "TOLERATES"});
   const Json& services = field(plan, "quorum");
+  std::string meanwhile;
   if (services.is_object()) {
     for (const auto& [name, q] : services.items()) {
       quorum.add({name, text(q, "before"), text(q, "after"), text(q, "tolerates")});
+      meanwhile += meanwhile_text(name, q);
     }
   }
-  if (!quorum.empty()) out += quorum.render();
+  if (!quorum.empty()) out += quorum.render() + meanwhile;
   for (const Json& w : field(plan, "warnings")) {
     const std::string node = text(w, "node");
     out += fmt::format("warning: {}{}\n", node.empty() ? "" : node + ": ", text(w, "message"));

@@ -43,6 +43,7 @@ struct Session {
   bool compact = false;      // print each JSON document on one line, for streams
   Connection given{};        // connection options from the command line
   fs::path contexts_path{};  // the contexts file; empty without a home directory
+  std::map<std::string, std::string> env{};
   // Opens a second connection to the daemon, so that a stream and requests can run together.
   std::function<std::unique_ptr<client::RestClient>()> second_client{};
   // Returns the wall-clock time, used to show ages.

@@ -14,6 +14,7 @@
 #include "controller/steppers.h"
 #include "fleet/snapshot.h"
 #include "job/rolling.h"
+#include "plan/kinds.h"
 #include "plan/plan.h"
 
 namespace clusterctl::controller {
@@ -170,7 +171,7 @@ Result<Accepted> JobControl::continue_job(std::string_view ref, const job::Selec
   const auto request = continuation_request(*now, old, what);
   if (!request) return fail(request.error());
   const auto plan = plan::make_plan(*now->fleet, core_.catalog(), *request);
-  if (!plan) return fail(plan.error());
+  if (!plan) return fail(plan::limit_overrides(plan.error(), {}));
   origin.continues = &old;
   origin.what = what;
   if (dry_run)

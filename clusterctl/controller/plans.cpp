@@ -18,6 +18,7 @@
 #include "controller/unknown_words.h"
 #include "fleet/node.h"
 #include "plan/difference.h"
+#include "plan/kinds.h"
 #include "plan/plan.h"
 
 namespace clusterctl::controller {
@@ -185,7 +186,8 @@ Result<AppliedPlan> Plans::apply(std::string_view ref, const std::string& initia
   if (auto fits = check_pins(stored, *now); !fits) return fail(fits.error());
   edit.change.by = initiator;
   edit.change.what = stored.title;
-  if (auto done = put_plan_changes(edit, stored, initiator); !done) return fail(done.error());
+  if (auto done = put_plan_changes(edit, stored, initiator); !done)
+    return fail(plan::limit_overrides(done.error(), {}));
   stored.applied = edit.now();
   if (stored.wanted) stored.wanted->nodes.clear();
   stored.secrets.clear();

@@ -1,28 +1,21 @@
 #include "controller/views.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <map>
 
 #include "ansible/render.h"
 #include "base/time.h"
 #include "controller/resumable.h"
-#include "fleet/conditions.h"
-#include "fleet/member_reports.h"
+#include "controller/status_problems.h"
 #include "fleet/placement_vip.h"
 #include "fleet/words.h"
 #include "job/job_json.h"
-#include "plan/context.h"
-#include "plan/kinds.h"
 #include "plan/plan.h"
 
 namespace clusterctl::controller {
 namespace {
 
 constexpr size_t kShownJobs = 5;
-// Roles renew earlier than that whenever they converge a node.
-constexpr std::chrono::hours kCertificateSoon{24 * 60};
 
 Json node_counts(const fleet::Snapshot& fleet) {
   std::map<std::string, int64_t> counts;
@@ -84,100 +77,6 @@ Json monitor(const fleet::Snapshot& fleet) {
       {"isolated_since", fleet.isolated_since ? Json(format_time(*fleet.isolated_since)) : Json()}};
 }
 
-constexpr std::string_view kCertificateEnds = "CertificateEnds";
-
-// The node should be there: it is not in maintenance, and no other problem says that it is away.
-bool is_expected(const fleet::Node& node) {
-  return node.status.presence != fleet::Presence::kDisappeared &&
-         node.status.lifecycle != fleet::Lifecycle::kMaintenance;
-}
-
-// Returns "" unless the certificate has expired or expires soon.
-std::string certificate_trouble(const fleet::ServiceStatus& status, Time now) {
-  if (!status.certificate_ends || *status.certificate_ends - now > kCertificateSoon) return "";
-  return fmt::format("its certificate {} on {}",
-                     *status.certificate_ends > now ? "ends" : "has ended",
-                     format_time(*status.certificate_ends).substr(0, 10));
-}
-
-std::string hint_for(std::string_view code, const std::string& node) {
-  const std::string_view verb =
-      code == kCertificateEnds ? plan::kind_name::kUpdate : fleet::condition_type(code).hint;
-  return fmt::format("clusterctl node {} {}", verb, node);
-}
-
-plan::NodeList waiting_for_acceptance(const fleet::Snapshot& fleet) {
-  plan::NodeList out;
-  for (const auto& [id, node] : fleet.nodes) {
-    if (node.spec.acceptance == fleet::Acceptance::kPending) out.push_back(&node);
-  }
-  plan::sort_by_name(out);
-  return out;
-}
-
-Json problems(const fleet::Snapshot& fleet, Time now) {
-  Json out = Json::array();
-  if (fleet.isolated_since) {
-    out.push_back(
-        {{"code", "CONTROLLER_ISOLATED"},
-         {"message", "most nodes stopped answering at once, at " +
-                         format_time(*fleet.isolated_since) +
-                         ": node presence may be out of date, and automatic work is suspended"},
-         {"hint", "look at this machine's own network first"},
-         {"node", ""}});
-  }
-  const auto add = [&](const fleet::Node& node, std::string code, std::string message) {
-    out.push_back({{"code", code},
-                   {"message", message},
-                   {"hint", hint_for(code, node.name)},
-                   {"node", node.name}});
-  };
-  if (const auto waiting = waiting_for_acceptance(fleet); !waiting.empty()) {
-    out.push_back({{"code", "WaitingForAcceptance"},
-                   {"message", fmt::format("{} for an operator: {}",
-                                           waiting.size() == 1
-                                               ? "1 machine waits"
-                                               : fmt::format("{} machines wait", waiting.size()),
-                                           plan::some_names(waiting))},
-                   {"hint", "clusterctl node accept NAME, or node reject NAME"},
-                   {"node", ""}});
-  }
-  const fleet::MemberReports members(fleet);
-  for (const fleet::Node* one : fleet.sorted()) {
-    const fleet::Node& node = *one;
-    // Failed is not listed if another condition from the same job explains it.
-    const std::vector<fleet::Condition>& all = node.status.conditions;
-    const auto explained = [&all](const fleet::Condition& c) {
-      return c.type == fleet::condition::kFailed &&
-             std::any_of(all.begin(), all.end(), [&](const fleet::Condition& other) {
-               return other.type != c.type && other.job == c.job;
-             });
-    };
-    // The drift policy `never` says that drift is no problem.
-    const auto quiet = [&fleet](const fleet::Condition& c) {
-      return fleet::condition_type(c.type).severity == fleet::Severity::kNote ||
-             (c.type == fleet::condition::kDrifted && fleet.cluster.drift_policy == "never");
-    };
-    for (const fleet::Condition& c : all) {
-      if (!explained(c) && !quiet(c)) add(node, c.type, c.reason);
-    }
-    if (node.status.presence == fleet::Presence::kDisappeared && fleet::is_commissioned(node)) {
-      add(node, "Disappeared", "does not answer");
-    }
-    for (const auto& [service, status] : node.status.services) {
-      if (!node.status.applied) continue;
-      if (!status.healthy) {
-        add(node, "Unhealthy", service + ": " + status.message);
-      } else if (is_expected(node) && members.is_newly_unreachable(node, service)) {
-        add(node, "Unhealthy", service + ": the other members do not reach it");
-      }
-      if (const std::string why = certificate_trouble(status, now); !why.empty())
-        add(node, std::string(kCertificateEnds), service + ": " + why);
-    }
-  }
-  return out;
-}
-
 // Returns the host variables of a commissioned node, without the controller's connection files.
 Json host_vars(const State& state, const catalog::Catalog& catalog, const fleet::Node& node) {
   const fleet::Applied& applied = *node.status.applied;
@@ -202,22 +101,25 @@ Json host_vars(const State& state, const catalog::Catalog& catalog, const fleet:
 
 }  // namespace
 
-Json status_view(const State& state, const catalog::Catalog& catalog, Time now) {
+Json status_view(const State& state, const catalog::Catalog& catalog, Time now,
+                 const StatusParts& parts) {
+  const auto views = plan::observe_members(*state.fleet, catalog);
   Json out{{"cluster", state.fleet->cluster.name},
            {"nodes", node_counts(*state.fleet)},
-           {"services", service_counts(plan::observe_members(*state.fleet, catalog))},
+           {"services", service_counts(views)},
            {"vip", vip(*state.fleet)},
            {"monitor", monitor(*state.fleet)},
-           {"problems", problems(*state.fleet, now)},
+           {"problems", parts.problems ? status_problems(state, views, now) : Json::array()},
            {"failed_jobs", Json::array()},
            {"running_jobs", Json::array()}};
   Resumable resumable(state);
   for (auto it = state.jobs.rbegin(); it != state.jobs.rend(); ++it) {
     const job::Job& job = *it->second;
     const bool bad = job.state == job::State::kFailed || job.state == job::State::kInterrupted;
-    if (bad && out["failed_jobs"].size() < kShownJobs)
+    if (parts.failed_jobs && bad && out["failed_jobs"].size() < kShownJobs)
       out["failed_jobs"].push_back(resumable.view(job));
-    if (!job::is_final(job.state)) out["running_jobs"].push_back(job::to_json(job, *state.fleet));
+    if (parts.running_jobs && !job::is_final(job.state))
+      out["running_jobs"].push_back(job::to_json(job, *state.fleet));
   }
   return out;
 }

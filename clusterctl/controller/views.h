@@ -8,8 +8,13 @@
 
 namespace clusterctl::controller {
 
+// The costly lists of the status. Those that are not wanted stay empty.
+struct StatusParts {
+  bool problems = true, failed_jobs = true, running_jobs = true;
+};
 // Returns the body of GET /v1/status.
-Json status_view(const State& state, const catalog::Catalog& catalog, Time now);
+Json status_view(const State& state, const catalog::Catalog& catalog, Time now,
+                 const StatusParts& parts);
 
 // Returns the commissioned nodes as a dynamic inventory in the format of `--list`
 // (docs/run-contract.md). Secrets remain references. `pki_dir` is the directory of the cluster's

@@ -1,4 +1,4 @@
-// The table of node conditions: their meaning, severity and hint, and what clears them.
+// The table of node conditions: their meaning, severity, hint and remedies, and what clears them.
 // The rows are in conditions.cpp. A node has at most one condition of each type, sorted by type.
 // Pure; any thread.
 #pragma once
@@ -48,6 +48,23 @@ enum class Milestone {
   kMaintenanceEnded
 };
 
+// A way out of a problem. controller/remedies.cpp says which nodes it fits and what it requests.
+enum class Remedy {
+  kCheck,
+  kCleanUp,
+  kCommissionAgain,
+  kConfirmHardware,
+  kDecommission,
+  kDecommissionAgain,
+  kEndMaintenance,
+  kForgetHostKey,
+  kRemoveAsDead,
+  kRestoreAvailability,
+  kUpdate,
+  kUpdateAgain,
+  kVerify
+};
+
 struct ConditionType {
   std::string_view word;
   std::string_view meaning;
@@ -55,6 +72,7 @@ struct ConditionType {
   std::string_view hint = "inspect";  // the verb in `clusterctl node VERB NAME`
   // The code that sets a condition may also clear it when its cause is gone.
   std::vector<Milestone> cleared_by = {};
+  std::vector<Remedy> remedies = {};  // best first; only those that fit the node are offered
 };
 
 std::span<const ConditionType> condition_types();

@@ -187,9 +187,10 @@ void manager_count(const Placement& p, Findings& out) {
 
 }  // namespace
 
-void Findings::refuse(std::string code, const Candidate& c, std::string message, std::string hint) {
-  problems.add(Code::kRefused,
-               Problem{std::move(code), std::move(message), std::move(hint), c.node->name});
+void Findings::refuse(std::string code, const Candidate& c, std::string message, std::string hint,
+                      std::vector<std::string> lifted_by) {
+  problems.add(Code::kRefused, Problem{std::move(code), std::move(message), std::move(hint),
+                                       c.node->name, std::move(lifted_by)});
 }
 
 void Findings::warn(std::string code, const std::string& node, std::string message,

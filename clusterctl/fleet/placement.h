@@ -82,7 +82,8 @@ struct Placement {
 struct Findings {
   Problems problems;
   std::vector<Problem> warnings;
-  void refuse(std::string code, const Candidate& c, std::string message, std::string hint);
+  void refuse(std::string code, const Candidate& c, std::string message, std::string hint,
+              std::vector<std::string> lifted_by = {});
   void warn(std::string code, const std::string& node, std::string message, std::string hint);
 };
 

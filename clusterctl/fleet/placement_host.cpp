@@ -44,7 +44,7 @@ void check_own_host(const Placement& p, Findings& out) {
                fmt::format("{} ({}) {} the machine that this controller runs on", c.node->name,
                            c.node->spec.addr,
                            by == OwnHostMatch::kMachineId ? "has the machine id of" : "is"),
-               own_host_hint(by, c.node->name));
+               own_host_hint(by, c.node->name), {"controller_host"});
   }
 }
 

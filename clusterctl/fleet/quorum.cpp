@@ -41,9 +41,10 @@ std::string repair(const StepCase& c) {
       *known);
 }
 
-Problem problem(const StepCase& c, std::string what, std::string hint) {
+Problem problem(const StepCase& c, std::string what, std::string hint,
+                std::vector<std::string> lifted_by = {}) {
   return Problem{"quorum", fmt::format("{}; {}", std::move(what), state(c)), std::move(hint),
-                 c.node};
+                 c.node, std::move(lifted_by)};
 }
 
 std::optional<Problem> lost_already(const StepCase& c, std::string_view verb) {
@@ -60,7 +61,7 @@ std::optional<Problem> check_add(const StepCase& c) {
   return problem(c,
                  fmt::format("{} should not be added while a member of {} is {}", c.node, c.service,
                              c.count.reachable == c.count.total ? "in maintenance" : "missing"),
-                 repair(c) + "; or add it anyway with --force");
+                 repair(c) + "; or add it anyway with --force", {"force"});
 }
 
 std::optional<Problem> check_remove(const StepCase& c) {
@@ -70,7 +71,8 @@ std::optional<Problem> check_remove(const StepCase& c) {
     return problem(
         c,
         fmt::format("{} is the last member of {} and other nodes still need it", c.node, c.service),
-        "name all commissioned nodes in one request, or commission another member first");
+        "name all commissioned nodes in one request, or commission another member first",
+        {"force"});
   }
   if (auto p = lost_already(c, "removed")) return p;
   if (reachable - 1 >= majority(total - 1)) return std::nullopt;
@@ -87,7 +89,8 @@ std::optional<Problem> check_disrupt(const StepCase& c) {
     return problem(c,
                    fmt::format("{} stops while {} is worked on: {} cannot spare one", c.service,
                                c.node, members(c.count.total)),
-                   "use at least three managers, or accept the outage with --allow-outage");
+                   "use at least three managers, or accept the outage with --allow-outage",
+                   {"allow_outage"});
   }
   if (c.sure() - 1 >= majority(c.count.total)) return std::nullopt;
   return problem(

@@ -5,6 +5,7 @@
 // that answer.
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <optional>
@@ -25,10 +26,9 @@ constexpr int majority(int total) {
 struct Count {
   int total = 0;
   int reachable = 0;
-  // Returns how many more members may fail without losing the majority; never negative.
-  int tolerates() const {
-    return total == 0 || reachable < majority(total) ? 0 : reachable - majority(total);
-  }
+  // Returns how many more members may fail without losing the majority; negative if it is lost.
+  int margin() const { return reachable - majority(total); }
+  int tolerates() const { return std::max(0, margin()); }
   bool operator==(const Count&) const = default;
 };
 

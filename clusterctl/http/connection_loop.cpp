@@ -194,7 +194,8 @@ void ConnectionLoop::admit(size_t index, Fd fd) {
   const std::shared_ptr<const TlsServer>& tls = accepting_[index].listener.tls();
   const bool room = accepting_[index].connections < options_.max_connections || make_room(index);
   if (!room) {
-    const Response response = busy("too many connections");
+    Response response = busy("too many connections");
+    add_date(response);
     // With TLS, no response can be sent before the handshake.
     if (!tls) send_some(fd.get(), writer_.write(RawRequest(), response, false).bytes);
     return;
@@ -309,6 +310,7 @@ void ConnectionLoop::expect_request(uint64_t id, Connection& c) {
 
 void ConnectionLoop::refuse(uint64_t id, Connection& c, Response response) {
   application_.format_error(c.reader.partial().target, response);
+  add_date(response);
   Answer answer;
   answer.bytes = writer_.write(c.reader.partial(), response, false).bytes;
   c.reader = RequestReader(options_.limits);

@@ -100,6 +100,7 @@ Answer Engine::serve(Job job) {
                                {}});
     application_.format_error(request.target, response);
   }
+  add_date(response);
   Answer answer;
   answer.connection = job.connection;
   if (response.stream && raw.method != "HEAD") {

@@ -7,14 +7,14 @@
 
 namespace clusterctl::http {
 
-std::optional<std::string> gzip(std::string_view text) {
+SharedText gzip(std::string_view text, int level) {
   constexpr int kGzipFormat = 16 + MAX_WBITS;  // zlib's way to ask for a gzip header
   constexpr int kMemoryLevel = 8;              // zlib's default
-  if (text.size() > std::numeric_limits<uInt>::max()) return std::nullopt;
+  if (text.size() > std::numeric_limits<uInt>::max()) return nullptr;
   z_stream stream{};
-  if (deflateInit2(&stream, Z_DEFAULT_COMPRESSION, Z_DEFLATED, kGzipFormat, kMemoryLevel,
-                   Z_DEFAULT_STRATEGY) != Z_OK) {
-    return std::nullopt;
+  if (deflateInit2(&stream, level, Z_DEFLATED, kGzipFormat, kMemoryLevel, Z_DEFAULT_STRATEGY) !=
+      Z_OK) {
+    return nullptr;
   }
   // zlib only reads from it; its type lacks the const.
   stream.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(text.data()));
@@ -29,8 +29,8 @@ std::optional<std::string> gzip(std::string_view text) {
     out.append(piece.data(), piece.size() - stream.avail_out);
   }
   deflateEnd(&stream);
-  if (state != Z_STREAM_END) return std::nullopt;
-  return out;
+  if (state != Z_STREAM_END) return nullptr;
+  return std::make_shared<const std::string>(std::move(out));
 }
 
 }  // namespace clusterctl::http

@@ -1,14 +1,16 @@
 // Compresses response bodies with gzip.
 #pragma once
 
-#include <optional>
-#include <string>
 #include <string_view>
+
+#include "http/out_queue.h"
 
 namespace clusterctl::http {
 
-// Returns nullopt if zlib runs out of memory or `text` is 4 GiB or longer. The caller then sends it
+inline constexpr int kUsualCompression = 6, kBestCompression = 9;
+
+// Returns null if zlib runs out of memory or `text` is 4 GiB or longer. The caller then sends it
 // uncompressed.
-std::optional<std::string> gzip(std::string_view text);
+SharedText gzip(std::string_view text, int level = kUsualCompression);
 
 }  // namespace clusterctl::http

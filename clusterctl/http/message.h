@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/clock.h"
 #include "base/error.h"
 #include "base/json.h"
 #include "http/out_queue.h"
@@ -55,6 +56,9 @@ struct Identity {
   std::string name;
   bool named_token = false;  // the token is from /v1/tokens and may not manage other tokens
   std::string token = {};    // id of the named token
+  bool read_only = false;
+  std::optional<Time> expires = {};
+  std::string session = {};  // id of the browser session through which the caller acts, if any
 };
 
 struct Request {
@@ -147,7 +151,8 @@ struct Response {
   int status = 200;
   std::string content_type;  // empty: no body
   std::string body;
-  SharedText shared;  // replaces `body` if many clients get the same bytes
+  SharedText shared;   // replaces `body` if many clients get the same bytes
+  SharedText gzipped;  // the body in gzip format, if the handler keeps one
   std::vector<std::pair<std::string, std::string>> headers;
   std::unique_ptr<StreamSource> stream;  // replaces `body`
   bool heartbeat = false;                // for SSE: send a comment line after 15 s of silence

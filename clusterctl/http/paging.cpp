@@ -22,7 +22,7 @@ tl::unexpected<Error> bad_cursor(const std::string& after) {
 }  // namespace
 
 std::vector<std::string> paged(std::vector<std::string> others) {
-  others.insert(others.end(), {"limit", "after"});
+  others.insert(others.end(), {"limit", "after", "fields"});
   return others;
 }
 
@@ -54,8 +54,8 @@ Result<uint64_t> number_cursor(const Page& page) {
   return number;
 }
 
-Result<Response> page_of(const Request& request, Json answer, const std::string& key, bool sorted,
-                         const std::string& name) {
+Result<Json> page_of(const Request& request, Json answer, const std::string& key, bool sorted,
+                     const std::string& name) {
   const auto page = read_page(request, 1000, 1000);
   if (!page) return fail(page.error());
   Json rows = std::move(answer[key]);
@@ -72,7 +72,7 @@ Result<Response> page_of(const Request& request, Json answer, const std::string&
   for (; from != rows.end() && out.size() < page->limit; ++from) out.push_back(std::move(*from));
   if (from != rows.end()) answer["next"] = out.back().at(name);
   answer[key] = std::move(out);
-  return Response::json(answer);
+  return answer;
 }
 
 }  // namespace clusterctl::http

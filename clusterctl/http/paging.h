@@ -16,7 +16,7 @@ struct Page {
   std::string after;  // empty: from the beginning
 };
 
-// Returns `others` plus "limit" and "after", as the query parameters of a route.
+// Returns `others` plus "limit", "after" and "fields", as the query parameters of a route.
 std::vector<std::string> paged(std::vector<std::string> others = {});
 
 Result<Page> read_page(const Request& request, int64_t fallback, int64_t max);
@@ -27,7 +27,7 @@ Result<uint64_t> number_cursor(const Page& page);
 
 // Returns one page of answer[key], a short list that was built in full. The field `name` identifies
 // a row. If the list is `sorted` by it, the row that `after` names need not exist any more.
-Result<Response> page_of(const Request& request, Json answer, const std::string& key, bool sorted,
-                         const std::string& name = "name");
+Result<Json> page_of(const Request& request, Json answer, const std::string& key, bool sorted,
+                     const std::string& name = "name");
 
 }  // namespace clusterctl::http

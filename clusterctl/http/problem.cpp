@@ -70,6 +70,7 @@ Json problem_json(const Error& error, int status) {
     Json item = {{"code", p.code}, {"message", p.message}};
     if (!p.hint.empty()) item["hint"] = p.hint;
     if (!p.node.empty()) item["node"] = p.node;
+    if (!p.lifted_by.empty()) item["override"] = p.lifted_by;
     out["problems"].push_back(std::move(item));
   }
   return out;

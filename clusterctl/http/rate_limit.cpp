@@ -21,6 +21,13 @@ bool RateLimit::admit(const std::string& address, Steady::time_point now) {
   return true;
 }
 
+Status check_rate(RateLimit& limit, const Request& r) {
+  if (r.peer.transport != Transport::kTcp || limit.admit(address_without_port(r.peer.address)))
+    return {};
+  return fail(Code::kTooMany, "too_many", "too many requests from this address",
+              "wait as long as Retry-After says, and try again");
+}
+
 std::string address_without_port(const std::string& peer) {
   const size_t colon = peer.rfind(':');
   return colon == std::string::npos ? peer : peer.substr(0, colon);

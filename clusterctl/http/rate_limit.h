@@ -7,6 +7,7 @@
 #include <string>
 
 #include "base/annotations.h"
+#include "http/message.h"
 
 namespace clusterctl::http {
 
@@ -30,6 +31,9 @@ class RateLimit {
   // The time at which each address's bucket is full again.
   std::map<std::string, Steady::time_point> full_at_ GUARDED_BY(mutex_);
 };
+
+// Fails with kTooMany if a TCP client has exceeded the limit.
+Status check_rate(RateLimit& limit, const Request& r);
 
 // Returns "10.0.0.5" for "10.0.0.5:4711", and "[::1]" for "[::1]:4711".
 std::string address_without_port(const std::string& peer);

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include <optional>
+#include <ctime>
 
 #include "base/strings.h"
 #include "http/gzip.h"
@@ -15,16 +15,6 @@ namespace {
 bool refuses(std::string_view parameter) {
   const std::string text = trim(parameter);
   return text.starts_with("q=0") && text.find_first_not_of("0.", 2) == std::string::npos;
-}
-
-bool accepts_gzip(const RawRequest& request) {
-  const auto value = request.headers.get("Accept-Encoding");
-  if (!value) return false;
-  for (const std::string& item : split(*value, ',')) {
-    const auto parts = split(lower(item), ';');
-    if (trim(parts[0]) == "gzip") return parts.size() < 2 || !refuses(parts[1]);
-  }
-  return false;
 }
 
 // Problem documents are left out: they are short.
@@ -57,6 +47,25 @@ bool never_has_body(int status) {
 
 }  // namespace
 
+bool accepts_gzip(const Headers& headers) {
+  const auto value = headers.get("Accept-Encoding");
+  if (!value) return false;
+  for (const std::string& item : split(*value, ',')) {
+    const auto parts = split(lower(item), ';');
+    if (trim(parts[0]) == "gzip") return parts.size() < 2 || !refuses(parts[1]);
+  }
+  return false;
+}
+
+void add_date(Response& response) {
+  const std::time_t now = std::time(nullptr);
+  std::tm utc{};
+  ::gmtime_r(&now, &utc);
+  char text[32];
+  const size_t size = std::strftime(text, sizeof text, "%a, %d %b %Y %H:%M:%S GMT", &utc);
+  response.headers.emplace_back("Date", std::string(text, size));
+}
+
 ResponseWriter::ResponseWriter(std::chrono::milliseconds idle)
     : idle_(std::chrono::floor<std::chrono::seconds>(idle)) {}
 
@@ -64,10 +73,11 @@ ResponseWriter::Written ResponseWriter::write(const RawRequest& request, const R
                                               bool keep_alive) const {
   Written out{begin_head(response), nullptr};
   std::string_view body;
-  std::optional<std::string> compressed;
   if (!response.content_type.empty()) body = response.shared ? *response.shared : response.body;
-  if (!body.empty() && worth_compressing(response) && accepts_gzip(request)) {
-    compressed = gzip(body);
+  SharedText compressed;
+  if (!body.empty() && accepts_gzip(request.headers)) {
+    compressed = response.gzipped;
+    if (!compressed && worth_compressing(response)) compressed = gzip(body);
   }
   if (compressed) {
     body = *compressed;

@@ -10,6 +10,10 @@
 
 namespace clusterctl::http {
 
+bool accepts_gzip(const Headers& headers);
+// Adds the Date header with the current time.
+void add_date(Response& response);
+
 class ResponseWriter {
  public:
   // `idle` is the keep-alive timeout that is announced to clients.

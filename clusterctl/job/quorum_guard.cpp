@@ -30,11 +30,6 @@ bool concerns_members(const Job& job, const plan::Stage& stage, const fleet::Sna
 
 }  // namespace
 
-bool is_read_only(const plan::Stage& stage) {
-  return stage.name == plan::stage_name::kCheck || stage.name == plan::stage_name::kObserve ||
-         stage.name == plan::stage_name::kVerify || stage.name == plan::stage_name::kShow;
-}
-
 bool leaves_nodes_alone(const plan::Stage& stage) {
   return is_read_only(stage) || !stage.availability.empty() || stage.in_service.has_value();
 }

@@ -15,9 +15,6 @@ namespace clusterctl::job {
 // An observation stays valid this long while the job runs other stages.
 constexpr std::chrono::minutes kObservationLifetime{1};
 
-// Returns true for stages that change nothing.
-bool is_read_only(const plan::Stage& stage);
-
 // Returns true for stages whose failure needs no cleanup: they are read-only, or they make only
 // changes that job/undo.h tracks.
 bool leaves_nodes_alone(const plan::Stage& stage);

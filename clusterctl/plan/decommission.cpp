@@ -103,7 +103,8 @@ void Decommission::check_state() {
                               "answer, power it off: "
                               "`clusterctl node decommission {0} --force --i-have-powered-it-off`",
                               node->name),
-                  node->name});
+                  node->name,
+                  {"force", "powered_off"}});
     }
     if (node->status.presence == fleet::Presence::kDiscovered && dead_) {
       plan_.warnings.push_back(
@@ -131,9 +132,11 @@ void Decommission::check_managers() {
     } else {
       problems_.add(
           Code::kConflict,
-          Problem{"last_manager", message,
+          Problem{"last_manager",
+                  message,
                   "name them in the same request, commission another manager first, or use --force",
-                  ""});
+                  "",
+                  {"force"}});
     }
   }
   for (Problem& p : check_removing(context_, targets_, dead_, plan_.quorum))

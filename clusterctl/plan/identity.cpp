@@ -13,7 +13,8 @@ Status check_identity(const fleet::Snapshot& snapshot, const Request& request, P
   const Kind& kind = kind_of(request.kind);
   const bool changes_machines = !kind.read_only && !(request.force && request.powered_off);
   for (const std::string& id : plan.targets) {
-    const auto block = fleet::identity_block(snapshot.nodes.at(id), kind.leaves);
+    auto block = fleet::identity_block(snapshot.nodes.at(id), kind.leaves);
+    if (block && kind.leaves) block->lifted_by = {"force", "powered_off"};
     if (block && changes_machines) problems.add(Code::kConflict, *block);
   }
   if (!problems.empty()) return problems.refuse("nothing is changed");

@@ -213,6 +213,17 @@ std::optional<Field> field_named(std::string_view name) {
   return static_cast<Field>(it - std::begin(kFieldNames));
 }
 
+Error limit_overrides(Error refusal, Fields offered) {
+  const auto is_offered = [&](const std::string& name) {
+    const auto field = field_named(name);
+    return field && offered.has(*field);
+  };
+  for (Problem& problem : refusal.problems) {
+    if (!std::ranges::all_of(problem.lifted_by, is_offered)) problem.lifted_by.clear();
+  }
+  return refusal;
+}
+
 std::span<const Kind> kinds() {
   return kTable;
 }

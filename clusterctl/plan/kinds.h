@@ -204,4 +204,7 @@ std::optional<fleet::Lifecycle> busy_state(const Kind& kind);
 // Returns true if a reboot job created this record, so that no operator is working on the node.
 bool is_for_reboot(const fleet::Maintenance& stay);
 
+// Removes the overrides that need a field which the caller cannot give.
+Error limit_overrides(Error refusal, Fields offered);
+
 }  // namespace clusterctl::plan

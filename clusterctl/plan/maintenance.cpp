@@ -129,6 +129,7 @@ void OutagePlanner::report_risk(bool overridden, Problem problem, fleet::Problem
     return;
   }
   problem.hint += (problem.hint.empty() ? "" : "; ") + std::string("or override this with --force");
+  problem.lifted_by = {"force"};
   problems.add(Code::kConflict, std::move(problem));
 }
 

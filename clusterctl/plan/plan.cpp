@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "base/strings.h"
 #include "fleet/input_checks.h"
 #include "plan/context.h"
@@ -27,6 +29,7 @@ Json stage_json(const Stage& stage, const fleet::Snapshot& snapshot) {
            {"playbook", stage.playbook},
            {"nodes", std::move(nodes)},
            {"services", std::move(services)},
+           {"changes", !is_read_only(stage)},
            {"parallel", stage.one_by_one ? "one-by-one" : "all"}};
   if (stage.batch > 0) out["batch"] = stage.batch;
   if (converges(stage) && !stage.about.empty()) {
@@ -35,15 +38,21 @@ Json stage_json(const Stage& stage, const fleet::Snapshot& snapshot) {
   return out;
 }
 
+Json quorum_json(const QuorumView& q) {
+  Json out{{"before", q.total_before}, {"after", q.total_after}, {"tolerates", q.tolerates_after}};
+  if (q.total_before == 0) return out;  // a new cluster has nothing to lose
+  const int now = fleet::Count{q.total_before, q.reachable_before}.margin();
+  out["tolerates_now"] = now;
+  out["tolerates_meanwhile"] = std::min(now, q.lowest_margin);
+  return out;
+}
+
 }  // namespace
 
 Json to_json(const Plan& plan, const fleet::Snapshot& snapshot) {
   Json stages = Json::array(), quorum = Json::object(), warnings = Json::array();
   for (const Stage& stage : plan.stages) stages.push_back(stage_json(stage, snapshot));
-  for (const auto& [service, q] : plan.quorum) {
-    quorum[service] = {
-        {"before", q.total_before}, {"after", q.total_after}, {"tolerates", q.tolerates_after}};
-  }
+  for (const auto& [service, q] : plan.quorum) quorum[service] = quorum_json(q);
   for (const Problem& w : plan.warnings) {
     warnings.push_back(
         {{"code", w.code}, {"message", w.message}, {"hint", w.hint}, {"node", w.node}});

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <chrono>
+#include <limits>
 #include <map>
 #include <optional>
 #include <set>
@@ -118,10 +119,18 @@ inline bool converges(const Stage& stage) {
   return stage.name == stage_name::kSite || stage.name == stage_name::kUpgrade;
 }
 
+// Returns true if the stage only looks at nodes.
+inline bool is_read_only(const Stage& stage) {
+  return stage.name == stage_name::kCheck || stage.name == stage_name::kObserve ||
+         stage.name == stage_name::kVerify || stage.name == stage_name::kShow;
+}
+
 // The member counts of one quorum service before and after the job.
 struct QuorumView {
   int total_before = 0, reachable_before = 0, total_after = 0;
   int tolerates_after = 0;  // members that may fail afterwards
+  // The lowest Count::margin() that a step of the job leads to.
+  int lowest_margin = std::numeric_limits<int>::max();
 };
 
 // The spec values that a job sets on a node when it is accepted. A failure there reverts them.

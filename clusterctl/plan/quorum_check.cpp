@@ -40,6 +40,7 @@ class QuorumSimulation {
       in_maintenance_.erase(node->name);
     }
     std::sort(missing_.begin(), missing_.end());
+    note_margin(count_.margin());
   }
   // Nodes that this job reboots are back before the next one stops, so they count as available.
   void come_back(const NodeList& nodes) {
@@ -76,14 +77,20 @@ class QuorumSimulation {
       problems_.push_back(std::move(*problem));
       stopped_ = true;
     }
+    note_margin(after(step, {count_.total, c.sure()}).margin());
     count_ = after(step, count_);
     if (step == fleet::Step::kRemoveDead) std::erase(missing_, node.name);
     if (step == fleet::Step::kRemove) in_maintenance_.erase(node.name);
   }
-  void clear() { count_ = {}; }
+  void clear() {
+    count_ = {};
+    note_margin(count_.margin());
+  }
+  void note_margin(int margin) { lowest_margin_ = std::min(lowest_margin_, margin); }
+  int lowest_margin() const { return lowest_margin_; }
   QuorumView result() const {
     const Count before = view_.count();
-    return {before.total, before.reachable, count_.total, count_.tolerates()};
+    return {before.total, before.reachable, count_.total, count_.tolerates(), lowest_margin_};
   }
   const Count& count() const { return count_; }
 
@@ -91,6 +98,7 @@ class QuorumSimulation {
   const Request& request_;
   const fleet::View& view_;
   Count count_;
+  int lowest_margin_ = count_.margin();
   std::vector<std::string> missing_;
   std::set<std::string> in_maintenance_, along_;  // names
   bool others_stay_ = true;
@@ -207,7 +215,9 @@ std::vector<Problem> check_disrupting(const Context& context, const NodeList& ma
       together ? walk.stop_along(managers) : walk.come_back(managers);
       walk.take(fleet::Step::kDisrupt, *node);
       const Count now = view.count();
-      views[view.service] = {now.total, now.reachable, now.total, now.tolerates()};
+      QuorumView& out = views[view.service];
+      out = {now.total, now.reachable, now.total, now.tolerates(),
+             std::min(out.lowest_margin, walk.lowest_margin())};
     }
   }
   return problems;
@@ -233,7 +243,9 @@ std::vector<Problem> check_reassigning(const Context& context, const std::vector
       } else if (!member) {
         walk.take(walk.count().total == 0 ? fleet::Step::kFirst : fleet::Step::kAdd, *r.node);
       } else if (r.before == r.after && member->reachable) {
-        QuorumSimulation(context, view, problems).take(fleet::Step::kDisrupt, *r.node);
+        QuorumSimulation stop(context, view, problems);
+        stop.take(fleet::Step::kDisrupt, *r.node);
+        walk.note_margin(stop.lowest_margin());
       }
     }
     if (touched) views[view.service] = walk.result();

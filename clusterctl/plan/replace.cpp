@@ -138,7 +138,8 @@ void Replace::check_pair() {
                             "answer, power it off: `clusterctl node replace {0} --with {1} --force "
                             "--i-have-powered-it-off`",
                             old_->name, new_->name),
-                old_->name});
+                old_->name,
+                {"force", "powered_off"}});
   }
   if (joins_ && is_commissioned(*new_) && new_->status.lifecycle != Lifecycle::kProvisioning) {
     problems_.add(Code::kConflict,
@@ -179,7 +180,8 @@ void Replace::keep(Result<Plan> half, Plan& into) {
     into = std::move(*half);
     return;
   }
-  const Error& error = half.error();
+  const Fields offered = kind_of(request_.kind).takes | Fields{Field::kForce, Field::kAllowOutage};
+  const Error error = limit_overrides(half.error(), offered);
   if (error.problems.empty()) problems_.add(error);
   for (const Problem& p : error.problems) {
     problems_.add(error.code, p);
@@ -261,6 +263,7 @@ void Replace::join_halves() {
       QuorumView& view = plan_.quorum.emplace(service, q).first->second;
       view.total_after = q.total_after;
       view.tolerates_after = q.tolerates_after;
+      view.lowest_margin = std::min(view.lowest_margin, q.lowest_margin);
     }
   }
   for (Stage& s : out_.stages) {

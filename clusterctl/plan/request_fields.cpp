@@ -117,10 +117,12 @@ void check_request_fields(fleet::Problems& problems, const Request& r) {
   check_rolling(problems, r);
   check_maintenance_fields(problems, r);
   if (r.powered_off && !r.force) {
-    problems.add(
-        Code::kInvalid,
-        Problem{"needs_force", "\"powered_off\" needs \"force\" as well",
-                "`clusterctl node decommission NAME --force --i-have-powered-it-off`", ""});
+    problems.add(Code::kInvalid,
+                 Problem{"needs_force",
+                         "\"powered_off\" needs \"force\" as well",
+                         "`clusterctl node decommission NAME --force --i-have-powered-it-off`",
+                         "",
+                         {"force"}});
   }
   if (!r.nodes.empty() && !r.selector.empty()) {
     problems.add(Code::kInvalid,

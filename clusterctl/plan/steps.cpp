@@ -66,7 +66,7 @@ class Steps {
       }
       auto plan = make_plan(fleet, around_.catalog, *request);
       if (!plan) {
-        problems_.add(plan.error());
+        problems_.add(limit_overrides(plan.error(), kind_of(request->kind).from_apply));
         continue;
       }
       for (const Problem& w : plan->warnings) out_.warnings.push_back(w);

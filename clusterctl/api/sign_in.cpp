@@ -1,0 +1,76 @@
+// Routes that tell callers who they are, and that sign a browser in and out.
+#include "api/page.h"
+#include "api/resources.h"
+#include "base/time.h"
+#include "controller/core.h"
+#include "http/body.h"
+#include "http/rate_limit.h"
+
+namespace clusterctl::api {
+namespace {
+
+using controller::Controller;
+
+constexpr int kSignInBurst = 30;
+constexpr std::chrono::seconds kSignInInterval{1};
+constexpr size_t kMaxSignInBody = 1024;
+
+Result<Response> who_am_i(const Request& r) {
+  const http::Identity& me = r.identity;
+  return Response::json({{"name", me.name},
+                         {"read_only", me.read_only},
+                         {"expires", me.expires ? Json(format_time(*me.expires)) : Json()},
+                         {"page", page_version()}});
+}
+
+Result<Response> secret_answer(const char* key, const Result<Sessions::Secret>& secret) {
+  if (!secret) return fail(secret.error());
+  return Response::json({{key, secret->text}, {"expires", format_time(secret->expires)}}, 201);
+}
+
+Result<Response> create_code(const Controller& c, Sessions& sessions, const Request& r) {
+  if (!r.identity.session.empty())
+    return fail(Code::kForbidden, "not_by_session", "a session cannot make sign-in codes",
+                "run clusterctl ui");
+  const auto body = http::json_body(r, true);
+  if (!body) return fail(body.error());
+  if (auto ok = check_keys(*body, {}, "a request for a code"); !ok) return fail(ok.error());
+  return secret_answer("code", sessions.make_code(r.identity, c.core().clock().now()));
+}
+
+Result<Response> create_session(const Controller& c, Sessions& sessions, const Request& r) {
+  if (r.body.size() > kMaxSignInBody)
+    return fail(Code::kTooLarge, "too_large", "the body is too large for a sign-in code");
+  const auto body = http::json_body(r);
+  if (!body) return fail(body.error());
+  if (auto ok = check_keys(*body, {"code"}, "a sign-in request"); !ok) return fail(ok.error());
+  const auto code = get_string(*body, "code");
+  if (!code) return fail(code.error());
+  const Time now = c.core().clock().now();
+  const auto caller = sessions.take_code(*code, now);
+  if (!caller || (caller->named_token && !c.core().state()->tokens.count(caller->token)))
+    return fail(Code::kUnauthenticated, "bad_code", "the sign-in code is wrong, used or expired",
+                "run clusterctl ui again");
+  return secret_answer("token", sessions.open(*caller, now));
+}
+
+}  // namespace
+
+void add_sign_in_routes(Router& router, const Controller& c,
+                        const std::shared_ptr<Sessions>& sessions) {
+  const auto limit = std::make_shared<http::RateLimit>(kSignInBurst, kSignInInterval);
+  router.get("/v1/me", who_am_i);
+  router.post("/v1/sign-in-codes",
+              [&c, sessions](const Request& r) { return create_code(c, *sessions, r); });
+  router.post("/v1/sessions", [&c, sessions, limit](const Request& r) -> Result<Response> {
+    if (auto ok = http::check_rate(*limit, r); !ok) return fail(ok.error());
+    return create_session(c, *sessions, r);
+  });
+  router.del("/v1/sessions/current", [sessions](const Request& r) -> Result<Response> {
+    if (auto ok = http::no_body(r); !ok) return fail(ok.error());
+    sessions->end(r.identity.session);
+    return Response::no_content();
+  });
+}
+
+}  // namespace clusterctl::api
