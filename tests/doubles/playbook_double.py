@@ -150,6 +150,9 @@ class Playbook:
         fact = self.cluster.fact(host, service, self.orders.down, self.orders.about("unhealthy"),
                                  self.var(host, "clusterctl_availability", "active"),
                                  self.var(host, "clusterctl_role", ""))
+        if (host, service) in self.orders.about("stopped"):
+            fact.pop("members", None)
+            fact.update(healthy=False, message="%s is inactive" % service)
         if (host, service) in self.orders.about("certificate"):
             fact["certificate_ends"] = self.orders.about("certificate")[(host, service)]
         self.events.fact(host, "clusterctl_service_" + service, fact)
