@@ -59,6 +59,7 @@ class Recorder:
         text = text.replace(str(self.daemon.directory), "<DIR>").replace(self.version, "<VERSION>")
         text = re.sub(r"\d{4}-\d\d-\d\d([T ])\d\d:\d\d:\d\d", r"2026-01-01\g<1>00:00:00", text)
         text = re.sub(r"00:00:00\.\d{3}Z", "00:00:00.000Z", text)
+        text = re.sub(r"(?<=127.0.0.1:){0}\b|(?<=-L ){0}\b".format(self.daemon.port), "9007", text)
         text = re.sub(r"uid:\d+", "uid:0", text)
         text = re.sub(r"(ansible: +|playbooks: +)\S.*", r"\1<VERSION>", text)
         text = re.sub(r"(Id: +)\S+", r"\1<ID>", text)

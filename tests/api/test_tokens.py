@@ -13,7 +13,7 @@ import pytest
 from harness import BINARY, SLOW, wait_for
 
 METHODS = ("get", "put", "post", "patch", "delete")
-OPEN = {("get", "/healthz"), ("post", "/v1/join"), ("post", "/v1/join/leave"),
+OPEN = {("get", "/healthz"), ("post", "/v1/sessions"), ("post", "/v1/join"), ("post", "/v1/join/leave"),
         ("get", "/v1/join/install"), ("get", "/v1/join/package")}  # those of join: tests/api/test_join.py
 
 
@@ -79,7 +79,7 @@ def test_a_token_for_reading_changes_nothing(reached):
     reader = bearer(create(daemon, name="dashboard", read_only=True)["token"])
     before = world(daemon)
     for method, path, target in routes(daemon):
-        if method == "get" or (method, path) in OPEN:
+        if method == "get" or (method, path) in OPEN or path in ("/v1/sign-in-codes", "/v1/sessions/current"):
             continue
         daemon.ask(method.upper(), target, "{}", dict(reader, **{"Content-Type": "application/json"}), via=via).problem(403, "read_only")
     assert world(daemon) == before

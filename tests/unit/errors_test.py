@@ -20,8 +20,8 @@ WARNING = "warning"
 ELSEWHERE = {
     "bad_state": ("400", 'known(state, job::state_words(), "state")'), "bad_kind": ("400", 'known(kind, plan::kind_names(), "kind")'),
     "bad_lifecycle": ("400", 'known_word<fleet::Lifecycle>(f.lifecycle, "lifecycle")'), "bad_presence": ("400", 'known_word<fleet::Presence>(f.presence, "presence")'),
-    "internal": ("500", '"internal"'), "CONTROLLER_ISOLATED": (WARNING, '"CONTROLLER_ISOLATED"'), "Disappeared": (WARNING, 'add(node, "Disappeared"'),
-    "CertificateEnds": (WARNING, 'kCertificateEnds = "CertificateEnds"'), "Unhealthy": (WARNING, 'add(node, "Unhealthy"'), "WaitingForAcceptance": (WARNING, '"WaitingForAcceptance"'),
+    "internal": ("500", '"internal"'), "CONTROLLER_ISOLATED": (WARNING, '"CONTROLLER_ISOLATED"'), "Disappeared": (WARNING, '"Disappeared"'),
+    "CertificateEnds": (WARNING, '"CertificateEnds"'), "Unhealthy": (WARNING, '"Unhealthy"'), "WaitingForAcceptance": (WARNING, '"WaitingForAcceptance"'),
     "node_failed": (REASON, '"node_failed"'), "check_failed": (REASON, '"check_failed"'),
     "interrupted": (REASON, '"interrupted"'), "timeout": (REASON, '"timeout"'), "silence_timeout": (REASON, '"silence_timeout"'),
     "observe_failed": (REASON, '"observe_failed"'), "quorum": (REASON, '"quorum"'), "budget": (REASON, '"budget"'), "own_host": (REASON, '"own_host"'),

@@ -117,7 +117,7 @@ job inspect:
   refuse: ["job inspect 0000", "job inspect active"]
   complete: ["job inspect "]
 job logs:
-  show: ["job logs last"]
+  show: ["job logs last", "job logs --tail 2"]
   refuse: ["job logs 0000", "job logs -f last"]
   complete: ["job logs l", "job logs -"]
 job wait:
@@ -235,6 +235,11 @@ events:
   show: ["events --since 37"]
   refuse: ["events --since x"]
   complete: ["events --"]
+ui:
+  show: ["ui"]
+  json: ["ui --link"]
+  refuse: ["ui x"]
+  complete: ["ui --l"]
 version:
   show: ["version"]
   json: ["version"]
