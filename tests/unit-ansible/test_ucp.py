@@ -363,3 +363,17 @@ def test_who_brings_images_to_whom(role_filter):
 def test_lost_members(role_filter):
     lost = [{"name": "a", "ids": {"swarm": "s"}}, {"name": "b", "ids": {"ucp": "u", "swarm": "s"}}, {"name": "c"}]
     assert [one["ids"] for one in role_filter("ucp").ucp_lost(lost)] == [["s"], ["u", "s"], []]
+
+
+def test_the_cause_of_a_failed_setup_outlasts_the_next_attempt():
+    module = types.SimpleNamespace(params={"settings": {"answer_wait": 0, "role": "worker"}}, check_mode=False,
+                                   run_command=lambda _words: (0, "", "FATA[0001] no space left"))
+    node = ucp_node.Node(module)
+    node.member = lambda: None
+
+    def hindrance(state, status):
+        node.containers = lambda: {ucp_node.RECONCILE: {"State": state, "Status": status}, "ucp-proxy": {"State": "created"}}
+        return node.hindrance()
+
+    assert hindrance("exited", "Exited (1)") == hindrance("running", "Up") == "UCP cannot set up this node: no space left"
+    assert hindrance("exited", "Exited (0)") == "on this node ucp-proxy is created"

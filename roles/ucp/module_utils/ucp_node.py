@@ -37,6 +37,7 @@ class Node:
         self.engine = Engine()
         self.swarm = Manager(self.engine, {"wait": self.s["answer_wait"]}, module.check_mode)
         self.changes: List[str] = self.swarm.changes
+        self.setup_failure = ""  # Each new attempt of the agent removes the container that says why the last one failed.
 
     # ---- engine and swarm ---------------------------------------------------------------------
 
@@ -85,11 +86,16 @@ class Node:
         missing = [name for name in CONTAINERS[self.s["role"]] if (found.get(name) or {}).get("State") != "running"]
         running = "" if missing else version_of(found["ucp-proxy"])
         if not missing and wanted in ("", running):
+            self.setup_failure = ""
             return ""
         last = found.get(RECONCILE) or {}
         if last.get("State") == "exited" and "(0)" not in last.get("Status", ""):
             _code, out, error = self.module.run_command(["docker", "logs", "--tail", "20", RECONCILE])
-            return "UCP cannot set up this node: %s" % (complaint(out + error, ()) or "`docker logs %s` says why" % RECONCILE)
+            self.setup_failure = "UCP cannot set up this node: %s" % (complaint(out + error, ()) or "`docker logs %s` says why" % RECONCILE)
+        elif last.get("State") == "exited":
+            self.setup_failure = ""
+        if self.setup_failure:
+            return self.setup_failure
         if not missing:
             return "UCP %s runs here, %s has not come yet" % (running, wanted)
         there = ["%s is %s" % (name, found[name].get("State")) for name in missing if name in found]
