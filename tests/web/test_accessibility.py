@@ -1,0 +1,35 @@
+"""axe finds nothing in any view, and no view is wider than the window."""
+
+import pytest
+
+from browser import WEB
+
+VIEWS = {
+    "/nodes": ".row", "/": ".problems", "/nodes?as=racks": ".cell", "/nodes/w1": "dl", "/jobs": ".jobs", "/jobs/last": ".line", "/events": ".events",
+    "/?do=reboot&nodes=m1": ".quorum", "/?do=maintenance-enter&nodes=m1,m2": ".refusal", "/?do=accept&nodes=spare": ".keys", "/account": ".flag",
+}
+
+
+def faults(page):
+    return page.run("""return axe.run({resultTypes: ["violations"], preload: false}).then(({violations}) => [
+        ...violations.map(one => `${one.id}: ${one.nodes[0].html} ${one.nodes[0].failureSummary}`),
+        ...(document.documentElement.scrollWidth > innerWidth ? ["too wide"] : [])])""")
+
+
+@pytest.mark.parametrize("width, scheme", [
+    (1440, "light"), (390, "dark"), pytest.param(1440, "dark", marks=pytest.mark.full), pytest.param(390, "light", marks=pytest.mark.full)])
+def test_axe_finds_nothing(page, cluster, width, scheme):
+    cluster.double.orders(site="fail-host:w1:docker:no space left on device")
+    cluster.wait(cluster.submit("update", nodes=["w1"])["id"], "failed")
+    page.open(cluster).emulate(width, scheme)
+    page.find(".group input").send_keys(" ")
+    page.run((WEB / "node_modules/axe-core/axe.min.js").read_text())
+    found = []
+    for where, selector in VIEWS.items():
+        page.go(where)
+        page.find(selector)
+        found += [f"{where}: {fault}" for fault in faults(page)]
+    page.click("Sign out")
+    page.find(".sign")
+    found += faults(page)
+    assert not found, "\n".join(found)

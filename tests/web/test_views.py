@@ -1,0 +1,127 @@
+"""Reading the fleet: causes, the filter, the browser's history, the keyboard and the log."""
+
+from selenium.webdriver.common.keys import Keys
+
+import joining
+
+MARKUP = "<img src=x onerror=alert(1)><b>bold</b>"
+
+
+def test_a_silent_rack_is_one_cause(page, cluster):
+    page.open(cluster).shows("Nothing needs you", "h1")
+    cluster.send("POST", "/v1/monitor/event", {"name": "disappeared", "nodes": [{"name": name} for name in ("w1", "w2", "m3")]}).ok()
+    page.shows("2 things need you", "h1")
+    assert page.texts(".problems .what a") == ["None of the 2 nodes of rack a2 answers", "m3 does not answer"]
+    page.click("Verify…", ".problems")
+    page.shows("Verify w1 and w2", "dialog h2")
+
+
+def test_the_filter_is_the_address_and_back_returns_to_the_same_row(page, large):
+    page.open(large, "/nodes")
+    entries = page.run("return history.length")
+    page.find("#filter").send_keys("rack=a* role!=manager")
+    page.shows("2 of 206 nodes")
+    assert page.driver.current_url.endswith("#/nodes?q=rack=a*+role!=manager") and page.run("return history.length") == entries
+    page.driver.refresh()
+    page.shows("2 of 206 nodes")
+    for text, names in {"!rack": ["spare"], "etcd=3*": ["m1", "m2", "m3"], "N199": ["n199"], "is=well+unit=2": ["m2", "w2"], "constructor=1": []}.items():
+        page.go("/nodes?q=" + text)
+        assert page.texts(".name a") == names
+    page.shows("No node has a label or service “constructor”")
+
+    page.click("Show all")
+    page.shows("n150", ".name a")
+    page.run("document.querySelector('[data-node=n150]').scrollIntoView({block: 'center'})")
+    position = page.run("return scrollY")
+    page.click("n150")
+    page.shows("n150", "h1")
+    assert page.run("return scrollY") == 0
+    page.driver.back()
+    page.find(".nodes")
+    assert page.run("return scrollY") == position > 3000
+
+
+def tab_to(page, name):
+    for _ in range(20):
+        page.press(Keys.TAB)
+        if page.focused() == name:
+            return
+    raise AssertionError("the tab key does not reach " + name)
+
+
+def test_all_by_keyboard(page, cluster):
+    page.open(cluster).press("/")
+    page.until(lambda: page.focused() == "filter", "the filter")
+    tab_to(page, "m1")
+    page.press(Keys.ARROW_DOWN, Keys.SPACE, Keys.ARROW_DOWN, Keys.SPACE)
+    page.shows("2 nodes selected")
+    cluster.add("a-first", labels={"rack": "a1", "unit": "9"})
+    page.shows("a-first", ".row")
+    assert page.focused() == "m3"
+    tab_to(page, "Verify…")
+    page.press(Keys.ENTER)
+    page.find(".steps")
+    page.press(Keys.ESCAPE)
+    page.until(lambda: page.focused() == "Verify…", "the focus to return")
+    page.press(Keys.ENTER)
+    page.find(".steps")
+    tab_to(page, "Verify")
+    page.press(Keys.ENTER)
+    page.job_is("succeeded")
+    assert cluster.job("last")["request"]["nodes"] == ["m2", "m3"]
+
+    page.go("/nodes?as=racks")
+    tab_to(page, "m3")
+    page.press(Keys.ARROW_DOWN, Keys.ARROW_RIGHT, Keys.ENTER)
+    page.shows("w2", "h1")
+    page.go("/account")
+    tab_to(page, "Sign out")
+    page.press(Keys.TAB, Keys.SPACE, "/")
+    assert page.driver.current_url.endswith("#/account")
+
+
+def test_the_focus_stays_on_a_row_that_moves_to_another_block(page, large):
+    page.open(large, "/nodes?by=none").run("document.querySelector('.group .row:last-child a').focus()")
+    name = page.focused()
+    large.add("a-first")
+    page.shows("a-first", ".row")
+    assert page.focused() == name
+
+
+def test_new_lines_leave_the_reader_of_a_log_alone(page, cluster):
+    cluster.double.orders(check="events:150", site="gate:go")
+    job = cluster.submit("commission", nodes=["spare"])["id"]
+    cluster.double.wait_gate("go")
+    page.open(cluster, "/jobs/" + job).find("#log")
+    page.until(lambda: page.run("return log.scrollTop") > 1000, "the end of the log")
+    page.run("log.scrollTop = 200; getSelection().selectAllChildren(document.querySelectorAll('.line')[15])")
+    page.shows("Follow the end")
+    lines = page.texts(".line")
+    cluster.double.open_gate("go")
+    page.job_is("succeeded")
+    assert len(page.texts(".line")) > len(lines)
+    assert page.run("return [log.scrollTop, String(getSelection())]") == [200, lines[15]]
+
+
+def test_markup_stays_text(page, cluster):
+    token = joining.new_token(cluster)["token"]
+    joining.join(cluster, joining.announcement(token, 1, name=MARKUP)).problem(400)
+    cluster.double.orders(site="fail-host:w1:docker:" + MARKUP, hardware={"w1": {"model": MARKUP}})
+    cluster.wait(cluster.submit("update", nodes=["w1"], reason=MARKUP)["id"], "failed")
+    page.open(cluster)
+    places = {"/nodes": ".how", "/": ".problems", "/nodes/w1": "dd", "/jobs": ".cause", "/jobs/last": ".line", "/events": ".events",
+              "/?do=drain&nodes=" + MARKUP: "dialog h2"}
+    for where, selector in places.items():
+        page.go(where)
+        page.shows(MARKUP, selector)
+        assert not page.texts("img")
+    assert not page.errors()
+    assert page.run("try { document.body.innerHTML = '<b>x</b>' } catch (error) { return error.name }") == "TypeError"
+    assert "TrustedHTML" in page.errors()[0]
+
+
+def test_wrong_addresses_are_explained(page, cluster):
+    page.open(cluster)
+    for where, text in {"/nodes/nobody": "nobody", "/jobs/zzzzzz": "zzzzzz", "/constructor": "no such page", "/nodes/%": "cannot be shown"}.items():
+        page.go(where)
+        page.shows(text, "main")

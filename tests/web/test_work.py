@@ -1,0 +1,170 @@
+"""Planning, starting and steering work from the page."""
+
+import shlex
+import subprocess
+
+from selenium.webdriver.common.keys import Keys
+
+import joining
+from browser import START
+
+
+def test_from_an_empty_fleet_to_a_cluster(page, empty):
+    page.open(empty).shows("There are no nodes yet", "h1")
+    page.act("Add node", name="m1", addr="192.0.2.31", host_group="service-master")
+    empty.add("m2", "service-master")
+    page.shows("m2", ".row")
+    page.click("Commission…")
+    page.click("Set variables…", ".refusal")
+    page.fill(vars="service_vip=192.0.2.100\nrelease=20.10\nmtu=9000")
+    assert "192.0.2.100" not in page.driver.current_url
+    page.start()
+    assert empty.get("/v1/globals").ok()["vars"] == {"service_vip": "192.0.2.100", "release": "20.10", "mtu": 9000}
+    empty.double.orders(site="gate:go:etcd")
+    page.act("Commission")
+    page.shows("etcd", ".activity")
+    empty.double.open_gate("go")
+    page.job_is("succeeded")
+    assert page.texts(".lane .who a") == ["m1", "m2"]
+    followed = page.texts(".line")
+    page.driver.refresh()
+    page.find(".line")
+    assert page.texts(".line") == followed
+    page.click("Ansible's output")
+    page.shows(empty.get("/v1/jobs/last/log").body, ".output")
+    page.click("Overview")
+    page.shows("The cluster is up. Nothing needs you.", "h1")
+
+
+def test_a_refusal_has_every_reason_a_remedy_and_no_start(page, cluster):
+    refusal = cluster.send("POST", "/v1/jobs", {"kind": "maintenance-enter", "nodes": ["m2", "m3"], "dry_run": True}).json
+    page.open(cluster, "/nodes?do=maintenance-enter&nodes=m2,m3").find(".refusal")
+    assert sorted(page.texts(".refusal li")) == sorted(reason["message"] for reason in refusal["problems"])
+    assert not page.texts("dialog button.first")
+    page.click("Only m2…")
+    page.find(START)
+    assert page.texts(".quorum tbody tr:first-child > *") == ["etcd", "3", "1", "0", "1"]
+    assert page.texts(".gate + li b") == ["drain"]
+    page.press(Keys.ESCAPE)
+    page.lacks("dialog[open]")
+
+    page.go("/?do=maintenance-enter&nodes=w1,w2")
+    page.click("Force it")
+    page.start()
+    page.job_is("succeeded")
+    assert cluster.job("last")["request"]["force"] is True
+
+
+def test_pause_cancel_and_resume(page, cluster):
+    cluster.double.orders(check="gate:checked", site="gate:installed")
+    page.open(cluster, "/nodes/spare").act("Commission", reason="new blade")
+    page.act("Pause")
+    cluster.double.open_gate("checked")
+    page.job_is("paused")
+    page.act("Resume")
+    cluster.double.wait_gate("installed")
+    page.act("Cancel")
+    cluster.double.open_gate("installed")
+    page.job_is("cancelled")
+    page.act("Resume")
+    page.job_is("succeeded")
+    page.shows("Continues job")
+    assert cluster.lifecycle("spare") == "Allocated"
+
+
+def test_a_failure_is_found_and_repaired(page, cluster):
+    cluster.double.orders(site="fail-host:w1:docker:no space left on device")
+    page.open(cluster)
+    cluster.wait(cluster.submit("update", nodes=["w1"])["id"], "failed")
+    page.shows("1 thing needs you", "h1")
+    page.click("Show job")
+    page.shows("no space left on device", ".because")
+    page.shows("no space left on device", ".line.failed")
+    page.driver.back()
+    cluster.double.orders()
+    page.find(".problems .act").click()
+    page.start()
+    page.job_is("succeeded")
+    page.click("Overview")
+    page.shows("Nothing needs you", "h1")
+
+
+def test_accepting_shows_host_keys(page, empty):
+    empty.send("PATCH", "/v1/cluster", {"accept_policy": "manual"}).ok()
+    token = joining.new_token(empty, uses=2)["token"]
+    for number in (1, 2):
+        joining.join(empty, joining.announcement(token, number, requested={"host_group": "service-master"})).ok()
+    page.open(empty).click("Accept…", ".problems")
+    page.shows(subprocess.check_output(["ssh-keygen", "-lf", "-"], input=joining.host_key(1), text=True).split()[1], ".keys")
+    page.click("Leave n2 out")
+    page.fill(labels="rack=c4")
+    page.start()
+    page.shows("n2 is waiting to be accepted")
+    spec = empty.node("n1")["spec"]
+    assert (spec["acceptance"], spec["host_group"], spec["labels"]) == ("accepted", "", {"rack": "c4"})
+
+
+def test_records_are_changed_and_removed(page, cluster):
+    page.open(cluster, "/nodes/spare").click("Label…")
+    page.fill(labels="rack")
+    page.shows("NAME=VALUE", ".refusal")
+    page.fill(labels="rack=z9")
+    page.start()
+    page.shows("Rack z9", ".where")
+    page.click("More")
+    page.act("Rename", name="extra")
+    page.go("/nodes/extra?do=rm&nodes=extra")
+    page.start()
+    page.shows("Done: Remove extra", ".notice")
+    cluster.get("/v1/nodes/extra").problem(404)
+
+
+def test_a_lost_response_starts_nothing_twice(page, cluster, proxy):
+    page.open(cluster, "/?do=verify", base=proxy.base).find(START)
+    proxy.loses_responses = True
+    page.find(START).click()
+    page.shows("did not complete", ".refusal")
+    proxy.loses_responses = False
+    page.start()
+    assert len(cluster.get("/v1/jobs?kind=verify").ok()["jobs"]) == 1
+
+
+def test_a_link_presets_nothing_unseen(page, cluster):
+    page.open(cluster, "/?do=decommission&nodes=w1&force=true&powered_off=true&vars=a=1&selector=x")
+    assert page.find("[name=force]").is_selected() and page.find("[name=force]").is_displayed()
+    assert page.texts(".command code") == ["clusterctl node decommission w1 --force"]
+
+
+LINKS = {
+    "commission": "nodes=spare&host_group=service-worker", "check": "nodes=spare", "maintenance-enter": "nodes=w1&for=2h&reason=it's+the+fan",
+    "maintenance-exit": "nodes=w2", "drain": "nodes=w1&max_unavailable=2", "activate": "nodes=w1", "pause": "nodes=w1", "verify": "",
+    "update": "services=docker&drain=never&max_failures=2&always=true", "reboot": "nodes=m1", "promote": "nodes=w1", "demote": "nodes=m3",
+    "replace": "nodes=w1&with=spare", "decommission": "nodes=w1&level=packages", "service-upgrade": "services=etcd&version=3.5", "observe": "",
+    "add": "name=x&addr=192.0.2.77&ssh_port=2222&labels=a=b", "label": "nodes=w1,w2&labels=a=b+unit-", "allocate": "nodes=spare&allocation=retired",
+    "move": "nodes=spare&addr=192.0.2.78", "rename": "nodes=spare&name=x", "forget-hostkey": "nodes=w1", "rm": "nodes=spare", "reject": "nodes=spare",
+}
+
+
+def test_every_kind_of_work_has_a_plan_and_a_working_command(page, cluster):
+    assert set(cluster.get("/openapi.json").ok()["components"]["schemas"]["JobKind"]["enum"]) <= set(LINKS)
+    cluster.send("PATCH", "/v1/cluster", {"max_unavailable": 2}).ok()
+    cluster.wait(cluster.submit("maintenance-enter", nodes=["w2"])["id"], "succeeded")
+    page.open(cluster)
+    for kind, values in LINKS.items():
+        page.go(f"/?do={kind}&{values}")
+        page.find(START)
+        words = shlex.split(page.texts(".command code")[0])
+        done = cluster.cli(*words[1:], *([] if kind == "observe" else ["--plan"]))
+        assert done.returncode == 0, (words, done.stderr)
+
+
+def test_the_command_line_has_every_option_that_a_form_offers(page, empty):
+    commands = page.open(empty).run("""return (async () => {
+        const [{ACTIONS}, {commandOf}] = await Promise.all(["actions", "command"].map(name => import(`/js/work/${name}.js`)));
+        return Object.entries(ACTIONS).map(([kind, action]) => {
+          const keys = [action.required, action.fields, action.more].flatMap(list => list ?? []);
+          return [{}, Object.fromEntries(keys.map(key => [key, "x"]))].map(input => commandOf({kind, action, input}));
+        })})()""")
+    for bare, full in commands:
+        known = empty.cli(*bare.split()[1:], "--help").stdout.replace(",", " ").split()
+        assert {word for word in full.split() if word.startswith("--")} <= set(known), full

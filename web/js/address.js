@@ -1,0 +1,43 @@
+// Reads and writes the part of the address after "#", which names the view and the open action.
+
+/** These parameters belong to views. All others belong to the action. */
+const VIEW_KEYS = ["q", "by", "as", "node", "stage", "after"];
+
+export function address() {
+  const [, path, search] = /^#?([^?]*)\??(.*)$/.exec(location.hash) ?? [];
+  const [, view = "", id = ""] = path.split("/");
+  const query = Object.fromEntries(new URLSearchParams(search));
+  return { path: path || "/", view, id, query };
+}
+
+/** @param {string} path @param {Values} query */
+export function href(path, query = {}) {
+  const given = Object.entries(query).filter(([, value]) => value);
+  const search = String(new URLSearchParams(given)).replace(/%(2C|3D|2F|21)/g, decodeURIComponent);
+  return `#${path}${search && "?"}${search}`;
+}
+
+/**
+ * Returns the address of the open view without its action.
+ * @param {Values} [change]
+ */
+export function viewHref(change) {
+  const { path, query } = address();
+  return href(path, { ...Object.fromEntries(VIEW_KEYS.map(key => [key, query[key]])), ...change });
+}
+
+/**
+ * Changes parameters without adding to the browser's history.
+ * @param {Values} change
+ */
+export function replaceQuery(change) {
+  const { path, query } = address();
+  history.replaceState(history.state, "", href(path, { ...query, ...change }));
+}
+
+/** @param {string} filter */
+export const filterHref = filter => href("/nodes", { q: filter });
+
+/** @param {string[]} names */
+export const nodesHref = names =>
+  names.length === 1 ? `#/nodes/${names[0]}` : filterHref(`name=${names}`);

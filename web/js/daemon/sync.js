@@ -1,0 +1,122 @@
+// Keeps the fleet's data current. Events mark what is stale, and that is reloaded once a second.
+// A hidden tab asks for nothing, and reloads everything when it is shown again.
+import { causesOf } from "../fleet/causes.js";
+import { redraw, state } from "../state.js";
+import { now } from "../text.js";
+import { loadNodes } from "./nodes.js";
+import { get, problemOf, retryDelay } from "./requests.js";
+import { followEvents } from "./stream.js";
+import { forgetToken } from "./token.js";
+import { JOB_FIELDS, loadView, viewNeedsPolling } from "./views.js";
+
+export const EVENTS_KEPT = 500;
+const RELOAD_MS = 60000; // Some values change without an event.
+const MOST_NAMES = 50;
+const STATUS_FIELDS = [
+  "services.*.members,services.*.reachable,services.*.tolerates,vip,problems",
+  JOB_FIELDS.map(field => `running_jobs.${field}`),
+];
+
+let stale = { all: true, nodes: new Set() };
+let lastSeq = 0;
+let reloadedAt = 0;
+let pageVersion = "";
+let connection = new AbortController();
+let wake = () => {};
+
+/** @param {import("./stream.js").Message} message */
+function receive({ type, data }) {
+  if (type !== "event" || data.seq > lastSeq + 1) {
+    stale.all = true;
+  } else if (data.seq > lastSeq) {
+    lastSeq = data.seq;
+    state.events = [...state.events, data].slice(-EVENTS_KEPT);
+    if (data.node && data.type !== "node.renamed") stale.nodes.add(data.node);
+    else stale.all = true;
+  }
+}
+
+/** The events are read first, so that the stream reports every change that the rest misses. */
+async function loadAll() {
+  const before = new Set(state.events);
+  const { events, last } = await get(`events?tail=${EVENTS_KEPT}`);
+  state.events = [...events, ...state.events.filter(one => one.seq > last && !before.has(one))];
+  lastSeq = state.events.at(-1)?.seq ?? last;
+  const [changing, me, cluster, { jobs }] = await Promise.all([
+    loadChanging(),
+    get("me"),
+    get("cluster"),
+    get(`jobs?limit=10&fields=${JOB_FIELDS}`),
+  ]);
+  reloadedAt = Date.now();
+  return { ...changing, me, cluster, lastJobs: jobs };
+}
+
+/** @param {string[]} [names] */
+async function loadChanging(names) {
+  const [nodes, status, { services }] = await Promise.all([
+    loadNodes(state.fleet?.nodes ?? [], names),
+    get(`status?fields=${STATUS_FIELDS}`),
+    get("services"),
+  ]);
+  return { nodes, status, services, causes: causesOf(status.problems, nodes) };
+}
+
+/** @param {AbortSignal} signal */
+async function refresh(signal) {
+  const known = state.fleet;
+  const names = [...stale.nodes];
+  const all = stale.all || names.length > MOST_NAMES || Date.now() - reloadedAt > RELOAD_MS;
+  stale = { all: false, nodes: new Set() };
+  if (all || names.length) {
+    const fleet = all || !known ? await loadAll() : { ...known, ...(await loadChanging(names)) };
+    if (signal.aborted) return;
+    pageVersion ||= fleet.me.page;
+    redraw({ fleet, outage: null, signedOut: null, outdated: pageVersion !== fleet.me.page });
+  }
+  state.currentAt = now();
+  if (all || names.length || viewNeedsPolling()) await loadView();
+  if (state.fleet?.status.running_jobs.length) redraw(); // Their durations grow.
+}
+
+/** @param {Problem} problem */
+function askToSignIn(problem) {
+  connection.abort();
+  forgetToken();
+  const signedOut = problem.code === "no_token" ? (state.signedOut ?? problem) : problem;
+  redraw({ signedOut, fleet: null, events: [], view: {}, outage: null });
+}
+
+/** Starts over with the current token. */
+export async function connect() {
+  connection.abort();
+  if (document.hidden) return;
+  connection = new AbortController();
+  const { signal } = connection;
+  let following = false;
+  let failures = 0;
+  stale.all = true;
+  while (!signal.aborted) {
+    const problem = await refresh(signal).catch(problemOf);
+    if (signal.aborted) return;
+    if (problem?.status === 401) return askToSignIn(problem);
+    failures = problem ? failures + 1 : 0;
+    if (problem) {
+      stale.all = true;
+      redraw({ outage: problem });
+    } else if (!following) {
+      following = true;
+      followEvents(() => lastSeq, receive, signal);
+    }
+    await new Promise(resolve => {
+      wake = () => resolve(null);
+      setTimeout(wake, problem ? retryDelay(failures) : 1000);
+    });
+  }
+}
+
+/** Shows the effect of the user's own action without delay. */
+export function refreshNow() {
+  stale.all = true;
+  wake();
+}

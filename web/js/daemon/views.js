@@ -1,0 +1,86 @@
+// Loads what only the open view needs. A job is polled, which keeps the browser at one stream.
+import { address } from "../address.js";
+import { redraw, state } from "../state.js";
+import { get, getText, jobPath, nodePath, problemOf } from "./requests.js";
+
+export const JOB_FIELDS = "id title state initiator created started ended error nodes.state"
+  .split(" ")
+  .concat("stages.name", "stages.state", "stages.batch");
+export const LOG_LINES = 5000;
+const MOST_LANES = 60;
+
+let loadedPath = "";
+let latestLoad = 0;
+
+/** @param {TaskEvent} event */
+const isWorthALine = event =>
+  event.event === "result" &&
+  (event.service || event.module || event.status !== "ok") &&
+  !event.task.startsWith("Validating arguments");
+
+/** @param {string} path @param {JobLog} known @returns {Promise<JobLog>} */
+async function loadLog(path, known = { results: [] }) {
+  const { last } = known;
+  const from = last ? `since=${last.run}:${last.n}` : `tail=${LOG_LINES}`;
+  const lines = (await getText(`${path}/events?${from}`)).split("\n").filter(Boolean);
+  const events = lines
+    .map(line => JSON.parse(line))
+    .filter(event => event.n > (last && event.run === last.run ? last.n : 0));
+  const results = known.results.concat(events.filter(isWorthALine));
+  const overflows = results.length > 2 * LOG_LINES;
+  return {
+    results: overflows ? results.slice(-LOG_LINES) : results,
+    last: events.at(-1) ?? last,
+    cut: known.cut || overflows || (!last && lines.length >= LOG_LINES),
+  };
+}
+
+/** @param {string} id @param {boolean} withOutput @returns {Promise<ViewData>} */
+async function loadJob(id, withOutput) {
+  const known = state.view;
+  const job = await get(jobPath(known.job?.id ?? id)); // The id "last" could move to another job.
+  const path = jobPath(job.id);
+  try {
+    const [log, timeline, output] = await Promise.all([
+      loadLog(path, known.log),
+      job.nodes.length <= MOST_LANES ? get(`${path}/timeline`) : undefined,
+      withOutput ? getText(`${path}/log?tail=${LOG_LINES}`) : undefined,
+    ]);
+    return { job, log, timeline, output };
+  } catch (error) {
+    if (problemOf(error).status !== 410) throw error;
+    return { job, log: { results: [], problem: problemOf(error) } };
+  }
+}
+
+/** @returns {Promise<ViewData>} */
+async function load() {
+  const { view, id, query } = address();
+  if (view === "nodes" && id) {
+    const [node, { history }] = await Promise.all([
+      get(nodePath(id)),
+      get(`${nodePath(id)}/history`),
+    ]);
+    return { node, history };
+  }
+  if (view !== "jobs") return {};
+  if (id) return loadJob(id, query.as === "output");
+  const after = query.after ? `&after=${encodeURIComponent(query.after)}` : "";
+  return get(`jobs?limit=100&fields=${JOB_FIELDS}${after}`);
+}
+
+export async function loadView() {
+  const thisLoad = ++latestLoad;
+  if (loadedPath !== address().path) state.view = {};
+  loadedPath = address().path;
+  const view = await load().catch(error => {
+    const problem = problemOf(error);
+    return problem.status === 404 ? { problem } : { ...state.view, problem };
+  });
+  if (thisLoad === latestLoad) redraw({ view });
+}
+
+export function viewNeedsPolling() {
+  const { job, timeline, problem } = state.view;
+  return (job && !job.ended) || timeline?.complete === false || problem?.status === 0;
+}

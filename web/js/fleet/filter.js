@@ -1,0 +1,73 @@
+// Parses the filter line: the keys of `node ls --filter`, services, labels and parts of names.
+import { lookUp } from "../collections.js";
+import { shortVersion } from "../text.js";
+import { MARKS, summary } from "./marks.js";
+
+/** @type {Record<string, (node: FleetNode) => string[]>} */
+const KEYS = {
+  acceptance: node => [node.spec.acceptance],
+  addr: node => [node.spec.addr],
+  allocation: node => [node.spec.allocation],
+  availability: node => [node.spec.availability],
+  capability: node => node.status.applied?.capabilities ?? node.spec.capabilities,
+  condition: node => node.status.conditions.map(condition => condition.type),
+  group: node => [node.spec.host_group],
+  is: node => [summary(node).mark, MARKS[summary(node).mark].word],
+  name: node => [node.name],
+  presence: node => [node.status.presence],
+  role: node => [node.role],
+  state: node => [node.status.presence],
+  status: node => [node.status.lifecycle],
+};
+
+/** @param {FleetNode} node @param {string} key */
+function valuesOf(node, key) {
+  const version = lookUp(node.status.services, key)?.version;
+  const label = lookUp(node.spec.labels, key);
+  return [
+    ...(lookUp(KEYS, key)?.(node) ?? []),
+    ...(version === undefined ? [] : [version, shortVersion(version)]),
+    ...(label === undefined ? [] : [label]),
+  ];
+}
+
+/** @param {string} list @returns {(value: string) => boolean} */
+function anyOf(list) {
+  const wanted = new Set(list.toLowerCase().split(","));
+  const prefixes = [...wanted].filter(one => one.endsWith("*")).map(one => one.slice(0, -1));
+  return value =>
+    wanted.has(value.toLowerCase()) || prefixes.some(one => value.toLowerCase().startsWith(one));
+}
+
+/** @param {string} word @returns {{key?: string, test: (node: FleetNode) => boolean}} */
+function parseWord(word) {
+  const [, not, key, operator, list] = /^(!?)([^!=]+)(?:(!?=)(.*))?$/.exec(word) ?? [];
+  if (not || operator) {
+    const matches = operator ? anyOf(list) : () => true;
+    const expected = !not && operator === "=";
+    return { key, test: node => valuesOf(node, key).some(matches) === expected };
+  }
+  const part = word.toLowerCase();
+  return {
+    test: ({ name, spec, status }) =>
+      name.includes(part) ||
+      spec.addr.startsWith(part) ||
+      status.hardware?.serial?.toLowerCase() === part,
+  };
+}
+
+/** @param {string} text @param {FleetNode[]} nodes */
+export function filterNodes(text, nodes) {
+  const words = text.match(/(?:"[^"]*"?|\S)+/g) ?? [];
+  const terms = words.map(word => parseWord(word.replaceAll('"', "")));
+  const unknown = terms.find(
+    ({ key }) => key && !lookUp(KEYS, key) && !nodes.some(node => valuesOf(node, key).length),
+  );
+  return {
+    found: nodes.filter(node => terms.every(term => term.test(node))),
+    unknownKey: unknown?.key,
+  };
+}
+
+/** @param {string} key @param {string} value */
+export const filterTerm = (key, value) => `${key}=${value.includes(" ") ? `"${value}"` : value}`;

@@ -1,0 +1,91 @@
+// Sums up the state of a node in one mark and a few words.
+import { cached, groupBy } from "../collections.js";
+import { clock, dotted, person } from "../text.js";
+
+/**
+ * The gravest comes first. Sign and shape tell them apart; colour only helps.
+ * @type {Record<Mark, {sign: string, word: string}>}
+ */
+export const MARKS = {
+  fault: { sign: "!", word: "faulty" },
+  away: { sign: "×", word: "away" },
+  ask: { sign: "?", word: "to decide" },
+  work: { sign: "›", word: "busy" },
+  out: { sign: "=", word: "out of service" },
+  free: { sign: "", word: "not in use" },
+  well: { sign: "", word: "healthy" },
+};
+const GRAVITY = /** @type {Mark[]} */ (Object.keys(MARKS));
+
+/**
+ * Conditions and problems that are not listed count as faults.
+ * @type {Record<string, Mark>}
+ */
+const CODES = {
+  CertificateEnds: "ask",
+  Disappeared: "away",
+  Drifted: "ask",
+  HardwareReplaced: "ask",
+  LeaveRequested: "ask",
+  MaintenanceOverdue: "ask",
+  NeedsVerification: "ask",
+  Pending: "free",
+  Replaced: "free",
+  WaitingForAcceptance: "ask",
+};
+
+/** @type {Record<string, string>} */
+const BUSY = {
+  Provisioning: "being commissioned",
+  Cancelled: "being decommissioned",
+  Maintenance: "being worked on",
+};
+
+/** @param {string} code */
+export const markOfCode = code => CODES[code] ?? "fault";
+
+/** @param {FleetNode} node @returns {Generator<[Mark, string]>} */
+function* findings({ spec, status }) {
+  const { applied, maintenance } = status;
+  for (const { type, reason } of status.conditions) yield [markOfCode(type), reason];
+  for (const [name, service] of Object.entries(status.services)) {
+    if (applied && !service.healthy) yield ["fault", `${name}: ${service.message}`];
+  }
+  if (status.presence === "Disappeared") {
+    const since = status.last_seen ? ` since ${clock(status.last_seen)}` : "";
+    yield [applied ? "away" : "free", `no answer${since}`];
+  }
+  if (spec.acceptance === "pending") yield ["ask", "waiting to be accepted"];
+  if (spec.acceptance === "rejected") yield ["free", "rejected"];
+  if (maintenance?.kind === "reboot") {
+    yield ["work", "rebooting"];
+  } else if (maintenance) {
+    const until = maintenance.until && `until ${clock(maintenance.until)}`;
+    yield ["out", dotted(maintenance.reason || "maintenance", person(maintenance.owner), until)];
+  } else if (BUSY[status.lifecycle]) {
+    yield ["work", BUSY[status.lifecycle]];
+  }
+  if (applied?.availability === "drain") yield ["out", "drained"];
+  if (applied?.availability === "pause") yield ["out", "paused"];
+  yield [applied ? "well" : "free", spec.allocation === "in-service" ? "" : spec.allocation];
+}
+
+export const summary = cached((/** @type {FleetNode} */ node) => {
+  const all = [...findings(node)].sort(([a], [b]) => GRAVITY.indexOf(a) - GRAVITY.indexOf(b));
+  return { mark: all[0][0], words: all[0][1] };
+});
+
+/**
+ * Counts the nodes by mark, gravest first.
+ * @param {FleetNode[]} nodes
+ */
+export function tally(nodes) {
+  const groups = groupBy(nodes, node => summary(node).mark);
+  return GRAVITY.map(mark => ({ mark, n: groups.get(mark)?.length ?? 0 })).filter(({ n }) => n);
+}
+
+/**
+ * Like `tally`, without the healthy and unused nodes.
+ * @param {FleetNode[]} nodes
+ */
+export const deviations = nodes => tally(nodes).filter(({ mark }) => MARKS[mark].sign);

@@ -1,0 +1,64 @@
+// Starts the page and follows changes of the address.
+import { address, replaceQuery } from "./address.js";
+import { send, problemOf } from "./daemon/requests.js";
+import { connect } from "./daemon/sync.js";
+import { onTokenChange, shareToken } from "./daemon/token.js";
+import { loadView } from "./daemon/views.js";
+import { find } from "./dom.js";
+import { onKey } from "./keyboard.js";
+import { drawNow, drawWith, redraw, state } from "./state.js";
+import { drawPage } from "./views/frame.js";
+import { drawDialog } from "./work/dialog.js";
+import { resetForm } from "./work/form.js";
+
+/** @type {Map<number, number>} */
+const scrollByEntry = new Map();
+let shown = { entry: historyEntry(), path: address().path };
+
+function historyEntry() {
+  if (!history.state) history.replaceState(Math.random(), "");
+  return history.state;
+}
+
+/** @param {HashChangeEvent} event */
+function navigate(event) {
+  if (address().query.code) start();
+  const isNewView = shown.path !== address().path;
+  scrollByEntry.set(shown.entry, scrollY);
+  shown = { entry: historyEntry(), path: address().path };
+  if (isNewView) state.notice = "";
+  if (state.fleet) loadView();
+  resetForm(scrollByEntry.has(shown.entry) ? "" : event.oldURL);
+  drawNow();
+  if (!isNewView) return;
+  scrollTo(0, scrollByEntry.get(shown.entry) ?? 0);
+  find("main")?.focus({ preventScroll: true });
+}
+
+/** Signs in with the one-time code of `clusterctl ui`, if the address has one. */
+async function start() {
+  const { code } = address().query;
+  if (!code) return connect();
+  replaceQuery({ code: "" });
+  try {
+    shareToken((await send("POST", "sessions", { code })).token);
+  } catch (error) {
+    redraw({ signedOut: problemOf(error) });
+    connect();
+  }
+}
+
+history.scrollRestoration = "manual";
+drawWith(() => {
+  drawPage();
+  drawDialog();
+});
+onTokenChange(() => {
+  redraw({ fleet: null, signedOut: null, events: [], view: {} });
+  connect();
+});
+addEventListener("hashchange", navigate);
+addEventListener("keydown", onKey);
+addEventListener("resize", () => redraw());
+document.addEventListener("visibilitychange", connect);
+start();

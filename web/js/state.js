@@ -1,0 +1,45 @@
+// Holds what the page knows. After a change, the page is drawn once in the next frame.
+
+/** @type {State} */
+export const state = {
+  fleet: null,
+  events: [],
+  view: {},
+  signedOut: null,
+  outage: null,
+  currentAt: 0,
+  outdated: false,
+  notice: "",
+  selection: new Set(),
+  tabStop: "",
+};
+
+let draw = () => {};
+let frame = 0;
+
+/** @param {() => void} drawPage */
+export function drawWith(drawPage) {
+  draw = drawPage;
+}
+
+export function drawNow() {
+  cancelAnimationFrame(frame);
+  frame = 0;
+  draw();
+}
+
+/** @param {Partial<State>} [change] */
+export function redraw(change) {
+  Object.assign(state, change);
+  frame ||= requestAnimationFrame(drawNow);
+}
+
+/**
+ * Selects the nodes, or deselects them if all are selected.
+ * @param {string[]} names
+ */
+export function toggleSelection(names) {
+  const all = names.every(name => state.selection.has(name));
+  for (const name of names) state.selection[all ? "delete" : "add"](name);
+  redraw();
+}

@@ -1,0 +1,69 @@
+// Formats times, numbers and names for reading.
+
+let clockError = 0;
+
+/**
+ * Corrects the browser's clock by the daemon's Date header.
+ * @param {string} date
+ */
+export function setClock(date) {
+  const error = Date.parse(date) + 500 - Date.now();
+  if (Math.abs(error - clockError) > 3000) clockError = error;
+}
+
+export const now = () => Date.now() + clockError;
+
+/**
+ * Returns "16:45", with the date unless it is today.
+ * @param {string | number} when
+ */
+export function clock(when, withSeconds = false) {
+  const time = new Date(when);
+  const ofDay = time.toTimeString().slice(0, withSeconds ? 8 : 5);
+  const isToday = time.toDateString() === new Date(now()).toDateString();
+  return isToday ? ofDay : `${day(time)} ${ofDay}`;
+}
+
+/** @param {Date} time */
+export const day = time =>
+  new Date(+time - time.getTimezoneOffset() * 60000).toISOString().slice(0, 10);
+
+/** @param {number} ms */
+export function duration(ms) {
+  const seconds = Math.max(0, Math.round(ms / 1000));
+  const minutes = Math.floor(seconds / 60);
+  const hours = Math.floor(minutes / 60);
+  if (hours) return minutes % 60 ? `${hours} h ${minutes % 60} min` : `${hours} h`;
+  if (!minutes) return `${seconds} s`;
+  return seconds % 60 && minutes < 10 ? `${minutes} min ${seconds % 60} s` : `${minutes} min`;
+}
+
+/** @param {number} n */
+export const number = n => String(n).replace(/\B(?=(\d{3})+$)/g, ",");
+
+/** @param {number} n @param {string} one */
+export const count = (n, one, many = `${one}s`) => `${number(n)} ${n === 1 ? one : many}`;
+
+/**
+ * Returns "a, b, c and 5 more".
+ * @param {string[]} names
+ */
+export function someNames(names) {
+  if (names.length > 4)
+    return `${names.slice(0, 3).join(", ")} and ${number(names.length - 3)} more`;
+  return names.length < 2 ? names.join("") : `${names.slice(0, -1).join(", ")} and ${names.at(-1)}`;
+}
+
+/** @param {string[]} names */
+export const nameOrCount = names => (names.length === 1 ? names[0] : count(names.length, "node"));
+
+/** @param {unknown[]} parts */
+export const dotted = (...parts) => parts.filter(Boolean).join(" · ");
+
+export const shortVersion = (version = "") => version.replace(/\+.*$/, "");
+
+/** @param {string} initiator */
+export const person = initiator => initiator.replace(/^token:/, "");
+
+/** @param {Record<string, string>} labels */
+export const pairs = labels => Object.entries(labels).map(pair => pair.join("="));

@@ -1,0 +1,79 @@
+// Shows the fleet's events. Equal events of several nodes at one moment share a line.
+import { nodesHref } from "../address.js";
+import { EVENTS_KEPT } from "../daemon/sync.js";
+import { h } from "../dom.js";
+import { state } from "../state.js";
+import { nameOrCount } from "../text.js";
+import { link, section, time } from "./parts.js";
+
+/** @typedef {FleetEvent & {nodes: string[]}} Line */
+
+const SAME_MOMENT_MS = 10000;
+const SELF_EXPLANATORY = ["node.lifecycle", "node.presence", "node.condition", "job.stage"];
+const MINOR = ["job.stage", "job.queued"];
+
+/**
+ * Returns the newest line first.
+ * @param {FleetEvent[]} events
+ */
+function fold(events) {
+  /** @type {Line[]} */
+  const lines = [];
+  for (const event of events) {
+    const last = lines.at(-1);
+    const repeats =
+      last?.type === event.type &&
+      last.message === event.message &&
+      Date.parse(event.time) - Date.parse(last.time) < SAME_MOMENT_MS;
+    if (repeats && event.node && !last.nodes.includes(event.node)) last.nodes.push(event.node);
+    else lines.push({ ...event, nodes: event.node ? [event.node] : [] });
+  }
+  return lines.reverse();
+}
+
+/** @param {Line} line @param {Fleet} fleet */
+function wording({ type, nodes, message, job }, fleet) {
+  const title = type === "job.ended" && fleet.lastJobs.find(one => one.id === job)?.title;
+  const what = !SELF_EXPLANATORY.includes(type) && type.replace("node.", "").replace(/[._]/g, " ");
+  return [
+    nodes.length > 0 && h("b", nameOrCount(nodes), " "),
+    [title || what, message].filter(Boolean).join(": "),
+  ];
+}
+
+/** @param {Line[]} lines @param {Fleet} fleet */
+function eventList(lines, fleet) {
+  const items = lines.map(line => {
+    const href = line.job ? `#/jobs/${line.job}` : line.node && nodesHref(line.nodes);
+    const text = wording(line, fleet);
+    return h(
+      "li",
+      { key: line.seq },
+      time(line.time, true),
+      href ? link(href, text) : h("span", text),
+    );
+  });
+  return h("ol.events", items);
+}
+
+/** @param {Fleet} fleet */
+export function recentEvents(fleet) {
+  const lines = fold(state.events.filter(event => !MINOR.includes(event.type)));
+  return section("Events", link("#/events", "All"), eventList(lines.slice(0, 12), fleet));
+}
+
+/** @param {Fleet} fleet */
+export function eventsView(fleet) {
+  return [
+    h("h1", "Events"),
+    eventList(fold(state.events), fleet),
+    state.events.length >= EVENTS_KEPT &&
+      h("p.none", h("code", "clusterctl events"), " shows older ones."),
+  ];
+}
+
+/** @param {Fleet} fleet */
+export function lastEvent(fleet) {
+  const [line] = fold(state.events);
+  return line && link("#/events", time(line.time, true), wording(line, fleet));
+}

@@ -1,0 +1,103 @@
+// Draws the frame of the page and chooses the view inside it.
+import { address } from "../address.js";
+import { lookUp } from "../collections.js";
+import { find, h, show } from "../dom.js";
+import { state } from "../state.js";
+import { clock, day, dotted, now, number, person } from "../text.js";
+import { accountView, signInView } from "./account.js";
+import { eventsView, lastEvent } from "./events.js";
+import { jobView } from "./job.js";
+import { jobsView } from "./job_list.js";
+import { scrollLog } from "./job_log.js";
+import { nodeView } from "./node.js";
+import { nodesView } from "./node_list.js";
+import { overview } from "./overview.js";
+import { link, placeholder, plainButton, sign } from "./parts.js";
+
+/**
+ * A key that ends in "/" takes an id.
+ * @type {Record<string, [string, (fleet: Fleet) => Child]>}
+ */
+const VIEWS = {
+  "": ["overview", overview],
+  nodes: ["list", nodesView],
+  "nodes/": ["one", nodeView],
+  jobs: ["all-jobs", jobsView],
+  "jobs/": ["job", jobView],
+  events: ["all-events", eventsView],
+  account: ["account", accountView],
+};
+
+function main() {
+  const { path, view, id } = address();
+  if (state.signedOut) return h("main.sign", { key: "sign" }, signInView(state.signedOut));
+  if (!state.fleet) return h("main", { key: "loading" }, placeholder());
+  const [name, content] = lookUp(VIEWS, id ? `${view}/` : view) ?? [];
+  return h(
+    "main",
+    { key: path, class: name, tabindex: -1 },
+    content ? content(state.fleet) : h("h1", "There is no such page"),
+  );
+}
+
+/** @param {string} view @param {string} label */
+function tab(view, label, n = 0) {
+  const props = { href: `#/${view}`, "aria-current": address().view === view && "page" };
+  return h("a", props, label, n > 0 && h("span.n", number(n)));
+}
+
+/** @param {Fleet} fleet */
+function navigation({ causes, status, me }) {
+  return [
+    h("span.printed", dotted(address().query.q, day(new Date(now())), clock(now()))),
+    h("button.skip", { onclick: () => find("main")?.focus() }, "Skip to the content"),
+    h(
+      "nav",
+      { "aria-label": "Views" },
+      tab("", "Overview", causes.length),
+      tab("nodes", "Nodes"),
+      tab("jobs", "Jobs", status.running_jobs.length),
+      tab("events", "Events"),
+    ),
+    h(
+      "span.me",
+      state.outage ? h("span.live.off", "offline") : h("span.live", "live"),
+      link("#/account", person(me.name), me.read_only && " (read-only)"),
+    ),
+  ];
+}
+
+function banners() {
+  const { outage, outdated, fleet, notice } = state;
+  const age = fleet && `What you see is from ${clock(state.currentAt, true)}. `;
+  return h(
+    "div",
+    { key: "banners", role: "status" },
+    outage &&
+      h("p.banner.outage", sign("away"), `${outage.detail}. `, age, "The page keeps trying."),
+    outdated &&
+      h(
+        "p.banner",
+        "The daemon was upgraded. ",
+        plainButton("Reload", () => location.reload()),
+      ),
+    notice && h("p.banner.notice", notice),
+  );
+}
+
+export function drawPage() {
+  const { fleet } = state;
+  const name = fleet?.cluster.name ?? "clusterctl";
+  const focusedNode = find(":focus")?.dataset.node;
+  show(/** @type {HTMLElement} */ (find("#page")), [
+    h("header.top", { key: "top" }, h("b.cluster", name), fleet && navigation(fleet)),
+    banners(),
+    main(),
+    h("footer.foot", { key: "foot" }, fleet && lastEvent(fleet)),
+  ]);
+  // A row that moves to another block or group is a new element.
+  if (focusedNode) find(`[data-node="${focusedNode}"]`)?.focus({ preventScroll: true });
+  const badge = fleet?.causes.length ? `(${fleet.causes.length}) ` : "";
+  document.title = badge + dotted(address().id || address().view, name);
+  scrollLog();
+}

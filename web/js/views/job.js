@@ -1,0 +1,112 @@
+// The view of one job: what it does now, what it waits for, and why it failed.
+import { h } from "../dom.js";
+import { state } from "../state.js";
+import { clock, count, dotted, someNames } from "../text.js";
+import { actionLink } from "../work/links.js";
+import { jobFacts, progress, stateMark } from "./job_list.js";
+import { jobLog } from "./job_log.js";
+import { timelineChart } from "./job_timeline.js";
+import { failure, headline, link, placeholder, section, sign, table, warnings } from "./parts.js";
+
+const MOST_ROWS = 200;
+const MOST_CAUSES = 5;
+
+/** @param {Job} job */
+function controls(job) {
+  const holds = !job.ended && (job.state === "paused" || job.pause_requested);
+  const canContinue = job.ended && job.state !== "succeeded" && !job.continued_by;
+  const offered = {
+    "job-pause": job.state === "running" && !holds && !job.cancel_requested,
+    unpause: holds,
+    cancel: !job.ended,
+    resume: canContinue && job.resumable,
+    retry: canContinue,
+  };
+  const links = Object.entries(offered).map(
+    ([kind, on]) => on && actionLink(kind, { job: job.id }),
+  );
+  return h("div.acts.controls", links);
+}
+
+/** @param {Job} job @param {Timeline["current"] | undefined} task */
+function activity(job, task) {
+  const related = {
+    "Waits for": job.waiting?.job,
+    Continues: job.continues,
+    "Continued by": job.continued_by,
+  };
+  const words =
+    !job.ended &&
+    dotted(
+      job.cancel_requested && "Cancelling",
+      job.pause_requested && job.state === "running" && "Pausing before the next stage",
+      job.waiting && !job.waiting.job && "Waiting for a free run slot",
+      task?.service,
+      task?.task,
+      task?.waiting_for.length && `waiting for ${someNames(task.waiting_for)}`,
+    );
+  const links = Object.entries(related).map(
+    ([label, id]) => id && link(`#/jobs/${id}`, `${label} job ${id}`),
+  );
+  return h("p.acts.activity", { key: "activity" }, words && h("span", words), links);
+}
+
+/** @param {Job} job */
+function causes(job) {
+  if (!job.causes.length) return job.error && failure(job.error, job.hint);
+  return job.causes.slice(0, MOST_CAUSES).map(cause => failure(cause.line, cause.hint));
+}
+
+/** @param {JobNode} node @param {Job} job */
+function remarks(node, job) {
+  const findings = job.problems
+    .filter(problem => problem.node === node.name)
+    .map(problem => dotted(problem.message, problem.hint));
+  const differences = (node.differences ?? []).map(
+    one => `Had to change: ${dotted(one.service, one.message)}`,
+  );
+  return [
+    ...(findings.length ? findings : [node.message]),
+    node.up_to_date && "Already up to date",
+    ...differences,
+  ].map(text => text && h("div", text));
+}
+
+/**
+ * Failed and running nodes come first.
+ * @param {Job} job
+ */
+function results(job) {
+  /** @param {JobNode} node */
+  const urgency = node => ["running", "failed"].indexOf(node.state);
+  const rows = [...job.nodes]
+    .sort((a, b) => urgency(b) - urgency(a))
+    .slice(0, MOST_ROWS)
+    .map(node => [
+      [sign(stateMark(node)), link(`#/nodes/${node.name}`, node.name)],
+      node.state,
+      remarks(node, job),
+    ]);
+  const cut = job.nodes.length > MOST_ROWS && `${MOST_ROWS} of `;
+  return section(
+    "Nodes",
+    h("span.dim", cut, count(job.nodes.length, "node")),
+    table("results", ["Node", "Result", "Details"], rows),
+  );
+}
+
+export function jobView() {
+  const { job, timeline, log, output, problem } = state.view;
+  if (!job || !log) return placeholder(problem);
+  const facts = dotted(jobFacts(job), job.ended && `ended ${clock(job.ended)}`, job.request.reason);
+  return [
+    headline(stateMark(job), job.title, facts, controls(job)),
+    activity(job, timeline?.current),
+    h("p.unseen", { key: "spoken", role: "status" }, `Job ${job.state}`),
+    causes(job),
+    warnings(job.warnings),
+    timeline && job.started ? timelineChart(job, timeline) : progress(job),
+    jobLog(job, log, output),
+    results(job),
+  ];
+}

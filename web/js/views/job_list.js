@@ -1,0 +1,93 @@
+// Lists jobs with their state and progress.
+import { viewHref } from "../address.js";
+import { groupBy } from "../collections.js";
+import { h } from "../dom.js";
+import { state } from "../state.js";
+import { dotted, duration, now, number, person } from "../text.js";
+import { link, placeholder, section, sign, time } from "./parts.js";
+
+/**
+ * The marks of jobs and of their nodes.
+ * @type {Record<string, Mark>}
+ */
+const STATE_MARKS = {
+  queued: "work",
+  running: "work",
+  paused: "out",
+  cancelled: "out",
+  succeeded: "well",
+  failed: "fault",
+  interrupted: "fault",
+};
+const NODE_STATES = ["succeeded", "failed", "cancelled", "running", "pending", "untouched"];
+
+/** @param {{state: string}} jobOrNode */
+export const stateMark = jobOrNode => STATE_MARKS[jobOrNode.state] ?? "free";
+
+/** @param {Job} job */
+export function progress(job) {
+  const groups = groupBy(job.nodes, node => node.state);
+  const parts = NODE_STATES.map(key => ({ key, n: groups.get(key)?.length ?? 0 })).filter(
+    part => part.n,
+  );
+  const bar = parts.map(({ key, n }) => h(`i.${key}`, { key, style: { "flex-grow": n } }));
+  return h(
+    "div.progress",
+    { key: "progress" },
+    h("div.bar", bar),
+    dotted(...parts.map(({ key, n }) => `${number(n)} ${key}`)),
+  );
+}
+
+/** @param {Job} job */
+function currentStage({ stages }) {
+  const index = stages.findIndex(stage => stage.state === "running");
+  if (index < 0) return "";
+  const { batch, name } = stages[index];
+  return batch ? `batch ${batch}: ${name}` : `stage ${index + 1} of ${stages.length}: ${name}`;
+}
+
+/** @param {Job} job */
+export function jobFacts(job) {
+  const end = job.ended ? Date.parse(job.ended) : now();
+  return dotted(
+    job.state,
+    currentStage(job),
+    duration(end - Date.parse(job.started ?? job.created)),
+    `by ${person(job.initiator)}`,
+  );
+}
+
+/** @param {Job} job */
+function jobLine(job) {
+  return h(
+    "li",
+    { key: job.id, class: !job.ended && "running" },
+    sign(stateMark(job)),
+    h(
+      "div.what",
+      link(`#/jobs/${job.id}`, job.title),
+      h("small.cause", job.error),
+      h("small", jobFacts(job)),
+    ),
+    job.ended ? h("span.since", time(job.ended)) : progress(job),
+  );
+}
+
+/** @param {string} title @param {Job[]} jobs */
+export const jobList = (title, jobs) =>
+  jobs.length > 0 && section(title, null, h("ul.jobs", jobs.map(jobLine)));
+
+export function jobsView() {
+  const { jobs, next, problem } = state.view;
+  if (!jobs) return placeholder(problem);
+  return [
+    h("h1", "Jobs"),
+    h("ul.jobs", jobs.map(jobLine)),
+    h(
+      "p.none",
+      !jobs.length && "No job has run yet.",
+      next && link(viewHref({ after: next }), "Older jobs"),
+    ),
+  ];
+}

@@ -1,0 +1,99 @@
+// The view of one node: where it is, what is wrong, what can be done and what has happened.
+import { href } from "../address.js";
+import { h } from "../dom.js";
+import { summary } from "../fleet/marks.js";
+import { place } from "../fleet/places.js";
+import { state } from "../state.js";
+import { dotted, pairs, person, shortVersion } from "../text.js";
+import { nodeActions } from "../work/links.js";
+import { causeList } from "./causes.js";
+import { headline, link, placeholder, section, sign, table, time } from "./parts.js";
+import { rackFront } from "./racks.js";
+
+/** @param {FleetNode} node */
+function whereabouts(node) {
+  const { rack, unit, slot } = place(node);
+  const parts = Object.entries({ Rack: rack, Unit: unit, Slot: slot })
+    .filter(([, value]) => value)
+    .map(([label, value]) => h("span", `${label} `, h("b", value)));
+  return parts.length > 0 && h("p.where", parts);
+}
+
+/** @param {FleetNode} node */
+function services({ status }) {
+  const rows = Object.entries(status.services).map(([name, fact]) => [
+    name,
+    shortVersion(fact.version),
+    fact.role,
+    fact.healthy ? "healthy" : h("span.fault", sign("fault"), fact.message),
+    time(fact.observed),
+  ]);
+  const heads = ["Service", "Version", "Role", "State", "Verified"];
+  return rows.length > 0 && section("Services", null, table("facts", heads, rows));
+}
+
+/** @param {FleetNode} node */
+function machine({ id, spec, status }) {
+  const hardware = status.hardware ?? {};
+  const facts = {
+    Address: spec.addr,
+    Login: dotted(spec.ssh.user, `port ${spec.ssh.port}`),
+    Group: spec.host_group,
+    Capabilities: (status.applied ?? spec).capabilities.join(", "),
+    Model: dotted(hardware.vendor, hardware.model),
+    Serial: hardware.serial,
+    Enclosure: hardware.chassis,
+    Size: hardware.cpus && `${hardware.cpus} CPUs, ${Math.round(+hardware.memory_mb / 1024)} GiB`,
+    System: hardware.os && dotted(`${hardware.os} ${hardware.os_version}`, hardware.kernel),
+    Labels: pairs(spec.labels).join(" "),
+    "Last seen": time(status.last_seen, true),
+    Id: id,
+  };
+  const rows = Object.entries(facts)
+    .filter(([, value]) => value)
+    .map(([key, value]) => h("div", { key }, h("dt", key), h("dd", value)));
+  return section("Machine", null, h("dl", rows));
+}
+
+/** @param {HistoryEntry} entry @param {string} node */
+function historyLine({ time: when, type, message, by, reason, job }, node) {
+  const text = [
+    type === "node.added" && "added at ",
+    message,
+    reason && `: ${reason}`,
+    by && h("span.dim", ` by ${person(by)}`),
+  ];
+  return h(
+    "li",
+    { key: when + message },
+    time(when, true),
+    job ? link(href(`/jobs/${job}`, { node }), text) : h("span", text),
+  );
+}
+
+/** @param {Fleet} fleet */
+export function nodeView(fleet) {
+  const { node, history = [], problem } = state.view;
+  if (!node) return placeholder(problem);
+  const { name } = node;
+  const { mark, words } = summary(node);
+  const { rack } = place(node);
+  const neighbours = fleet.nodes.filter(other => rack && place(other).rack === rack);
+  const causes = fleet.causes.filter(cause => cause.nodes.includes(name));
+  const lines = history.map(entry => historyLine(entry, name));
+  const front = h("div.elevation", rackFront(neighbours, { here: name, tabStop: name }));
+  return [
+    headline(mark, name, dotted(words, node.status.lifecycle, node.role), whereabouts(node)),
+    h("div.acts.hands", nodeActions([node])),
+    h(
+      "div.columns",
+      h(
+        "div",
+        causeList(causes, name),
+        services(node),
+        section("History", null, h("ol.events", lines)),
+      ),
+      h("div", neighbours.length > 1 && section("In its rack", null, front), machine(node)),
+    ),
+  ];
+}

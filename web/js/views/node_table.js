@@ -1,0 +1,116 @@
+// The table of nodes. All rows are in the document, so that the browser can search and print them.
+// They are grouped in blocks, which the browser lays out only when they come into sight.
+import { cached, chunks } from "../collections.js";
+import { h } from "../dom.js";
+import { MARKS, deviations, summary } from "../fleet/marks.js";
+import { place, placeText, sortedGroups } from "../fleet/places.js";
+import { state, toggleSelection } from "../state.js";
+import { count, shortVersion } from "../text.js";
+import { sign, tallyWords } from "./parts.js";
+
+/** @type {Record<string, {label: string, keyOf: (node: FleetNode) => string}>} */
+export const GROUPINGS = {
+  rack: { label: "rack", keyOf: node => place(node).rack && `Rack ${place(node).rack}` },
+  is: { label: "health", keyOf: node => MARKS[summary(node).mark].word },
+  group: { label: "group", keyOf: node => node.spec.host_group },
+  status: { label: "status", keyOf: node => node.status.lifecycle },
+  none: { label: "nothing", keyOf: () => "" },
+};
+const HEADS = { name: "Node", how: "State", place: "Place", role: "Role", addr: "Address" };
+const BLOCK_ROWS = 20;
+
+/** @type {(node: FleetNode) => {inputs?: string, view?: View}} */
+const lastRow = cached(() => ({}));
+
+/** @param {string} name @param {Child} content */
+const cell = (name, content) => h("span", { role: "cell", class: name }, content);
+
+/** @param {string} label @param {string[]} names @param {number} tabindex */
+const checkbox = (label, names, tabindex) =>
+  h("input", {
+    type: "checkbox",
+    tabindex,
+    "aria-label": label,
+    checked: names.length > 0 && names.every(name => state.selection.has(name)),
+    onchange: () => toggleSelection(names),
+  });
+
+/** @param {FleetNode} node @param {string[]} services @param {boolean} isTabStop */
+function row(node, services, isTabStop) {
+  const { name, status } = node;
+  const selected = state.selection.has(name);
+  const last = lastRow(node);
+  const inputs = `${selected} ${isTabStop} ${services}`;
+  if (last.inputs === inputs) return last.view;
+  const { mark, words } = summary(node);
+  const link = h(
+    "a",
+    { href: `#/nodes/${name}`, tabindex: isTabStop ? 0 : -1, "data-node": name },
+    name,
+  );
+  const versions = services
+    .map(service => status.services[service])
+    .map(fact =>
+      cell(fact?.healthy === false ? "version fault" : "version", shortVersion(fact?.version)),
+    );
+  last.inputs = inputs;
+  last.view = h(
+    `div.row.${mark}`,
+    { key: name, role: "row", class: selected && "selected" },
+    cell("pick", checkbox(`Select ${name}`, [name], -1)),
+    h("span.name", { role: "rowheader" }, sign(mark), link),
+    h("span.how", { role: "cell", title: words || null }, words || status.lifecycle),
+    cell("place", placeText(node)),
+    cell("role", node.role),
+    cell("addr", node.spec.addr),
+    versions,
+  );
+  return last.view;
+}
+
+/** @param {string[]} names @param {string[]} services */
+function head(names, services) {
+  const titles = [...Object.entries(HEADS), ...services.map(name => ["version", name])];
+  const cells = [
+    cell("pick", checkbox("Select all shown nodes", names, 0)),
+    titles.map(([name, text]) => h("span", { role: "columnheader", class: name }, text)),
+  ];
+  return h("div.head", { role: "rowgroup" }, h("div.row", { role: "row" }, cells));
+}
+
+/** @param {string} title @param {FleetNode[]} nodes */
+function groupTitle(title, nodes) {
+  const content = [
+    h("b", title),
+    " ",
+    count(nodes.length, "node"),
+    deviations(nodes).map(tallyWords),
+  ];
+  return h("div.title", { role: "row" }, cell("", content));
+}
+
+/** @param {FleetNode[]} nodes @param {Fleet} fleet @param {string} by */
+export function nodeTable(nodes, fleet, by) {
+  const services = fleet.services.map(service => service.name).filter(name => name !== "base");
+  const groups = sortedGroups(nodes, GROUPINGS[by].keyOf);
+  const names = groups.flatMap(([, group]) => group.map(node => node.name));
+  const tabStop = names.includes(state.tabStop) ? state.tabStop : names[0];
+  const blocks = groups.map(([title, group]) =>
+    chunks(group, BLOCK_ROWS).map((block, i) => {
+      const rows = block.map(node => row(node, services, node.name === tabStop));
+      if (i === 0 && by !== "none") rows.unshift(groupTitle(title || `No ${by}`, group));
+      return h(
+        "div.group",
+        { key: `${title} ${i}`, role: "rowgroup", style: { "--rows": rows.length } },
+        rows,
+      );
+    }),
+  );
+  const props = {
+    key: "table",
+    role: "table",
+    "aria-label": "Nodes",
+    class: !fleet.nodes.some(placeText) && "noplace",
+  };
+  return h("div.nodes", props, head(names, services), blocks);
+}

@@ -1,0 +1,81 @@
+// Small pieces that several views share.
+import { h } from "../dom.js";
+import { MARKS } from "../fleet/marks.js";
+import { clock, number } from "../text.js";
+
+/**
+ * Give a word unless one stands beside the sign.
+ * @param {Mark} mark @param {string} [word]
+ */
+export function sign(mark, word) {
+  const props = word ? { role: "img", "aria-label": word, title: word } : { "aria-hidden": true };
+  return h(`span.mark.${mark}`, props, MARKS[mark].sign);
+}
+
+/** @param {{mark: Mark, n: number}} counted */
+export const tallyWords = ({ mark, n }) =>
+  h(`span.few.${mark}`, sign(mark), `${number(n)} ${MARKS[mark].word}`);
+
+/** @param {{mark: Mark, n: number}} counted */
+export const tallySign = ({ mark, n }) => h(`span.few.${mark}`, sign(mark, MARKS[mark].word), n);
+
+/** Shows what the daemon put between backticks as code. */
+export const withCode = (text = "") =>
+  text.split("`").map((part, i) => (i % 2 ? h("code", part) : part));
+
+/** @param {string} href @param {Child[]} content */
+export const link = (href, ...content) => h("a", { href }, content);
+
+/** @param {string} label @param {() => void} onclick */
+export const plainButton = (label, onclick) =>
+  h("button.plain", { type: "button", onclick }, label);
+
+/** @param {string} title @param {Child} extra @param {Child[]} content */
+export const section = (title, extra, ...content) =>
+  h("section.part", { key: title }, h("header", h("h2", title), extra), content);
+
+/** @param {Mark} mark @param {string} title @param {Child} facts @param {Child} [extra] */
+export const headline = (mark, title, facts, extra) =>
+  h("div.verdict", { key: "headline" }, sign(mark), h("div", h("h1", title), h("p", facts)), extra);
+
+/** @param {string | null | undefined} when */
+export const time = (when, withSeconds = false) =>
+  when && h("time", { datetime: when, title: when }, clock(when, withSeconds));
+
+/**
+ * The first cell of a row is its header.
+ * @param {string} name @param {Child[]} heads @param {Child[][]} rows
+ */
+export function table(name, heads, rows) {
+  const head = heads.map(text => h("th", { scope: "col" }, text));
+  const body = rows.map(([first, ...cells]) =>
+    h(
+      "tr",
+      h("th", { scope: "row" }, first),
+      cells.map(cell => h("td", cell)),
+    ),
+  );
+  return h(`table.${name}`, h("thead", h("tr", head)), h("tbody", body));
+}
+
+/** @param {string} message @param {string} [hint] */
+export const failure = (message, hint) =>
+  h("div.because", { key: message, role: "alert" }, h("p", message), h("p.hint", withCode(hint)));
+
+/** @param {Reason[]} list */
+export function warnings(list) {
+  const items = list.map(({ message, hint }) =>
+    h("li", sign("ask", "Warning"), h("span", message, h("small", withCode(hint)))),
+  );
+  return items.length > 0 && h("ul.warnings", { key: "warnings" }, items);
+}
+
+/**
+ * Stands in for a view whose data is missing.
+ * @param {Problem} [problem]
+ */
+export function placeholder(problem) {
+  return problem
+    ? [h("h1", "This cannot be shown"), failure(problem.detail, problem.hint)]
+    : h("p.none.big", "Asking the daemon…");
+}

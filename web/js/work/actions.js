@@ -1,0 +1,204 @@
+// The table of all actions. A new kind of job needs only a row; types/page.d.ts has the columns.
+import * as methods from "./methods.js";
+
+/** @typedef {(node: FleetNode) => boolean} Test */
+/** @type {Test} */
+const inUse = node => Boolean(node.status.applied);
+/** @type {Test} */
+const unused = node => !inUse(node);
+/** @type {Test} */
+const ready = node => unused(node) && node.spec.acceptance === "accepted";
+/** @type {Test} */
+const inService = node => inUse(node) && !node.status.maintenance;
+/** @type {(availability: string) => Test} */
+const isNot = availability => node =>
+  inService(node) && node.status.applied?.availability !== availability;
+/** @type {(role: string) => Test} */
+const hasRole = role => node => inService(node) && node.role === role;
+const always = () => true;
+
+const USUAL = ["timeout", "vars", "keep_on_failure"];
+const DRAINING = ["max_unavailable", "deadline"];
+const ROLLING = [...DRAINING, "max_failures", "drain", ...USUAL];
+const PLACEMENT = ["host_group", "capabilities"];
+
+/**
+ * Links appear in this order.
+ * @type {Record<string, Action>}
+ */
+export const ACTIONS = {
+  accept: {
+    label: "Accept",
+    method: methods.accept,
+    fields: ["host_group", "labels"],
+    more: ["capabilities", "reason"],
+    offered: node => node.spec.acceptance !== "accepted",
+  },
+  reject: {
+    label: "Reject",
+    method: methods.nodeRoute({ acceptance: "rejected" }),
+    offered: node => node.spec.acceptance === "pending",
+  },
+  commission: {
+    label: "Commission",
+    fields: ["host_group"],
+    more: ["capabilities", "availability", ...USUAL],
+    offered: ready,
+  },
+  check: { label: "Check", fields: ["host_group"], more: ["vars"], offered: ready },
+  "maintenance-enter": {
+    label: "Start maintenance",
+    title: "Start maintenance of %s",
+    command: "node maintenance enter",
+    fields: ["for"],
+    more: ["owner", ...DRAINING],
+    offered: inService,
+  },
+  "maintenance-exit": {
+    label: "End maintenance",
+    title: "End maintenance of %s",
+    command: "node maintenance exit",
+    offered: node => Boolean(node.status.maintenance),
+  },
+  drain: { label: "Drain", more: DRAINING, offered: isNot("drain") },
+  activate: { label: "Activate", offered: isNot("active") },
+  update: {
+    label: "Update",
+    more: ["services", ...PLACEMENT, ...ROLLING, "always"],
+    offered: inUse,
+  },
+  reboot: { label: "Reboot", more: ["owner", ...DRAINING], offered: inUse },
+  verify: { label: "Verify", offered: inUse },
+  pause: { label: "Pause", offered: isNot("pause"), rare: true },
+  promote: {
+    label: "Promote",
+    more: [...PLACEMENT, ...USUAL],
+    offered: hasRole("worker"),
+    rare: true,
+  },
+  demote: {
+    label: "Demote",
+    more: [...PLACEMENT, ...USUAL],
+    offered: hasRole("manager"),
+    rare: true,
+  },
+  replace: {
+    label: "Replace",
+    required: ["with"],
+    more: ["level", ...USUAL, "take_vars", "force", "powered_off"],
+    offered: inUse,
+    single: true,
+    rare: true,
+    danger: true,
+  },
+  decommission: {
+    label: "Decommission",
+    more: ["level", "timeout", "vars", "force", "powered_off"],
+    offered: inUse,
+    rare: true,
+    danger: true,
+  },
+  "service-upgrade": {
+    label: "Upgrade",
+    command: "service upgrade",
+    required: ["services", "version"],
+    positional: ["services"],
+    more: ROLLING,
+  },
+  observe: {
+    label: "Count managers",
+    title: "Ask the managers who is reachable",
+    command: "manager ls --refresh",
+    method: methods.job,
+  },
+
+  add: {
+    label: "Add node",
+    title: "Add a node",
+    method: methods.add,
+    required: ["name", "addr"],
+    positional: ["name"],
+    fields: ["host_group", "ssh_user"],
+    more: ["ssh_port", "jump", "host_key", "capabilities", "labels"],
+  },
+  label: {
+    label: "Label",
+    method: methods.patch,
+    required: ["labels"],
+    positional: ["nodes", "labels"],
+    offered: always,
+  },
+  allocate: {
+    label: "Allocate",
+    method: methods.patch,
+    required: ["allocation"],
+    offered: unused,
+    rare: true,
+  },
+  move: {
+    label: "Change address",
+    title: "Change the address of %s",
+    method: methods.patch,
+    required: ["addr"],
+    positional: ["nodes", "addr"],
+    offered: always,
+    single: true,
+    rare: true,
+  },
+  rename: {
+    label: "Rename",
+    method: methods.checkedRoute("The node keeps its id, settings and history."),
+    required: ["name"],
+    positional: ["nodes", "name"],
+    offered: unused,
+    single: true,
+    rare: true,
+  },
+  "forget-hostkey": {
+    label: "Forget host key",
+    title: "Forget the host key of %s",
+    method: methods.nodeRoute({ ssh: { host_key: "" } }),
+    offered: always,
+    rare: true,
+    danger: true,
+  },
+  "confirm-hardware": {
+    label: "Confirm hardware",
+    title: "Confirm the new hardware of %s",
+    method: methods.checkedRoute("The node will be recognised by its new hardware."),
+  },
+  rm: { label: "Remove", method: methods.remove, offered: unused, rare: true, danger: true },
+  variables: {
+    label: "Set variables",
+    title: "Set variables for all nodes",
+    command: "global set",
+    method: methods.variables,
+    required: ["vars"],
+    positional: ["vars"],
+  },
+
+  resume: { label: "Resume", command: "job resume", method: methods.continuation },
+  retry: {
+    label: "Retry",
+    command: "job retry",
+    method: methods.continuation,
+    fields: ["failed", "untouched"],
+  },
+  cancel: {
+    label: "Cancel",
+    command: "job cancel",
+    method: methods.control("cancel", "stops and cleans up its unfinished work"),
+    fields: ["now"],
+    danger: true,
+  },
+  "job-pause": {
+    label: "Pause",
+    command: "job pause",
+    method: methods.control("pause", "pauses before its next stage or batch"),
+  },
+  unpause: {
+    label: "Resume",
+    command: "job resume",
+    method: methods.control("resume", "continues with its next stage"),
+  },
+};

@@ -1,0 +1,34 @@
+// Writes a form as the equivalent command line.
+import { assignments, filledIn } from "./fields.js";
+
+/** @typedef {ReturnType<typeof filledIn>[number]} Entry */
+
+/** @param {string} word */
+const quote = word => (/^[\w.,:%/=@+-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
+
+/** @param {Entry} entry */
+function valuesOf({ key, text, field }) {
+  if (field.type === "labels" || field.type === "variables") return assignments(field, text);
+  if (field.type !== "list") return [text];
+  const items = text.split(/[\s,]+/).filter(Boolean);
+  return key === "nodes" ? items : [items.join()];
+}
+
+/** @param {Entry} entry */
+function optionOf(entry) {
+  const { key, text, field } = entry;
+  const option = field.option ?? `--${key.replaceAll("_", "-")}`;
+  if (field.type === "flag") return [option];
+  return field.words?.(text) ?? valuesOf(entry).flatMap(value => [option, value]);
+}
+
+/** @param {Form} form */
+export function commandOf({ kind, action, input }) {
+  const entries = filledIn(input);
+  const positional = action.positional ?? ["job", "nodes"];
+  const words = [
+    ...positional.flatMap(key => entries.filter(entry => entry.key === key).flatMap(valuesOf)),
+    ...entries.filter(entry => !positional.includes(entry.key)).flatMap(optionOf),
+  ];
+  return ["clusterctl", action.command ?? `node ${kind}`, ...words.map(quote)].join(" ");
+}

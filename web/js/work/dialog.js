@@ -1,0 +1,142 @@
+// Draws the one dialog that all actions share: fields, plan, command line and buttons.
+import { find, h, show, withValue } from "../dom.js";
+import { state } from "../state.js";
+import { someNames } from "../text.js";
+import { plainButton } from "../views/parts.js";
+import { commandOf } from "./command.js";
+import { FIELDS } from "./fields.js";
+import { closeForm, currentForm, setInput, start, titleOf } from "./form.js";
+import { previewView, refusalView } from "./preview.js";
+
+const dialog = /** @type {HTMLDialogElement} */ (find("dialog"));
+/** @type {Form | null} */
+let drawn = null;
+
+/** @param {string} key @param {Form} form @param {Fleet} fleet */
+function fieldView(key, form, fleet) {
+  const { label, type, hint, choices } = FIELDS[key];
+  const value = form.input[key] ?? "";
+  if (type === "flag") {
+    const onchange = () => setInput(form, key, form.input[key] ? "" : "true");
+    return h(
+      "label.flag",
+      { key },
+      h("input", { type: "checkbox", name: key, checked: Boolean(value), onchange }),
+      label,
+    );
+  }
+  const required = form.action.required?.includes(key);
+  const changed = withValue(text => setInput(form, key, text));
+  if (choices) {
+    const options = [...new Set(["", ...choices(fleet), value])].map(choice =>
+      h("option", { value: choice }, choice || (required ? "choose…" : "default")),
+    );
+    return h(
+      "label",
+      { key },
+      label,
+      h("select", { name: key, value, required, onchange: changed }, options),
+    );
+  }
+  const props = {
+    name: key,
+    value,
+    required,
+    placeholder: hint,
+    autocomplete: "off",
+    autocapitalize: "off",
+    spellcheck: "false",
+    oninput: changed,
+  };
+  return type === "variables"
+    ? h("label.wide", { key }, label, h("textarea", props))
+    : h("label", { key }, label, h("input", { type: "text", ...props }));
+}
+
+function copyCommand() {
+  const code = /** @type {HTMLElement} */ (find(".command code"));
+  getSelection()?.selectAllChildren(code);
+  navigator.clipboard?.writeText(code.innerText).catch(() => {}); // It stays selected for Ctrl-C.
+}
+
+/** @param {Form} form */
+function waiting({ action, input }) {
+  const missing = (action.required ?? []).filter(key => !input[key]?.trim());
+  const labels = missing.map(key => FIELDS[key].label.split(",")[0].toLowerCase());
+  return h("p.none", missing.length ? `Enter the ${someNames(labels)}.` : "Asking the daemon…");
+}
+
+/** @param {Form} form @param {Fleet} fleet */
+function body(form, fleet) {
+  const { action, shown, preview, problem } = form;
+  const more = (action.more ?? []).filter(key => !shown.has(key));
+  /** @param {string[]} keys */
+  const fields = keys =>
+    h(
+      "div.fields",
+      keys.map(key => fieldView(key, form, fleet)),
+    );
+  return h(
+    "div.body",
+    fields([...shown]),
+    more.length > 0 &&
+      h("details", { key: "more" }, h("summary.act", "More options"), fields(more)),
+    h(
+      "div",
+      { key: "answer", "aria-busy": form.phase === "planning" },
+      problem && refusalView(problem, form),
+      preview && previewView(preview, form),
+      !problem && !preview && waiting(form),
+    ),
+    h(
+      "p.command",
+      h("span.dim", "The same on the command line"),
+      h("code", commandOf(form)),
+      plainButton("Copy", copyCommand),
+    ),
+  );
+}
+
+/** @param {Form} form @param {Fleet} fleet */
+function formView(form, fleet) {
+  const { action, input, preview, phase } = form;
+  const canStart = preview && !fleet.me.read_only;
+  const risky = action.danger || input.force || input.allow_outage;
+  /** @param {Event} event */
+  const onsubmit = event => {
+    event.preventDefault();
+    start(form);
+  };
+  return h(
+    "form",
+    { key: form.kind, onsubmit },
+    h("h2", { id: "dialog-title", tabindex: -1 }, titleOf(form)),
+    body(form, fleet),
+    h(
+      "div.buttons",
+      canStart &&
+        h(
+          "button.first",
+          { key: "start", class: risky && "danger", "aria-disabled": phase !== "planned" },
+          action.label,
+          input.job && " job",
+        ),
+      h("button", { key: "close", type: "button", onclick: closeForm }, "Close"),
+      fleet.me.read_only && h("span.dim", "Your token is read-only."),
+    ),
+  );
+}
+
+export function drawDialog() {
+  const form = currentForm();
+  if (!form) dialog.close();
+  show(dialog, form && state.fleet && formView(form, state.fleet));
+  if (form && !dialog.open) dialog.showModal();
+  if (form && form !== drawn) (find("dialog [required]:invalid") ?? find("dialog h2"))?.focus();
+  drawn = form;
+}
+
+dialog.addEventListener("cancel", event => {
+  event.preventDefault();
+  closeForm();
+});

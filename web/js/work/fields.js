@@ -1,0 +1,125 @@
+// The table of form fields, by their names in the REST API, and the parsing of their text.
+import { Refused } from "../daemon/requests.js";
+
+/** @type {Record<string, Field>} */
+export const FIELDS = {
+  nodes: { label: "Nodes", type: "list" },
+  job: { label: "Job" },
+  reason: { label: "Reason", hint: "kept in the history", remark: true },
+  name: { label: "Name" },
+  addr: { label: "Address" },
+  ssh_user: { label: "SSH user" },
+  ssh_port: { label: "SSH port", type: "number", hint: "22" },
+  jump: { label: "Jump host", hint: "user@host:port" },
+  host_key: { label: "Host key", hint: "ssh-ed25519 AAAA…" },
+  host_group: { label: "Group", choices: fleet => fleet.cluster.host_groups },
+  capabilities: { label: "Capabilities", type: "list" },
+  availability: { label: "Availability", choices: () => ["active", "pause", "drain"] },
+  allocation: { label: "Use", option: "--as", choices: () => ["in-service", "spare", "retired"] },
+  labels: { label: "Labels", type: "labels", option: "--label", hint: "rack=c04 unit=7 old-" },
+  vars: {
+    label: "Variables, one a line; NAME- removes one",
+    type: "variables",
+    option: "--var",
+    hint: "service_vip=10.0.0.100",
+    private: true,
+  },
+  services: {
+    label: "Service",
+    type: "list",
+    choices: fleet => fleet.services.map(service => service.name),
+  },
+  version: { label: "New version" },
+  with: {
+    label: "New node",
+    choices: fleet => fleet.nodes.filter(node => !node.status.applied).map(node => node.name),
+  },
+  level: { label: "Remove up to", choices: () => ["membership", "state", "packages", "images"] },
+  for: { label: "Expected duration", hint: "2h, 1d" },
+  owner: { label: "Owner" },
+  max_unavailable: { label: "Workers down at once", hint: "1 or 10%" },
+  max_failures: { label: "Stop after failures", type: "number", hint: "1" },
+  drain: {
+    label: "Drain first",
+    choices: () => ["always", "never"],
+    words: value => [value === "never" ? "--no-drain" : "--drain"],
+  },
+  deadline: { label: "Time limit to drain", hint: "10m" },
+  timeout: { label: "Time limit of the job", hint: "2h" },
+  always: { label: "Update nodes even if nothing differs", type: "flag" },
+  keep_on_failure: { label: "Leave a failed node as it is", type: "flag" },
+  take_vars: { label: "Copy the old node's variables", type: "flag" },
+  force: { label: "Force it", type: "flag" },
+  allow_outage: { label: "Allow an outage", type: "flag" },
+  controller_host: { label: "Allow the controller's own machine", type: "flag" },
+  powered_off: {
+    label: "I have powered it off for good",
+    type: "flag",
+    option: "--i-have-powered-it-off",
+    private: true,
+  },
+  as_requested: { label: "Grant what the machines asked for", type: "flag" },
+  failed: { label: "Nodes that failed (the default)", type: "flag" },
+  untouched: { label: "Nodes that the job never reached", type: "flag" },
+  now: { label: "Stop at once, without waiting for the current task", type: "flag" },
+};
+
+/** @param {string} detail @param {string} hint */
+export const badInput = (detail, hint) =>
+  new Refused({ status: 400, code: "bad_input", detail, hint });
+
+/**
+ * Splits the text of labels or variables into assignments.
+ * @param {Field} field @param {string} text
+ */
+export const assignments = (field, text) =>
+  text.trim().split(field.type === "labels" ? /\s+/ : /\s*\n\s*/);
+
+/**
+ * A number that would lose digits, such as the version 20.10, stays text.
+ * @param {string} text
+ */
+function jsonOrText(text) {
+  try {
+    const value = JSON.parse(text);
+    return typeof value === "number" && String(value) !== text ? text : value;
+  } catch {
+    return text;
+  }
+}
+
+/** @param {string} text @param {Field} field */
+function parsePairs(text, field) {
+  const entries = assignments(field, text).map(pair => {
+    const [, key, value] = /^([^=]+?)\s*(?:=\s*(.*)|-)$/.exec(pair) ?? [];
+    if (!key) throw badInput(`“${pair}” has no value`, "write NAME=VALUE, or NAME- to remove it");
+    if (value === undefined) return [key, null];
+    return [key, field.type === "labels" ? value : jsonOrText(value)];
+  });
+  return Object.fromEntries(entries);
+}
+
+/** @type {Record<string, (text: string, field: Field) => unknown>} */
+const PARSERS = {
+  text: text => text,
+  flag: () => true,
+  number: jsonOrText,
+  list: text => text.split(/[\s,]+/).filter(Boolean),
+  labels: parsePairs,
+  variables: parsePairs,
+};
+
+/** @param {Record<string, string>} input */
+export const filledIn = input =>
+  Object.entries(input)
+    .map(([key, text]) => ({ key, text: text.trim(), field: FIELDS[key] }))
+    .filter(({ text }) => text);
+
+/** @param {Record<string, string>} input @returns {Values} */
+export const parseInput = input =>
+  Object.fromEntries(
+    filledIn(input).map(({ key, text, field }) => [
+      key,
+      PARSERS[field.type ?? "text"](text, field),
+    ]),
+  );

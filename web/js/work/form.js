@@ -1,0 +1,151 @@
+// The state of the open action. It can start only while the shown plan matches the input.
+import { address, replaceQuery, viewHref } from "../address.js";
+import { lookUp } from "../collections.js";
+import { problemOf } from "../daemon/requests.js";
+import { refreshNow } from "../daemon/sync.js";
+import { redraw, state } from "../state.js";
+import { someNames } from "../text.js";
+import { ACTIONS } from "./actions.js";
+import { FIELDS, parseInput } from "./fields.js";
+import { job } from "./methods.js";
+
+const TYPING_PAUSE_MS = 300;
+const TARGETS = ["nodes", "job"];
+
+/** @type {Form | null} */
+let form = null;
+let cameFrom = "";
+let typingTimer = 0;
+
+/**
+ * Discards the form after the address has changed.
+ * @param {string} previousUrl
+ */
+export function resetForm(previousUrl) {
+  form = null;
+  cameFrom = previousUrl;
+}
+
+/** Returns the form that the address names. Every value that a link presets is shown. */
+export function currentForm() {
+  const { query } = address();
+  const action = lookUp(ACTIONS, query.do);
+  if (!action || !state.fleet) return (form = null);
+  if (form) return form;
+  const named = Object.keys(query).filter(key => lookUp(FIELDS, key));
+  const preset = named.filter(
+    key => !FIELDS[key].private && (FIELDS[key].type !== "flag" || query[key] === "true"),
+  );
+  const shown = [action.required ?? [], action.fields ?? [], action.method ? [] : "reason", named];
+  form = {
+    kind: query.do,
+    action,
+    input: Object.fromEntries(preset.map(key => [key, query[key]])),
+    shown: new Set(shown.flat().filter(key => !TARGETS.includes(key))),
+    phase: "planning",
+    idempotencyKey: "",
+  };
+  replan(form);
+  return form;
+}
+
+/** @param {Form} open */
+export function titleOf({ action, input }) {
+  const nodes = input.nodes
+    ? someNames(input.nodes.split(","))
+    : `all ${input.host_group ?? ""} nodes`;
+  const what = input.services ? `${input.services} on ${nodes}` : nodes;
+  return (action.title ?? `${action.label} %s`).replace("%s", () =>
+    input.job ? `job ${input.job}` : what,
+  );
+}
+
+/** @param {Form} open @param {Problem} problem */
+function refuse(open, problem) {
+  Object.assign(open, { phase: "refused", preview: undefined, problem });
+  const overrides = [problem, ...(problem.problems ?? [])].flatMap(one => one.override ?? []);
+  for (const key of overrides) {
+    if (FIELDS[key]) open.shown.add(key);
+  }
+  if (problem.status === 401) refreshNow();
+}
+
+/** @param {Form} open */
+async function plan(open) {
+  const asked = open.idempotencyKey;
+  try {
+    const preview = await (open.action.method ?? job).preview(open.kind, parseInput(open.input));
+    if (asked !== open.idempotencyKey) return;
+    Object.assign(open, { phase: "planned", preview, problem: undefined });
+    if (preview.applicants) open.shown.add("as_requested");
+  } catch (error) {
+    if (asked === open.idempotencyKey) refuse(open, problemOf(error));
+  }
+  redraw();
+}
+
+/** @param {Form} open */
+export function replan(open, delay = 0) {
+  clearTimeout(typingTimer);
+  open.idempotencyKey = crypto.getRandomValues(new Uint32Array(4)).join("-");
+  if (open.action.required?.some(key => !open.input[key]?.trim())) {
+    Object.assign(open, { phase: "incomplete", preview: undefined, problem: undefined });
+  } else {
+    open.phase = "planning";
+    typingTimer = setTimeout(() => plan(open), delay);
+  }
+  redraw();
+}
+
+/** @param {Form} open @param {string} key @param {string} text */
+export function setInput(open, key, text) {
+  redraw();
+  if (open.phase === "starting") return;
+  const field = FIELDS[key];
+  open.input[key] = text;
+  if (!field.private) replaceQuery({ [key]: text });
+  if (!field.remark || open.phase !== "planned") replan(open, TYPING_PAUSE_MS);
+}
+
+/** Leaves no entry in the browser's history, so that Back does not reopen the form. */
+export function closeForm() {
+  const goesBack = cameFrom.endsWith(viewHref());
+  cameFrom = "";
+  if (goesBack) history.back();
+  else location.replace(viewHref());
+}
+
+/** @param {Form} open @param {Job | void} started */
+function finish(open, started) {
+  const { view, id } = address();
+  const nodeIsGone = view === "nodes" && id && ["rm", "rename"].includes(open.kind);
+  state.selection.clear();
+  if (started && started.id !== id) return location.replace(`#/jobs/${started.id}`);
+  const notice = started ? "" : `Done: ${titleOf(open)}.`;
+  addEventListener("hashchange", () => redraw({ notice }), { once: true });
+  if (nodeIsGone) location.replace("#/nodes");
+  else closeForm();
+}
+
+/** @param {Form} open */
+export async function start(open) {
+  if (open.phase !== "planned" || state.fleet?.me.read_only) return;
+  open.phase = "starting";
+  redraw();
+  try {
+    const started = await (open.action.method ?? job).start(
+      open.kind,
+      parseInput(open.input),
+      open,
+    );
+    if (open === form) finish(open, started);
+  } catch (error) {
+    const problem = problemOf(error);
+    // Without an answer the plan and its key stay, so that a second try starts nothing twice.
+    if (problem.status === 0) Object.assign(open, { phase: "planned", problem });
+    else refuse(open, problem);
+    if (open !== form) state.notice = `${titleOf(open)}: ${problem.detail}`;
+  }
+  refreshNow();
+  redraw();
+}

@@ -1,0 +1,197 @@
+// The requests with which each family of actions is previewed and carried out.
+import { Refused, get, jobPath, nodePath, problemOf, send } from "../daemon/requests.js";
+import { state } from "../state.js";
+import { someNames } from "../text.js";
+import { badInput } from "./fields.js";
+
+/** @type {Method} */
+export const job = {
+  preview: (kind, values) => send("POST", "jobs", { ...values, kind, dry_run: true }),
+  start: (kind, values, form) => send("POST", "jobs", { ...values, kind }, form.idempotencyKey),
+};
+
+/** @type {Method} */
+export const continuation = {
+  preview: (kind, { job: id, ...body }) =>
+    send("POST", `${jobPath(id)}/${kind}`, { ...body, dry_run: true }),
+  start: (kind, { job: id, ...body }, form) =>
+    send("POST", `${jobPath(id)}/${kind}`, body, form.idempotencyKey),
+};
+
+/**
+ * Steers a job that has not ended.
+ * @param {string} route @param {string} effect @returns {Method}
+ */
+export const control = (route, effect) => ({
+  async preview(_, values) {
+    const { title, ended } = await get(jobPath(values.job));
+    if (ended) throw badInput(`The job “${title}” has ended`, "");
+    return { note: `The job “${title}” ${effect}.` };
+  },
+  start: (_, { job: id, ...body }) => send("POST", `${jobPath(id)}/${route}`, body),
+});
+
+/** @param {object} changes */
+const planChanges = async changes => ({
+  changes: await send("POST", "plans", { changes, work: false, dry_run: true }),
+});
+
+/** @param {Values} values @returns {string[]} */
+function targets({ nodes }) {
+  if (!nodes?.length) throw badInput("The link names no node", "select nodes in the list");
+  return nodes;
+}
+
+/** @param {Values} values @param {object} spec */
+async function planSpec(values, spec) {
+  const names = targets(values);
+  const listed = new Set(state.fleet?.nodes.map(node => node.name));
+  // The plan would take a mistyped name for a new node.
+  await Promise.all(names.filter(name => !listed.has(name)).map(name => get(nodePath(name))));
+  return planChanges({ nodes: names.map(name => ({ name, spec })) });
+}
+
+/**
+ * Stops at the first failure and says what was done.
+ * @param {Values} values @param {(path: string, index: number) => Promise<unknown>} change
+ */
+async function eachNode(values, change) {
+  const names = targets(values);
+  for (const [index, name] of names.entries()) {
+    await change(nodePath(name), index).catch(error => {
+      if (index === 0) throw error;
+      const { detail, hint, status } = problemOf(error);
+      throw new Refused({
+        status,
+        code: "partly_done",
+        detail: `Done for ${someNames(names.slice(0, index))}, but not for ${name}: ${detail}`,
+        hint,
+      });
+    });
+  }
+}
+
+/** @param {Values} values */
+const bodyOf = values => ({ ...values, nodes: undefined });
+
+/** @type {Method["start"]} */
+const postToEach = (kind, values) =>
+  eachNode(values, path => send("POST", `${path}/${kind}`, bodyOf(values)));
+
+/** @type {Method} */
+export const patch = {
+  preview: (_, values) => planSpec(values, bodyOf(values)),
+  start: (_, values) => eachNode(values, path => send("PATCH", path, { spec: bodyOf(values) })),
+};
+
+/**
+ * A route of a node that makes a fixed change.
+ * @param {object} spec @returns {Method}
+ */
+export const nodeRoute = spec => ({
+  preview: (_, values) => planSpec(values, spec),
+  start: postToEach,
+});
+
+/**
+ * A route of a node that has its own dry run.
+ * @param {string} note @returns {Method}
+ */
+export const checkedRoute = note => ({
+  async preview(kind, values) {
+    for (const name of targets(values)) {
+      await send("POST", `${nodePath(name)}/${kind}?dry_run=true`, bodyOf(values));
+    }
+    return { note };
+  },
+  start: postToEach,
+});
+
+/** @type {Method} */
+export const remove = {
+  preview: (_, values) => planChanges({ remove: targets(values) }),
+  start: (_, values) => eachNode(values, path => send("DELETE", path)),
+};
+
+/** @param {Values} values */
+const newNode = ({ name, ssh_user: user, ssh_port: port, jump, host_key, ...spec }) => ({
+  name,
+  spec: { ...spec, ssh: { user, port, jump, host_key } },
+});
+
+/** @type {Method} */
+export const add = {
+  async preview(_, values) {
+    const { changes } = await planChanges({ nodes: [newNode(values)] });
+    if (changes.nodes[0]?.what !== "add")
+      throw badInput(`${values.name} exists`, "use another name");
+    const key = state.fleet?.cluster.ssh_public_key;
+    return { changes, note: key && `The machine has to accept the controller's key: \`${key}\`` };
+  },
+  async start(_, values, form) {
+    await send("POST", "nodes", newNode(values), form.idempotencyKey);
+  },
+};
+
+/** @type {Method} */
+export const variables = {
+  preview: (_, { vars }) => planChanges({ globals: vars }),
+  async start(_, { vars }) {
+    await send("PATCH", "globals", { vars });
+  },
+};
+
+/**
+ * Returns what `ssh-keygen -l` prints, or the key if the browser cannot hash.
+ * @param {string} key
+ */
+async function fingerprintOf(key) {
+  if (!key || !crypto.subtle) return key || "not known yet";
+  const bytes = Uint8Array.from(atob(key.split(" ")[1]), letter => letter.charCodeAt(0));
+  const digest = new Uint8Array(await crypto.subtle.digest("SHA-256", bytes));
+  return `SHA256:${btoa(String.fromCharCode(...digest)).replace("=", "")}`;
+}
+
+/**
+ * The operator's values win over the machine's wishes.
+ * @param {FleetNode} node @param {Values} values
+ */
+function granted(node, values) {
+  const wishes = (values.as_requested && node.status.requested) || {};
+  return {
+    host_group: values.host_group || wishes.host_group || undefined,
+    capabilities:
+      values.capabilities ?? (wishes.capabilities?.length ? wishes.capabilities : undefined),
+    labels: { ...wishes.labels, ...values.labels },
+  };
+}
+
+/**
+ * It pins the host key that the operator has seen.
+ * @type {Method}
+ */
+export const accept = {
+  async preview(_, values) {
+    const applicants = await Promise.all(
+      targets(values).map(async name => {
+        const node = await get(nodePath(name));
+        return { node, fingerprint: await fingerprintOf(node.spec.ssh.host_key) };
+      }),
+    );
+    const nodes = applicants.map(({ node }) => ({
+      name: node.name,
+      spec: { ...granted(node, values), acceptance: "accepted" },
+    }));
+    return { applicants, ...(await planChanges({ nodes })) };
+  },
+  start: (_, values, { preview }) =>
+    eachNode(values, (path, index) => {
+      const { node } = (preview?.applicants ?? [])[index];
+      const host_key = node.spec.ssh.host_key || undefined;
+      return send("POST", `${path}/accept`, {
+        ...granted(node, values),
+        host_key,
+        reason: values.reason,
+      });
+    }),
+};

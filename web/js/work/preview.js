@@ -1,0 +1,182 @@
+// Shows what the daemon would do, or every reason why it refuses.
+import { groupBy } from "../collections.js";
+import { h } from "../dom.js";
+import { count, dotted, pairs, someNames } from "../text.js";
+import { plainButton, sign, table, warnings, withCode } from "../views/parts.js";
+import { FIELDS } from "./fields.js";
+import { replan, setInput } from "./form.js";
+import { actionLink } from "./links.js";
+
+/** @type {Record<string, string>} */
+const STAGES = {
+  check: "look for obstacles",
+  observe: "count the reachable managers",
+  drain: "move the workloads elsewhere",
+  handover: "hand the virtual address over",
+  site: "install and configure",
+  upgrade: "install the new version",
+  verify: "verify that all services are healthy",
+  restore: "restore the availability",
+  takeback: "allow the virtual address back",
+  cleanup: "leave the cluster and clean up",
+  forget: "remove it from the member lists",
+  reboot: "reboot and wait",
+  "step-down": "give up its vote",
+};
+const MOST_CHANGES = 100;
+
+/**
+ * Batches that have the same stages are shown once.
+ * @param {Plan} plan
+ */
+function steps({ stages, later }) {
+  const batches = groupBy(stages, stage => stage.batch ?? 0);
+  const rows = [
+    ...groupBy(stages, stage => {
+      const batch = batches.get(stage.batch ?? 0) ?? [];
+      return stage.batch ? `${batch.map(one => one.name)} ${batch.indexOf(stage)}` : stage;
+    }).values(),
+  ];
+  const firstChange = rows.find(([stage]) => stage.changes);
+  const items = rows.map(row => {
+    const [{ name }] = row;
+    const nodes = someNames([...new Set(row.flatMap(stage => stage.nodes))]);
+    return [
+      row === firstChange && h("li.gate", "From here on, nodes are changed"),
+      h(
+        "li",
+        h("b", name),
+        h("span", STAGES[name]),
+        h("span.dim", nodes, row.length > 1 && `, ${row.length} turns`),
+      ),
+    ];
+  });
+  return [
+    h("ol.steps", items),
+    !firstChange && h("p.dim", "No node is changed."),
+    later ? h("p.dim", `Batches for ${count(later, "more node")} are planned afterwards.`) : null,
+  ];
+}
+
+/** @param {number} [n] */
+function tolerance(n) {
+  if (n === undefined) return "–";
+  return n > 0 ? n : h("b.few.ask", n < 0 ? "outage" : 0);
+}
+
+/** @param {Plan} plan */
+function majorities({ quorum }) {
+  const rows = Object.entries(quorum ?? {}).map(([name, one]) => [
+    name,
+    one.before === one.after ? one.after : `${one.before} → ${one.after}`,
+    tolerance(one.tolerates_now),
+    tolerance(one.tolerates_meanwhile),
+    tolerance(one.after ? one.tolerates : undefined),
+  ]);
+  return (
+    rows.length > 0 &&
+    table("quorum", ["Majority", "Members", "May fail now", "meanwhile", "afterwards"], rows)
+  );
+}
+
+/** @param {FieldChange} change */
+function changeLine({ field, from, to }) {
+  const [before, after] = [from, to].map(value => (value ?? "") !== "" && JSON.stringify(value));
+  return h("div", `${field}: `, before && `${before} → `, after || "none");
+}
+
+/** @param {FleetPlan} changes */
+function changeTable({ nodes, globals }) {
+  const rows = nodes
+    .slice(0, MOST_CHANGES)
+    .map(node => [`${node.what} ${node.name}`, node.fields?.map(changeLine)]);
+  if (globals.length) rows.push(["change variables", globals.map(changeLine)]);
+  if (!rows.length) return h("p.dim", "Nothing would change.");
+  return [
+    table("changes", ["Record", "Fields"], rows),
+    nodes.length > MOST_CHANGES &&
+      h("p.dim", `and ${count(nodes.length - MOST_CHANGES, "more node")}`),
+  ];
+}
+
+/** @param {Applicant[]} applicants @param {Form} form */
+function hostKeys(applicants, form) {
+  const rows = applicants.map(({ node, fingerprint }) => {
+    const { host_group: group, capabilities, labels = {} } = node.status.requested ?? {};
+    const wishes = dotted(group, capabilities?.join(), ...pairs(labels));
+    const others = form.input.nodes
+      .split(",")
+      .filter(name => name !== node.name)
+      .join();
+    return [
+      [node.name, h("small", node.spec.addr)],
+      [
+        h("code", fingerprint),
+        h("small", wishes && `asks for ${wishes}`),
+        others && plainButton(`Leave ${node.name} out`, () => setInput(form, "nodes", others)),
+      ],
+    ];
+  });
+  return [
+    h("h3", "Compare the host keys with those on the machines"),
+    table("keys", ["Node", "Host key"], rows),
+  ];
+}
+
+/** @param {Preview} preview @param {Form} form */
+export function previewView({ plan, changes, applicants, note }, form) {
+  return [
+    applicants && hostKeys(applicants, form),
+    warnings((plan ?? changes)?.warnings ?? []),
+    h("h3", "What will happen"),
+    plan && [steps(plan), majorities(plan)],
+    changes && changeTable(changes),
+    note && h("p.note", withCode(note)),
+  ];
+}
+
+/** @param {Reason[]} reasons @param {Form} form */
+function reasonGroup(reasons, { kind, input }) {
+  const [{ code, hint, override = [] }] = reasons;
+  const names = input.nodes?.split(",") ?? [];
+  const boxes = override.map(key => `“${FIELDS[key]?.label ?? key}”`).join(" and ");
+  const fewer = ["quorum", "budget"].includes(code) && names.length > 1 ? names.slice(0, 4) : [];
+  const shared = Object.fromEntries(Object.entries(input).filter(([key]) => !FIELDS[key].private));
+  return h(
+    "section",
+    h(
+      "ul",
+      reasons.map(reason => h("li", reason.message)),
+    ),
+    hint && h("p.out", h("b", "What to do: "), withCode(hint)),
+    boxes && h("p.dim", `To go ahead anyway, tick ${boxes} above.`),
+    h(
+      "p.acts",
+      fewer.map(name => actionLink(kind, { ...shared, nodes: name }, `Only ${name}`)),
+      code === "vip_required" && actionLink("variables"),
+    ),
+  );
+}
+
+/**
+ * Reasons that have the same remedy stand together.
+ * @param {Problem} problem @param {Form} form
+ */
+export function refusalView(problem, form) {
+  const reasons = problem.problems?.length
+    ? problem.problems
+    : [{ ...problem, message: problem.detail }];
+  const groups = groupBy(reasons, reason => `${reason.code} ${reason.hint} ${reason.override}`);
+  const refused = problem.status >= 400 && problem.status < 500 && problem.code !== "partly_done";
+  return h(
+    "div.refusal",
+    { key: "refusal", role: "alert" },
+    h(
+      "h3",
+      sign("fault"),
+      refused ? "Refused. Nothing was changed." : "The request did not complete.",
+    ),
+    [...groups.values()].map(group => reasonGroup(group, form)),
+    !form.preview && plainButton("Plan again", () => replan(form)),
+  );
+}

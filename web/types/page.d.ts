@@ -1,0 +1,150 @@
+// The page's own types. Only tsc reads this file.
+
+/** A description of an element, made by `h` in dom.js. */
+interface View {
+  tag: string;
+  props: Record<string, any>;
+  children: (View | string)[];
+}
+
+type Child = View | string | number | false | null | undefined | Child[];
+
+type Mark = "fault" | "away" | "ask" | "work" | "out" | "free" | "well";
+
+/** The problems of all nodes that have the same code and message. */
+interface Cause {
+  key: string;
+  mark: Mark;
+  title: string;
+  detail: string;
+  nodes: string[];
+  since?: string;
+  job?: string;
+  remedies: { label: string; kind: string; values: Values }[];
+}
+
+interface Fleet {
+  me: Me;
+  cluster: Cluster;
+  status: Status;
+  nodes: FleetNode[];
+  services: Service[];
+  lastJobs: Job[];
+  causes: Cause[];
+}
+
+interface JobLog {
+  results: TaskEvent[];
+  /** The run and number of the last event that was read. */
+  last?: TaskEvent;
+  /** Whether earlier results were left out. */
+  cut?: boolean;
+  /** Why the log cannot be read. */
+  problem?: Problem;
+}
+
+/** What only the open view needs. */
+interface ViewData {
+  problem?: Problem;
+  node?: FleetNode;
+  history?: HistoryEntry[];
+  jobs?: Job[];
+  next?: string;
+  job?: Job;
+  timeline?: Timeline;
+  log?: JobLog;
+  output?: string;
+}
+
+interface State {
+  fleet: Fleet | null;
+  events: FleetEvent[];
+  view: ViewData;
+  /** Why the user has to sign in. */
+  signedOut: Problem | null;
+  /** Why the last refresh failed. */
+  outage: Problem | null;
+  /** The last time at which the data was known to be current. */
+  currentAt: number;
+  /** Whether the daemon now serves another version of the page. */
+  outdated: boolean;
+  /** The result of the last action. */
+  notice: string;
+  selection: Set<string>;
+  /** The one node of a list or rack that the tab key stops at. */
+  tabStop: string;
+}
+
+/** The parsed input of an action, by the field names of the REST API. */
+type Values = Record<string, any>;
+
+interface Field {
+  label: string;
+  /** The default is one line of text. */
+  type?: "flag" | "number" | "list" | "labels" | "variables";
+  choices?: (fleet: Fleet) => string[];
+  hint?: string;
+  /** The command-line option, if it is not the field's name with hyphens. */
+  option?: string;
+  /** Replaces the option and its value. */
+  words?: (value: string) => string[];
+  /** The value is neither read from the address nor written to it. */
+  private?: boolean;
+  /** The value cannot change the plan. */
+  remark?: boolean;
+}
+
+interface Applicant {
+  node: FleetNode;
+  fingerprint: string;
+}
+
+interface Preview {
+  plan?: Plan;
+  changes?: FleetPlan;
+  applicants?: Applicant[];
+  note?: string;
+}
+
+/** How a family of actions talks to the daemon. */
+interface Method {
+  preview(kind: string, values: Values): Promise<Preview>;
+  /** Returns the job to open, if there is one. */
+  start(kind: string, values: Values, form: Form): Promise<Job | void>;
+}
+
+interface Action {
+  label: string;
+  /** The dialog's heading; %s stands for the targets. The default is the label and the targets. */
+  title?: string;
+  /** The command after `clusterctl`. The default is `node` and the action's name. */
+  command?: string;
+  /** The default starts a job whose kind is the action's name. */
+  method?: Method;
+  fields?: string[];
+  /** Fields behind "More options". */
+  more?: string[];
+  required?: string[];
+  /** Fields that the command takes without an option. The default is the job or the nodes. */
+  positional?: string[];
+  /** The nodes for which a link is shown. Only the daemon decides whether it is allowed. */
+  offered?: (node: FleetNode) => boolean;
+  /** It takes one node only. */
+  single?: boolean;
+  /** Its link is behind "More". */
+  rare?: boolean;
+  danger?: boolean;
+}
+
+interface Form {
+  kind: string;
+  action: Action;
+  /** The text of each field as entered. */
+  input: Record<string, string>;
+  /** The fields that are shown without "More options". */
+  shown: Set<string>;
+  phase: "incomplete" | "planning" | "planned" | "refused" | "starting";
+  preview?: Preview;
+  problem?: Problem;
+  idempotencyKey: string;
+}

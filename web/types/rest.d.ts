@@ -1,0 +1,214 @@
+// The parts of the daemon's responses that the page reads. openapi.json describes them.
+
+interface Reason {
+  code: string;
+  message: string;
+  hint?: string;
+  node?: string;
+  override?: string[];
+}
+
+interface Problem {
+  status: number;
+  code: string;
+  detail: string;
+  hint?: string;
+  override?: string[];
+  problems?: Reason[];
+}
+
+interface Remedy {
+  label: string;
+  request?: { kind: string; nodes?: string[] };
+  action?: string;
+}
+
+interface StatusProblem extends Reason {
+  since?: string;
+  job?: string;
+  remedies?: Remedy[];
+}
+
+interface Status {
+  services: Record<string, { members: number; reachable: number; tolerates: number }>;
+  vip?: { address: string; holders: string[] } | null;
+  running_jobs: Job[];
+  problems: StatusProblem[];
+}
+
+interface Me {
+  name: string;
+  read_only: boolean;
+  expires: string | null;
+  page: string;
+}
+
+interface Cluster {
+  name: string;
+  host_groups: string[];
+  ssh_public_key?: string;
+}
+
+/** Nodes in the list have only the fields that daemon/nodes.js asks for. */
+interface FleetNode {
+  id: string;
+  name: string;
+  role: string;
+  spec: {
+    addr: string;
+    ssh: { user: string; port: number; host_key: string };
+    acceptance: string;
+    allocation: string;
+    host_group: string;
+    capabilities: string[];
+    availability: string;
+    labels: Record<string, string>;
+  };
+  status: {
+    lifecycle: string;
+    presence: string;
+    last_seen: string | null;
+    applied: { availability: string; capabilities: string[] } | null;
+    services: Record<string, ServiceFact>;
+    hardware: Record<string, string> | null;
+    requested?: { host_group?: string; capabilities?: string[]; labels?: Record<string, string> };
+    conditions: { type: string; reason: string }[];
+    maintenance?: { kind: string; reason: string; owner: string; until: string | null } | null;
+  };
+}
+
+interface ServiceFact {
+  version: string;
+  healthy: boolean;
+  message: string;
+  role: string;
+  observed: string;
+}
+
+interface Service {
+  name: string;
+  nodes: number;
+  healthy: number;
+  versions: Record<string, number>;
+  unhealthy: { name: string }[];
+  quorum?: { tolerates: number };
+}
+
+interface HistoryEntry {
+  type: string;
+  time: string;
+  message: string;
+  job?: string;
+  by?: string;
+  reason?: string;
+}
+
+interface FleetEvent {
+  seq: number;
+  time: string;
+  type: string;
+  node?: string;
+  job?: string;
+  message: string;
+}
+
+interface JobNode {
+  name: string;
+  state: string;
+  message: string;
+  up_to_date?: boolean;
+  differences?: { service: string; message: string }[];
+}
+
+/** Jobs in lists have only the fields that daemon/views.js asks for. */
+interface Job {
+  id: string;
+  title: string;
+  state: string;
+  initiator: string;
+  created: string;
+  started: string | null;
+  ended: string | null;
+  error: string;
+  hint: string;
+  resumable: boolean;
+  cancel_requested: boolean;
+  pause_requested: boolean;
+  continues?: string;
+  continued_by?: string;
+  waiting?: { job?: string } | null;
+  request: { reason?: string };
+  stages: { name: string; state: string; batch: number }[];
+  nodes: JobNode[];
+  causes: { line: string; hint: string }[];
+  problems: Reason[];
+  warnings: Reason[];
+}
+
+interface Period {
+  state: string;
+  started: string | null;
+  ended: string | null;
+}
+
+interface TimelineStage extends Period {
+  name: string;
+  nodes: { name: string; services: (Period & { service: string; changed: number })[] }[];
+}
+
+interface Timeline {
+  complete: boolean;
+  current: { service: string; task: string; since: string; waiting_for: string[] } | null;
+  stages: TimelineStage[];
+}
+
+interface TaskEvent {
+  event: string;
+  run: string;
+  n: number;
+  t: string;
+  stage: string;
+  host: string;
+  service: string;
+  task: string;
+  status: string;
+  changed: boolean;
+  ignored: boolean;
+  module: boolean;
+  ms: number;
+  msg?: string;
+}
+
+interface PlanStage {
+  name: string;
+  nodes: string[];
+  batch?: number;
+  changes: boolean;
+}
+
+interface Quorum {
+  before: number;
+  after: number;
+  tolerates: number;
+  tolerates_now?: number;
+  tolerates_meanwhile?: number;
+}
+
+interface Plan {
+  stages: PlanStage[];
+  later?: number;
+  quorum?: Record<string, Quorum>;
+  warnings: Reason[];
+}
+
+interface FieldChange {
+  field: string;
+  from: unknown;
+  to: unknown;
+}
+
+interface FleetPlan {
+  nodes: { name: string; what: string; fields?: FieldChange[] }[];
+  globals: FieldChange[];
+  warnings: Reason[];
+}
