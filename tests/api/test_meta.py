@@ -34,7 +34,7 @@ def test_an_empty_fleet(daemon):
     assert daemon.get("/v1/status").ok()["nodes"]["total"] == 0
 
 
-@pytest.mark.parametrize("path", ["/", "/v1", "/v1/", "/v1/node", "/v2/nodes", "/v1/nodes/none", "/v1/jobs/none", "/v1/jobs/active", "/v1/nodes/a/b/c"])
+@pytest.mark.parametrize("path", ["/js/none.js", "/v1", "/v1/", "/v1/node", "/v2/nodes", "/v1/nodes/none", "/v1/jobs/none", "/v1/jobs/active", "/v1/nodes/a/b/c"])
 def test_what_is_not_there_is_404(daemon, path):
     daemon.get(path).problem(404)
 

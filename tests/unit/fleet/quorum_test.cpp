@@ -292,6 +292,7 @@ TEST(View, MembersAreMatchedByIdThenNameThenAddress) {
   fleet["n4"].spec.addr = "fd00::4";
   ServiceStatus& s = fleet["n1"].status.services["etcd"];
   s.healthy = true;
+  s.observed = at(100);
   s.members = {{"etcd-n1", "renamed", "", "member", true, true},
                {"new-id", "N2", "", "member", true, false},
                {"other", "host", "https://10.0.0.13:2380", "member", true, false},

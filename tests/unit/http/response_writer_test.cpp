@@ -132,7 +132,7 @@ TEST(GzipTest, GivesBackWhatWentIn) {
   std::string mixed;
   for (int i = 0; i < 200'000; ++i) mixed += static_cast<char>((i * 7919 + i / 251) % 256);
   for (const std::string& text : {std::string(), std::string("x"), mixed}) {
-    EXPECT_EQ(unpacked(gzip(text).value()), text);
+    EXPECT_EQ(unpacked(*gzip(text)), text);
   }
 }
 

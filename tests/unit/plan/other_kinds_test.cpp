@@ -114,6 +114,7 @@ TEST_F(PlanTest, PlansAsJson) {
   EXPECT_EQ(j["stages"][1],
             (Json{{"name", "site"},
                   {"playbook", "site.yml"},
+                  {"changes", true},
                   {"nodes", {"n"}},
                   {"parallel", "all"},
                   {"services", {{"n", {"base", "docker", "etcd", "ucarp", "swarm"}}}}}));
