@@ -2,6 +2,7 @@
 
 import email.utils
 import gzip
+import re
 
 from harness import TOP
 
@@ -15,7 +16,7 @@ def page_files():
     yield "/style.css", "text/css", "".join(path.read_text() for path in sorted(WEB.glob("css/**/*.css"), key=str))
     for pattern, kind in (("icon.svg", "image/svg+xml"), ("js/**/*.js", "text/javascript")):
         for path in WEB.glob(pattern):
-            yield f"/{path.relative_to(WEB)}", kind, path.read_text()
+            yield f"/{path.relative_to(WEB)}", kind, re.sub(r"\n +", "\n", path.read_text()) if path.suffix == ".js" else path.read_text()
 
 
 def test_every_file_is_served_without_a_token(daemon):
