@@ -32,7 +32,7 @@ def test_from_an_empty_fleet_to_a_cluster(page, empty):
     assert page.texts(".line") == followed
     page.click("Ansible's output")
     page.shows(empty.get("/v1/jobs/last/log").body, ".output")
-    page.click("Overview")
+    page.find("nav a").click()
     page.shows("The cluster is up. Nothing needs you.", "h1")
 
 
@@ -85,7 +85,7 @@ def test_a_failure_is_found_and_repaired(page, cluster):
     page.find(".problems .act").click()
     page.start()
     page.job_is("succeeded")
-    page.click("Overview")
+    page.find("nav a").click()
     page.shows("Nothing needs you", "h1")
 
 

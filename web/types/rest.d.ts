@@ -169,6 +169,7 @@ interface TaskEvent {
   t: string;
   stage: string;
   host: string;
+  door: string;
   service: string;
   task: string;
   status: string;

@@ -105,7 +105,7 @@ export function jobView() {
     h("p.unseen", { key: "spoken", role: "status" }, `Job ${job.state}`),
     causes(job),
     warnings(job.warnings),
-    timeline && job.started ? timelineChart(job, timeline) : progress(job),
+    timeline && job.started ? timelineChart(job, timeline, log) : progress(job),
     jobLog(job, log, output),
     results(job),
   ];

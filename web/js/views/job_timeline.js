@@ -1,18 +1,20 @@
-// Charts what each node of a job did when. Services that ran side by side are stacked.
+// Charts what each node of a job did when. Services that ran side by side share a piece.
 import { address, viewHref } from "../address.js";
-import { naturalOrder } from "../collections.js";
+import { groupBy, naturalOrder } from "../collections.js";
 import { h } from "../dom.js";
 import { dotted, duration, now } from "../text.js";
 import { stateMark } from "./job_list.js";
 import { sign } from "./parts.js";
 
 /** @typedef {ReturnType<typeof scaleOf>} Scale */
+/** @typedef {{from: number, to: number, name: string, outcome: string}} Piece */
 
 const ROUND_TIMES = [1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1200, 1800, 3600, 7200, 21600].map(
   seconds => seconds * 1000,
 );
+const OUTCOMES = ["failed", "running", "changed", "unchanged"];
 const LETTER_PX = 7;
-const TICK_PX = 120;
+const TICK_PX = 90;
 
 /**
  * The scale of a running job grows in steps, so that the chart stands still.
@@ -25,71 +27,115 @@ function scaleOf(job) {
   const pixels = Math.min(1680, innerWidth) - 150;
   /** @param {number} ms */
   const percent = ms => `${((ms / length) * 100).toFixed(2)}%`;
-  /** @param {Period} period @param {string} name */
-  function box({ started, ended }, name) {
-    const from = Date.parse(started ?? "") - start;
-    const to = Math.max(from, ended ? Date.parse(ended) - start : elapsed);
-    const fits = ((to - from) / length) * pixels > (name.length + 1) * LETTER_PX;
-    const style = { left: percent(from), width: percent(to - from) };
-    return { from, to, style, label: fits && name, title: `${name}, ${duration(to - from)}` };
+  /** @param {Piece} piece */
+  function box({ from, to, name, outcome }) {
+    const fits = ((to - from) / length) * pixels > (Math.min(name.length, 8) + 1) * LETTER_PX;
+    const style = { left: percent(from - start), width: percent(Math.max(0, to - from)) };
+    return {
+      label: fits && name,
+      style,
+      class: outcome,
+      title: dotted(name, duration(to - from), outcome),
+    };
   }
   return { length, pixels, percent, box };
 }
 
+/** @param {Period} period */
+const timesOf = ({ started, ended }) => ({
+  from: Date.parse(started ?? ""),
+  to: ended ? Date.parse(ended) : now(),
+});
+
+/** @param {string} status @param {boolean | number} changed */
+function outcomeOf(status, changed) {
+  if (["failed", "unreachable"].includes(status)) return "failed";
+  return changed ? "changed" : "unchanged";
+}
+
 /** @param {TimelineStage} stage @param {Scale} scale */
 function stageLink(stage, scale) {
-  const chosen = address().query.stage === stage.name;
-  const { style, label, title } = scale.box(stage, stage.name);
-  const href = viewHref({ stage: !chosen && stage.name });
-  return h("a.stage", { href, style, title, class: stage.state, "aria-current": chosen }, label);
-}
-
-/** @param {string} name @param {Timeline} timeline @param {Scale} scale */
-function piecesOf(name, { stages, current }, scale) {
-  const periods = stages.flatMap(stage => {
-    const all = stage.nodes.find(node => node.name === name)?.services ?? [];
-    const ofRoles = all.filter(one => one.service || one.state !== "ok");
-    return ofRoles.length ? ofRoles : all;
-  });
-  const pieces = periods
-    .filter(one => one.started)
-    .map(one => {
-      const failed = ["failed", "unreachable"].includes(one.state);
-      const outcome = (failed && "failed") || (one.changed > 0 && "changed");
-      return { ...scale.box(one, one.service || "playbook"), outcome };
-    });
-  if (current?.waiting_for.includes(name)) {
-    const period = { state: "running", started: current.since, ended: null };
-    pieces.push({ ...scale.box(period, current.task), outcome: "running" });
-  }
-  return pieces.sort((a, b) => a.from - b.from);
-}
-
-/** @param {JobNode} node @param {Timeline} timeline @param {Scale} scale */
-function lane(node, timeline, scale) {
-  const { name } = node;
-  const onePixel = scale.length / scale.pixels;
-  const levelEnds = [0];
-  const pieces = piecesOf(name, timeline, scale).map(
-    ({ from, to, style, label, title, outcome }) => {
-      const free = levelEnds.findIndex(end => end <= from + 3 * onePixel);
-      const level = free < 0 ? levelEnds.length : free;
-      levelEnds[level] = to;
-      const props = {
-        class: outcome,
-        title: dotted(title, outcome),
-        style: { ...style, "--level": level },
-      };
-      return h("span.piece", props, outcome === "failed" && "! ", label);
-    },
+  const { name } = stage;
+  const chosen = address().query.stage === name;
+  const { label, ...props } = scale.box({ ...timesOf(stage), name, outcome: stage.state });
+  return h(
+    "a.stage",
+    { ...props, href: viewHref({ stage: !chosen && name }), "aria-current": chosen },
+    label,
   );
+}
+
+/** @param {Piece[]} pieces @returns {Piece} */
+const joined = pieces => ({
+  from: Math.min(...pieces.map(piece => piece.from)),
+  to: Math.max(...pieces.map(piece => piece.to)),
+  name: [...new Set(pieces.map(piece => piece.name))].filter(Boolean).join(", "),
+  outcome: OUTCOMES.find(word => pieces.some(piece => piece.outcome === word)) ?? "",
+});
+
+/** @param {Piece[]} pieces */
+function joinOverlapping(pieces) {
+  /** @type {Piece[][]} */
+  const groups = [];
+  let end = 0;
+  for (const piece of pieces.sort((a, b) => a.from - b.from)) {
+    if (piece.from >= end) groups.push([]);
+    groups.at(-1)?.push(piece);
+    end = Math.max(end, piece.to);
+  }
+  return groups.map(joined);
+}
+
+/** @param {string} name @param {JobLog} log */
+function piecesFromLog(name, log) {
+  const results = log.results.filter(result => result.host === name);
+  const doors = groupBy(results, one => `${one.run} ${one.service || one.n} ${one.door}`);
+  /** @param {TaskEvent} result */
+  const piece = ({ t, ms, service, status, ignored, changed }) => ({
+    from: Date.parse(t) - ms,
+    to: Date.parse(t),
+    name: service,
+    outcome: outcomeOf(ignored ? "ok" : status, changed),
+  });
+  return [...doors.values()].map(door => joined(door.map(piece)));
+}
+
+/**
+ * The daemon's timeline is coarser than the log, but it covers a job of any length.
+ * @param {string} name @param {Timeline} timeline
+ */
+function piecesFromTimeline(name, { stages }) {
+  return stages
+    .flatMap(stage => stage.nodes.find(node => node.name === name)?.services ?? [])
+    .filter(one => one.started)
+    .map(one => ({
+      ...timesOf(one),
+      name: one.service,
+      outcome: outcomeOf(one.state, one.changed),
+    }));
+}
+
+/** @param {JobNode} node @param {Timeline} timeline @param {JobLog} log @param {Scale} scale */
+function lane(node, timeline, log, scale) {
+  const { name } = node;
+  const { current } = timeline;
+  const pieces = joinOverlapping(
+    log.cut ? piecesFromTimeline(name, timeline) : piecesFromLog(name, log),
+  );
+  if (current?.waiting_for.includes(name)) {
+    const from = Math.max(Date.parse(current.since), pieces.at(-1)?.to ?? 0);
+    pieces.push({ from, to: now(), name: current.task, outcome: "running" });
+  }
+  const boxes = pieces
+    .map(scale.box)
+    .map(({ label, ...props }) => h("span.piece", props, props.class === "failed" && "! ", label));
   const chosen = address().query.node === name;
   const link = h("a", { href: viewHref({ node: !chosen && name }), "aria-current": chosen }, name);
   return h(
     "div.lane",
-    { key: name, class: chosen && "selected", style: { "--levels": levelEnds.length } },
+    { key: name, class: chosen && "selected" },
     h("span.who", sign(stateMark(node), node.state), link),
-    h("span.track", pieces),
+    h("span.track", boxes),
   );
 }
 
@@ -103,18 +149,16 @@ function axis({ length, pixels, percent }) {
   return h("div.lane.axis", { "aria-hidden": true }, h("span"), h("span.track", ticks));
 }
 
-/** @param {Job} job @param {Timeline} timeline */
-export function timelineChart(job, timeline) {
+/** @param {Job} job @param {Timeline} timeline @param {JobLog} log */
+export function timelineChart(job, timeline, log) {
   const scale = scaleOf(job);
   const stages = timeline.stages
     .filter(stage => stage.started)
     .map(stage => stageLink(stage, scale));
   const lanes = [...job.nodes]
     .sort((a, b) => naturalOrder(a.name, b.name))
-    .map(node => lane(node, timeline, scale));
-  const legend = ["changed", "unchanged", "running"].map(word =>
-    h("span", h(`i.piece.${word}`), word),
-  );
+    .map(node => lane(node, timeline, log, scale));
+  const legend = OUTCOMES.map(word => h("span", h(`i.piece.${word}`), word));
   return h(
     "section.chart",
     { key: "chart", "aria-label": "Timeline" },

@@ -29,7 +29,7 @@ function fieldView(key, form, fleet) {
   const changed = withValue(text => setInput(form, key, text));
   if (choices) {
     const options = [...new Set(["", ...choices(fleet), value])].map(choice =>
-      h("option", { value: choice }, choice || (required ? "choose…" : "default")),
+      h("option", { value: choice }, choice || (required ? "choose…" : "–")),
     );
     return h(
       "label",
