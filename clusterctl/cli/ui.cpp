@@ -20,7 +20,8 @@ Result<client::Endpoint> page_address(Session& session) {
   if (const std::string url = text(*about, "url"); !url.empty()) return client::parse_endpoint(url);
   return fail(Code::kConflict, "no_tcp", "the daemon has no TCP port for a browser",
               fmt::format("set listen.tcp to 127.0.0.1:9007 and restart it, or run `ssh -L 9007:{} "
-                          "THIS_HOST` and open http://localhost:9007/",
+                          "THIS_HOST` and open http://localhost:9007/, but then every user of your "
+                          "machine gets your rights",
                           used->socket));
 }
 

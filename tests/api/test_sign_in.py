@@ -91,6 +91,7 @@ def test_ui_prints_a_link_or_says_what_is_missing(daemon):
     daemon.config["listen"]["tcp"] = ""
     done = daemon.restart().cli("ui")
     assert done.returncode == 65 and "listen.tcp" in done.stderr and f"ssh -L 9007:{daemon.socket}" in done.stderr
+    assert "every user of your machine gets your rights" in done.stderr
 
 
 def test_ui_hands_the_browser_a_private_file(daemon):
