@@ -37,13 +37,14 @@ std::string_view host_of(std::string_view authority) {
   return authority.substr(0, authority.find(':'));
 }
 
-// A page on plain HTTP sends neither Origin nor Sec-Fetch-Site with a GET to its own host, as after
-// DNS rebinding. The browser still adds its name and Accept-Language.
-bool is_from_browser(const Request& request) {
-  constexpr std::array kSigns{"Accept-Language", "Origin", "Referer", "Sec-Fetch-Site"};
-  return request.headers.get("User-Agent").value_or("").starts_with("Mozilla/") ||
-         std::ranges::any_of(kSigns,
-                             [&](const char* name) { return request.headers.count(name) > 0; });
+// Scripts may send any Host to the socket, so it is checked only for what a page cannot avoid when
+// DNS rebinding leads it to a forwarded port. The browser adds Accept-Language and the port. It
+// omits Sec-Fetch-Mode for a foreign name on plain HTTP, and the page cannot set that header.
+bool may_be_rebound_page(const Request& request) {
+  const std::string_view authority = request.headers.get("Host").value_or("");
+  const bool has_port = authority.substr(host_of(authority).size()).starts_with(':');
+  return has_port && request.headers.count("Accept-Language") > 0 &&
+         request.headers.count("Sec-Fetch-Mode") == 0;
 }
 
 tl::unexpected<Error> wrong_token() {
@@ -64,7 +65,7 @@ Auth::Auth(AuthOptions options) : options_(std::move(options)) {
 Result<http::Identity> Auth::check(const Request& request) const {
   if (auto browser = check_browser(request); !browser) return fail(browser.error());
   const bool on_socket = request.peer.transport == http::Transport::kUnix;
-  if (!on_socket || is_from_browser(request)) {
+  if (!on_socket || may_be_rebound_page(request)) {
     if (auto host = check_host(request); !host) return fail(host.error());
   }
   if (on_socket) return check_unix(request.peer);

@@ -48,17 +48,29 @@ def test_other_sites_may_only_link_to_the_page(daemon):
         assert daemon.get("/", headers=link, via=via).status == 200
         daemon.get("/v1/nodes", headers=link, via=via).problem(403, "cross_site")
         daemon.get("/", headers={**link, "Sec-Fetch-Mode": "no-cors"}, via=via).problem(403, "cross_site")
-        daemon.get("/", headers={**link, "Host": "other.example"}, via=via).problem(403, "unknown_host")
+    daemon.get("/", headers={**link, "Host": "other.example"}, via="tcp").problem(403, "unknown_host")
 
 
 def test_a_forwarded_port_works_under_the_daemons_names_only(daemon):
     tunnel = {"Host": "localhost:1234", "Origin": "http://localhost:1234", "Sec-Fetch-Site": "same-origin"}
     daemon.send("PATCH", "/v1/cluster", {}, tunnel).ok()
     daemon.send("PATCH", "/v1/cluster", {}, {**tunnel, "Authorization": "Bearer " + daemon.token()}, via="tcp").ok()
-    foreign = {"Host": "other.example:1234", "User-Agent": "curl/8"}
-    daemon.get("/v1/nodes", headers=foreign).ok()
-    for sign in ({"User-Agent": "Mozilla/5.0"}, {"Accept-Language": ""}, {"Sec-Fetch-Site": "same-origin"}):
-        daemon.get("/v1/nodes", headers={**foreign, **sign}).problem(403, "unknown_host")
+    daemon.get("/v1/nodes", headers={"Host": "localhost:1234", "Accept-Language": "en"}).ok()
+    for path in ("/", "/v1/nodes"):
+        for language in ("en", "*", ""):  # a page can change the value, but cannot remove the header
+            daemon.get(path, headers={"Host": "other.example:1234", "Accept-Language": language}).problem(403, "unknown_host")
+    daemon.send("PATCH", "/v1/cluster", {}, {"Host": "other.example", "Origin": "http://other.example"}).problem(403, "cross_site")
+
+
+def test_scripts_may_send_any_host_to_the_socket(daemon):
+    curl = {"User-Agent": "curl/8"}
+    node = {"User-Agent": "node", "Accept-Language": "*", "Sec-Fetch-Mode": "cors"}
+    powershell = {"User-Agent": "Mozilla/5.0 (Linux; Debian GNU/Linux 12; en-US) PowerShell/7.4.6"}
+    for headers in (curl, node, powershell, {"Referer": "http://other.example/"}):
+        for host in ("clusterctl", "clusterctl:9007"):
+            daemon.get("/v1/nodes", headers={**headers, "Host": host}).ok()
+    for host in ("clusterctl", "[fd00::1]", ""):
+        daemon.get("/v1/nodes", headers={"Accept-Language": "en", "Host": host}).ok()
 
 
 def test_responses_have_a_date(daemon):
