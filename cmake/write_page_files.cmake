@@ -9,8 +9,11 @@ foreach(file IN LISTS FILES)
   file(RELATIVE_PATH name ${FOLDER} ${file})
   file(READ ${file} text)
   if(name MATCHES "^js/")
-    # Indentation costs bytes even when compressed. Line numbers stay as in the sources.
-    string(REGEX REPLACE "\n +" "\n" text "${text}")
+    # Indentation and comments cost bytes even when compressed. Only comments that begin a line are
+    # emptied, and line numbers stay as in the sources.
+    string(REGEX REPLACE "\n +" "\n" text "\n${text}")
+    string(REGEX REPLACE "\n(//[^\n]*|/\\*\\*[^*\n]*\\*/|\\* [^*\n]*)" "\n" text "${text}")
+    string(SUBSTRING "${text}" 1 -1 text)
   endif()
   string(HEX "${text}" hex)
   if(name MATCHES "^css/")

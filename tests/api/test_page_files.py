@@ -11,12 +11,16 @@ POLICY = ("default-src 'none'; script-src 'self'; style-src 'self'; connect-src 
           "form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'")
 
 
+def without_comments(script):
+    return re.sub(r"(?m)^ *(//.*|/\*\*[^*\n]*\*/|\* [^*\n]*)?", "", script)
+
+
 def page_files():
     yield "/", "text/html", (WEB / "index.html").read_text()
     yield "/style.css", "text/css", "".join(path.read_text() for path in sorted(WEB.glob("css/**/*.css"), key=str))
     for pattern, kind in (("icon.svg", "image/svg+xml"), ("js/**/*.js", "text/javascript")):
         for path in WEB.glob(pattern):
-            yield f"/{path.relative_to(WEB)}", kind, re.sub(r"\n +", "\n", path.read_text()) if path.suffix == ".js" else path.read_text()
+            yield f"/{path.relative_to(WEB)}", kind, without_comments(path.read_text()) if path.suffix == ".js" else path.read_text()
 
 
 def test_every_file_is_served_without_a_token(daemon):
