@@ -12,7 +12,7 @@ from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
 LIB = pathlib.Path(__file__).resolve().parents[2] / "playbooks/plugins/lib"
 sys.path.append(str(LIB))
-from clusterctl_bundle import node_main, payload
+from clusterctl_bundle import compiled, node_main, payload
 from clusterctl_bundle.node_arguments import Declined, validated
 
 SPEC = {"name": {"type": "str", "required": True, "choices": ["a", "b"]}, "wait": {"type": "int", "default": 3}, "pause": {"type": "float"},
@@ -71,3 +71,16 @@ def test_our_bundled_doors_need_ansible_only_for_known_tasks(top):
     for name, door, tasks in doors:
         waits = sum(action == "ansible.builtin.meta" for action, _fields in tasks)
         assert waits <= {"found": 4, "main": 0, "packages": 0}.get(door, 1), (name, door)
+
+
+@pytest.mark.parametrize("folder, compilations", [(".", 2), ("missing", 4)])
+def test_workers_share_compiled_templates_if_they_can_write_them(tmp_path, monkeypatch, folder, compilations):
+    monkeypatch.setattr("ansible.constants.DEFAULT_LOCAL_TMP", str(tmp_path / folder))
+    sources = []
+
+    def compile_template(source):
+        sources.append(source)
+        return compile(repr(source), "template", "eval")
+    for worker in (compiled.shared(compile_template), compiled.shared(compile_template)):
+        assert [worker(source).co_consts[0] for source in "aba"] == ["a", "b", "a"]
+    assert len(sources) == compilations

@@ -14,23 +14,26 @@ class Variables:
         self._task_vars, self._extra_vars, self._templar = task_vars, extra_vars, templar
         # Each `hostvars[name]` would collect that host's variables anew.
         self._collected: Dict[str, Any] = {}
+        self._pending: Dict[str, Dict[str, Any]] = {}  # Results by host, which join its variables when somebody asks for those.
         self._collect, task_vars["hostvars"].raw_get = task_vars["hostvars"].raw_get, self._hostvars_of
         compile_templates_once(templar)
 
     def _hostvars_of(self, host: str) -> Any:
         if host not in self._collected:
             self._collected[host] = self._collect(host)
+        if host in self._pending:
+            self._collected[host].update(as_data(self._pending.pop(host)))
         return self._collected[host]
 
     def assign(self, values: Dict[str, Any], secret: bool = False) -> None:
         values = as_data(values)
         self.assigned.update(values)
         self.secret_names += list(values) if secret else []
-        self._hostvars_of(self.host).update(values)
+        self.show_in_hostvars(self.host, values)
 
     def show_in_hostvars(self, host: str, values: Dict[str, Any]) -> None:
         """Affects only this worker process, which has its own copy of Ansible's variables."""
-        self._hostvars_of(host).update(as_data(values))
+        self._pending.setdefault(host, {}).update(values)
 
     def public(self) -> Dict[str, Any]:
         return {name: value for name, value in self.assigned.items() if name not in self.secret_names}

@@ -1,6 +1,5 @@
 """Hides how Ansible tells templates from data: up to 2.18 data is marked as unsafe, and from 2.19 on templates are marked as trusted."""
 
-import functools
 import pathlib
 
 from typing import Any
@@ -8,6 +7,8 @@ from typing import Any
 from ansible import template
 from ansible.parsing.dataloader import DataLoader
 from ansible.utils import unsafe_proxy
+
+from clusterctl_bundle import compiled
 
 MARKS_TRUST = hasattr(template, "trust_as_template")
 
@@ -27,7 +28,7 @@ def compile_templates_once(templar: Any) -> None:
     """Spares this templar from compiling a variable's template at every use. From 2.19 on, its environment is private."""
     if not MARKS_TRUST:
         templar.environment.optimized = False  # Optimizing takes longer than rendering.
-        templar.environment.compile = functools.lru_cache(maxsize=None)(templar.environment.compile)
+        templar.environment.compile = compiled.shared(templar.environment.compile)
 
 
 def holds(templar: Any, condition: Any) -> bool:
