@@ -37,12 +37,14 @@ class Engine(object):
                 value = self.answer(method, path.split("?")[0], body)
                 status, value = value if isinstance(value, tuple) else (200, value)
                 data = json.dumps(value).encode()
-                connection.sendall(b"HTTP/1.1 %d X\r\nContent-Length: %d\r\n\r\n" % (status, len(data)) + data)
+                connection.sendall(b"HTTP/1.1 %d X\r\nApi-Version: %s\r\nContent-Length: %d\r\n\r\n" % (status, self.newest.encode(), len(data)) + data)
 
     def answer(self, method, path, body):
         version, path = re.match(r"(?:/v([0-9.]+))?(/.*)", path).groups()
         if version and not number(self.oldest) <= number(version) <= number(self.newest) or self.needs_version and not version:
             return 400, {"message": "client version %s does not fit" % version}
+        if path == "/_ping":
+            return "OK"
         if path == "/version":
             return {"ApiVersion": self.newest, "MinAPIVersion": self.oldest}
         self.calls.append((method, path, body))

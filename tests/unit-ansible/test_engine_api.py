@@ -28,6 +28,7 @@ def test_modules(tmp_path, limits, version):
     engine = clusterctl_engine.Engine(str(tmp_path / "engine.sock"))
     assert engine.info()["Swarm"] and engine.get("/nodes", {"a": "b"}) == [{"ID": "a"}]
     assert there.versions == [version, version]
+    assert ("/version" in there.targets) == (limits["newest"] != version), "only a newer engine is asked the expensive question"
 
 
 @pytest.mark.parametrize("limits, version", ENGINES)

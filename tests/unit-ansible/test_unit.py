@@ -13,6 +13,7 @@ from ansible.module_utils.clusterctl_files import Files
 from ansible.module_utils.clusterctl_parts import digest_of
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_systemd import Record, replaced
+from ansible.module_utils.clusterctl_units import Units
 
 
 @pytest.mark.parametrize("text", ["", "a\n", "a\nb\n", "\n", "127.0.1.1 me\n\n"])
@@ -150,3 +151,16 @@ def test_a_program_that_a_package_has_replaced(tmp_path):
         assert replaced(state)
         process.kill()
     assert not replaced({"MainPID": "0"}) and not replaced({})
+
+
+def test_systemd_is_asked_once_for_all_units_and_again_after_a_command():
+    verbs = []
+
+    def run_command(words):
+        verbs.append(words[1])
+        return 0, f"ActiveState={'active' if 'start' in verbs else 'inactive'}\n\nActiveState=failed\n", ""
+    units = Units(types.SimpleNamespace(check_mode=False, run_command=run_command), ["a.service", "b.service"], 0)
+    assert [units.show(name) for name in units.names] == [{"ActiveState": "inactive"}, {"ActiveState": "failed"}]
+    units.must("start", "a.service")
+    assert units.show("a.service") == {"ActiveState": "active"}
+    assert verbs == ["show", "start", "show"]

@@ -5,6 +5,7 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import json
+import re
 import socket
 import time
 
@@ -58,8 +59,13 @@ class Engine(object):
     def call(self, method, path, body=None, query=None, timeout=None):
         """The decoded answer; EngineError for everything that is not a success."""
         if self.api is None:
-            self.api = common_api(self.version())
+            self.api = self.older_api() or common_api(self.version())
         return self.request(method, "/v%s%s" % (self.api, path), body, query, timeout)
+
+    def older_api(self) -> str:
+        """Returns the engine's newest API version if this code knows it, or else "". Unlike /version, a ping starts no programs."""
+        newest = self.exchange("GET", "/_ping")[0].getheader("Api-Version", "")
+        return newest if re.fullmatch(r"\d+\.\d+", newest) and as_numbers(newest) <= as_numbers(KNOWN_API) else ""
 
     def version(self):
         try:
@@ -70,19 +76,22 @@ class Engine(object):
         # An engine that takes no request without an API version any more.
         return self.request("GET", "/v%s/version" % KNOWN_API)
 
-    def request(self, method, path, body=None, query=None, timeout=None):
-        target = path + ("?" + urlencode(query) if query else "")
-        data = None if body is None else json.dumps(body)
+    def exchange(self, method: str, target: str, data=None, timeout=None) -> tuple:
+        """Returns the response and its text."""
         connection = _UnixConnection(self.path, timeout or self.timeout)
         try:
             connection.request(method, target, data, {"Content-Type": "application/json"} if data else {})
             answer = connection.getresponse()
-            text = answer.read().decode("utf-8", "replace")
-            status = answer.status
+            return answer, answer.read().decode("utf-8", "replace")
         except (OSError, HTTPException) as error:
             raise EngineError("the engine does not answer at %s: %s" % (self.path, error or type(error).__name__))
         finally:
             connection.close()
+
+    def request(self, method, path, body=None, query=None, timeout=None):
+        target = path + ("?" + urlencode(query) if query else "")
+        answer, text = self.exchange(method, target, None if body is None else json.dumps(body), timeout)
+        status = answer.status
         try:
             value = json.loads(text) if text.strip() else None
         except ValueError:

@@ -26,7 +26,7 @@ class Parts:
 
     def __init__(self, module: Any, wanted: Dict[str, Any], check: bool = False) -> None:
         self.wanted = wanted
-        self.units = Units(module, wanted["settle"])
+        self.units = Units(module, [unit["name"] for unit in wanted["units"]], wanted["settle"])
         self.files = Files(module, self.forget)
         self.units.check = self.files.check = self.check = check or module.check_mode
 
@@ -42,14 +42,13 @@ class Parts:
 
     def enable_and_reload(self, started: List[Dict[str, Any]]) -> None:
         """Reloads systemd at most once for all new files and all newly enabled units."""
-        changed, stale = self.files.reload, False
-        for unit in started:
-            state = self.units.show(unit["name"])
-            enables = unit["enabled"] and state.get("UnitFileState") == "disabled"
-            if enables:
-                self.units.enable_before_reload(unit["name"])
-            changed = changed or enables
-            stale = stale or state.get("NeedDaemonReload") == "yes" or (changed and state.get("LoadState") == "not-found")
+        self.units.read_states()
+        states = [self.units.show(unit["name"]) for unit in started]
+        disabled = [unit["name"] for unit, state in zip(started, states) if unit["enabled"] and state.get("UnitFileState") == "disabled"]
+        if disabled:
+            self.units.enable_before_reload(disabled)
+        changed = self.files.reload or bool(disabled)
+        stale = any(state.get("NeedDaemonReload") == "yes" or (changed and state.get("LoadState") == "not-found") for state in states)
         if stale or (changed and self.wanted.get("reload", True)):
             self.units.must("daemon-reload")
 

@@ -15,8 +15,16 @@ PROPERTIES = "LoadState,ActiveState,SubState,UnitFileState,InvocationID,ActiveEn
 
 def show(module, name):
     """({property: value}, None), or (what there is, why systemd cannot say)"""
-    code, out, error = module.run_command(["systemctl", "show", "-p", PROPERTIES, "--", name])
-    return dict(line.split("=", 1) for line in out.splitlines() if "=" in line), error.strip() if code != 0 else None
+    states, error = show_all(module, [name])
+    return states[name], error
+
+
+def show_all(module, names: list) -> tuple:
+    """Asks once for several units. Returns their properties by name, and systemd's error or None."""
+    code, out, error = module.run_command(["systemctl", "show", "-p", PROPERTIES, "--"] + names)
+    blocks = out.split("\n\n") + [""] * len(names)
+    states = {name: dict(line.split("=", 1) for line in block.splitlines() if "=" in line) for name, block in zip(names, blocks)}
+    return states, error.strip() if code != 0 else None
 
 
 def replaced(state):

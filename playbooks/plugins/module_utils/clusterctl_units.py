@@ -7,12 +7,14 @@ __metaclass__ = type
 import time
 
 from ansible.module_utils.clusterctl_problem import Problem
-from ansible.module_utils.clusterctl_systemd import Record, replaced, show
+from ansible.module_utils.clusterctl_systemd import Record, replaced, show_all
 
 
 class Units(object):
-    def __init__(self, module, settle):
+    def __init__(self, module, names, settle):
         self.module = module
+        self.names = names
+        self.states = {}  # What systemd showed of all units. It is asked again after each command, change of files or wait.
         self.check = module.check_mode
         self.settle = settle
         self.changes = []
@@ -22,6 +24,7 @@ class Units(object):
         self.settling = []  # (name, digest, what systemd showed, when it began): started now, to be looked at once more
 
     def systemctl(self, *arguments):
+        self.states = {}
         return self.module.run_command(["systemctl"] + list(arguments))
 
     def must(self, *arguments):
@@ -30,10 +33,15 @@ class Units(object):
             raise Problem("systemctl %s: %s" % (" ".join(arguments), error.strip() or "exit code %d" % code))
 
     def show(self, name):
-        state, error = show(self.module, name)
+        if not self.states:
+            self.read_states()
+        return self.states[name]
+
+    def read_states(self) -> None:
+        states, error = show_all(self.module, self.names) if self.names else ({}, None)
         if error is not None:
-            raise Problem("systemctl show %s: %s" % (name, error))
-        return state
+            raise Problem("systemctl show %s: %s" % (" ".join(self.names), error))
+        self.states = states
 
     def forget(self, name):
         self.forgotten.add(name)
@@ -59,10 +67,10 @@ class Units(object):
             if not self.check:
                 self.must("disable", "--quiet", "--", name)
 
-    def enable_before_reload(self, name: str) -> None:
-        """Enables a unit without a reload of its own. systemd shows the new state only after the caller's reload."""
-        self.changes.append("enabled %s" % name)
-        self.must("enable", "--quiet", "--no-reload", "--", name)
+    def enable_before_reload(self, names: list) -> None:
+        """Enables units without a reload of their own. systemd shows the new state only after the caller's reload."""
+        self.changes += ["enabled %s" % name for name in names]
+        self.must("enable", "--quiet", "--no-reload", "--", *names)
 
     def start(self, unit, digest, newest):
         name = unit["name"]
@@ -93,7 +101,8 @@ class Units(object):
         (self.restarted if active else self.started).append(name)
         if self.check:
             return
-        self.systemctl("reset-failed", "--", name)
+        if now.get("ActiveState") != "inactive" or now.get("InvocationID"):  # A unit that has never run has no failures.
+            self.systemctl("reset-failed", "--", name)
         began = time.time()
         # A unit that systemd is about to start again by itself ("activating (auto-restart)") needs a restart, too.
         verb = "restart" if now.get("ActiveState") == "activating" else verb
@@ -108,8 +117,9 @@ class Units(object):
 
     def settle_all(self):
         """Waits once for all started units. A program that has ended meanwhile is inactive or has been restarted."""
-        if self.settling:
+        if self.settling and self.settle:
             time.sleep(self.settle)
+            self.read_states()
         for name, _digest, first, began in self.settling:
             now = self.show(name)
             if now.get("ActiveState") not in ("active", "reloading") or now.get("NRestarts") != first.get("NRestarts"):

@@ -114,7 +114,7 @@ def write_files(node, **start):
     if node.s["secure"]:
         write_certificates(node)
     write_settings(node, **start)
-    if node.unit().get("NeedDaemonReload") == "yes" or node.files.reload:
+    if node.files.reload or node.unit().get("NeedDaemonReload") == "yes":
         node.must("systemctl", "daemon-reload")
 
 

@@ -60,7 +60,8 @@ def ensure_enabled(node):
     if state.get("LoadState") == "masked":
         node.must("systemctl", "unmask", "--quiet", "--", node.s["unit"])
         node.changes.append("unmasked %s" % node.s["unit"])
-    if node.unit().get("UnitFileState") != "enabled":
+        state = node.unit()
+    if state.get("UnitFileState") != "enabled":
         node.must("systemctl", "enable", "--quiet", "--", node.s["unit"])
         node.changes.append("enabled %s" % node.s["unit"])
 

@@ -44,7 +44,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_machine import processes, read_text
 from ansible.module_utils.clusterctl_network import as_address, interfaces
 from ansible.module_utils.clusterctl_problem import Problem, in_words, still_wrong
-from ansible.module_utils.clusterctl_systemd import show
+from ansible.module_utils.clusterctl_systemd import show, show_all
 from ansible.module_utils.common.text.converters import to_native, to_text
 
 RUN = "/run/clusterctl-ucarp"
@@ -196,15 +196,14 @@ class Node(object):
             self.module.run_command(["rpm", "-q", "--qf", "%{VERSION}", "ucarp"])
         if code == 0:
             fact["version"] = re.sub(r"^\d+:|[+-].*$", "", out.strip())
-        wrong = still_wrong(lambda: self.wrong(fact), self.p["wait"])
+        wrong = still_wrong(lambda: self.wrong(fact), self.p["wait"], pause=0.1)
         fact["message"], fact["healthy"] = wrong, not wrong
         return {"fact": fact}
 
     def wrong(self, fact):
         fact.pop("role", None)
-        wrong = []
-        for name in UNITS:
-            state = self.unit(name)
+        wrong, states = [], show_all(self.module, list(UNITS))[0]
+        for name, state in states.items():
             if state.get("LoadState") == "not-found":
                 return "the virtual address is not set up by clusterctl on this node (%s is missing)" % name
             if state.get("ActiveState") != "active":
@@ -213,7 +212,7 @@ class Node(object):
                 wrong.append("%s is not enabled for boot" % name)
         if wrong:
             return "; ".join(wrong)
-        pid = self.unit(UNITS[0]).get("MainPID", "0")
+        pid = states[UNITS[0]].get("MainPID", "0")
         program = os.path.basename(read_text("/proc/%s/cmdline" % pid).split("\0")[0])
         if program != "ucarp":
             return "ucarp does not run yet"
@@ -233,7 +232,7 @@ class Node(object):
         if any(a[0] == self.p["vip"] and a[1] != 32 for name in where for a in have[name]):
             return "the address was added with a subnet route"
         # Answers come at once. Only the check needs the whole time, to hear announcements that come once a second.
-        macs = sorted(ask(interface, [self.p["vip"]], self.p["listen"] / 2)[0][self.p["vip"]])
+        macs = sorted(ask(interface, [self.p["vip"]], self.p["listen"] / 3)[0][self.p["vip"]])
         if held and macs:
             return "this node is the holder, but %s answers for the address, too" % ", ".join(macs)
         if not held and not macs:

@@ -74,7 +74,7 @@ argument_specs:
       ucarp_listen:
         type: float
         default: 1.5
-        description: Seconds that check listens on the network. Verify needs only answers to its own questions and takes half as long.
+        description: Seconds that check listens on the network. Verify needs only answers to its own questions and takes a third of that.
   upgrade:
     short_description: Like main, after other packages were installed
     options: *options
