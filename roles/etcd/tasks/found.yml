@@ -2,9 +2,6 @@
 - name: Get a key
   ansible.builtin.import_tasks: key.yml
 
-- name: Wait for the answers of all managers
-  ansible.builtin.meta: noop
-
 - name: Get a certificate
   ansible.builtin.import_tasks: certificate.yml
 
@@ -25,6 +22,9 @@
     etcd_founding: "{{ hostvars | etcd_founding_plan(inventory_hostname) }}"
 
 - name: Wait until all members have started
+  ansible.builtin.meta: noop
+
+- name: Leave the first election time while other services start
   ansible.builtin.meta: noop
 
 - name: Wait until the member is healthy

@@ -2,9 +2,6 @@
 - name: Check the settings and write the secret
   ansible.builtin.import_tasks: secret.yml
 
-- name: Wait until all managers are prepared
-  ansible.builtin.meta: noop
-
 # A node that had the secret already may hold the address. It is left to main, which does not restart all managers at once.
 - name: Run ucarp and its watchdog
   clusterctl_unit:
@@ -15,6 +12,9 @@
     settle: 0  # The last task looks at the units again.
     reload: false  # systemd finds new units by itself, and the start of etcd reloads it next.
   when: ucarp_secret_written.changes | length > 0
+
+- name: Wait for the reload of systemd
+  ansible.builtin.meta: noop
 
 - name: Give the units time to fail while other services start
   ansible.builtin.meta: noop
