@@ -1,6 +1,6 @@
 #!/bin/bash
 # What a careful person would write by hand: the cluster of the bench by SSH, as parallel as it can be. Ends in the state that clusterctl
-# ends in: engine, etcd with TLS, virtual address, swarm with three managers and a worker. Prints its stages in milliseconds.
+# ends in: engine, etcd with TLS, virtual address, swarm with three managers and a worker. Prints its stages, and each apt-get, in milliseconds.
 set -euo pipefail
 
 # shellcheck disable=SC2154 # from `scripts/lab env`
@@ -46,7 +46,9 @@ install() {
   local extra=''
   [ "$1" = node4 ] || extra='etcd-server etcd-client ucarp'
   on "$1" "printf '#!/bin/sh\nexit 101\n' >/usr/sbin/policy-rc.d; chmod +x /usr/sbin/policy-rc.d
+    began=\$(date +%s%3N)
     DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends docker.io $extra >/var/log/bench-apt.log 2>&1
+    echo apt-$1 \$((\$(date +%s%3N) - began))
     rm /usr/sbin/policy-rc.d" </dev/null
 }
 
