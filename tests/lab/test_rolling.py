@@ -125,7 +125,7 @@ def test_one_service_alone(lab, c):
     for node, units in before.items():
         after = unit_starts(lab, node)
         assert [unit for unit in units if units[unit] != after[unit]] == [unit for unit in units if "etcd" in unit], (units, after)
-        assert "debug" in lab.sh(node, "systemctl cat 'etcd*'; cat /etc/default/etcd* /etc/etcd*/* 2>/dev/null || true")
+        assert "debug" in lab.sh(node, "grep log-level /etc/etcd/etcd.yml")
         assert json.loads(lab.sh(node, "cat /etc/docker/daemon.json"))["debug"] is True
         assert [d["type"] for d in c.node(node)["status"]["conditions"]] == ["Drifted"]
     c.rest("PATCH", "/v1/globals", {"vars": {"docker_daemon_options": {"debug": True}}}, status=200)
