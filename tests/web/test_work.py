@@ -89,6 +89,23 @@ def test_a_failure_is_found_and_repaired(page, cluster):
     page.shows("Nothing needs you", "h1")
 
 
+def test_a_remedy_keeps_the_variables_of_the_failed_job(page, cluster):
+    cluster.add("plain", "service-worker")
+    cluster.double.orders(site=["fail-host:spare:docker:no route", "fail-host:plain:docker:no route"])
+    failed = cluster.commission("spare", state="failed", vars={"mtu": 9000})
+    cluster.commission("plain", state="failed")
+    cluster.double.orders()
+    page.open(cluster).click("Commission again…")
+    page.shows("Commission plain", "dialog h2")
+    page.go("/nodes/spare")
+    page.find(".problems")
+    assert "Commission again…" not in page.texts(".problems .act")
+    page.act("Retry job")
+    page.job_is("succeeded")
+    job = cluster.job("last")
+    assert (job["continues"], job["request"]["vars"]) == (failed["id"], {"mtu": 9000})
+
+
 def test_accepting_shows_host_keys(page, empty):
     empty.send("PATCH", "/v1/cluster", {"accept_policy": "manual"}).ok()
     token = joining.new_token(empty, uses=2)["token"]

@@ -20,7 +20,7 @@ interface Cause {
   nodes: string[];
   since?: string;
   job?: string;
-  remedies: { label: string; kind: string; values: Values }[];
+  remedies: { label: string; kind: string; values: Values; nodes: string[] }[];
 }
 
 interface Fleet {
@@ -64,6 +64,8 @@ interface State {
   signedOut: Problem | null;
   /** Why the last refresh failed. */
   outage: Problem | null;
+  /** Why the daemon cannot store anything. */
+  unready: Problem | null;
   /** The last time at which the data was known to be current. */
   currentAt: number;
   /** Whether the daemon now serves another version of the page. */
@@ -108,6 +110,8 @@ interface Preview {
 
 /** How a family of actions talks to the daemon. */
 interface Method {
+  /** Its preview is a plan of changes, which the daemon refuses to read-only tokens. */
+  plansChanges?: boolean;
   preview(kind: string, values: Values): Promise<Preview>;
   /** Returns the job to open, if there is one. */
   start(kind: string, values: Values, form: Form): Promise<Job | void>;

@@ -19,7 +19,7 @@ interface Problem {
 
 interface Remedy {
   label: string;
-  request?: { kind: string; nodes?: string[] };
+  request?: { kind: string; nodes?: string[]; vars?: object };
   action?: string;
 }
 
@@ -27,6 +27,8 @@ interface StatusProblem extends Reason {
   since?: string;
   job?: string;
   remedies?: Remedy[];
+  /** The page adds it when it joins problems. */
+  note?: string;
 }
 
 interface Status {
@@ -44,6 +46,7 @@ interface Me {
 }
 
 interface Cluster {
+  id: string;
   name: string;
   host_groups: string[];
   ssh_public_key?: string;

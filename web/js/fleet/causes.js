@@ -1,8 +1,9 @@
 // Folds the daemon's problems into causes, each with the remedies that the daemon offers.
 import { groupBy } from "../collections.js";
-import { nameOrCount, someNames } from "../text.js";
+import { dotted, nameOrCount, someNames } from "../text.js";
 import { markOfCode } from "./marks.js";
 import { place } from "./places.js";
+import { withoutRepeats } from "./repeats.js";
 
 /**
  * Names the rack or enclosure of each silent node whose neighbours there are all silent too.
@@ -26,22 +27,31 @@ function silentPlaces(nodes) {
 }
 
 /**
+ * A link cannot carry variables, so a remedy that has some becomes a retry of the job they are from.
+ * @param {Remedy} remedy @param {string} [job]
+ */
+function asAction({ label, request, action = "" }, job) {
+  if (request?.vars) return { label: "Retry job", kind: "retry", values: { job } };
+  const { kind, ...values } = request ?? { kind: action };
+  return { label, kind, values: { ...values, nodes: undefined } };
+}
+
+/**
  * Merges equal remedies of several nodes.
  * @param {StatusProblem[]} problems @param {string[]} names
  */
 function remediesOf(problems, names) {
-  const all = problems.flatMap(problem => problem.remedies ?? []);
-  const groups = groupBy(all, one => JSON.stringify([one.label, { ...one.request, nodes: [] }]));
-  return [...groups.values()].map(group => {
-    const { label, request, action = "" } = group[0];
-    const { kind, ...values } = request ?? { kind: action };
-    const nodes = [...new Set(group.flatMap(one => one.request?.nodes ?? names))];
-    return { label, kind, values: { ...values, nodes } };
-  });
+  const all = problems.flatMap(({ remedies = [], job }) =>
+    remedies.map(one => ({ action: asAction(one, job), nodes: one.request?.nodes ?? names })),
+  );
+  return [...groupBy(all, one => JSON.stringify(one.action)).values()].map(group => ({
+    ...group[0].action,
+    nodes: [...new Set(group.flatMap(one => one.nodes))],
+  }));
 }
 
 /** @param {StatusProblem} problem @param {string[]} names @param {string} [silentPlace] */
-function wording({ code, message, hint = "", node }, names, silentPlace) {
+function wording({ code, message, hint = "", node, note }, names, silentPlace) {
   if (silentPlace) {
     const title = `None of the ${names.length} nodes of ${silentPlace} answers`;
     return { title, detail: "Check its power and uplink first" };
@@ -52,7 +62,7 @@ function wording({ code, message, hint = "", node }, names, silentPlace) {
   const detail = many ? someNames(names) : "";
   if (!node) return { title: `${who} ${many ? "are" : "is"} waiting to be accepted`, detail };
   if (code === "Disappeared") return { title: `${who} ${many ? "do" : "does"} not answer`, detail };
-  return { title: `${who}: ${message}`, detail };
+  return { title: `${who}: ${message}`, detail: dotted(detail, note) };
 }
 
 /** @param {StatusProblem[]} problems @param {FleetNode[]} nodes @returns {Cause[]} */
@@ -61,7 +71,9 @@ export function causesOf(problems, nodes) {
   const pending = nodes.filter(node => node.spec.acceptance === "pending").map(node => node.name);
   /** @param {StatusProblem} problem */
   const placeOf = ({ code, node }) => (code === "Disappeared" ? places.get(node) : "");
-  const groups = groupBy(problems, one => `${one.code} ${placeOf(one) || one.message}`);
+  const groups = groupBy(withoutRepeats(problems), one =>
+    dotted(one.code, placeOf(one) || one.message, one.note),
+  );
   const causes = [...groups].map(([key, group]) => {
     const [first] = group;
     const names =

@@ -2,17 +2,26 @@
 import { href, nodesHref } from "../address.js";
 import { h } from "../dom.js";
 import { MARKS } from "../fleet/marks.js";
-import { count } from "../text.js";
+import { count, nameOrCount } from "../text.js";
 import { actionLink } from "../work/links.js";
 import { link, section, sign, time } from "./parts.js";
 
+/**
+ * Remedies that have the same label say which nodes they are for.
+ * @param {Cause["remedies"]} remedies @param {string} node
+ */
+function remedyLinks(remedies, node) {
+  const fitting = remedies.filter(({ nodes }) => !node || nodes.includes(node));
+  return fitting.map(({ kind, values, label, nodes }) => {
+    const isAmbiguous = fitting.filter(other => other.label === label).length > 1;
+    const targets = values.job ? {} : { nodes: node || nodes };
+    const text = isAmbiguous ? `${label} (${nameOrCount(nodes)})` : label;
+    return actionLink(kind, { ...values, ...targets }, text);
+  });
+}
+
 /** @param {Cause} cause @param {string} node */
 function causeLine({ key, mark, title, detail, nodes, since, job, remedies }, node) {
-  const links = remedies
-    .filter(({ values }) => !node || values.nodes.includes(node))
-    .map(({ kind, values, label }) =>
-      actionLink(kind, { ...values, nodes: node || values.nodes }, label),
-    );
   return h(
     "li",
     { key },
@@ -21,7 +30,7 @@ function causeLine({ key, mark, title, detail, nodes, since, job, remedies }, no
     h("span.since", since && ["since ", time(since)]),
     h(
       "span.acts",
-      links,
+      remedyLinks(remedies, node),
       job && h("a.act.plain", { href: href(`/jobs/${job}`, { node }) }, "Show job"),
     ),
   );

@@ -9,7 +9,7 @@ import { link, section, time } from "./parts.js";
 /** @typedef {FleetEvent & {nodes: string[]}} Line */
 
 const SAME_MOMENT_MS = 10000;
-const SELF_EXPLANATORY = ["node.lifecycle", "node.presence", "node.condition", "job.stage"];
+const SELF_EXPLANATORY = ["node.lifecycle", "node.presence", "node.condition"];
 const MINOR = ["job.stage", "job.queued"];
 
 /**
@@ -44,13 +44,13 @@ function wording({ type, nodes, message, job }, fleet) {
 /** @param {Line[]} lines @param {Fleet} fleet */
 function eventList(lines, fleet) {
   const items = lines.map(line => {
-    const href = line.job ? `#/jobs/${line.job}` : line.node && nodesHref(line.nodes);
+    const href = line.job ? `#/jobs/${line.job}` : Boolean(line.node) && nodesHref(line.nodes);
     const text = wording(line, fleet);
     return h(
       "li",
       { key: line.seq },
       time(line.time, true),
-      href ? link(href, text) : h("span", text),
+      h(href ? "a" : "span", { href, title: line.message || null }, text),
     );
   });
   return h("ol.events", items);
@@ -75,5 +75,13 @@ export function eventsView(fleet) {
 /** @param {Fleet} fleet */
 export function lastEvent(fleet) {
   const [line] = fold(state.events);
-  return line && link("#/events", time(line.time, true), wording(line, fleet));
+  return (
+    line &&
+    h(
+      "a",
+      { href: "#/events", title: line.message || null },
+      time(line.time, true),
+      wording(line, fleet),
+    )
+  );
 }

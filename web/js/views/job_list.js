@@ -67,7 +67,7 @@ function jobLine(job) {
     h(
       "div.what",
       link(`#/jobs/${job.id}`, job.title),
-      h("small.cause", job.error),
+      h("small.cause", { title: job.error || null }, job.error),
       h("small", jobFacts(job)),
     ),
     job.ended ? h("span.since", time(job.ended)) : progress(job),
