@@ -6,9 +6,15 @@ import { count } from "../text.js";
 import { plainButton } from "../views/parts.js";
 import { ACTIONS } from "./actions.js";
 
-/** @param {string} kind @param {Values} [values] @param {Child} label */
-export const actionLink = (kind, values, label = ACTIONS[kind].label) =>
-  h("a.act", { key: `${kind} ${label}`, href: viewHref({ do: kind, ...values }) }, label, "…");
+/**
+ * Returns null if the token may not even see the plan.
+ * @param {string} kind @param {Values} [values] @param {Child} label
+ */
+export function actionLink(kind, values, label = ACTIONS[kind].label) {
+  if (state.fleet?.me.read_only && ACTIONS[kind].method?.plansChanges) return null;
+  const href = viewHref({ do: kind, ...values });
+  return h("a.act", { key: `${kind} ${label}`, href }, label, "…");
+}
 
 /**
  * Returns the links that suit at least one of the nodes.
@@ -24,7 +30,8 @@ export function nodeActions(nodes) {
     suitable.map(([kind, action]) => Boolean(action.rare) === rare && actionLink(kind, values));
   return [
     links(false),
-    h("details", { key: "more" }, h("summary.act", "More"), h("div.acts", links(true))),
+    links(true).some(Boolean) &&
+      h("details", { key: "more" }, h("summary.act", "More"), h("div.acts", links(true))),
   ];
 }
 

@@ -80,6 +80,7 @@ const postToEach = (kind, values) =>
 
 /** @type {Method} */
 export const patch = {
+  plansChanges: true,
   preview: (_, values) => planSpec(values, bodyOf(values)),
   start: (_, values) => eachNode(values, path => send("PATCH", path, { spec: bodyOf(values) })),
 };
@@ -89,6 +90,7 @@ export const patch = {
  * @param {object} spec @returns {Method}
  */
 export const nodeRoute = spec => ({
+  plansChanges: true,
   preview: (_, values) => planSpec(values, spec),
   start: postToEach,
 });
@@ -109,6 +111,7 @@ export const checkedRoute = note => ({
 
 /** @type {Method} */
 export const remove = {
+  plansChanges: true,
   preview: (_, values) => planChanges({ remove: targets(values) }),
   start: (_, values) => eachNode(values, path => send("DELETE", path)),
 };
@@ -121,6 +124,7 @@ const newNode = ({ name, ssh_user: user, ssh_port: port, jump, host_key, ...spec
 
 /** @type {Method} */
 export const add = {
+  plansChanges: true,
   async preview(_, values) {
     const { changes } = await planChanges({ nodes: [newNode(values)] });
     if (changes.nodes[0]?.what !== "add")
@@ -135,6 +139,7 @@ export const add = {
 
 /** @type {Method} */
 export const variables = {
+  plansChanges: true,
   preview: (_, { vars }) => planChanges({ globals: vars }),
   async start(_, { vars }) {
     await send("PATCH", "globals", { vars });
@@ -171,6 +176,7 @@ function granted(node, values) {
  * @type {Method}
  */
 export const accept = {
+  plansChanges: true,
   async preview(_, values) {
     const applicants = await Promise.all(
       targets(values).map(async name => {
