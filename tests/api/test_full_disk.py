@@ -1,6 +1,7 @@
 """The disk of the state directory is full in the middle of a job: nothing is half done, it is said once and where people look, and the job
 goes on to its true end when there is room again, with this daemon or the next."""
 
+import contextlib
 import os
 import subprocess
 
@@ -9,8 +10,8 @@ import pytest
 from harness import wait_for
 
 
-@pytest.fixture(name="daemon")
-def on_a_small_disk(stopped):
+@contextlib.contextmanager
+def small_disk(stopped):
     if os.geteuid() != 0:
         pytest.skip("mounting a file system needs root")
     state = stopped.state_dir
@@ -18,9 +19,17 @@ def on_a_small_disk(stopped):
     mounted = subprocess.run(["mount", "-t", "tmpfs", "-o", "size=8m,mode=0700", "none", str(state)], capture_output=True, text=True)
     if mounted.returncode != 0:
         pytest.skip("no file system can be mounted here: " + mounted.stderr.strip())
-    yield stopped.start()
-    stopped.end()
-    subprocess.run(["umount", "-l", str(state)], check=False)
+    try:
+        yield
+    finally:
+        stopped.end()
+        subprocess.run(["umount", "-l", str(state)], check=False)
+
+
+@pytest.fixture(name="daemon")
+def on_a_small_disk(stopped):
+    with small_disk(stopped):
+        yield stopped.start()
 
 
 def fill(daemon):

@@ -1,6 +1,7 @@
 """Drives the page in Chromium the way a user does."""
 
 import pathlib
+import re
 import sys
 
 from selenium import webdriver
@@ -119,4 +120,5 @@ class Page:
 
     def errors(self):
         """Returns the browser's complaints, without those about refused requests."""
-        return [entry["message"] for entry in self.driver.get_log("browser") if entry["source"] != "network" or "/v1/" not in entry["message"]]
+        return [entry["message"] for entry in self.driver.get_log("browser")
+                if entry["source"] != "network" or not re.search("/v1/|/readyz", entry["message"])]

@@ -1,8 +1,10 @@
 """Signing in, several tabs, a proxy, and a daemon or token that goes away."""
 
 import re
+import shutil
 
-from browser import WEB
+from browser import START, WEB
+from test_full_disk import in_the_middle, small_disk
 
 
 def new_token(daemon, **settings):
@@ -27,6 +29,13 @@ def test_a_token_ends_while_the_page_is_open(page, cluster):
 def test_a_read_only_token_sees_plans_without_a_start(page, cluster):
     page.open(cluster, "/?do=drain&nodes=w1", new_token(cluster, read_only=True)).find(".steps")
     assert page.texts(".buttons > *") == ["Close", "Your token is read-only."]
+    offered = set()
+    for where, selector in {"/": ".services", "/nodes": ".tools", "/nodes/w1": ".hands", "/nodes/spare": ".hands"}.items():
+        page.go(where)
+        page.find(selector)
+        offered |= set(page.texts("a.act"))
+    assert {"Drain…", "Commission…", "Rename…"} <= offered
+    assert not {"Add node…", "Set variables…", "Label…", "Allocate…", "Change address…", "Forget host key…", "Remove…"} & offered
 
 
 def test_the_link_of_the_command_line_signs_in_once(page, cluster):
@@ -51,9 +60,47 @@ def test_the_page_outlives_a_restart_of_the_daemon(page, cluster):
     assert page.texts("h1")[0].startswith("At ") and len(page.texts(".name a")) == 6
     cluster.start().add("meanwhile")
     page.shows("meanwhile", ".row")
-    assert not page.texts(".outage")
+    assert not page.texts(".banner")
     cluster.add("later")
     shows_each_event_once(page, cluster, "later")
+
+
+def test_another_state_at_the_same_address_ends_plan_and_selection(page, cluster, commissioned):
+    cluster.add("forgotten")
+    page.open(cluster, "/nodes").find(".group input").click()
+    page.click("Verify…", ".chosen")
+    page.find(START)
+    cluster.config["listen"]["tcp"] = f"127.0.0.1:{cluster.port}"
+    cluster.end()
+    page.shows("The daemon does not answer", ".buttons")
+    assert not page.texts(START)
+    cluster.take_over(commissioned).start()
+    page.shows("state was replaced", ".notice")
+    page.lacks("dialog[open], .chosen, [data-node=forgotten]")
+    cluster.add("restored")
+    shows_each_event_once(page, cluster, "restored")
+
+    page.go("/jobs/last")
+    page.job_is("succeeded")
+    cluster.kill()
+    shutil.rmtree(cluster.state_dir)
+    cluster.start().add("stranger")
+    page.shows("Another cluster", ".notice")
+    page.shows("cannot be shown", "h1")
+    cluster.add("second")
+    shows_each_event_once(page, cluster, "second")
+
+
+def test_a_full_disk_is_told_without_an_event(page, empty):
+    empty.stop()
+    with small_disk(empty):
+        job = in_the_middle(empty.start())
+        page.open(empty, "/jobs/" + job).shows("the disk is full", ".banner")
+        page.go("/")
+        page.shows("free space", ".problems")
+        (empty.state_dir / "ballast").unlink()
+        page.shows("The cluster is up. Nothing needs you.", "h1")
+        page.lacks(".banner")
 
 
 def test_windows_behind_a_prefix_share_one_token_and_one_stream(page, cluster, proxy):

@@ -7,6 +7,7 @@ export const state = {
   view: {},
   signedOut: null,
   outage: null,
+  unready: null,
   currentAt: 0,
   outdated: false,
   notice: "",

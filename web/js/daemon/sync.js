@@ -1,16 +1,18 @@
 // Keeps the fleet's data current. Events mark what is stale, and that is reloaded once a second.
 // A hidden tab asks for nothing, and reloads everything when it is shown again.
+import { viewHref } from "../address.js";
 import { causesOf } from "../fleet/causes.js";
 import { redraw, state } from "../state.js";
 import { now } from "../text.js";
 import { loadNodes } from "./nodes.js";
-import { get, problemOf, retryDelay } from "./requests.js";
+import { get, getText, problemOf, retryDelay } from "./requests.js";
 import { followEvents } from "./stream.js";
 import { forgetToken } from "./token.js";
 import { JOB_FIELDS, loadView, viewNeedsPolling } from "./views.js";
 
 export const EVENTS_KEPT = 500;
 const RELOAD_MS = 60000; // Some values change without an event.
+const READINESS_MS = 5000;
 const MOST_NAMES = 50;
 const STATUS_FIELDS = [
   "services.*.members,services.*.reachable,services.*.tolerates,vip,problems",
@@ -20,7 +22,9 @@ const STATUS_FIELDS = [
 let stale = { all: true, nodes: new Set() };
 let lastSeq = 0;
 let reloadedAt = 0;
+let readinessAt = 0;
 let pageVersion = "";
+let clusterId = "";
 let connection = new AbortController();
 let wake = () => {};
 
@@ -36,10 +40,31 @@ function receive({ type, data }) {
   }
 }
 
+/**
+ * Drops the plan, the selection and the view, which were meant for another state.
+ * @param {string} notice
+ */
+function startOver(notice) {
+  history.replaceState(history.state, "", viewHref());
+  redraw({ notice, selection: new Set(), view: {} });
+}
+
+/**
+ * Tells whether the daemon lacks an event that it has sent, or has another one under its number.
+ * @param {FleetEvent[]} known @param {FleetEvent[]} events @param {number} last
+ */
+function wentBack(known, events, last) {
+  const times = new Map(events.map(one => [one.seq, one.time]));
+  return known.some(({ seq, time }) => seq > last || (times.get(seq) ?? time) !== time);
+}
+
 /** The events are read first, so that the stream reports every change that the rest misses. */
 async function loadAll() {
   const before = new Set(state.events);
   const { events, last } = await get(`events?tail=${EVENTS_KEPT}`);
+  if (wentBack([...before], events, last)) {
+    startOver("The daemon's state was replaced, for example by a backup.");
+  }
   state.events = [...events, ...state.events.filter(one => one.seq > last && !before.has(one))];
   lastSeq = state.events.at(-1)?.seq ?? last;
   const [changing, me, cluster, { jobs }] = await Promise.all([
@@ -48,6 +73,10 @@ async function loadAll() {
     get("cluster"),
     get(`jobs?limit=10&fields=${JOB_FIELDS}`),
   ]);
+  if (clusterId && clusterId !== cluster.id) {
+    startOver(`Another cluster, “${cluster.name}”, now answers at this address.`);
+  }
+  clusterId = cluster.id;
   reloadedAt = Date.now();
   return { ...changing, me, cluster, lastJobs: jobs };
 }
@@ -62,8 +91,19 @@ async function loadChanging(names) {
   return { nodes, status, services, causes: causesOf(status.problems, nodes) };
 }
 
+/** A daemon that cannot store anything cannot send an event about it either. */
+async function checkReadiness() {
+  readinessAt = Date.now();
+  const unready = await getText("../readyz").then(() => null, problemOf);
+  if (unready && unready.status !== 503) return; // The other requests tell what is wrong.
+  if (unready?.code === state.unready?.code) return;
+  stale.all = true;
+  redraw({ unready });
+}
+
 /** @param {AbortSignal} signal */
 async function refresh(signal) {
+  if (state.fleet && Date.now() - readinessAt > READINESS_MS) await checkReadiness();
   const known = state.fleet;
   const names = [...stale.nodes];
   const all = stale.all || names.length > MOST_NAMES || Date.now() - reloadedAt > RELOAD_MS;
@@ -118,5 +158,6 @@ export async function connect() {
 /** Shows the effect of the user's own action without delay. */
 export function refreshNow() {
   stale.all = true;
+  readinessAt = 0;
   wake();
 }

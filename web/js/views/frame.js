@@ -68,13 +68,17 @@ function navigation({ causes, status, me }) {
 }
 
 function banners() {
-  const { outage, outdated, fleet, notice } = state;
+  const { outage, unready, outdated, fleet, notice } = state;
   const age = fleet && `What you see is from ${clock(state.currentAt, true)}. `;
   return h(
     "div",
     { key: "banners", role: "status" },
     outage &&
       h("p.banner.outage", sign("away"), `${outage.detail}. `, age, "The page keeps trying."),
+    fleet &&
+      !outage &&
+      unready &&
+      h("p.banner.outage", sign("fault"), `Jobs wait and changes are refused: ${unready.detail}.`),
     outdated &&
       h(
         "p.banner",

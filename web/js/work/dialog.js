@@ -117,12 +117,17 @@ function formView(form, fleet) {
       canStart &&
         h(
           "button.first",
-          { key: "start", class: risky && "danger", "aria-disabled": phase !== "planned" },
+          {
+            key: "start",
+            class: risky && "danger",
+            "aria-disabled": phase !== "planned" || Boolean(state.outage),
+          },
           action.label,
           input.job && " job",
         ),
       h("button", { key: "close", type: "button", onclick: closeForm }, "Close"),
       fleet.me.read_only && h("span.dim", "Your token is read-only."),
+      state.outage && h("span.dim", `${state.outage.detail}.`),
     ),
   );
 }

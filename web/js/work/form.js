@@ -129,7 +129,8 @@ function finish(open, started) {
 
 /** @param {Form} open */
 export async function start(open) {
-  if (open.phase !== "planned" || state.fleet?.me.read_only) return;
+  // After an outage, another daemon may answer than the one that made the plan.
+  if (open.phase !== "planned" || state.outage || state.fleet?.me.read_only) return;
   open.phase = "starting";
   redraw();
   try {
