@@ -3,6 +3,8 @@
 
 /** @type {WeakMap<Node, View>} */
 const shown = new WeakMap();
+/** @type {WeakMap<View, Element>} */
+const madeFrom = new WeakMap();
 const USER_STATE = new Set(["value", "checked"]);
 
 /**
@@ -57,6 +59,7 @@ function update(element, view) {
     if (value !== before[name] || USER_STATE.has(name)) setProperty(element, name, value);
   }
   shown.set(element, view);
+  if (view.props.key !== undefined) madeFrom.set(view, element);
 }
 
 /**
@@ -75,6 +78,16 @@ function keepKeyed(parent, children) {
   return kept;
 }
 
+/**
+ * Puts a removed element back if its very description returns, as rows do when a filter widens.
+ * @param {View} view
+ */
+function restoreOrCreate(view) {
+  const removed = madeFrom.get(view);
+  const fits = removed && !removed.isConnected && shown.get(removed) === view;
+  return fits ? removed : document.createElement(view.tag);
+}
+
 /** @param {View | string} child @param {Node | null | undefined} old @returns {Node} */
 function reuseOrCreate(child, old) {
   if (typeof child === "string") {
@@ -84,7 +97,7 @@ function reuseOrCreate(child, old) {
   }
   const before = old && shown.get(old);
   const fits = before?.tag === child.tag && before.props.key === child.props.key;
-  const element = fits ? /** @type {Element} */ (old) : document.createElement(child.tag);
+  const element = fits ? /** @type {Element} */ (old) : restoreOrCreate(child);
   update(element, child);
   return element;
 }
