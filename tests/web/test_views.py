@@ -16,6 +16,27 @@ def test_a_silent_rack_is_one_cause(page, cluster):
     page.shows("Verify w1 and w2", "dialog h2")
 
 
+def test_a_stopped_engine_is_one_cause(page, cluster):
+    silent = "the engine does not answer at /var/run/docker.sock: [Errno 111] Connection refused"
+    repair = "to be repaired: started docker.socket, started docker.service"
+    cluster.double.orders(verify=[f"unhealthy:w1:docker:{repair}; {silent}", f"unhealthy:w1:swarm:{silent}"])
+    job = cluster.wait(cluster.submit("verify", nodes=["w1"])["id"], "failed")
+    assert len(cluster.get("/v1/status").ok()["problems"]) == 3
+    page.open(cluster).shows("1 thing needs you", "h1")
+    assert page.texts(".problems .what > *") == [f"w1: docker, swarm: {silent}", f"docker: {repair}"]
+    assert page.texts(".problems .act") == ["Update…", "Verify…", "Show job"]
+    tallest = "return Math.max(...[...document.querySelectorAll('.events li')].map(one => one.offsetHeight))"
+    assert page.run(tallest) < 50
+    page.click("All")
+    page.shows(job["error"], ".all-events li")
+
+    cluster.double.orders(verify=["unhealthy:w1:docker:too old", "unhealthy:w1:swarm:not a member"])
+    cluster.wait(cluster.submit("verify", nodes=["w1"])["id"], "failed")
+    page.go("/")
+    page.shows("2 things need you", "h1")
+    assert page.texts(".problems .what a") == ["w1: docker: too old", "w1: swarm: not a member"]
+
+
 def test_the_filter_is_the_address_and_back_returns_to_the_same_row(page, large):
     page.open(large, "/nodes")
     entries = page.run("return history.length")
@@ -31,6 +52,10 @@ def test_the_filter_is_the_address_and_back_returns_to_the_same_row(page, large)
 
     page.click("Show all")
     page.shows("n150", ".name a")
+    names = page.texts(".name a")
+    page.go("/nodes?q=n1")
+    page.go("/nodes")
+    assert page.texts(".name a") == names and len(names) == 206
     page.run("document.querySelector('[data-node=n150]').scrollIntoView({block: 'center'})")
     position = page.run("return scrollY")
     page.click("n150")
@@ -78,6 +103,19 @@ def test_all_by_keyboard(page, cluster):
     tab_to(page, "Sign out")
     page.press(Keys.TAB, Keys.SPACE, "/")
     assert page.driver.current_url.endswith("#/account")
+
+
+def test_racks_and_lanes_are_legible_on_a_phone(page, large):
+    name = "c04-node17"
+    large.add(name, "service-worker")
+    large.wait(large.submit("check", nodes=[name])["id"], "succeeded")
+    page.open(large, "/nodes?as=racks").emulate(390)
+    assert page.find(".elevation").size["width"] > 100 and not page.texts(".cell span")
+    page.go("/nodes?as=racks&q=rack=a2")
+    assert page.texts(".elevation li") == ["2w2", "1w1"]
+    page.go("/jobs/last")
+    link = page.find(".who a")
+    assert link.text == name and link.get_property("scrollWidth") == link.get_property("clientWidth")
 
 
 def test_the_focus_stays_on_a_row_that_moves_to_another_block(page, large):

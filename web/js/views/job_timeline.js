@@ -16,6 +16,9 @@ const OUTCOMES = ["failed", "running", "changed", "unchanged"];
 const LETTER_PX = 7;
 const TICK_PX = 90;
 
+/** @param {Job} job */
+const longestName = job => Math.max(5, ...job.nodes.map(node => node.name.length));
+
 /**
  * The scale of a running job grows in steps, so that the chart stands still.
  * @param {Job} job
@@ -24,7 +27,8 @@ function scaleOf(job) {
   const start = Date.parse(job.started ?? job.created);
   const elapsed = Math.max(1, (job.ended ? Date.parse(job.ended) : now()) - start);
   const length = (!job.ended && ROUND_TIMES.find(ms => ms > elapsed + 10000)) || elapsed;
-  const pixels = Math.min(1680, innerWidth) - 150;
+  const pixels =
+    Math.min(1680, innerWidth) - Math.min(innerWidth / 2, 80 + longestName(job) * LETTER_PX);
   /** @param {number} ms */
   const percent = ms => `${((ms / length) * 100).toFixed(2)}%`;
   /** @param {Piece} piece */
@@ -161,7 +165,7 @@ export function timelineChart(job, timeline, log) {
   const legend = OUTCOMES.map(word => h("span", h(`i.piece.${word}`), word));
   return h(
     "section.chart",
-    { key: "chart", "aria-label": "Timeline" },
+    { key: "chart", "aria-label": "Timeline", style: { "--letters": longestName(job) } },
     h("div.lane.stages", h("span.who", "Stage"), h("span.track", stages)),
     lanes,
     axis(scale),

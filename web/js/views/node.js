@@ -1,7 +1,7 @@
 // The view of one node: where it is, what is wrong, what can be done and what has happened.
 import { href } from "../address.js";
 import { h } from "../dom.js";
-import { summary } from "../fleet/marks.js";
+import { MARKS, summary } from "../fleet/marks.js";
 import { place } from "../fleet/places.js";
 import { state } from "../state.js";
 import { dotted, pairs, person, shortVersion } from "../text.js";
@@ -80,10 +80,11 @@ export function nodeView(fleet) {
   const { rack } = place(node);
   const neighbours = fleet.nodes.filter(other => rack && place(other).rack === rack);
   const causes = fleet.causes.filter(cause => cause.nodes.includes(name));
+  const how = mark === "fault" && causes.length ? MARKS.fault.word : words; // The causes say why.
   const lines = history.map(entry => historyLine(entry, name));
   const front = h("div.elevation", rackFront(neighbours, { here: name, tabStop: name }));
   return [
-    headline(mark, name, dotted(words, node.status.lifecycle, node.role), whereabouts(node)),
+    headline(mark, name, dotted(how, node.status.lifecycle, node.role), whereabouts(node)),
     h("div.acts.hands", nodeActions([node])),
     h(
       "div.columns",

@@ -9,7 +9,9 @@ import { state } from "../state.js";
 import { count, dotted } from "../text.js";
 import { link, section, tallySign, tallyWords } from "./parts.js";
 
-/** @typedef {{tabStop?: string, here?: string, found?: Set<FleetNode>}} Emphasis */
+/** @typedef {{tabStop?: string, here?: string, found?: Set<FleetNode>, named?: boolean}} Emphasis */
+
+const MOST_NAMED = 200;
 
 /** @param {string} rack */
 const rackHref = rack => filterHref(filterTerm("rack", rack));
@@ -46,7 +48,7 @@ export function room(nodes) {
 }
 
 /** @param {FleetNode} node @param {Emphasis} emphasis */
-function slot(node, { tabStop, here, found }) {
+function slot(node, { tabStop, here, found, named }) {
   const { name } = node;
   const { mark, words } = summary(node);
   const title = dotted(name, placeText(node), words || MARKS[mark].word);
@@ -61,7 +63,7 @@ function slot(node, { tabStop, here, found }) {
     "data-sign": MARKS[mark].sign,
     tabindex: tabStop === name ? 0 : -1,
   };
-  return h(`a.cell.${mark}`, props);
+  return h(`a.cell.${mark}`, props, named && h("span", name));
 }
 
 /**
@@ -74,7 +76,7 @@ export function rackFront(nodes, emphasis) {
     return h(
       "li",
       { key: unit, class: unit && group.length > 1 ? "enclosure" : "server" },
-      emphasis.here && h("span.unit", unit),
+      (emphasis.here || emphasis.named) && h("span.unit", unit),
       group.map(node => slot(node, emphasis)),
     );
   });
@@ -82,14 +84,14 @@ export function rackFront(nodes, emphasis) {
 }
 
 /**
- * Shows each rack that has a found node.
+ * Shows each rack that has a found node. A few racks have room for names and units.
  * @param {FleetNode[]} found @param {FleetNode[]} all
  */
 export function racksView(found, all) {
   const racks = new Set(found.map(node => place(node).rack).filter(Boolean));
   const shown = all.filter(node => racks.has(place(node).rack));
   const tabStop = (shown.find(node => node.name === state.tabStop) ?? shown[0])?.name;
-  const emphasis = { tabStop, found: new Set(found) };
+  const emphasis = { tabStop, found: new Set(found), named: shown.length <= MOST_NAMED };
   /** @param {[string, FleetNode[]]} entry */
   const elevation = ([rack, nodes]) =>
     h(
@@ -104,7 +106,7 @@ export function racksView(found, all) {
     );
   const rows = rackRows(shown).map(([key, row]) => h("div.line-up", { key }, row.map(elevation)));
   return [
-    h("div.racks", { key: "racks" }, rows),
+    h("div.racks", { key: "racks", class: emphasis.named && "named" }, rows),
     h("p.none", { key: "unplaced" }, unplaced(found)),
   ];
 }
