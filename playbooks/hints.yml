@@ -1,31 +1,31 @@
-# Known causes of failures and what to do about them. The daemon reads this file when it starts (and has a copy inside for when it is
-# missing); add what your site meets. docs/troubleshooting.md, "Known causes", describes it.
+# Known causes of failures and what to do about them. The daemon reads this file at startup and uses a built-in copy if it is missing.
+# Add your site's own causes; see "Known causes" in docs/troubleshooting.md.
 #
-# The first entry that fits wins, so the special ones stand before the general ones.
-#   code         stable word of the cause, shown in the job
-#   text         one of these stands in a line of the message, the standard error or the output; upper and lower case are the same,
-#                * stands for anything within the line
+# The first matching entry wins, so specific entries come before general ones.
+#   code         stable identifier of the cause, shown in the job
+#   text         one of these occurs in a line of the message, the standard error or the output; case is ignored,
+#                * matches anything within the line
 #   rc           the return code is one of these; a signal is negative (-9: killed)
 #   unreachable  true: only when the node could not be reached; false: only when it could
-#   run          true: only when ansible-playbook itself broke off; false: only for a failed task
-#   hint         what to do, one line; {node} (the machine where it happened), {target} (the one that the work was for: another one when a
-#                manager was asked about it) and {service} are replaced
-# text and rc may both be given: then both must fit.
+#   run          true: only when ansible-playbook itself aborted; false: only for a failed task
+#   hint         what to do, in one line, with the placeholders {node} (where the failure happened), {target} (the node being worked on;
+#                differs from {node} when a manager acted for it) and {service}
+# If an entry has both text and rc, both must match.
 
 ---
 causes:
   # ---- follow-ups -------------------------------------------------------------------------------
   - code: not_attempted
     text: "not attempted: first manager"
-    hint: nothing is wrong with {node}; mend the first manager, then try again
+    hint: nothing is wrong with {node}; fix the first manager, then try again
 
   # ---- reaching the node ------------------------------------------------------------------------
   - code: host_key_changed
     text: ["remote host identification has changed", "host key for * has changed", "offending * key in"]
-    hint: "{node} shows another host key than the pinned one: reinstalled, or another machine? When that is settled, set its ssh.host_key anew"
+    hint: "the host key of {node} differs from the pinned one: was it reinstalled, or is it another machine? Once you know, update its ssh.host_key"
   - code: host_key_unknown
     text: ["no * host key is known for", "host key verification failed"]
-    hint: "{node} has a host key that does not fit: set its ssh.host_key to the key of the machine (ssh-keyscan shows it)"
+    hint: "the host key of {node} does not match: set its ssh.host_key to the machine's key (ssh-keyscan shows it)"
   - code: ssh_key_unusable
     text:
       ["unprotected private key file", "bad permissions", "error in libcrypto", "invalid format", "load key * incorrect passphrase",
@@ -34,22 +34,22 @@ causes:
     hint: "the controller's private key cannot be used: ssh.private_key must be an unencrypted key with mode 0600 that belongs to the daemon's user"
   - code: ssh_too_many_keys
     text: "too many authentication failures"
-    hint: "ssh offered more keys than {node} accepts: name the one key in ssh.private_key and take others out of the agent"
+    hint: "ssh offered more keys than {node} accepts: set ssh.private_key to the right key and remove the others from the agent"
   - code: ssh_auth_refused
     text: ["permission denied (", "permission denied, please try again", "authentication failed", "invalid/incorrect password"]
     unreachable: true
     hint: "{node} answers but refuses the key: put the controller's public key into authorized_keys of its ssh.user"
   - code: ssh_no_common_algorithm
     text: ["no matching host key type found", "no matching key exchange method found", "no matching cipher found", "no matching mac found"]
-    hint: "ssh of the controller and of {node} have no algorithm in common: update the older of the two"
+    hint: "ssh on the controller and on {node} have no algorithm in common: update the older of the two"
   - code: name_lookup_failed
     text: ["temporary failure in name resolution", "temporary failure resolving", "[errno -3]"]
-    hint: "no name server answers: check resolv.conf and the network, of the controller if {node} could not be reached, else of {node}"
+    hint: "no name server answers: check resolv.conf and the network on the controller if {node} was unreachable, otherwise on {node}"
   - code: name_unknown
     text:
       ["could not resolve hostname", "name or service not known", "no address associated with hostname", "nodename nor servname",
        "could not resolve host", "no such host", "could not resolve '"]
-    hint: "the name has no address: check its spelling (spec.addr of {node}, or the mirror or registry in the message) and the name server"
+    hint: "the name does not resolve: check its spelling (spec.addr of {node}, or the mirror or registry in the message) and the name server"
   - code: no_return
     text: ["did not come back within", "did not go down"]
     hint: "look at the console of {node}; when it answers again: clusterctl node maintenance exit {node}"
@@ -65,30 +65,30 @@ causes:
   - code: no_route
     text: ["no route to host", "network is unreachable", "host is down"]
     unreachable: true
-    hint: "no way to {node}: is it powered on, is the address right, is the network up?"
+    hint: "no route to {node}: is it powered on, is the address right, is the network up?"
   - code: connection_lost
     text:
       ["connection to * closed", "connection closed by", "connection reset by", "broken pipe", "client_loop: send disconnect",
        "timeout, server * not responding", "kex_exchange_identification"]
     unreachable: true
-    hint: "the connection to {node} broke: did it reboot, is its network up, is sshd overloaded (MaxStartups)? Run the command again when it answers"
+    hint: "the connection to {node} was lost: did it reboot, is its network up, is sshd overloaded (MaxStartups)? Try again when it answers"
   - code: no_temporary_dir
     text: ["failed to create temporary directory", "mkdir: cannot create directory*ansible-tmp"]
-    hint: "Ansible cannot write its temporary folder on {node}: is the home of ssh.user there and writable, is there space?"
+    hint: "Ansible cannot write its temporary folder on {node}: does ssh.user have a writable home directory with free space?"
   - code: unreachable
     unreachable: true
-    hint: "{node} cannot be reached: try ssh by hand with the address, port and user of clusterctl node inspect {node}"
+    hint: "{node} cannot be reached: try ssh by hand with the address, port and user from clusterctl node inspect {node}"
 
   - code: no_handover
     text: "was not handed over within"
-    hint: "no other manager takes the virtual address: clusterctl status shows what is wrong with them, journalctl -u clusterctl-ucarp-watchdog there says why"
+    hint: "no other manager took over the virtual address: check them with clusterctl status, and run journalctl -u clusterctl-ucarp-watchdog on them to see why"
 
   # ---- the scheduler ----------------------------------------------------------------------------
   - code: drain_blocked
     text: "not drained after * s:"
-    hint: "move or stop what the message names, or allow more time with --deadline; clusterctl node pause {target} only keeps new work away"
+    hint: "move or stop what the message lists, or allow more time with --deadline; clusterctl node pause {target} only blocks new work"
 
-  # ---- working there ----------------------------------------------------------------------------
+  # ---- running tasks ----------------------------------------------------------------------------
   - code: sudo_password
     text:
       ["missing sudo password", "sudo: a password is required", "a terminal is required to read the password", "incorrect sudo password",
@@ -118,21 +118,21 @@ causes:
     hint: "a Python library is missing on {node}: install the one in the message"
   - code: fence_stuck
     text: "processes of an earlier run cannot be ended"
-    hint: "a task of a broken run hangs on {node}: look at the process it names; a reboot of {node} ends it"
+    hint: "a task from an interrupted run is stuck on {node}: check the process in the message, or reboot {node}"
 
-  # ---- the machine's means ----------------------------------------------------------------------
+  # ---- machine resources ------------------------------------------------------------------------
   - code: no_space
     text: ["no space left on device", "not enough free space", "don't have enough free space", "no space on device", "errno 28]", "disk is full"]
-    hint: "a file system is full: df -h and df -i on {node} (or on the controller, if it says so) show which"
+    hint: "a file system is full: find it with df -h and df -i on {node} (or on the controller, if the message says so)"
   - code: disk_quota
     text: ["disk quota exceeded", "errno 122]"]
     hint: "a disk quota is used up on {node}: raise it, or remove files of that user"
   - code: read_only
     text: ["read-only file system", "errno 30]"]
-    hint: "a file system is read-only on {node}: often a disk that fails; dmesg shows why it was remounted"
+    hint: "a file system is read-only on {node}, often because a disk is failing: dmesg shows why it was remounted"
   - code: io_error
     text: ["input/output error", "errno 5]"]
-    hint: "a disk of {node} fails: see dmesg and the disk's health before anything else"
+    hint: "a disk on {node} is failing: check dmesg and the disk's health first"
   - code: out_of_memory
     text: ["cannot allocate memory", "out of memory", "oom-kill", "memoryerror", "errno 12]"]
     hint: "{node} has too little memory: see dmesg for what was killed; add memory or move services away"
@@ -149,15 +149,15 @@ causes:
       ["could not get lock", "unable to lock directory", "unable to acquire the dpkg", "dpkg frontend lock", "lock-frontend",
        "is another process using it", "waiting for process with pid", "yum lockfile is held", "failed to obtain * transaction lock",
        "already locked by", "can't create transaction lock"]
-    hint: "another program installs packages on {node}: wait for it (unattended upgrades?), or raise base_lock_wait"
+    hint: "another program is installing packages on {node}: wait for it (unattended upgrades?), or raise base_lock_wait"
   - code: dpkg_interrupted
     text: ["dpkg was interrupted", "dpkg --configure -a", "unmet dependencies. try 'apt", "transaction was interrupted"]
-    hint: "an earlier installation broke off on {node}: run dpkg --configure -a and apt-get -f install there"
+    hint: "an earlier installation was interrupted on {node}: run dpkg --configure -a and apt-get -f install there"
   - code: repository_signature
     text:
       ["no_pubkey", "expkeysig", "the following signatures were invalid", "signatures couldn't be verified", "is not signed", "gpg check failed",
        "public key for * is not installed", "repomd.xml signature could not be verified"]
-    hint: "the signature of a package repository cannot be checked: install its present key on {node}, or name the right one in the variables"
+    hint: "a package repository's signature cannot be verified: install its current key on {node}, or set the right key in the variables"
   - code: repository_not_yet_valid
     text: ["release file * is not valid yet", "is not valid yet (invalid for another"]
     hint: "the clock of {node} is behind: set it (chrony, ntp), then try again"
@@ -171,7 +171,7 @@ causes:
     hint: "no repository of {node} has this package or version: check the name, the version variables and the repositories"
   - code: package_conflict
     text: ["unmet dependencies", "held broken packages", "conflicts with", "trying to overwrite", "problem: conflicting requests"]
-    hint: "packages on {node} do not fit together: the message names them; remove or hold one of them"
+    hint: "packages on {node} conflict: remove or hold one of those in the message"
 
   # ---- clocks and certificates ------------------------------------------------------------------
   - code: certificate_not_yet_valid
@@ -181,7 +181,7 @@ causes:
     hint: "the clock of {node} is wrong: set it (chrony, ntp), then try again"
   - code: certificate_expired
     text: ["certificate has expired", "certificate expired", "certificate is expired", "is not a valid certificate, or has expired"]
-    hint: "a certificate has expired (or a clock is far ahead): renew the one of the server in the message"
+    hint: "a certificate has expired (or a clock is far ahead): renew it on the server named in the message"
   - code: certificate_name
     text:
       ["hostname mismatch", "certificate is not valid for", "certificate is valid for", "doesn't contain any ip sans",
@@ -191,7 +191,7 @@ causes:
     text:
       ["self-signed certificate", "self signed certificate", "certificate signed by unknown authority", "unable to get local issuer certificate",
        "certificate verify failed", "unknown ca", "certificate issuer is unknown"]
-    hint: "{node} does not trust the server's certificate: install its authority on {node} (update-ca-certificates, or /etc/docker/certs.d)"
+    hint: "{node} does not trust the server's certificate: install its CA on {node} (update-ca-certificates, or /etc/docker/certs.d)"
 
   # ---- registries, mirrors, proxies -------------------------------------------------------------
   - code: proxy_refused
@@ -209,23 +209,23 @@ causes:
     text:
       ["unauthorized: authentication required", "unauthorized: incorrect username", "no basic auth credentials", "denied: requested access",
        "pull access denied", "unauthorized", "http error 401", "http error 403", "401 unauthorized", "403 forbidden"]
-    hint: "the registry or mirror refuses the login: check user and password for the address in the message; it is not tried again by itself"
+    hint: "the registry or mirror refuses the login: check the user and password for the address in the message; there is no automatic retry"
   - code: mirror_not_found
     text: ["does not have a release file", "404  not found", "404 not found", "http error 404", "status code: 404", "cannot download repomd.xml"]
-    hint: "the mirror does not have this: check the address and the release name in it"
+    hint: "not found on the mirror: check the address and the release name in it"
   - code: mirror_unreachable
     text:
       ["unable to connect to", "failed to fetch http", "some index files failed to download", "failed to download metadata",
        "cannot download *: all mirrors", "could not connect to * connection refused", "could not connect to * timed out", "mirror does not answer"]
-    hint: "the package mirror does not answer: check it and its name from {node} (curl -I), and the proxy variables"
+    hint: "the package mirror does not answer: check its name, try it from {node} (curl -I), and check the proxy variables"
   - code: swarm_port_blocked
     text: ["dial tcp *:2377: *", "rpc error: * :2377"]
-    hint: "port 2377 of the manager does not answer {node}: is a firewall in between, is that manager up?"
+    hint: "{node} cannot reach port 2377 of the manager: is a firewall in between, is that manager up?"
   - code: registry_unreachable
     text:
       ["error response from daemon: get *http*: dial tcp", "dial tcp * i/o timeout", "dial tcp * connection refused",
        "net/http: request canceled", "net/http: tls handshake timeout", "urlopen error", "client.timeout exceeded"]
-    hint: "the server in the message does not answer {node}: check its address and port, the firewall and the proxy variables"
+    hint: "{node} cannot reach the server in the message: check its address and port, the firewall and the proxy variables"
 
   # ---- engine and cluster -----------------------------------------------------------------------
   - code: engine_too_old
@@ -235,7 +235,7 @@ causes:
     hint: "the Docker engine of {node} is too old: raise docker_version, or remove the version pin"
   - code: engine_not_running
     text: ["cannot connect to the docker daemon", "is the docker daemon running", "the engine does not answer", "docker.sock"]
-    hint: "the Docker engine does not run on {node}: systemctl status docker and journalctl -u docker say why"
+    hint: "the Docker engine is not running on {node}: systemctl status docker and journalctl -u docker show why"
   - code: vxlan_left_over
     text:
       ["vxlan interface * file exists", "could not create vxlan", "error creating vxlan interface", "subnet sandbox join failed",
@@ -243,7 +243,7 @@ causes:
     hint: "an old overlay network is left on {node}: ip -d link show type vxlan lists it, ip link delete removes it; or reboot {node}"
   - code: swarm_already_member
     text: ["this node is already part of a swarm", "this node is a member of another swarm"]
-    hint: "{node} belongs to a swarm already: clusterctl node decommission {node} --force, or docker swarm leave --force there"
+    hint: "{node} is already in a swarm: run clusterctl node decommission {node} --force, or docker swarm leave --force on the node"
   - code: swarm_no_leader
     text:
       ["the swarm does not have a leader", "does not have a leader", "has lost its quorum", "lost quorum", "raft: no leader",
@@ -251,7 +251,7 @@ causes:
     hint: "the managers have no majority: bring the missing managers back first; clusterctl status shows which are down"
   - code: swarm_token
     text: ["invalid join token", "a valid join token is necessary", "remote ca does not match fingerprint"]
-    hint: "the join tokens were changed in this moment (a machine was removed by force, or the managers were made anew): commission {node} again"
+    hint: "the join tokens have just changed (a machine was removed by force, or the managers were recreated): commission {node} again"
   - code: join_timeout
     text:
       ["timeout was reached before node joined", "cannot join through", "the attempt to join the swarm will continue in the background",
@@ -264,28 +264,28 @@ causes:
     hint: "{node} holds data of another etcd cluster: decommission it (level state) and commission it again"
   - code: etcd_too_old
     text: ["incompatible with current running cluster", "lower than determined cluster version"]
-    hint: "{node} has an older etcd than the cluster: install a newer release of the system, or set etcd_version to what the other managers have"
+    hint: "{node} has an older etcd than the cluster: install a newer OS release, or set etcd_version to the other managers' version"
   - code: etcd_unhealthy
     text:
       ["unhealthy cluster", "etcd is not healthy", "etcdserver: no leader", "etcdserver: request timed out", "is unhealthy: failed to commit",
        "etcdserver: re-configuration failed due to not enough started members"]
-    hint: "a member of etcd is not healthy: clusterctl status shows which; mend or remove it first"
+    hint: "an etcd member is unhealthy: clusterctl status shows which; repair or remove it first"
   - code: vip_taken
     text: ["service_vip * is taken", "is taken: * answers for it", "duplicate address", "address already assigned", "rtnetlink answers: file exists"]
-    hint: "another machine has this address: choose another service_vip, or find who answers (arping)"
+    hint: "another machine has this address: choose another service_vip, or find that machine with arping"
   - code: interface_missing
     text: ["does not exist or has no address", "cannot find device", "no such device", "no interface carries"]
-    hint: "{node} has no such network interface: set control_interface to one of those it has (ip address)"
+    hint: "{node} has no such network interface: set control_interface to one that ip address lists"
   - code: port_in_use
     text:
       ["address already in use", "port is already allocated", "errno 98]", "only one usage of each socket address", "port * is in use",
        "port * is taken"]
-    hint: "another program has this port on {node}: ss -ltnp shows which; stop it, or set the service's port variable"
+    hint: "another program is using this port on {node}: ss -ltnp shows which; stop it, or set the service's port variable"
   - code: unit_failed
     text:
       ["job for * failed because", "unable to start service", "did not start:", "unable to restart service", "keeps ending:",
        "start request repeated too quickly", "failed to start *.service", "there is no unit", "could not find the requested service"]
-    hint: "a unit does not start on {node}: systemctl status and journalctl -u of the unit in the message say why"
+    hint: "a unit failed to start on {node}: run systemctl status and journalctl -u for the unit in the message"
 
   # ---- the playbooks and Ansible itself ---------------------------------------------------------
   - code: ansible_missing
@@ -298,22 +298,22 @@ causes:
     text:
       ["requires ansible-core", "requires ansible *or newer", "ansible requires the locale", "ansible requires blocking io",
        "ansible requires python"]
-    hint: "this Ansible does not fit: clusterctl version says which one is used, docs/install.md which are supported"
+    hint: "this Ansible is not compatible: clusterctl version shows the one in use, docs/install.md the supported ones"
   - code: playbook_missing
     text: ["the playbook: * could not be found", "the role '*' was not found", "unable to retrieve file contents", "could not find or access"]
     hint: "a playbook, role or file is missing on the controller: check ansible.playbooks and the roles beside it"
   - code: module_missing
     text: ["couldn't resolve module/action", "the module * was not found in configured module paths", "could not load callback"]
-    hint: "Ansible knows no such module: a collection is missing or a name is misspelt; see the place in the message"
+    hint: "Ansible cannot find the module: a collection is missing or a name is misspelt; see the location in the message"
   - code: inventory_error
     text: ["failed to parse inventory", "unable to parse * as an inventory source", "no inventory was parsed", "failed to parse *inventory"]
-    hint: "the inventory of the run cannot be read: clusterctl job logs shows where; a bug unless files were changed by hand"
+    hint: "the run's inventory cannot be read: clusterctl job logs shows where; this is a bug unless files were edited by hand"
   - code: yaml_error
     text:
       ["yaml parsing failed", "syntax error while loading yaml", "we were unable to read either as json nor yaml", "mapping values are not allowed",
        "did not find expected", "is not a valid attribute for a", "conflicting action statements", "no module/action detected in task",
        "found unknown escape character"]
-    hint: "a playbook or variable file is not right: mend the place in the message (ansible-playbook --syntax-check helps)"
+    hint: "a playbook or variable file is invalid: fix it where the message points (ansible-playbook --syntax-check helps)"
   - code: run_interrupted
     text: "user interrupted execution"
     run: true
@@ -326,14 +326,14 @@ causes:
       ["validation of arguments failed", "missing required arguments", "unsupported parameters for", "value of * must be one of",
        "is of type * and we were unable to convert", "missing required argument", "parameters are mutually exclusive",
        "parameters are required together"]
-    hint: "a variable has a wrong value or is missing: docs/variables.md says what it may be"
+    hint: "a variable is invalid or missing: docs/variables.md lists the allowed values"
   - code: template_error
     text:
       ["template error while templating", "templatesyntaxerror", "unexpected templating type error", "templateruntimeerror",
        "could not be loaded. *filter", "no filter named", "no test named", "the conditional check",
        "syntax error in template", "syntax error in expression", "error rendering template", "error while evaluating conditional",
        "conditionals must have a boolean result"]
-    hint: "a template or condition is wrong: see the task in the message; a value of a variable may have the wrong type"
+    hint: "a template or condition is wrong: see the task in the message; a variable may have the wrong type"
   - code: vault_password
     text: ["attempting to decrypt but no vault secrets found", "decryption failed (no vault secrets"]
     hint: "a file is encrypted and no vault password is configured: set ANSIBLE_VAULT_PASSWORD_FILE in ansible.env"
@@ -342,15 +342,15 @@ causes:
   - code: killed_by_system
     rc: [-9, 137]
     run: false
-    hint: "it was killed on {node}: out of memory? dmesg says so; or somebody ended it"
+    hint: "the process was killed on {node}: either memory ran out (see dmesg) or somebody killed it"
   - code: run_killed
     rc: [-1, -2, -3, -6, -7, -9, -11, -15, 137, 143]
     run: true
-    hint: "ansible-playbook was killed on the controller: out of memory (dmesg), or somebody ended it; run the command again"
+    hint: "ansible-playbook was killed on the controller: either memory ran out (see dmesg) or somebody killed it; try again"
   - code: command_not_found
     text: ["command not found", ": not found", "[errno 2] no such file or directory"]
     rc: [127, 2]
     hint: "a program is not installed on {node}: the message names it"
   - code: timer_expired
     text: ["timer expired", "timed out", "timeout"]
-    hint: "it took longer than allowed: is {node} overloaded, is what it waits for up? The waits are variables (docs/variables.md)"
+    hint: "the task timed out: is {node} overloaded, or waiting for something that is down? Timeouts are variables (docs/variables.md)"

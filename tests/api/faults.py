@@ -121,7 +121,7 @@ def on_the_machine(servers):
               command("dd", "if=/dev/zero", "of=/dev/full", "count=1"), real=True),
         Fault("read-only", "read_only", "Read-only file system", "read-only",
               command("unshare", "-m", "sh", "-c", "mount -t tmpfs -o ro none /mnt && touch /mnt/x"), real=True),
-        Fault("killed", "killed_by_system", "ended by signal 9", "out of memory", command("sh", "-c", "kill -9 $$"), real=True),
+        Fault("killed", "killed_by_system", "ended by signal 9", "memory ran out", command("sh", "-c", "kill -9 $$"), real=True),
         Fault("no-memory", "out_of_memory", "MemoryError", "too little memory",
               command("sh", "-c", "ulimit -v 100000; exec python3 -c 'x = bytearray(10 ** 9)'"), real=True),
         Fault("open-files", "too_many_files", "Too many open files", "LimitNOFILE",
@@ -129,7 +129,7 @@ def on_the_machine(servers):
                                        "for keep in [globals().setdefault('k', [])] if not keep.append(open('/dev/null'))]"), real=True),
         Fault("port-in-use", "port_in_use", "Address already in use", "ss -ltnp", command("python3", "-c", bind), real=True),
         Fault("no-program", "command_not_found", "no-such-program", "not installed", command("no-such-program"), real=True),
-        Fault("never-up", "timer_expired", "Timeout when waiting for 127.0.0.1", "longer than allowed",
+        Fault("never-up", "timer_expired", "Timeout when waiting for 127.0.0.1", "the task timed out",
               {"ansible.builtin.wait_for": {"host": "127.0.0.1", "port": servers.closed_port(), "timeout": 1, "sleep": 1}}, real=True),
         Fault("no-python", "python_missing", ("/nonexistent/python3: not found", "'/nonexistent/python3' was not found"),
               "install python3", command("true"), real=True, ansible_python_interpreter="/nonexistent/python3"),
@@ -163,13 +163,13 @@ def on_the_network(servers, folder):
     return [
         Fault("expired", "certificate_expired", "certificate has expired", "renew", get(expired, ca_path=expired_ca), real=True),
         Fault("clock", "certificate_not_yet_valid", "not yet valid", "clock", get(early, ca_path=early_ca), real=True),
-        Fault("untrusted", "certificate_untrusted", "self-signed certificate", "authority", get(unknown), real=True),
+        Fault("untrusted", "certificate_untrusted", "self-signed certificate", "install its CA", get(unknown), real=True),
         Fault("wrong-name", "certificate_name", "127.0.0.1", "another name", get(other, ca_path=other_ca), real=True),
         Fault("login", "registry_refused", "401", "user and password", page(401), real=True),
         Fault("forbidden", "registry_refused", "403", "user and password", page(403), real=True),
         Fault("rate-limit", "registry_rate_limit", "429", "limits pulls", page(429), real=True),
-        Fault("not-found", "mirror_not_found", "404", "does not have this", page(404), real=True),
-        Fault("registry-down", "registry_unreachable", "Connection refused", "does not answer",
+        Fault("not-found", "mirror_not_found", "404", "not found on the mirror", page(404), real=True),
+        Fault("registry-down", "registry_unreachable", "Connection refused", "cannot reach the server",
               get("http://127.0.0.1:%d/v2/" % servers.closed_port()), real=True),
         Fault("proxy", "proxy_refused", "407", "proxy",
               dict(get("https://registry.example/"), environment={"https_proxy": proxy}), real=True),
@@ -190,7 +190,7 @@ def reaching(servers):
     return [
         Fault("refused", "ssh_refused", "Connection refused", "ssh port", real=True, ansible_port=servers.closed_port()),
         Fault("no-answer", "ssh_timeout", "timed out", "powered on", real=True, ansible_port=hang),
-        Fault("dropped", "connection_lost", ("kex_exchange_identification", "Connection closed by"), "broke", real=True, ansible_port=drop),
+        Fault("dropped", "connection_lost", ("kex_exchange_identification", "Connection closed by"), "was lost", real=True, ansible_port=drop),
         Fault("no-address", ("name_unknown", "name_lookup_failed"), "Could not resolve hostname", "name", real=True,
               addr="no-such-node.invalid"),
         Fault("no-route", "no_route", "No route to host", "powered on", ssh="ssh: connect to host 10.0.0.1 port 22: No route to host\r\n"),
@@ -222,7 +222,7 @@ def in_playbooks():
 
 def of_services():
     rows = [
-        ("package-lock", "package_lock", "held by process 812", "another program installs",
+        ("package-lock", "package_lock", "held by process 812", "another program is installing",
          "'/usr/bin/apt-get -y install \"docker.io\"' failed: E: Could not get lock /var/lib/dpkg/lock-frontend. It is held by process 812 "
          "(apt)\nE: Unable to acquire the dpkg frontend lock (/var/lib/dpkg/lock-frontend), is another process using it?"),
         ("dpkg", "dpkg_interrupted", "dpkg was interrupted", "dpkg --configure -a",
@@ -249,7 +249,7 @@ def of_services():
          "Timeout was reached before node joined. The attempt to join the swarm will continue in the background."),
         ("etcd-other", "etcd_cluster_id", "cluster ID mismatch", "another etcd cluster",
          "etcd keeps ending: request sent was ignored (cluster ID mismatch: peer[1]=2, local=3)"),
-        ("etcd-sick", "etcd_unhealthy", "unhealthy cluster", "member of etcd", "adding a learner: etcdserver: unhealthy cluster"),
+        ("etcd-sick", "etcd_unhealthy", "unhealthy cluster", "etcd member", "adding a learner: etcdserver: unhealthy cluster"),
         ("vip", "vip_taken", "is taken", "service_vip", "service_vip 10.0.0.100 is taken: 52:54:00:aa:bb:cc answers for it"),
         ("interface", "interface_missing", "eth9", "control_interface", "interface eth9 (control_interface) does not exist or has no address"),
         ("unit", "unit_failed", "Job for etcd.service failed because", "journalctl",

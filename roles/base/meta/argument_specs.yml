@@ -1,12 +1,12 @@
 ---
 argument_specs:
   main:
-    short_description: Name the node and its managers
+    short_description: Set the host name and list the managers in /etc/hosts
     options: &options
       base_set_host_name:
         type: bool
         default: true
-        description: Make the inventory name the host name, unless it is an address.
+        description: Use the inventory name as the host name, unless it is an address.
       base_manage_hosts:
         type: bool
         default: true
@@ -19,15 +19,15 @@ argument_specs:
         type: list
         elements: str
         default: []
-        description: Further packages, C(name) or C(name=version). C(name?) is left out where no repository offers it.
+        description: Extra packages, as C(name) or C(name=version). C(name?) is skipped if no repository has it.
       base_package_lists_max_age:
         type: int
         default: 3600
-        description: Seconds after which the package lists are read anew before something is installed.
+        description: Seconds after which the package lists are refreshed before an installation.
       base_lock_wait:
         type: int
         default: 300
-        description: Seconds to wait for another program that changes packages or their lists on the node.
+        description: Seconds to wait while another program is changing packages or package lists on the node.
       base_min_free_mb:
         type: int
         default: 2048
@@ -39,39 +39,39 @@ argument_specs:
       base_reboot_wait:
         type: int
         default: 900
-        description: Seconds that a node may take from the order to reboot until it runs in a new boot.
+        description: Seconds a node may take to come back up after the reboot command.
       base_reboot_delay:
         type: int
         default: 2
-        description: Seconds between the order to reboot and the reboot.
+        description: Seconds between the reboot command and the reboot.
       control_interface:
         type: str
         default: ""
-        description: Interface the members of the cluster talk through. Empty means the one that holds C(ansible_host), else that of the default route.
+        description: Interface for cluster traffic. Empty means the one that has C(ansible_host), or else the one with the default route.
   upgrade:
-    short_description: Like main, allowed to restart
+    short_description: Like main, but may restart services
     options: *options
   check:
-    short_description: "Read-only: what speaks against the node"
+    short_description: "Read-only: find problems on the node"
     options: *options
   verify:
     short_description: "Read-only: set the verify fact"
     options: *options
   cleanup:
-    short_description: Undo, as far as clusterctl_cleanup_level says
+    short_description: Clean up to the level in clusterctl_cleanup_level
     options: *options
   forget:
     short_description: "Through a manager: remove lost members"
     options: *options
   reboot:
-    short_description: Reboot once for an order and wait for the new boot
+    short_description: Reboot once per request and wait for the node to return
     options: *options
   packages:
     short_description: Install the packages of every service of the host
     options: *options
   compare:
-    short_description: "Read-only: name what main would change"
+    short_description: "Read-only: list what main would change"
     options: *options
   compare_packages:
-    short_description: "Read-only: name the packages that would be installed"
+    short_description: "Read-only: list the packages that would be installed"
     options: *options

@@ -8,13 +8,13 @@ argument_specs:
         default: distribution
         choices: [distribution, ce, cs, ee, mcr]
         description: >-
-          Whose engine is installed. C(distribution) is that of the operating system; C(ce) is Docker's own, C(cs), C(ee) and C(mcr) are the
-          commercially supported ones. All but the first need a repository on the machine, C(docker_repository) or C(docker_packages_dir).
+          Engine to install. C(distribution) is the operating system's, C(ce) is Docker's own, and C(cs), C(ee) and C(mcr) are commercially supported. All but
+          the first need a repository on the machine, C(docker_repository) or C(docker_packages_dir).
       docker_packages:
         type: list
         elements: str
         description: >-
-          Packages instead of those that the edition has, C(name) or C(name=version). C(name?) is left out where no repository offers it.
+          Packages that replace the edition's own, as C(name) or C(name=version). C(name?) is skipped if no repository has it.
       docker_version:
         type: str
         default: ""
@@ -24,7 +24,7 @@ argument_specs:
         default: ""
         no_log: true
         description: >-
-          Address of a repository with the engine's packages, for example C(https://download.docker.com/linux/debian). It can hold the name of a subscription.
+          URL of a repository with the engine's packages, for example C(https://download.docker.com/linux/debian). It may contain a subscription name.
       docker_repository_suite:
         type: str
         default: ""
@@ -42,13 +42,13 @@ argument_specs:
         type: str
         default: ""
         description: >-
-          Folder on the control host with the engine's packages (.deb) and those they need beside the distribution's, for sites without such a repository.
+          Folder on the control host with the engine's packages (.deb) and any dependencies the distribution lacks, for sites without a repository.
       docker_daemon_options:
         type: dict
         default: {}
         description: >-
-          Further keys of /etc/docker/daemon.json. They win over the role's own. C(hosts), C(containerd) and, with swarm, C(live-restore) and
-          C(firewall-backend: nftables) are refused.
+          Extra keys for /etc/docker/daemon.json. They override the role's own. C(hosts), C(containerd) and, with swarm, C(live-restore) and C(firewall-backend:
+          nftables) are refused.
       docker_log_max_size:
         type: str
         default: 50m
@@ -60,7 +60,7 @@ argument_specs:
       docker_data_root:
         type: str
         default: /var/lib/docker
-        description: Where the engine keeps images, containers and volumes. From version 29 on new engines keep images in /var/lib/containerd.
+        description: Where the engine keeps images, containers and volumes. New installations of version 29 or later keep images in /var/lib/containerd.
       docker_min_free_mb:
         type: int
         default: 2048
@@ -73,26 +73,26 @@ argument_specs:
         type: dict
         default: {}
         description: >-
-          Environment of the services, for proxies (C(http_proxy), C(https_proxy), C(no_proxy)). C(no_proxy) is completed with loopback, the control
-          subnet, the virtual address and the node's own name.
+          Proxy environment of the services (C(http_proxy), C(https_proxy), C(no_proxy)). Loopback, the control subnet, the virtual address and the node's own
+          name are added to C(no_proxy).
   upgrade:
-    short_description: Like main, allowed to restart
+    short_description: Like main, but may restart services
     options: *options
   check:
-    short_description: "Read-only: what speaks against the node"
+    short_description: "Read-only: find problems on the node"
     options: *options
   verify:
     short_description: "Read-only: set the verify fact"
     options: *options
   repository:
-    short_description: Make the operator's packages of the engine known to the package manager
+    short_description: Add the operator's source of engine packages to the package manager
     options: *options
   cleanup:
-    short_description: Undo, as far as clusterctl_cleanup_level says
+    short_description: Clean up to the level in clusterctl_cleanup_level
     options: *options
   forget:
     short_description: "Through a manager: remove lost members"
     options: *options
   compare:
-    short_description: "Read-only: name what main would change"
+    short_description: "Read-only: list what main would change"
     options: *options

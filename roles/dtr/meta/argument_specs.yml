@@ -6,11 +6,11 @@ argument_specs:
       dtr_version:
         type: str
         default: ""
-        description: Version of DTR or MSR 2, quoted, for example C("2.8.2"). From 2.4 on.
+        description: Version of DTR (2.4 or later) or MSR 2, quoted, for example C("2.8.2").
       dtr_image:
         type: str
         default: ""
-        description: Name of the image without its tag. Empty means the vendor's name at that version, C(docker/dtr), C(mirantis/dtr) or C(registry.mirantis.com/msr/dtr).
+        description: Image name without the tag. Empty means the vendor's name for that version, C(docker/dtr), C(mirantis/dtr) or C(registry.mirantis.com/msr/dtr).
       dtr_https_port:
         type: int
         default: 443
@@ -23,35 +23,35 @@ argument_specs:
         type: list
         elements: str
         default: []
-        description: Further words for the vendor's C(install), for example C(--overlay-subnet), C(10.9.0.0/24). They show in process lists, so no secrets.
+        description: Extra arguments for the vendor's C(install), for example C(--overlay-subnet), C(10.9.0.0/24). Do not pass secrets, as process lists show them.
       dtr_storage:
         type: str
         default: local
         description: >-
-          Where images are kept: C(local) or C(filesystem), which is the node's own disk, C(volplugin), C(nfs), C(s3), C(azure), C(gcs), C(swift) or C(oss).
-          It is used when the registry is installed; changing it afterwards would lose the names of all images, so the role does not.
+          Where images are kept: C(local) or C(filesystem) (both mean the node's own disk), C(volplugin), C(nfs), C(s3), C(azure), C(gcs), C(swift) or C(oss).
+          The role applies it only at installation, because a later change would lose all image names.
       dtr_nfs_url:
         type: str
         default: ""
-        description: The share with C(dtr_storage) C(nfs), for example C(nfs://10.0.0.9/export/images).
+        description: Share to use when C(dtr_storage) is C(nfs), for example C(nfs://10.0.0.9/export/images).
       dtr_volume:
         type: str
         default: ""
-        description: Volume, or path on each node, that holds images with C(dtr_storage) C(volplugin) or C(local). With volplugin POLICY/NAME.
+        description: Volume, or path on each node, for images when C(dtr_storage) is C(volplugin) or C(local). For volplugin, use POLICY/NAME.
       dtr_volume_driver:
         type: str
         default: volcontiv
-        description: Driver that makes C(dtr_volume) on a node that does not have it.
+        description: Driver that creates C(dtr_volume) on a node that does not have it.
       dtr_storage_settings:
         type: dict
         default: {}
         no_log: true
         description: >-
-          Settings of the object store, as the registry takes them for that kind, for example C(bucket), C(region), C(accesskey) and C(secretkey) with C(s3).
+          The registry's settings for the chosen object store, for example C(bucket), C(region), C(accesskey) and C(secretkey) for C(s3).
       dtr_certificate_file:
         type: path
         default: ""
-        description: File on the control host with the registry's certificate (PEM), signed by the authority in C(registry_ca_file). Empty lets clusterctl make one.
+        description: File on the control host with the registry's certificate (PEM), signed by the CA in C(registry_ca_file). If empty, clusterctl issues one.
       dtr_key_file:
         type: path
         default: ""
@@ -63,11 +63,11 @@ argument_specs:
       dtr_certificate_renew_days:
         type: int
         default: 0
-        description: A converge renews a certificate that is valid for fewer days than this. 0 is a third of `dtr_certificate_days`. The replicas restart then.
+        description: A converge renews a certificate with fewer days left than this, and the replicas restart. 0 means a third of `dtr_certificate_days`.
       dtr_certificate_min_days:
         type: int
         default: 30
-        description: The verify door calls a replica unhealthy when the certificate is valid for fewer days than this.
+        description: Verification reports a replica as unhealthy if its certificate has fewer days left than this.
       dtr_remove_last:
         type: bool
         default: false
@@ -75,7 +75,7 @@ argument_specs:
       dtr_wait:
         type: int
         default: 1800
-        description: Seconds to wait for one command of the vendor's tool, which may have to pull images. One that takes longer goes on, and the next run follows it.
+        description: Seconds to wait for one command of the vendor's tool, which may have to pull images. A slower command keeps running, and the next run reattaches to it.
       dtr_start_wait:
         type: int
         default: 180
@@ -83,12 +83,12 @@ argument_specs:
       dtr_verify_wait:
         type: int
         default: 60
-        description: Seconds that the verify door waits for a replica to become healthy.
+        description: Seconds that verification waits for a replica to become healthy.
   upgrade:
     short_description: Like main; one command of the vendor's tool upgrades all replicas
     options: *options
   check:
-    short_description: "Read-only: what would be in the way of a replica"
+    short_description: "Read-only: find problems that would block a replica"
     options: *options
   verify:
     short_description: "Read-only: report the replica on this node"

@@ -6,7 +6,7 @@ argument_specs:
       etcd_address:
         type: str
         default: ""
-        description: Address of this member. Empty is that of control_interface, else ansible_host. Set it as a host variable when SSH uses another address than the managers do.
+        description: Address of this member. Empty means that of control_interface, or else ansible_host. Set it as a host variable if SSH and the managers use different addresses.
       etcd_client_port:
         type: int
         default: 2379
@@ -18,12 +18,12 @@ argument_specs:
       etcd_data_dir:
         type: path
         default: /var/lib/etcd/clusterctl
-        description: Data directory. It may be a mount point. What is in it decides whether the member is new.
+        description: Data directory. It may be a mount point. Its contents determine whether the member is new.
       etcd_extra_names:
         type: list
         elements: str
         default: []
-        description: Further addresses and host names for the member's certificate, beside its name, its address and loopback.
+        description: Extra addresses and host names for the member's certificate, besides its name, its address and loopback.
       etcd_cert_days:
         type: int
         default: 1095
@@ -35,11 +35,11 @@ argument_specs:
       etcd_cert_renew_days:
         type: int
         default: 0
-        description: A converge renews a certificate that is valid for fewer days than this. 0 is a third of `etcd_cert_days`.
+        description: A converge renews a certificate with fewer days left than this. 0 means a third of `etcd_cert_days`.
       etcd_cert_min_days:
         type: int
         default: 30
-        description: The verify door calls a member unhealthy when a certificate is valid for fewer days than this.
+        description: Verification reports a member as unhealthy if a certificate has fewer days left than this.
       etcd_heartbeat_ms:
         type: int
         default: 250
@@ -68,7 +68,7 @@ argument_specs:
       etcd_pending_wait:
         type: int
         default: 5
-        description: Seconds to wait for a majority while other managers of the same run are still to be converged. The verify door has the last word.
+        description: Seconds to wait for a majority while other managers in the same run have yet to converge. Verification decides the final result.
       etcd_join_wait:
         type: int
         default: 60
@@ -76,7 +76,7 @@ argument_specs:
       etcd_verify_wait:
         type: int
         default: 10
-        description: Seconds that the verify door waits for a member to become healthy.
+        description: Seconds that verification waits for a member to become healthy.
       etcd_retry_delay:
         type: int
         default: 2
@@ -92,35 +92,35 @@ argument_specs:
       etcd_remove_retries:
         type: int
         default: 5
-        description: How often the removal of a member is tried.
+        description: Number of attempts to remove a member.
       etcd_remove_wait:
         type: int
         default: 20
-        description: Seconds to wait for a usable member to remove others through.
+        description: Seconds to wait for a working member that can remove others.
       etcd_min_free_mb:
         type: int
         default: 1024
-        description: Free space that the check door wants for the data directory, in MiB.
+        description: Free space that the check requires for the data directory, in MiB.
       etcd_version:
         type: str
-        description: Version of the packages, for example "3.4.23". It is installed by role base. Not set means any that is there, else the newest.
+        description: Package version, for example "3.4.23". The base role installs it. Unset means the installed version, or else the newest.
   upgrade:
     short_description: Like main, after other packages were installed
     options: *options
   check:
-    short_description: Look for what would be in the way of a member on this node
+    short_description: Find problems that would block a member on this node
     options: *options
   verify:
     short_description: Report the member on this node as the fact clusterctl_service_etcd
     options: *options
   cleanup:
-    short_description: Take this node off the member list and remove what the level promises
+    short_description: Take this node off the member list and clean up to the chosen level
     options: *options
   forget:
-    short_description: Take lost members off the member list, on clusterctl_peer
+    short_description: Take lost members off the member list, through clusterctl_peer
     options: *options
   compare:
-    short_description: "Read-only: name what main would change"
+    short_description: "Read-only: list what main would change"
     options: *options
   found:
     short_description: Start a new cluster on all managers at once

@@ -7,22 +7,22 @@ argument_specs:
         type: str
         default: dtr
         description: >-
-          Where images are kept. C(dtr) is Docker Trusted Registry on nodes of the cluster, which needs C(scheduler_provider) C(ucp-swarm); with C(swarm-mode)
-          it means the same as C(external), a registry that is there already. With C(none) nothing is set up.
+          Where images are kept. C(dtr) is Docker Trusted Registry on cluster nodes and needs C(scheduler_provider) C(ucp-swarm); with C(swarm-mode) it means
+          the same as C(external), an existing registry. C(none) sets up nothing.
       registry_address:
         type: str
         default: ""
-        description: Host name or address, and port unless it is 443, under which all nodes reach the registry, for example C(registry.example.com:5000).
+        description: Host name or address at which all nodes reach the registry, with the port unless it is 443, for example C(registry.example.com:5000).
       registry_ca_file:
         type: path
         default: ""
         description: >-
-          File on the control host with the authority that signed the registry's certificate (PEM). Empty means the authority that clusterctl makes for DTR; for
-          another registry those that the system trusts.
+          File on the control host with the CA that signed the registry's certificate (PEM). Empty means the CA that clusterctl creates for DTR, or the system's
+          trusted CAs for any other registry.
       registry_username:
         type: str
         default: ""
-        description: User with whom root's engine client logs in to the registry. Empty leaves that out.
+        description: User name for root's Docker login to the registry. Empty skips the login.
       registry_password:
         type: str
         default: ""
@@ -31,22 +31,22 @@ argument_specs:
       registry_wait:
         type: int
         default: 30
-        description: Seconds that the verify door waits for a registry that is busy or does not answer.
+        description: Seconds that verification waits for a registry that is busy or does not answer.
   upgrade:
     short_description: Like main
     options: *options
   check:
-    short_description: "Read-only: what speaks against the variables"
+    short_description: "Read-only: find problems in the variables"
     options: *options
   verify:
-    short_description: "Read-only: ask the engine whether it gets on with the registry"
+    short_description: "Read-only: ask the engine whether it can use the registry"
     options: *options
   cleanup:
-    short_description: Remove authority and credentials from this node
+    short_description: Remove the CA and credentials from this node
     options: *options
   forget:
-    short_description: Does nothing, a registry knows no nodes
+    short_description: Does nothing; a registry does not track nodes
     options: *options
   compare:
-    short_description: "Read-only: name what main would change"
+    short_description: "Read-only: list what main would change"
     options: *options

@@ -7,7 +7,7 @@ argument_specs:
         type: str
         default: swarm-mode
         choices: [swarm-mode, ucp-swarm]
-        description: What schedules containers. With C(ucp-swarm), UCP works on the swarm that this role makes.
+        description: The container scheduler. With C(ucp-swarm), UCP runs on the swarm that this role creates.
       swarm_port:
         type: int
         default: 2377
@@ -15,11 +15,11 @@ argument_specs:
       swarm_gossip_port:
         type: int
         default: 7946
-        description: Port the engines talk to each other on. Docker fixes it; it stands here to be checked.
+        description: Port for traffic between engines. Docker cannot change it; the variable is only for checks.
       swarm_data_port:
         type: int
         default: 4789
-        description: UDP port for the traffic between containers. Used when the swarm is made.
+        description: UDP port for the traffic between containers. Used when the swarm is created.
       swarm_data_address:
         type: str
         default: ""
@@ -28,12 +28,12 @@ argument_specs:
         type: list
         elements: str
         default: []
-        description: Address pools for overlay networks. Used when the swarm is made. Empty means Docker's own.
+        description: Address pools for overlay networks. Used when the swarm is created. Empty means Docker's own.
       swarm_subnet_size:
         type: int
         default: 24
         description: >-
-          Length of the prefix of each overlay network's subnet, at most 29. No pool in C(swarm_address_pools) may be smaller. Used when the swarm is made.
+          Prefix length of each overlay network's subnet, at most 29. No pool in C(swarm_address_pools) may be smaller. Used when the swarm is created.
       swarm_wait:
         type: int
         default: 90
@@ -41,16 +41,16 @@ argument_specs:
       swarm_verify_wait:
         type: int
         default: 30
-        description: Seconds to wait for a member to be seen in good order.
+        description: Seconds to wait for a member to be reported healthy.
       swarm_drain_wait:
         type: int
         default: 600
-        description: Seconds a drain may take until nothing runs on the node and its replicas run elsewhere. A job's deadline wins.
+        description: Seconds a drain may take to empty the node and get its replicas running elsewhere. A job's deadline overrides it.
   upgrade:
-    short_description: Like main, allowed to restart
+    short_description: Like main, but may restart services
     options: *options
   check:
-    short_description: "Read-only: what speaks against the node"
+    short_description: "Read-only: find problems on the node"
     options: *options
   verify:
     short_description: "Read-only: set the verify fact"
@@ -59,13 +59,13 @@ argument_specs:
     short_description: "Through a manager: set the node's availability; a drain waits until it is empty"
     options: *options
   cleanup:
-    short_description: Undo, as far as clusterctl_cleanup_level says
+    short_description: Clean up to the level in clusterctl_cleanup_level
     options: *options
   forget:
     short_description: "Through a manager: remove lost members"
     options: *options
   compare:
-    short_description: "Read-only: name what main would change"
+    short_description: "Read-only: list what main would change"
     options: *options
   found:
     short_description: Create a new swarm on all nodes at once

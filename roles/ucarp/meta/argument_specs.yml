@@ -1,22 +1,22 @@
 ---
 argument_specs:
   main:
-    short_description: Let this node take part in holding the cluster's virtual address
+    short_description: Let this node hold the cluster's virtual address
     options: &options
       service_vip:
         type: str
         required: true
-        description: The virtual address (IPv4), inside the control subnet and nobody's address.
+        description: The virtual address (IPv4), an unused address in the control subnet.
       vip_provider:
         type: str
         default: ucarp
         description: What holds the virtual address. This role is used with C(ucarp); C(external) means a load balancer of your own.
       control_interface:
         type: str
-        description: Interface of the virtual address. Not set means the one that carries ansible_host.
+        description: Interface for the virtual address. Unset means the one that has ansible_host.
       control_subnet:
         type: str
-        description: Subnet in which the virtual address must lie, for example 10.0.0.0/24. Not set means that of the interface.
+        description: Subnet that must contain the virtual address, for example 10.0.0.0/24. Unset means the interface's subnet.
       ucarp_vhid:
         type: int
         default: 0
@@ -25,32 +25,32 @@ argument_specs:
         type: str
         default: ""
         no_log: true
-        description: Secret of the group, at most 19 characters. Empty takes a random one that is kept in clusterctl_pki_dir.
+        description: Secret of the group, at most 19 characters. Empty means a random one, kept in clusterctl_pki_dir.
       ucarp_program:
         type: path
         default: /usr/sbin/ucarp
-        description: The program.
+        description: Path of ucarp.
       ucarp_advbase:
         type: int
         default: 1
-        description: Seconds between two announcements of the holder.
+        description: Seconds between announcements by the address holder.
       ucarp_advskew:
         type: int
         default: 0
-        description: Priority, 0 to 239, lower is preferred. With equal numbers a holder stays the holder.
+        description: Priority, 0 to 239; lower is preferred. In a tie, the holder keeps the address.
       ucarp_deadratio:
         type: int
         default: 3
-        description: How many announcements may be missing before another node takes the address.
+        description: How many announcements may be missed before another node takes the address.
       ucarp_interval:
         type: int
         default: 2
-        description: Seconds between two looks of the watchdog at the address.
+        description: Seconds between the watchdog's checks of the address.
       ucarp_check_command:
         type: list
         elements: str
         default: []
-        description: Program and arguments that end with 0 while this node may hold the address. Empty asks the services of this node among docker, swarm, etcd and ucp.
+        description: Command (program and arguments) that exits with 0 while this node may hold the address. Empty checks whichever of docker, swarm, etcd and ucp the node runs.
       ucarp_check_interval:
         type: int
         default: 3
@@ -62,40 +62,40 @@ argument_specs:
       ucarp_check_failures:
         type: int
         default: 2
-        description: Results in a row before the watchdog hands the address over, or lets the node have it again.
+        description: Consecutive failed checks before the watchdog hands the address over, or passed ones before the node may hold it again.
       ucarp_verify_wait:
         type: int
         default: 20
-        description: Seconds that the verify door waits until the address has its place.
+        description: Seconds that verification waits for the address to settle on a node.
       ucarp_handover_wait:
         type: int
         default: 30
-        description: Seconds that another node may take to hold the address after this one stepped aside.
+        description: Seconds to wait for another node to take over the address after this one gives it up.
       ucarp_listen:
         type: float
         default: 1.5
-        description: Seconds that check listens on the network. Verify needs only answers to its own questions and takes a third of that.
+        description: Seconds that the check listens on the network. Verification only needs replies to its own probes and uses a third of that.
   upgrade:
     short_description: Like main, after other packages were installed
     options: *options
   check:
-    short_description: Look for what would be in the way of the virtual address
+    short_description: Find problems that would block the virtual address
     options: *options
-  # verify and cleanup require nothing: they also meet nodes whose address was taken away from the settings.
+  # verify and cleanup require nothing: they also run on nodes whose address was removed from the settings.
   verify:
-    short_description: Report this node's part as the fact clusterctl_service_ucarp
+    short_description: Report this node's state as the fact clusterctl_service_ucarp
     options: {}
   handover:
-    short_description: Give the virtual address to another node and stand aside, or take part again
+    short_description: Hand the virtual address to another node, or become eligible for it again
     options: *options
   cleanup:
-    short_description: Give the virtual address away and remove what the level promises
+    short_description: Give up the virtual address and clean up to the chosen level
     options: {}
   forget:
-    short_description: Nothing to do, a lost node is in no list
+    short_description: Does nothing; ucarp keeps no node list
     options: {}
   compare:
-    short_description: "Read-only: name what main would change"
+    short_description: "Read-only: list what main would change"
     options: *options
   found:
     short_description: Start on all managers of a new cluster at once

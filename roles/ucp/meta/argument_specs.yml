@@ -6,15 +6,15 @@ argument_specs:
       ucp_version:
         type: str
         default: ""
-        description: Whole version of UCP or MKE, quoted, for example C("3.2.8"). It is needed with C(scheduler_provider) C(ucp-swarm).
+        description: Full version of UCP or MKE, quoted, for example C("3.2.8"). Required when C(scheduler_provider) is C(ucp-swarm).
       ucp_image:
         type: str
         default: ""
-        description: Image of the vendor's tool, without a version. Empty means C(docker/ucp) or C(mirantis/ucp), as the version has it.
+        description: Image of the vendor's tool, without a tag. Empty means C(docker/ucp) or C(mirantis/ucp), depending on the version.
       ucp_admin_username:
         type: str
         default: admin
-        description: UCP's administrator. The installation makes this account; later on it is used to ask controllers.
+        description: UCP's administrator. The installation creates this account; later runs use it to query controllers.
       ucp_admin_password:
         type: str
         default: ""
@@ -24,7 +24,7 @@ argument_specs:
         type: str
         no_log: false
         default: ""
-        description: Absolute path of a file on the control host with the password. It wins over C(ucp_admin_password).
+        description: Absolute path of a file on the control host with the password. It overrides C(ucp_admin_password).
       ucp_license_file:
         type: str
         default: ""
@@ -34,15 +34,15 @@ argument_specs:
         elements: str
         default: []
         description: >-
-          Further names and addresses for the certificates of controllers, beside C(service_vip) and the node's own. They can be added later.
+          Extra names and addresses for the controllers' certificates, besides C(service_vip) and the node's own. They can be added later.
       ucp_controller_port:
         type: int
         default: 443
-        description: TCP port of UCP's interface and web pages. Used by the installation.
+        description: TCP port of UCP's API and web pages. Used by the installation.
       ucp_swarm_port:
         type: int
         default: 2376
-        description: TCP port of UCP's interface for the older kind of swarm. Used by the installation.
+        description: TCP port of UCP's classic Swarm API. Used by the installation.
       ucp_pull:
         type: str
         default: missing
@@ -51,18 +51,18 @@ argument_specs:
       ucp_force_minimums:
         type: bool
         default: false
-        description: Install UCP on machines that are smaller than the vendor asks for.
+        description: Install UCP even on machines below the vendor's minimum requirements.
       ucp_install_options:
         type: list
         elements: str
         default: []
         description: >-
-          Further options of the vendor's command C(install), one element for each word, for example C(--pod-cidr=10.50.0.0/16). No secrets.
+          Extra options for the vendor's C(install), one argument per element, for example C(--pod-cidr=10.50.0.0/16). Do not pass secrets.
       ucp_upgrade_options:
         type: list
         elements: str
         default: []
-        description: Further options of the vendor's command C(upgrade), for example C(--force-recent-backup).
+        description: Extra options for the vendor's C(upgrade), for example C(--force-recent-backup).
       ucp_wait:
         type: int
         default: 600
@@ -70,26 +70,26 @@ argument_specs:
       ucp_tool_wait:
         type: int
         default: 3600
-        description: Seconds to wait for a command of the vendor's tool. It goes on afterwards, and the next run follows it.
+        description: Seconds to wait for a command of the vendor's tool. A slower one keeps running, and the next run reattaches to it.
       ucp_verify_wait:
         type: int
         default: 30
-        description: Seconds to wait for UCP to be seen in good order.
+        description: Seconds to wait for UCP to be reported healthy.
       ucp_answer_wait:
         type: int
         default: 20
-        description: Seconds that a controller may take for an answer.
+        description: Seconds that a controller may take to answer.
       ucp_leave_wait:
         type: int
         default: 120
-        description: Seconds to wait until UCP has taken a controller that leaves out of its databases.
+        description: Seconds to wait for UCP to remove a departing controller from its databases.
       image_archives:
         type: list
         elements: str
         default: []
         description: >-
-          Folders or files on the control host with the vendor's archives of images, such as C(ucp_images_3.2.8.tar.gz). Those of the wanted version are
-          loaded on every node.
+          Folders or files on the control host with the vendor's image archives, such as C(ucp_images_3.2.8.tar.gz). Archives of the chosen version are loaded
+          on every node.
       image_registry_username:
         type: str
         default: ""
@@ -103,7 +103,7 @@ argument_specs:
     short_description: Upgrade UCP on all managers, then on the workers of the run
     options: *options
   check:
-    short_description: "Read-only: what speaks against the node"
+    short_description: "Read-only: find problems on the node"
     options: *options
   verify:
     short_description: "Read-only: set the verify fact"
@@ -112,7 +112,7 @@ argument_specs:
     short_description: "Read-only: list what main would change in clusterctl_changes_ucp"
     options: *options
   cleanup:
-    short_description: Undo, as far as clusterctl_cleanup_level says
+    short_description: Clean up to the level in clusterctl_cleanup_level
     options: *options
   forget:
     short_description: "Through a manager: wait until lost members are gone"

@@ -1,7 +1,7 @@
 ---
 argument_specs:
   main:
-    short_description: Run volplugin, which gives Docker volumes on NFS and Ceph
+    short_description: Run volplugin, which provides Docker volumes on NFS and Ceph
     options: &options
       volplugin_version:
         type: str
@@ -10,7 +10,7 @@ argument_specs:
       volplugin_archive:
         type: str
         default: https://github.com/contiv/volplugin/releases/download/{version}/volplugin-{version}.tar.bz2
-        description: Archive of the release. A URL, from which every node fetches it, or the whole path of a file on the control host. C({version}) stands for the version.
+        description: The release archive, as a URL that every node downloads or the absolute path of a file on the control host. C({version}) stands for the version.
       volplugin_checksums:
         type: dict
         default: {}
@@ -22,18 +22,18 @@ argument_specs:
       volplugin_policies:
         type: dict
         default: {}
-        description: Policies by name, each as C(volcli policy upload) takes it. Others that somebody uploaded stay.
+        description: Policies by name, each as C(volcli policy upload) takes it. Other uploaded policies are kept.
       volplugin_trials:
         type: dict
         default: {}
         description: >-
-          Options, by policy, of the volume that the verify door makes, mounts and removes on every node with the driver. A policy on NFS needs the option
+          Options, by policy, for the trial volume that verification creates, mounts and removes on every node with the driver. An NFS policy needs the option
           C(mount), a share like SERVER:/PATH.
       volplugin_networks:
         type: list
         elements: str
         default: []
-        description: Networks and addresses that may reach the store and the interface of volplugin, which ask for no certificate. Empty is the control subnet.
+        description: Networks and addresses that may reach volplugin's etcd and API, which require no certificate. Empty means the control subnet.
       volplugin_driver_name:
         type: str
         default: volcontiv
@@ -41,7 +41,7 @@ argument_specs:
       volplugin_port:
         type: int
         default: 9005
-        description: Port of volplugin's interface on managers.
+        description: Port of volplugin's API on managers.
       volplugin_etcd_port:
         type: int
         default: 2389
@@ -49,19 +49,19 @@ argument_specs:
       volplugin_etcd_peer_port:
         type: int
         default: 2390
-        description: Port for its members.
+        description: Peer port of volplugin's etcd.
       volplugin_data_dir:
         type: path
         default: /var/lib/clusterctl-volplugin/etcd
-        description: Data directory of its members. What is in it decides whether a member is new.
+        description: Data directory of volplugin's etcd. Its contents determine whether a member is new.
       volplugin_wait:
         type: int
         default: 60
-        description: Seconds to wait until a started member or program serves, and for a member to join through.
+        description: Seconds to wait for a started etcd member or program to answer, and for a member to join through.
       volplugin_verify_wait:
         type: int
         default: 10
-        description: Seconds that the verify door waits for volplugin to become healthy.
+        description: Seconds that verification waits for volplugin to become healthy.
       volplugin_trial_wait:
         type: int
         default: 30
@@ -69,12 +69,12 @@ argument_specs:
       volplugin_download_wait:
         type: int
         default: 60
-        description: Seconds to wait for the server of the archive whenever it sends nothing.
+        description: Seconds without data before the archive download times out.
   upgrade:
     short_description: Like main, after another release was chosen
     options: *options
   check:
-    short_description: Look for what would be in the way of volplugin on this node
+    short_description: Find problems that would block volplugin on this node
     options: *options
   verify:
     short_description: Report volplugin on this node as the fact clusterctl_service_volplugin
@@ -83,8 +83,8 @@ argument_specs:
     short_description: "Read-only: list what main would change in clusterctl_changes_volplugin"
     options: *options
   cleanup:
-    short_description: Leave the store of volplugin and remove what the level promises
+    short_description: Leave volplugin's etcd and clean up to the chosen level
     options: *options
   forget:
-    short_description: Take lost members off the list of the store, on clusterctl_peer
+    short_description: Remove lost members from volplugin's etcd, through clusterctl_peer
     options: *options
