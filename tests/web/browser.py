@@ -1,5 +1,6 @@
 """Drives the page in Chromium the way a user does."""
 
+import os
 import pathlib
 import re
 import sys
@@ -17,7 +18,7 @@ from harness import TOP, wait_for
 
 WEB = TOP / "web"
 START = "dialog button.first:not([aria-disabled])"
-FLAGS = ("--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--window-size=1440,1040", "--no-proxy-server",
+FLAGS = ("--headless=new", "--disable-gpu", "--disable-dev-shm-usage", "--window-size=1440,1040", "--no-proxy-server",
          "--disable-background-networking", "--disable-component-update", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1")
 
 
@@ -26,6 +27,8 @@ def start_browser():
     options.binary_location = "/usr/bin/chromium"
     for flag in FLAGS:
         options.add_argument(flag)
+    if os.geteuid() == 0:
+        options.add_argument("--no-sandbox")  # Chromium does not start as root otherwise.
     options.set_capability("goog:loggingPrefs", {"browser": "SEVERE"})
     driver = webdriver.Chrome(service=Service("/usr/bin/chromedriver"), options=options)
     driver.set_script_timeout(300)
