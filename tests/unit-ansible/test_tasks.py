@@ -39,9 +39,16 @@ def test_what_still_runs_there():
     assert lines == ["service db: task db.1 still runs on w1 (its stop grace period is 90 s)", "service agent: task agent still is starting on w1"]
 
 
-def test_a_node_that_is_down_is_said_to_be():
-    lines = tasks.blockers(dict(NODE, state="down"), [task("s1", 1, "n1", "running", "shutdown")], SERVICES, [])
-    assert lines == ["service web: task web.1 still runs on w1 as far as known: the cluster sees the node as down"]
+@pytest.mark.parametrize("state, desired", [("down", "running"), ("unknown", "shutdown")])
+def test_a_node_that_is_not_ready_is_said_to_be(state, desired):
+    lines = tasks.blockers(dict(NODE, state=state), [task("s1", 1, "n1", "running", desired)], SERVICES, [])
+    assert lines == ["service web: task web.1 still runs on w1 as far as known: the cluster sees the node as " + state]
+
+
+def test_a_node_that_is_down_is_drained_when_its_replicas_run_elsewhere():
+    down, given_up = dict(NODE, state="down"), task("s1", 1, "n1", "running", "shutdown")
+    assert tasks.blockers(down, [given_up, task("s1", 1, "", "pending", made=2)], SERVICES, []) == ["service web: task web.1 is pending"]
+    assert tasks.blockers(down, [given_up, task("s1", 1, "n2", "running", made=2)], SERVICES, []) == []
 
 
 def test_a_replica_has_to_run_elsewhere():

@@ -73,6 +73,8 @@ def blockers(node, tasks, services, slots):
     for task in tasks:
         if task.get("NodeID") != node["id"] or not is_live(task):
             continue
+        if node["state"] == "down" and task.get("DesiredState") not in WANTED:
+            continue  # The scheduler has given it up, and a node that is down never reports its end.
         name = name_of(services, task["ServiceID"])
         what = "service %s: task %s still %s on %s" % (
             name, "%s.%s" % (name, task["Slot"]) if task.get("Slot") else name, "runs" if state_of(task) == "running" else "is " + state_of(task),
