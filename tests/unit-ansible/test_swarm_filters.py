@@ -137,3 +137,10 @@ def test_the_fact_of_a_large_swarm_fits_and_keeps_managers_and_lost_workers(plug
     fact = plugin("filter", "clusterctl_swarm").verdict(dict(SEEN, members=members), members, "manager", "active")
     assert fact["healthy"] and len(fact["members"]) == 1000 and len(str(fact)) < 256 * 1024
     assert [m["name"] for m in fact["members"][:3]] == ["a", "b", "w4000"]
+
+
+@pytest.mark.parametrize("answers, stale", [(True, ["id-a"]), (False, [])])
+def test_only_an_engine_that_answers_makes_its_entry_stale(plugin, answers, stale):
+    mine = {"swarm_seen": {"answers": answers, "node_id": "", "name": ""}, "swarm_witness": {"members": [member("a", state="down")]},
+            "clusterctl_recorded": {"swarm": "id-a"}, "clusterctl_managers": [], "clusterctl_node": {"address": "10.0.0.1"}}
+    assert plugin("filter", "clusterctl_swarm").swarm_stale_entries({"n1": mine}, "n1") == stale

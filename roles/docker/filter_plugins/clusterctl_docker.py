@@ -166,7 +166,7 @@ def docker_problems(answer, data_root, min_free_mb=0, edition="distribution"):
 
 
 def docker_verdict(answer, changes, version="", data_root=""):
-    wrong = ["to be repaired: " + ", ".join(changes)] if changes else []
+    wrong = []
     info = answer.get("info") or {}
     if not answer.get("answers"):
         wrong.append(answer.get("message") or "the engine does not answer")
@@ -177,6 +177,8 @@ def docker_verdict(answer, changes, version="", data_root=""):
             wrong.append("the engine keeps its data in %s" % info.get("root"))
         if version and not info.get("version", "").startswith(re.match(r"(?:\d+:)?([\d.]*)", str(version)).group(1)):
             wrong.append("version %s runs, %s is wanted" % (info.get("version"), version))
+    if changes:
+        wrong.append("to be repaired: " + ", ".join(changes))
     return {"v": 1, "version": info.get("version", ""), "healthy": not wrong, "message": "; ".join(wrong), "driver": info.get("driver", "")}
 
 

@@ -204,6 +204,8 @@ def swarm_stale_entries(hostvars: dict, host: str) -> list:
     """Returns the ids of the node's former entries that a converge would remove, by the views of the door verify."""
     mine = hostvars[host]
     seen, recorded = mine["swarm_seen"], (mine.get("clusterctl_recorded") or {}).get("swarm")
+    if not seen["answers"]:
+        return []  # Without the engine, the node's current entry cannot be told from a former one.
     views = [mine.get("swarm_witness"), seen] + [hostvars[name].get("swarm_seen") for name in mine["clusterctl_managers"] if name in hostvars]
     members = next((view["members"] for view in views if view and view.get("members")), [])
     addresses = (mine["clusterctl_node"]["address"], "", "0.0.0.0")
