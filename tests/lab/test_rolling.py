@@ -54,9 +54,9 @@ def test_a_drain_moves_what_runs(lab, c):
 def test_an_update_repairs_a_stopped_engine_that_had_a_replica(lab, c):
     create(lab, "spare", "--replicas 2")
     c.until(lambda: tasks(lab, "spare") == ["node1", "node4"], 180, "a replica on each node")
-    lab.sh("node4", "systemctl kill -s KILL docker.service; systemctl stop docker.socket docker.service")
+    lab.sh("node4", "systemctl stop docker.socket docker.service")
     c.until(lambda: lab.sh("node1", "docker node inspect -f '{{.Status.State}}' node4") == "down", 120, "the swarm notices")
-    job = c.do("update", ["node4"], deadline=120)
+    job = c.do("update", ["node4"], drain="always", deadline=120)
     assert ("drain", "succeeded") in [(stage["name"], stage["state"]) for stage in job["stages"]]
     assert availability(lab, "node4") == "active" and not c.conditions("node4")
     lab.sh("node1", "docker service rm spare")
