@@ -11,7 +11,8 @@ std::optional<size_t> verify_within(const Job& job, const StageStatus& stage) {
   if (stage.def.name != plan::stage_name::kSite || stage.def.batch != 0 || stage.undoes())
     return std::nullopt;
   auto next = std::ranges::find(job.stages, stage.run, &StageStatus::run);
-  if (next == job.stages.end() || ++next == job.stages.end()) return std::nullopt;
+  if (next != job.stages.end()) ++next;
+  if (next == job.stages.end()) return std::nullopt;
   const plan::Stage& verify = next->def;
   const bool same_work = verify.nodes == stage.nodes && verify.services == stage.def.services &&
                          verify.vars.only_services == stage.def.vars.only_services;
