@@ -80,7 +80,9 @@ from ansible.module_utils.clusterctl_offered import not_offered, version_matches
 from ansible.module_utils.clusterctl_problem import Problem
 
 POLICY = "/usr/sbin/policy-rc.d"
-POLICY_TEXT = "#!/bin/sh\n# clusterctl: packages being installed do not start their services\nexit 101\n"
+POLICY_HEAD = "#!/bin/sh\n# clusterctl: packages being installed do not start their services\n"
+# Another program may install packages while we wait for its lock. Its services start and restart as usual.
+POLICY_TEXT = POLICY_HEAD + '[ -z "$CLUSTERCTL_INSTALLING" ] || exit 101\n'
 
 
 def parsed(text):
@@ -149,21 +151,21 @@ class Apt(object):
                 handle.write(POLICY_TEXT)
             os.chmod(POLICY, 0o755)
             # Each package would reload systemd, although none may start its service. One reload follows below.
-            self.environment["SYSTEMD_OFFLINE"] = "1"
+            self.environment.update(SYSTEMD_OFFLINE="1", CLUSTERCTL_INSTALLING="1")
         try:
             options = ["-o", "Dpkg::Options::=--force-confdef", "-o", "Dpkg::Options::=--force-confold", "--no-install-recommends", "--allow-downgrades"]
             self.apt("install", *(options + [self.resolve(*pair) for pair in wanted]))
         finally:
             if policy:
                 os.unlink(POLICY)
-                del self.environment["SYSTEMD_OFFLINE"]
+                del self.environment["SYSTEMD_OFFLINE"], self.environment["CLUSTERCTL_INSTALLING"]
                 if os.path.isdir("/run/systemd/system"):
                     self.module.run_command(["systemctl", "daemon-reload"])
 
     @staticmethod
     def is_ours():
         with open(POLICY) as handle:
-            return handle.read() == POLICY_TEXT
+            return handle.read() in (POLICY_TEXT, POLICY_HEAD + "exit 101\n")  # An interrupted run of an older release leaves the second.
 
     def remove(self, names):
         # --auto-remove would also take what was unused before us.
