@@ -102,3 +102,18 @@ def test_an_unknown_package_costs_one_update(node):
 def test_systemd_stays_reachable_under_the_operators_own_policy(node):
     (node.folder / "policy").write_text("#!/bin/sh\nexit 0\n")
     assert node.install() == ["install"]
+
+
+@pytest.mark.parametrize("left_behind", [False, True])
+def test_the_policy_holds_back_only_the_services_of_our_own_installation(node, left_behind):
+    policy, answers, run_command = node.folder / "policy", [], node.run_command
+    if left_behind:
+        policy.write_text("#!/bin/sh\n# clusterctl: packages being installed do not start their services\nexit 101\n")
+
+    def asking_the_policy(command, environ_update=None):
+        if "install" in command:
+            answers.extend(subprocess.run(["/bin/sh", policy], env=env, check=False).returncode for env in (environ_update, {}))
+        return run_command(command, environ_update)
+    node.run_command = asking_the_policy
+    node.install()
+    assert answers == [101, 0] and not policy.exists()
