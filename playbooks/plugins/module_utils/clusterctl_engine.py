@@ -59,10 +59,10 @@ class Engine(object):
     def call(self, method, path, body=None, query=None, timeout=None):
         """The decoded answer; EngineError for everything that is not a success."""
         if self.api is None:
-            self.api = self.older_api() or common_api(self.version())
+            self.api = self.api_from_ping() or common_api(self.version())
         return self.request(method, "/v%s%s" % (self.api, path), body, query, timeout)
 
-    def older_api(self) -> str:
+    def api_from_ping(self) -> str:
         """Returns the engine's newest API version if this code knows it, or else "". Unlike /version, a ping starts no programs."""
         newest = self.exchange("GET", "/_ping")[0].getheader("Api-Version", "")
         return newest if re.fullmatch(r"\d+\.\d+", newest) and as_numbers(newest) <= as_numbers(KNOWN_API) else ""

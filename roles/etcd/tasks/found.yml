@@ -24,7 +24,7 @@
 - name: Wait until all members have started
   ansible.builtin.meta: noop
 
-- name: Leave the first election time while other services start
+- name: Let the members elect a leader while other services start
   ansible.builtin.meta: noop
 
 - name: Wait until the member is healthy

@@ -13,7 +13,7 @@
     reload: false  # systemd finds new units by itself, and the start of etcd reloads it next.
   when: ucarp_secret_written.changes | length > 0
 
-- name: Wait for the reload of systemd
+- name: Wait until all managers are prepared
   ansible.builtin.meta: noop
 
 - name: Give the units time to fail while other services start
