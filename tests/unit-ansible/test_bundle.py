@@ -33,6 +33,15 @@ def main():
 if __name__ == "__main__":
     main()
 '''
+# Runs the command on this machine and notes each connection. A host with a file `down-HOST` does not answer.
+SSH = """#!/bin/bash
+cd "$(dirname "$0")"
+host=${@: -2:1}
+echo "$host" >>connections
+[ ! -e "down-$host" ] || { echo "ssh: connect to host $host port 22: No route to host" >&2; exit 255; }
+exec sh -c "${@: -1}"
+"""
+SUDO = '#!/bin/bash\nexec "${@: -3}"\n'
 WAIT = {"name": "Wait", "ansible.builtin.meta": "noop"}
 
 
@@ -111,6 +120,29 @@ def test_services_share_a_process_and_hosts_see_each_other_after_waiting(play):
     assert run.facts["a", "two"]["text"] == "{{ 6 * 7 }}"
     changed = [(e["service"], e["door"], e["task"], e["action"], e["module"]) for e in run.events if e.get("changed") and e["host"] == "a"]
     assert changed == [("one", "verify", "Ask", "echo", True), ("two", "verify", "Ask", "echo", True)]
+
+
+@pytest.fixture
+def by_ssh(tmp_path):
+    for name, text in (("ssh", SSH), ("sudo", SUDO)):
+        (tmp_path / name).write_text(text)
+        (tmp_path / name).chmod(0o755)
+    return {"ansible_connection": "ssh", "ansible_ssh_executable": str(tmp_path / "ssh"), "ansible_user": "ops", "ansible_become": True,
+            "ansible_become_exe": str(tmp_path / "sudo")}
+
+
+def test_a_run_starts_python_once_on_a_node_unless_sudo_needs_a_password(play, by_ssh, tmp_path):
+    tasks = [ask("first"), WAIT, ask("second"), report("one", pids="{{ [first.pid, second.pid] | unique }}", run="{{ second.run }}")]
+    run = play({"one/verify": tasks}, of_b={"ansible_become_password": "hunter22"}, **by_ssh)
+    assert [(len(run.facts[host, "one"]["pids"]), run.facts[host, "one"]["run"]) for host in "ab"] == [(1, "r1"), (2, "r1")]
+    assert sorted((tmp_path / "connections").read_text().split()) == ["a", "b", "b", "b"]
+
+
+def test_a_host_that_is_down_is_tried_twice_and_is_unreachable(play, by_ssh, tmp_path):
+    (tmp_path / "down-b").touch()
+    run = play({"one/verify": [ask(), report("one")]}, **by_ssh)
+    assert list(run.causes) == ["b"] and run.causes["b"]["status"] == "unreachable" and "No route to host" in run.causes["b"]["msg"]
+    assert (tmp_path / "connections").read_text().split().count("b") == 2
 
 
 def test_ansible_takes_over_doors_with_other_tasks(play):

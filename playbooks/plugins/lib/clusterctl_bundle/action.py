@@ -1,5 +1,6 @@
 """The base class of actions that run modules without Ansible's packing."""
 
+import contextlib
 import shlex
 import subprocess
 import sys
@@ -10,7 +11,7 @@ from ansible import constants
 from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins.action import ActionBase
 
-from clusterctl_bundle import payload
+from clusterctl_bundle import payload, session, ssh
 from clusterctl_bundle.payload import Call
 from clusterctl_bundle.versions import as_data
 
@@ -41,9 +42,21 @@ class BundlingAction(ActionBase):  # type: ignore[misc]  # pylint: disable=abstr
         of_node = variables["ansible_delegated_vars"][self._task.delegate_to] if self._task.delegate_to else variables
         chosen = self._templar.template(of_node.get("ansible_python_interpreter")) or constants.config.get_config_value("INTERPRETER_PYTHON")
         python, oldest = (USUAL_PYTHON, OLDEST_USUAL_PYTHON) if chosen.startswith("auto") else (chosen, OLDEST_PYTHON)
-        command = "%s %s -I" % (self._compute_environment_string(), shlex.quote(python))
-        done = self._low_level_execute_command(command.strip(), in_data=payload.program(calls, oldest))
+        command = ("%s %s" % (self._compute_environment_string(), shlex.quote(python))).strip()
+        with contextlib.ExitStack() as restore:
+            if not self._task.delegate_to and ssh.needs_no_password(self._connection):
+                try:
+                    return payload.results_in(*self._session(command, variables).run(payload.request(calls, oldest)), len(calls))
+                except session.Lost:  # Ansible tries again, and words the error.
+                    restore.enter_context(ssh.one_attempt_less(self._connection))
+            done = self._low_level_execute_command(command + " -I", in_data=payload.program(calls, oldest))
         return payload.results_in(done["stdout"], done["stderr"], len(calls))
+
+    def _session(self, python: str, variables: Dict[str, Any]) -> session.Session:
+        with ssh.only_recording(self._connection) as commands:
+            self._low_level_execute_command(python + " " + session.PYTHON_ARGUMENTS, in_data=b"\n")
+        identity = variables["inventory_hostname"] + ssh.without_random_parts(self._connection, commands[0])
+        return session.Session(identity, commands[0], ssh.login_timeout(self._connection))
 
     def _call_by_ansible(self, call: Call, variables: Dict[str, Any]) -> Dict[str, Any]:
         usual, self._task.check_mode = self._task.check_mode, call.check_mode

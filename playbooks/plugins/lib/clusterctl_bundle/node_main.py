@@ -5,12 +5,17 @@ import importlib.machinery
 import importlib.util
 import json
 import marshal
+import os
+import select
 import sys
 import zlib
 
 from typing import Any, Dict
 
 STARTED = "clusterctl-bundle-started"
+READY = "clusterctl-bundle-ready"
+END = "end"
+IDLE_SECONDS = 10  # This is shorter than the time that a later run waits for the processes of an interrupted one.
 PACKAGES = ("clusterctl_bundle", "ansible", "ansible.modules", "ansible.module_utils", "ansible.module_utils.common",
             "ansible.module_utils.common.text")
 REPLACED = ("ansible.module_utils.basic", "ansible.module_utils.common.text.converters")
@@ -42,8 +47,31 @@ def main(text: str) -> None:
     request = json.loads(text)
     if list(sys.version_info[:2]) < request["oldest_python"]:
         return
-    sys.meta_path.insert(0, Importer(request))
+    importer = Importer(request)
+    sys.meta_path.insert(0, importer)
     api = importlib.import_module("clusterctl_bundle.node_module")
     sys.modules.update(dict.fromkeys(REPLACED, api))
     print(STARTED, flush=True)
     print(json.dumps(api.run_side_by_side(request["calls"])))
+    # The next request gets fresh modules. Only Python's own library stays loaded.
+    sys.meta_path.remove(importer)
+    for name in [*importer.files, *PACKAGES, *REPLACED]:
+        sys.modules.pop(name, None)
+
+
+def python_was_replaced() -> bool:
+    """Returns whether a package has upgraded this Python, whose library may then no longer suit it."""
+    return os.path.realpath("/proc/self/exe").endswith(" (deleted)")
+
+
+def serve() -> None:
+    """Answers one request a line. An empty line only asks whether the session is still there."""
+    with os.fdopen(os.dup(0), encoding="utf-8") as requests, open(os.devnull, "rb") as nothing:
+        os.dup2(nothing.fileno(), 0)  # A program that a module starts must not read the requests.
+        while True:
+            print(READY, flush=True)
+            line = requests.readline() if select.select([requests], [], [], IDLE_SECONDS)[0] else ""
+            if not line.endswith("\n") or line == END + "\n" or python_was_replaced():
+                return
+            if line.strip():
+                main(line)

@@ -72,10 +72,13 @@ def packed_files(modules: List[str]) -> Dict[str, Dict[str, str]]:
     return {name: packed_file(path) for name, path in files.items()}
 
 
+def request(calls: List[Call], oldest_python: List[int]) -> str:
+    return json.dumps({"magic": importlib.util.MAGIC_NUMBER.hex(), "oldest_python": oldest_python, "calls": [call._asdict() for call in calls],
+                       "files": packed_files([call.module for call in calls])}, default=str)
+
+
 def program(calls: List[Call], oldest_python: List[int]) -> bytes:
-    request = {"magic": importlib.util.MAGIC_NUMBER.hex(), "oldest_python": oldest_python, "calls": [call._asdict() for call in calls],
-               "files": packed_files([call.module for call in calls])}
-    return (HERE / "node_main.py").read_bytes() + ("\nmain(%r)\n" % json.dumps(request, default=str)).encode()
+    return (HERE / "node_main.py").read_bytes() + ("\nmain(%r)\n" % request(calls, oldest_python)).encode()
 
 
 def results_in(output: str, errors: str, count: int) -> List[Optional[Dict[str, Any]]]:

@@ -1,11 +1,12 @@
 """Loads once, in Ansible's main process, what each of its short-lived workers would otherwise load again."""
 
+import atexit
 import contextlib
 import gc
 
 from ansible.plugins import loader
 
-from clusterctl_bundle import payload
+from clusterctl_bundle import payload, session
 from clusterctl_bundle.role import BUILTIN, find_role
 
 PLUGINS = ((loader.connection_loader, "ssh"), (loader.shell_loader, "sh"), (loader.become_loader, "sudo"), (loader.action_loader, "normal"),
@@ -20,4 +21,5 @@ def preload() -> None:
         payload.packed_files(["clusterctl_node"] + [action for action in actions if action and not action.startswith(BUILTIN)])
         for plugin_loader, name in PLUGINS:
             plugin_loader.get(name, class_only=True)
+    atexit.register(session.end_all)
     gc.freeze()  # A worker's garbage collector would touch, and thereby copy, all memory of the main process.
