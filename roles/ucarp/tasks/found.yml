@@ -3,11 +3,11 @@
   ansible.builtin.import_tasks: secret.yml
 
 # A node that had the secret already may hold the address. It is left to main, which does not restart all managers at once.
-- name: Run ucarp and its watchdog
+- name: Install ucarp and its watchdog, and run them on the first manager
   clusterctl_unit:
     directories: "{{ ucarp_directories }}"
     files: "{{ ucarp_files }}"
-    units: "{{ ucarp_units }}"
+    units: "{{ ucarp_units if inventory_hostname == clusterctl_initiator else ucarp_enabled_units }}"
     inputs: "{{ ucarp_inputs }}"
     settle: 0  # The last task looks at the units again.
     reload: false  # systemd finds new units by itself, and the start of etcd reloads it next.
@@ -16,10 +16,22 @@
 - name: Wait until all managers are prepared
   ansible.builtin.meta: noop
 
+# Instances that start together all take the address, and need up to two seconds more to agree on one holder.
+- name: Give the first manager a head start
+  ansible.builtin.meta: noop
+
+- name: Run ucarp and its watchdog
+  clusterctl_unit:
+    files: "{{ ucarp_files }}"
+    units: "{{ ucarp_units }}"
+    inputs: "{{ ucarp_inputs }}"
+    settle: 0
+  when: ucarp_secret_written.changes | length > 0 and inventory_hostname != clusterctl_initiator
+
 - name: Give the units time to fail while other services start
   ansible.builtin.meta: noop
 
-- name: Wait for the last phase that runs modules
+- name: Wait for the last phase
   ansible.builtin.meta: noop
 
 - name: Look whether the units still run

@@ -42,6 +42,9 @@ ucarp_files:
 ucarp_units:
   - {name: clusterctl-ucarp.service, state: started, enabled: true}
   - {name: clusterctl-ucarp-watchdog.service, state: started, enabled: true}
+ucarp_enabled_units:
+  - {name: clusterctl-ucarp.service, enabled: true}
+  - {name: clusterctl-ucarp-watchdog.service, enabled: true}
 ucarp_inputs:
   # Another secret asks for a restart, too, but is not shown.
   secret: "{{ (ucarp_key ~ clusterctl_cluster_name | default('')) | hash('sha256') | truncate(12, true, '', 0) }}"
