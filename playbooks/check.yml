@@ -31,6 +31,10 @@
         clusterctl_wanted_doors: >-
           {{ clusterctl_selected | clusterctl_door('check') + (clusterctl_comparing_doors if clusterctl_compare | default(false) | bool else []) }}
 
+    - name: End if there is nothing more to check or to report
+      ansible.builtin.meta: end_play
+      when: not hostvars | clusterctl_any(ansible_play_hosts, 'clusterctl_doors_left', 'clusterctl_problems', 'clusterctl_compare')
+
     - name: Check the other services and report
       ansible.builtin.include_tasks: tasks/finish_check.yml
       when: (clusterctl_doors_left + clusterctl_problems) | length > 0 or clusterctl_compare | default(false) | bool is true

@@ -20,11 +20,6 @@
       ansible.builtin.set_fact:
       args: "{{ clusterctl_begun.facts }}"
 
-    - name: Sort hosts by role
-      ansible.builtin.group_by:
-        key: clusterctl_role_{{ clusterctl_role }}
-      changed_when: false
-
     - name: Install packages and converge the bundled services that need no cluster
       clusterctl_doors:
         doors: "{{ [clusterctl_machine_role] | clusterctl_door('packages') + clusterctl_standalone | clusterctl_door('main') }}"
@@ -36,13 +31,31 @@
       ansible.builtin.set_fact:
       args: "{{ clusterctl_bundled.facts }}"
 
+    # Ansible starts a process for each host even to skip a task. Ending the play costs nothing.
+    - name: End if everything was bundled
+      ansible.builtin.meta: end_play
+      when: not hostvars | clusterctl_any(ansible_play_hosts, 'clusterctl_doors_left')
+
     - name: Prepare what could not be bundled
       ansible.builtin.include_tasks: tasks/prepare.yml
       when: clusterctl_doors_left | length > 0
 
+- name: Found
+  hosts: clusterctl_targets
+  strategy: linear
+  gather_facts: false
+  become: true
+  any_errors_fatal: false
+  environment: {CLUSTERCTL_RUN_ID: "{{ clusterctl_run_id | default('') }}"}
+  vars:
+    clusterctl_selected: "{{ clusterctl_services | clusterctl_select(clusterctl_only_services | default([])) }}"
+  tasks:
+    - name: End unless the cluster is new
+      ansible.builtin.meta: end_play
+      when: clusterctl_initiator | default('') == ''
+
     - name: Found a new cluster on all nodes at once
-      ansible.builtin.include_tasks: tasks/found.yml
-      when: clusterctl_initiator | default('') != ''
+      ansible.builtin.import_tasks: tasks/found.yml
 
 # Managers and workers are one play: Ansible ends the playbook when all hosts of a play have failed, and then nobody would say
 # that the workers were not attempted.
@@ -67,6 +80,11 @@
         - clusterctl_founded | default(false)
         - ansible_play_hosts_all | map('extract', hostvars) | map(attribute='clusterctl_founded', default=false) | reject | list == []
         - clusterctl_initiator in ansible_play_hosts
+
+    - name: Sort hosts by role
+      ansible.builtin.group_by:
+        key: clusterctl_role_{{ clusterctl_role }}
+      changed_when: false
 
     # The controller cannot know what the packages brought.
     - name: Let the manager with the oldest release begin a new cluster
@@ -128,6 +146,7 @@
         - name: Verify
           ansible.builtin.import_tasks: tasks/verify_doors.yml
           vars:
+            clusterctl_nothing_follows: true
             clusterctl_looked_at: "{{ clusterctl_services | clusterctl_select(clusterctl_only_services | default([])) }}"
       rescue:
         - name: Give up verifying

@@ -5,6 +5,10 @@
   vars:
     clusterctl_wanted_doors: "{{ clusterctl_looked_at | clusterctl_door('verify') }}"
 
+- name: End the play if it has nothing more to do
+  ansible.builtin.meta: end_play
+  when: clusterctl_nothing_follows | default(false) and not hostvars | clusterctl_any(ansible_play_hosts, 'clusterctl_doors_left')
+
 - name: Look
   ansible.builtin.include_role:
     name: "{{ clusterctl_service }}"

@@ -43,6 +43,12 @@ def clusterctl_unfounded(services: List[str], variables: Mapping[str, Any]) -> L
     return [service for service in services if not variables.get("clusterctl_founded_" + service)]
 
 
+def clusterctl_any(hostvars: Mapping[str, Any], hosts: List[str], *names: str) -> bool:
+    """Returns whether one of these variables is neither empty nor false on one of the hosts."""
+    return any(variables.get(name) for variables in (hostvars[host] for host in hosts) for name in names)
+
+
 class FilterModule:
     def filters(self) -> Dict[str, Callable[..., Any]]:
-        return {"clusterctl_door": clusterctl_door, "clusterctl_differences": clusterctl_differences, "clusterctl_unfounded": clusterctl_unfounded}
+        return {"clusterctl_door": clusterctl_door, "clusterctl_differences": clusterctl_differences, "clusterctl_unfounded": clusterctl_unfounded,
+                "clusterctl_any": clusterctl_any}
