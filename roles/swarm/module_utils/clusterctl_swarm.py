@@ -45,7 +45,7 @@ class Swarm(object):
         return sorted((member(node) for node in self.nodes()), key=lambda m: (m["name"], m["id"]))
 
     def status(self):
-        until = time.time() + self.params["wait"]
+        until, pause = time.time() + self.params["wait"], 0.1
         while True:
             found = self.status_now()
             found["ingress_subnets"] = self.ingress_subnets() if found["control"] else None
@@ -55,7 +55,8 @@ class Swarm(object):
             gone = found["answers"] and found["state"] == "inactive"
             if fine or gone or time.time() >= until:
                 return found
-            time.sleep(1)
+            time.sleep(pause)
+            pause = min(pause * 1.5, 1)
 
     def status_now(self):
         try:
