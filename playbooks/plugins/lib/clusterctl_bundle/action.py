@@ -55,6 +55,8 @@ class BundlingAction(ActionBase):  # type: ignore[misc]  # pylint: disable=abstr
     def _session(self, python: str, variables: Dict[str, Any]) -> session.Session:
         with ssh.only_recording(self._connection) as commands:
             self._low_level_execute_command(python + " " + session.PYTHON_ARGUMENTS, in_data=b"\n")
+        if not commands:  # A later Ansible may start its ssh in another way.
+            raise session.Lost()
         identity = variables["inventory_hostname"] + ssh.without_random_parts(self._connection, commands[0])
         return session.Session(identity, commands[0], ssh.login_timeout(self._connection))
 
