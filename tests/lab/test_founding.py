@@ -19,13 +19,14 @@ lab = product.running_lab("founding")
 FORGET_THE_CLUSTER = """
 systemctl kill -s KILL etcd; systemctl stop etcd clusterctl-ucarp-watchdog clusterctl-ucarp; docker swarm leave --force
 rm -rf /etc/etcd /var/lib/etcd/clusterctl /etc/clusterctl-ucarp /var/lib/clusterctl-node/*founding* /var/lib/clusterctl-node/ucarp-*
+rm -rf /etc/systemd/system/etcd.service.d; systemctl daemon-reload
 """
 KILL_MODULES = "for file in $(grep -lsa '^CLUSTERCTL_RUN_ID=' -z /proc/[0-9]*/environ); do kill -9 $(echo $file | cut -d/ -f3); done"
 
 START, ADMIT = "Start the member together with the others", "Admit the nodes and promote the managers in turn"
 # The run is killed this many seconds after the task has begun on its first node.
 MOMENTS = [("Prepare key and certificate request", 0), ("Write the secret", 0.3), ("Sign the certificate", 0.1), ("Make a swarm", 0.4),
-           ("Run ucarp and its watchdog", 0.8), ("Fetch the join token", 0), (START, 0), ("Join as a worker", 0.2), (START, 0.5), (START, 0.9),
+           ("Install ucarp and its watchdog", 0.3), ("Fetch the join token", 0), (START, 0), ("Join as a worker", 0.2), (START, 0.5), (START, 0.9),
            ("Wait until the member is healthy", 0), (ADMIT, 0.3), (ADMIT, 0.6), (ADMIT, 1.0), ("Conclude the founding", 0)]
 
 
@@ -86,6 +87,14 @@ def test_data_that_never_had_a_majority_is_no_obstacle(lab, c, way):
         lab.sh(node, "iptables -D INPUT -p tcp --dport 2380 -j REJECT")
     assert lab.sh("node2", "ls /var/lib/etcd/clusterctl") == "member"
     c.cli("job", *WAYS[way], job)
+    assert_one_cluster(lab, c)
+
+
+def test_the_first_manager_runs_ucarp_before_the_others(lab, c):
+    job = c.do("commission", ALL)
+    starts = [e["host"] for e in c.events(job["id"]) if e["event"] == "result" and "started clusterctl-ucarp.service" in e.get("msg", "")]
+    assert starts[0] == "node1" and sorted(starts) == MANAGERS
+    assert not [e for e in c.events(job["id"]) if e.get("door") == "main" and e["service"] == "ucarp"], "the founding was complete"
     assert_one_cluster(lab, c)
 
 

@@ -177,6 +177,19 @@ def test_a_founding_passes_secrets_unseen_and_leaves_the_rest_to_main(play):
     assert doors == {"a": ["base/packages", "base/main", "one/found", "one/main"], "b": ["base/packages", "base/main", "one/found"]}
 
 
+def test_a_play_goes_on_while_any_host_has_doors_left(play):
+    doors = {"base/packages": [ask()], "base/main": [ask()], "base/verify": [report("base")]}
+    run = play(doors, playbook="site", clusterctl_verify=True, of_b={"clusterctl_bundle": False})
+    assert [e["door"] for e in run.events if e.get("changed") and e["host"] == "b"] == ["packages", "main"]
+    assert run.facts["a", "base"] == run.facts["b", "base"] == {"healthy": True}
+
+
+def test_a_check_reports_a_problem_that_only_a_later_host_has(play):
+    found = {"name": "Find", "ansible.builtin.set_fact": {"clusterctl_problems": [{"message": "too small"}]}, "when": "inventory_hostname == 'b'"}
+    run = play({"base/check": [found]}, playbook="check")
+    assert run.code == 2 and {host: cause["msg"] for host, cause in run.causes.items()} == {"b": "too small"}
+
+
 def test_a_comparison_counts_what_it_cannot_tell_as_a_difference(play):
     def assign(**values):
         return {"name": "Assign", "ansible.builtin.set_fact": values}

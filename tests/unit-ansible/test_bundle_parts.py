@@ -5,6 +5,7 @@ import os
 import pathlib
 import subprocess
 import sys
+import types
 
 import pytest
 
@@ -12,7 +13,7 @@ from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
 LIB = pathlib.Path(__file__).resolve().parents[2] / "playbooks/plugins/lib"
 sys.path.append(str(LIB))
-from clusterctl_bundle import compiled, node_main, payload
+from clusterctl_bundle import compiled, node_main, payload, plugin_cache
 from clusterctl_bundle.node_arguments import Declined, validated
 
 SPEC = {"name": {"type": "str", "required": True, "choices": ["a", "b"]}, "wait": {"type": "int", "default": 3}, "pause": {"type": "float"},
@@ -84,3 +85,11 @@ def test_workers_share_compiled_templates_if_they_can_write_them(tmp_path, monke
     for worker in (compiled.shared(compile_template), compiled.shared(compile_template)):
         assert [worker(source).co_consts[0] for source in "aba"] == ["a", "b", "a"]
     assert len(sources) == compilations
+
+
+def test_a_plugin_is_searched_again_only_after_a_folder_was_added():
+    folders, searches = [], []
+    find = plugin_cache.remembering(types.SimpleNamespace(_extra_dirs=folders), lambda name: searches.append(name) or list(folders))
+    assert find("own") == find("own") == []
+    folders.append("roles/own/filter_plugins")
+    assert find("own") == folders and len(searches) == 2
