@@ -1,5 +1,6 @@
 """Files, blocks and units of a service, as clusterctl_unit and other modules keep them."""
 
+import errno
 import os
 import shutil
 import subprocess
@@ -11,7 +12,7 @@ import pytest
 from ansible.module_utils.clusterctl_blocks import with_block
 from ansible.module_utils.clusterctl_files import Files
 from ansible.module_utils.clusterctl_parts import digest_of
-from ansible.module_utils.clusterctl_problem import Problem
+from ansible.module_utils.clusterctl_problem import Problem, in_words
 from ansible.module_utils.clusterctl_systemd import Record, replaced
 from ansible.module_utils.clusterctl_units import Units
 
@@ -69,6 +70,20 @@ def test_files_are_written_once_and_the_record_goes_first(tmp_path):
     third = files(calls)
     third.file(item(there, "x"))
     assert len(third.changes) == 1 and oct(there.stat().st_mode)[-3:] == "640"
+
+
+@pytest.mark.parametrize("in_place", [False, True])
+def test_a_full_disk_names_the_file(tmp_path, monkeypatch, in_place):
+    def no_space(_descriptor):
+        raise OSError(errno.ENOSPC, "No space left on device")
+
+    path = tmp_path / "daemon.json"
+    path.write_text("old")
+    monkeypatch.setattr(os, "fsync", no_space)
+    with pytest.raises(OSError) as caught:
+        files().file({"path": str(path), "content": "new", "mode": "0644", "owner": str(os.getuid()), "group": str(os.getgid()),
+                      "in_place": in_place, "restart": False})
+    assert in_words(caught.value) == f"{path}: No space left on device"
 
 
 def test_a_file_that_is_as_good_is_left_alone(tmp_path):

@@ -4,6 +4,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import contextlib
 import errno
 import grp
 import os
@@ -18,6 +19,16 @@ from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 UNIT_DIRS = ("/etc/systemd/", "/run/systemd/", "/lib/systemd/", "/usr/lib/systemd/", "/etc/init.d/")
+
+
+@contextlib.contextmanager
+def naming(path: str):
+    """Adds the path to an error that names no file, such as that of a full disk."""
+    try:
+        yield
+    except OSError as error:
+        error.filename = error.filename or path
+        raise
 
 
 class Files(object):
@@ -119,7 +130,7 @@ class Files(object):
             os.makedirs(folder, 0o755)
         descriptor, temporary = tempfile.mkstemp(prefix=".clusterctl-", dir=folder)
         try:
-            with os.fdopen(descriptor, "wb") as handle:
+            with naming(path), os.fdopen(descriptor, "wb") as handle:
                 handle.write(data)
                 handle.flush()
                 os.fchmod(handle.fileno(), mode)
@@ -133,7 +144,7 @@ class Files(object):
 
     @staticmethod
     def write_in_place(path, data):
-        with open(path, "r+b") as handle:
+        with naming(path), open(path, "r+b") as handle:
             handle.write(data)
             handle.truncate()
             handle.flush()
