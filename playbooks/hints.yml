@@ -62,6 +62,9 @@ causes:
        "timeout * waiting for privilege escalation prompt", "operation timed out"]
     unreachable: true
     hint: "no answer from {node}: is it powered on, is the address right, is a firewall in between?"
+  - code: login_timeout
+    text: ["timeout * waiting for privilege escalation prompt"]
+    hint: "{node} stopped answering after the login: is it frozen or overloaded, or does sudo hang there?"
   - code: no_route
     text: ["no route to host", "network is unreachable", "host is down"]
     unreachable: true
@@ -270,6 +273,9 @@ causes:
       ["unhealthy cluster", "etcd is not healthy", "etcdserver: no leader", "etcdserver: request timed out", "is unhealthy: failed to commit",
        "etcdserver: re-configuration failed due to not enough started members"]
     hint: "an etcd member is unhealthy: clusterctl status shows which; repair or remove it first"
+  - code: not_in_swarm
+    text: ["the cluster does not list"]
+    hint: "{target} was removed from the swarm: `clusterctl node update {target} --no-drain` lets it join again"
   - code: vip_taken
     text: ["service_vip * is taken", "is taken: * answers for it", "duplicate address", "address already assigned", "rtnetlink answers: file exists"]
     hint: "another machine has this address: choose another service_vip, or find that machine with arping"
