@@ -278,6 +278,8 @@ def test_the_address_leaves_a_node_whose_service_is_dead(lab, c):
 
 @pytest.mark.full
 def test_a_dead_master_is_removed_through_a_survivor(lab, c):
+    statuses = "docker node ls -f role=manager --format '{{.ManagerStatus}}'"
+    c.until(lambda: sorted(lab.sh("node1", statuses, check=False).split()) == ["Leader", "Reachable", "Reachable"], 120, "swarm has recovered")
     lab.run("kill", "node3")
     c.do("decommission", ["node3"], state="failed")
     assert "node3" in etcd_members(lab), "a machine that does not answer is not removed by itself"
