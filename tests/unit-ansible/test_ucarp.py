@@ -1,5 +1,6 @@
 """On which interface of a node the virtual address goes."""
 
+import subprocess
 import types
 
 import pytest
@@ -30,3 +31,18 @@ def test_a_name_that_leads_elsewhere_is_told_with_its_addresses(vip, monkeypatch
     monkeypatch.setattr(vip, "links", lambda: LINKS)
     with pytest.raises(RuntimeError, match="no interface carries 203.0.113.9"):
         vip.place({"address": "lost", "interface": "", "vip": "192.0.2.100"})
+
+
+def test_a_second_call_releases_the_address_after_the_first_was_killed(top, tmp_path):
+    script = tmp_path / "vip-down"
+    script.write_text((top / "roles/ucarp/files/vip-down").read_text().replace("/run/clusterctl-ucarp", str(tmp_path)))
+    (tmp_path / "held").write_text("eth0 192.0.2.100\n")
+
+    def release(ip_does):
+        (tmp_path / "ip").write_text(f"#!/bin/sh\n{ip_does}\n")
+        (tmp_path / "ip").chmod(0o755)
+        return subprocess.run(["sh", script], env={"PATH": f"{tmp_path}:/usr/bin:/bin"}, check=False).returncode
+
+    assert release("kill -9 $PPID") == -9 and not (tmp_path / "held").exists()
+    assert release(f'echo "$@" >>{tmp_path}/calls') == 0
+    assert "address delete 192.0.2.100/32 dev eth0" in (tmp_path / "calls").read_text() and not (tmp_path / "leaving").exists()
