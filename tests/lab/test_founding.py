@@ -20,6 +20,7 @@ FORGET_THE_CLUSTER = """
 systemctl kill -s KILL etcd; systemctl stop etcd clusterctl-ucarp-watchdog clusterctl-ucarp; docker swarm leave --force
 rm -rf /etc/etcd /var/lib/etcd/clusterctl /etc/clusterctl-ucarp /var/lib/clusterctl-node/*founding* /var/lib/clusterctl-node/ucarp-*
 rm -rf /etc/systemd/system/etcd.service.d; systemctl daemon-reload
+if ss -ltn | grep -q ':7946 '; then systemctl restart docker; fi  # An engine that leaves during a promotion can keep its gossip port.
 """
 KILL_MODULES = "for file in $(grep -lsa '^CLUSTERCTL_RUN_ID=' -z /proc/[0-9]*/environ); do kill -9 $(echo $file | cut -d/ -f3); done"
 
@@ -45,7 +46,7 @@ def interrupted_commission(lab, c, task, delay=0, victims=()):
     """Kills the daemon and its run, and on the `victims` also the modules. Those on the other nodes go on."""
     job, deadline = c.submit("commission", ALL), time.monotonic() + 600
     while not any(task in path.read_text() for path in c.state.glob("runs/*/events.jsonl")):
-        assert time.monotonic() < deadline, c.explain(c.job(job))
+        assert time.monotonic() < deadline and c.job(job)["state"] != "failed", c.explain(c.job(job))
         time.sleep(0.02)
     time.sleep(delay)
     c.power_cut()
