@@ -20,7 +20,7 @@ FORGET_THE_CLUSTER = """
 systemctl kill -s KILL etcd; systemctl stop etcd clusterctl-ucarp-watchdog clusterctl-ucarp; docker swarm leave --force
 rm -rf /etc/etcd /var/lib/etcd/clusterctl /etc/clusterctl-ucarp /var/lib/clusterctl-node/*founding* /var/lib/clusterctl-node/ucarp-*
 rm -rf /etc/systemd/system/etcd.service.d; systemctl daemon-reload
-if ss -ltn | grep -q ':7946 '; then systemctl restart docker; fi  # An engine that leaves during a promotion can keep its gossip port.
+if ss -ltn | grep -q ':7946 '; then systemctl restart docker; fi  # The engine sometimes keeps its gossip port after it has left.
 """
 KILL_MODULES = "for file in $(grep -lsa '^CLUSTERCTL_RUN_ID=' -z /proc/[0-9]*/environ); do kill -9 $(echo $file | cut -d/ -f3); done"
 
