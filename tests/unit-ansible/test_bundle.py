@@ -184,6 +184,20 @@ def test_a_play_goes_on_while_any_host_has_doors_left(play):
     assert run.facts["a", "base"] == run.facts["b", "base"] == {"healthy": True}
 
 
+@pytest.mark.parametrize("broken", "ab")
+def test_a_failed_verify_in_the_same_run_fails_no_host(play, broken):
+    doors = {"base/packages": [ask()], "base/main": [ask()], "base/verify": [ask(fails="{{ inventory_hostname == '%s' }}" % broken), report("base")]}
+    run = play(doors, playbook="site", clusterctl_verify=True)
+    assert run.code == 0 and [host for host, name in run.facts if name == "base"] == [host for host in "ab" if host != broken]
+
+
+def test_a_host_that_failed_in_its_packages_takes_no_part_in_the_founding(play):
+    doors = {"base/packages": [ask(fails="{{ inventory_hostname == 'b' }}")], "base/main": [ask()], "one/main": [ask()],
+             "one/found": [ask(), {"name": "Assert", "ansible.builtin.assert": {"that": "ansible_play_hosts == ['a']"}}]}
+    run = play(doors, playbook="site", clusterctl_initiator="a")
+    assert run.code == 2 and list(run.causes) == ["b"] and ("a", "one") in run.bundled and ("b", "one") not in run.bundled
+
+
 def test_a_check_reports_a_problem_that_only_a_later_host_has(play):
     found = {"name": "Find", "ansible.builtin.set_fact": {"clusterctl_problems": [{"message": "too small"}]}, "when": "inventory_hostname == 'b'"}
     run = play({"base/check": [found]}, playbook="check")

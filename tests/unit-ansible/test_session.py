@@ -1,5 +1,6 @@
 """The Python process that serves a node's bundles. A local shell stands in for ssh."""
 
+import errno
 import json
 import os
 import pathlib
@@ -71,6 +72,16 @@ def test_a_broken_connection_or_a_missing_python_is_lost(ask):
         ask("os.kill(os.getppid(), 9); os._exit(1)")
     with pytest.raises(session.Lost):
         ask(python="/nowhere/python")
+
+
+def test_a_full_disk_on_the_control_host_is_lost_before_any_work(ask, monkeypatch, tmp_path):
+    def no_space(*_arguments):
+        raise OSError(errno.ENOSPC, "No space left on device")
+
+    monkeypatch.setattr(os, "mkfifo", no_space)
+    with pytest.raises(session.Lost):
+        ask(f"open('{tmp_path}/done', 'w')")
+    assert not (tmp_path / "done").exists()
 
 
 def test_a_frozen_node_gets_no_work_that_it_could_begin_later(ask, tmp_path):
