@@ -93,9 +93,11 @@ def test_data_that_never_had_a_majority_is_no_obstacle(lab, c, way):
 
 def test_the_first_manager_runs_ucarp_before_the_others(lab, c):
     job = c.do("commission", ALL)
-    starts = [e["host"] for e in c.events(job["id"]) if e["event"] == "result" and "started clusterctl-ucarp.service" in e.get("msg", "")]
-    assert starts[0] == "node1" and sorted(starts) == MANAGERS
-    assert not [e for e in c.events(job["id"]) if e.get("door") == "main" and e["service"] == "ucarp"], "the founding was complete"
+    events = c.events(job["id"])
+    starts = {e["host"]: e["n"] for e in events if e["event"] == "result" and "started clusterctl-ucarp.service" in e.get("msg", "")}
+    next_phase = next(e["n"] for e in events if e.get("task") == "Start the cluster")
+    assert starts["node1"] < next_phase < min(starts["node2"], starts["node3"])
+    assert not [e for e in events if e.get("door") == "main" and e["service"] == "ucarp"], "the founding was complete"
     assert_one_cluster(lab, c)
 
 
