@@ -14,6 +14,8 @@ import shutil
 import stat
 import tempfile
 
+from typing import Iterator
+
 from ansible.module_utils.clusterctl_blocks import lines_of_block, with_block
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.common.text.converters import to_bytes, to_native
@@ -22,7 +24,7 @@ UNIT_DIRS = ("/etc/systemd/", "/run/systemd/", "/lib/systemd/", "/usr/lib/system
 
 
 @contextlib.contextmanager
-def naming(path: str):
+def naming(path: str) -> Iterator[None]:
     """Adds the path to an error that names no file, such as that of a full disk."""
     try:
         yield
