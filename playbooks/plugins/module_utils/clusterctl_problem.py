@@ -6,6 +6,7 @@ __metaclass__ = type
 
 import time
 
+from ansible.module_utils import clusterctl_process  # pylint: disable=unused-import
 from ansible.module_utils.common.text.converters import to_native
 
 

@@ -54,6 +54,7 @@ from typing import Any, Dict, List, Optional, Tuple
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_network import NAME, as_address
 from ansible.module_utils.clusterctl_problem import Problem, in_words
+from ansible.module_utils.clusterctl_process import INHERITED_UMASK
 from ansible.module_utils.clusterctl_revoked import LIST, NOTE, Certificates
 
 # Extensions of an authority, in a configuration of openssl, and of the certificates that it signs.
@@ -264,6 +265,7 @@ ARGUMENTS = {
 
 
 def main() -> None:
+    os.umask(INHERITED_UMASK)  # This module runs on the control host, where a strict umask does no harm.
     """Runs the module."""
     module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
     authority = Authority(module)

@@ -11,6 +11,7 @@ author: [clusterctl]
 
 import socket
 
+from ansible.module_utils import clusterctl_process  # pylint: disable=unused-import
 from ansible.module_utils.basic import AnsibleModule
 
 

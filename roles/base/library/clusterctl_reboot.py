@@ -25,6 +25,7 @@ ordered: {description: a reboot was ordered, type: bool, returned: always}
 state: {description: what systemd says of the system as a whole, type: str, returned: with look}
 """
 
+from ansible.module_utils import clusterctl_process  # pylint: disable=unused-import
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_notes import read_note, write_note
 
