@@ -25,3 +25,4 @@ clusterctl_embed(clusterctl_cli ../packaging/clusterctl.service clusterctl::cli 
 add_executable(clusterctl main.cpp serve.cpp serve_arguments.cpp daemon_config.cpp installation.cpp listeners.cpp)
 target_link_libraries(clusterctl PRIVATE clusterctl_cli clusterctl_api clusterctl_http clusterctl_access clusterctl_controller clusterctl_monitor clusterctl_notify clusterctl_run clusterctl_store)
 target_compile_definitions(clusterctl PRIVATE CLUSTERCTL_VERSION="${PROJECT_VERSION}")
+clusterctl_keep_sanitizer_reports(clusterctl)

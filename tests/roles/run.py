@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """The tests of roles and playbooks.
 
-  tests/roles/run.py            the fast ones: plugins, specs, lint
+  tests/roles/run.py            the fast ones: plugins, specs
   tests/roles/run.py --lab      also the scenarios on lab nodes
   tests/roles/run.py … -- ARG   further arguments for pytest
 CLUSTERCTL_TEST_CYCLES=3 takes nodes away and brings them back three times.

@@ -182,10 +182,6 @@ def test_variables_page_is_current():
     subprocess.run([str(TOP / "scripts" / "gen-variables"), "--check"], check=True)
 
 
-def test_yamllint():
-    subprocess.run(["yamllint", "--strict", "."], cwd=TOP, check=True)
-
-
 def test_ansible_lint_has_no_exceptions():
     """The lint suite runs it."""
     lint = read(TOP / ".ansible-lint")

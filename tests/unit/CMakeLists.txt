@@ -46,6 +46,7 @@ foreach(room base access http fleet catalog ansible plan run store job monitor n
     add_executable(${room}_test ${sources})
     target_link_libraries(${room}_test PRIVATE clusterctl_${room})
     clusterctl_compile_for_tests(${room}_test)
+    clusterctl_keep_sanitizer_reports(${room}_test)
     clusterctl_add_tests(${room} ${room}_test)
     if(room IN_LIST threaded)
       list(APPEND threaded_tests ${room}_test)

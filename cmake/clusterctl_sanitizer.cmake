@@ -1,0 +1,12 @@
+# In a sanitizer build, makes `program` append its reports to the file sanitizer-reports of the build folder. Otherwise it does nothing.
+function(clusterctl_keep_sanitizer_reports program)
+  if(NOT CLUSTERCTL_SANITIZE)
+    return()
+  endif()
+  if(NOT TARGET sanitizer_reports)
+    add_library(sanitizer_reports OBJECT ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/../tests/unit/sanitizer_reports.cpp)
+    target_compile_definitions(sanitizer_reports PRIVATE REPORTS_FILE="${CMAKE_BINARY_DIR}/sanitizer-reports")
+    target_compile_options(sanitizer_reports PRIVATE -fno-sanitize=all)
+  endif()
+  target_link_libraries(${program} PRIVATE sanitizer_reports)
+endfunction()
