@@ -33,8 +33,8 @@
 
     - name: End if there is nothing more to check or to report
       ansible.builtin.meta: end_play
-      when: not hostvars | clusterctl_any(ansible_play_hosts, 'clusterctl_doors_left', 'clusterctl_problems', 'clusterctl_compare')
+      when: not hostvars | clusterctl_any(ansible_play_hosts, 'clusterctl_doors_left', 'clusterctl_problems', 'clusterctl_warnings', 'clusterctl_compare')
 
     - name: Check the other services and report
       ansible.builtin.include_tasks: tasks/finish_check.yml
-      when: (clusterctl_doors_left + clusterctl_problems) | length > 0 or clusterctl_compare | default(false) | bool is true
+      when: (clusterctl_doors_left + clusterctl_problems + clusterctl_warnings) | length > 0 or clusterctl_compare | default(false) | bool is true

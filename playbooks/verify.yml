@@ -22,6 +22,13 @@
       vars:
         clusterctl_looked_at: "{{ clusterctl_services | clusterctl_select(clusterctl_only_services | default([])) }}"
 
+    - name: Show warnings
+      ansible.builtin.debug:
+        msg: "{{ clusterctl_warned }}"
+      vars:
+        clusterctl_warned: "{{ hostvars[inventory_hostname] | clusterctl_verify_warnings }}"
+      when: clusterctl_warned | length > 0
+
     - name: Report unhealthy services
       ansible.builtin.fail:
         msg: "{{ clusterctl_unhealthy | join('; ') }}"

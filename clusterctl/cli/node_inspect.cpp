@@ -9,6 +9,7 @@
 #include "cli/node_row.h"
 #include "cli/session.h"
 #include "cli/text.h"
+#include "cli/warning_list.h"
 
 namespace clusterctl::cli {
 namespace {
@@ -125,7 +126,7 @@ std::string details_of(const Json& node, Time now) {
         {text(c, "type"), short_time(field(c, "since")), text(c, "job"), text(c, "reason")});
   }
   if (!conditions.empty()) out += "Conditions:\n" + indented(conditions.render());
-  return out;
+  return out + warning_list(field(status, "warnings"));
 }
 
 Result<int> show(Session& session, const std::vector<std::string>& names) {

@@ -5,6 +5,7 @@
 #include "cli/session.h"
 #include "cli/text.h"
 #include "cli/version_check.h"
+#include "cli/warning_list.h"
 #include "cli/watch.h"
 
 namespace clusterctl::cli {
@@ -94,6 +95,8 @@ class StatusCommand final : public Command {
         problems += "      hint: " + hint + "\n";
     }
     if (!problems.empty()) out += "\nProblems:\n" + problems;
+    if (const std::string warnings = warning_list(field(*answer, "warnings")); !warnings.empty())
+      out += "\n" + warnings;
     return out;
   }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "fleet/operation.h"
+#include "fleet/warnings.h"
 
 namespace clusterctl::controller {
 
@@ -21,7 +22,9 @@ Status apply(fleet::Node& node, const job::NodeChange& change, Time now) {
     std::vector<std::string> services;
     for (const auto& [name, status] : node.status.services) services.push_back(name);
     for (const std::string& name : services) fleet::forget_service(node, name);
+    fleet::clear_warnings(node);
   }
+  for (const auto& report : change.warnings) fleet::record_warnings(node, report);
   for (const auto& [name, status] : change.services) fleet::record_service(node, name, status);
   if (change.applied && *change.applied) fleet::set_applied(node, **change.applied);
   if (change.applied && !*change.applied) fleet::clear_applied(node);

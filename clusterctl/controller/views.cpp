@@ -7,6 +7,7 @@
 #include "base/time.h"
 #include "controller/resumable.h"
 #include "controller/status_problems.h"
+#include "controller/status_warnings.h"
 #include "fleet/placement_vip.h"
 #include "fleet/words.h"
 #include "job/job_json.h"
@@ -112,6 +113,8 @@ Json status_view(const State& state, const catalog::Catalog& catalog, Time now,
            {"problems", parts.problems ? status_problems(state, views, now) : Json::array()},
            {"failed_jobs", Json::array()},
            {"running_jobs", Json::array()}};
+  if (Json warnings = status_warnings(*state.fleet); !warnings.empty())
+    out["warnings"] = std::move(warnings);
   Resumable resumable(state);
   for (auto it = state.jobs.rbegin(); it != state.jobs.rend(); ++it) {
     const job::Job& job = *it->second;

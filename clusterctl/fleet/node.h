@@ -91,6 +91,20 @@ struct ServiceStatus {
   bool operator==(const ServiceStatus&) const = default;
 };
 
+// A finding of `check` or `verify` that holds up no work (warnings.h).
+struct Warning {
+  std::string service, code, message, hint;
+  std::string door;    // the door whose next report replaces it: "check", "verify" or "both"
+  bool fault = false;  // No update can mend it, so it fails the job `verify` and no other.
+  bool operator==(const Warning&) const = default;
+};
+
+// All warnings that one door has found for one service.
+struct WarningReport {
+  std::string service, door;
+  std::vector<Warning> warnings;
+};
+
 struct Hardware {
   std::string vendor, model, serial, uuid, machine_id, series, os, os_version, arch, kernel,
       host_name;
@@ -158,6 +172,7 @@ struct NodeStatus {
   std::optional<Time> last_seen;
   std::optional<Applied> applied;
   std::map<std::string, ServiceStatus> services;
+  std::vector<Warning> warnings;
   std::optional<Hardware> hardware;
   std::optional<Identity> identity;
   std::optional<Elsewhere> elsewhere;

@@ -6,6 +6,7 @@
 #include "base/time_json.h"
 #include "fleet/problems.h"
 #include "fleet/spec_fields.h"
+#include "fleet/warnings.h"
 
 namespace clusterctl::fleet {
 namespace {
@@ -224,6 +225,10 @@ NodeStatus read_status(Reader& r, const Json& o) {
     s.conditions.push_back({r.text(c, "type"), r.text(c, "reason"), r.text(c, "job"),
                             r.time(c, "since").value_or(Time{})});
   }
+  for (const Json& w : r.objects(o, "warnings")) {
+    s.warnings.push_back({r.text(w, "service"), r.text(w, "code"), r.text(w, "message"),
+                          r.text(w, "hint"), r.text(w, "door"), r.flag(w, "fault")});
+  }
   if (o.contains("maintenance") && !o["maintenance"].is_null())
     s.maintenance = read_maintenance(r, r.object(o, "maintenance"));
   s.successor = r.text(o, "successor");
@@ -319,19 +324,21 @@ Json to_json(const NodeStatus& s) {
   for (const auto& [name, status] : s.services) services[name] = to_json(status);
   Json conditions = Json::array();
   for (const Condition& c : s.conditions) conditions.push_back(to_json(c));
-  return {{"lifecycle", word(s.lifecycle)},
-          {"previous", s.previous ? Json(word(*s.previous)) : Json()},
-          {"presence", word(s.presence)},
-          {"last_seen", time_or_null(s.last_seen)},
-          {"applied", s.applied ? to_json(*s.applied) : Json()},
-          {"services", std::move(services)},
-          {"hardware", s.hardware ? to_json(*s.hardware) : Json()},
-          {"identity", s.identity ? to_json(*s.identity) : Json()},
-          {"elsewhere", s.elsewhere ? to_json(*s.elsewhere) : Json()},
-          {"requested", s.requested ? to_json(*s.requested) : Json()},
-          {"conditions", std::move(conditions)},
-          {"maintenance", s.maintenance ? to_json(*s.maintenance) : Json()},
-          {"fence_runs", s.fence_runs}};
+  Json out{{"lifecycle", word(s.lifecycle)},
+           {"previous", s.previous ? Json(word(*s.previous)) : Json()},
+           {"presence", word(s.presence)},
+           {"last_seen", time_or_null(s.last_seen)},
+           {"applied", s.applied ? to_json(*s.applied) : Json()},
+           {"services", std::move(services)},
+           {"hardware", s.hardware ? to_json(*s.hardware) : Json()},
+           {"identity", s.identity ? to_json(*s.identity) : Json()},
+           {"elsewhere", s.elsewhere ? to_json(*s.elsewhere) : Json()},
+           {"requested", s.requested ? to_json(*s.requested) : Json()},
+           {"conditions", std::move(conditions)},
+           {"maintenance", s.maintenance ? to_json(*s.maintenance) : Json()},
+           {"fence_runs", s.fence_runs}};
+  for (const Warning& w : s.warnings) out["warnings"].push_back(to_json(w));
+  return out;
 }
 
 Json to_json(const Node& node, std::string_view role) {

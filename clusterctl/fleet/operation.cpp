@@ -124,6 +124,9 @@ bool set_applied(Node& node, Applied applied) {
                const auto& services = applied.services;
                return std::find(services.begin(), services.end(), entry.first) == services.end();
              }) > 0;
+  changed |= std::erase_if(node.status.warnings, [&](const Warning& w) {
+               return !contains(applied.services, w.service);
+             }) > 0;
   node.status.applied = std::move(applied);
   for (std::string_view type : conditions_cleared_by(Milestone::kApplied)) {
     changed |= clear_condition(node.status, type);

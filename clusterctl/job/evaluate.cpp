@@ -7,6 +7,7 @@
 #include "base/strings.h"
 #include "fleet/words.h"
 #include "job/causes.h"
+#include "job/node_warnings.h"
 
 namespace clusterctl::job {
 namespace {
@@ -114,7 +115,20 @@ class Evaluation {
     } else if (stage_.def.name == plan::stage_name::kCheck) {
       require_no_problems(id, name);
     }
+    // A check that broke off has not shown that the earlier warnings are gone.
+    if (has_findings(name) || (!cause && result_.in_stats(name))) read_check_warnings(name, change);
     out_.observations.push_back(std::move(change));
+  }
+
+  void read_check_warnings(const std::string& name, NodeChange& change) const {
+    const Json* fact = result_.fact(name, "clusterctl_warnings");
+    if (!fact || stage_.def.name != plan::stage_name::kCheck) return;
+    const auto& only = stage_.def.vars.only_services;
+    // The reports of `verify` in the same run are newer, so they stay behind these.
+    for (const std::string& service : services_of(change.id)) {
+      if (only.empty() || contains(only, service))
+        change.warnings.insert(change.warnings.begin(), check_warnings(fact, service));
+    }
   }
 
   void peer(const std::string& id) {
@@ -151,8 +165,14 @@ class Evaluation {
     for (const std::string& service : services_of(id)) {
       const Json* fact = result_.fact(name, std::string(kServicePrefix) + service);
       if (!fact) continue;
-      if (auto status = ansible::decode_service_fact(*fact, now_))
+      if (auto status = ansible::decode_service_fact(*fact, now_)) {
         change.services[service] = *status;
+        // An observation does not repeat all probes, so it would drop warnings that still hold.
+        if (stage_.def.name != plan::stage_name::kObserve) {
+          change.warnings.push_back(
+              verify_warnings(*fact, result_.fact(name, "clusterctl_warnings"), service));
+        }
+      }
     }
     if (const Json* fact = result_.fact(name, "clusterctl_hardware")) {
       if (auto hardware = ansible::decode_hardware_fact(*fact)) change.hardware = *hardware;

@@ -15,6 +15,7 @@
 #include "job/host_names.h"
 #include "job/identity.h"
 #include "job/next_batches.h"
+#include "job/node_warnings.h"
 #include "job/outcome.h"
 #include "job/own_host.h"
 #include "job/quorum_guard.h"
@@ -260,6 +261,7 @@ bool Stepper::conclude(StageStatus& stage, const run::RunState& state,
   refuse_own_host(job_, stage, *fleet, outcome);
   refuse_machines(job_, stage, *fleet, c_.catalog, outcome);
   refuse_other_version(job_, stage, outcome);
+  fail_for_faults(job_, outcome);
   stage.state = outcome.state;
   stage.ended = now;
 

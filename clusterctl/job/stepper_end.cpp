@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "job/finish.h"
+#include "job/node_warnings.h"
 #include "job/stepper.h"
 
 namespace clusterctl::job {
@@ -56,6 +57,7 @@ void Stepper::finish() {
   if (broke_off && job_.hint.empty())
     job_.hint = fmt::format("clusterctl job resume {}{} continues from where it stopped{}", job_.id,
                             more, more.empty() ? "" : ", with a longer limit");
+  add_node_warnings(job_, *c_.surroundings.fleet());
   auto changes = finish_job(job_, *c_.surroundings.fleet(), c_.catalog, c_.clock.now());
   propose(std::move(changes), "job.ended",
           job_.error.empty() ? std::string(to_word(job_.state)) : job_.error);

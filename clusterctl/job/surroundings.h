@@ -37,6 +37,7 @@ struct NodeChange {
   std::optional<std::string> successor;                  // id of the node that replaces it
   std::map<std::string, fleet::ServiceStatus> services;  // added or replaced
   bool clear_services = false;                           // This happens before `services` are set.
+  std::vector<fleet::WarningReport> warnings;
   std::optional<fleet::Hardware> hardware;
   std::optional<std::string> interpreter;  // path of its Python; "" forgets it
   std::optional<fleet::Presence> presence;

@@ -1,4 +1,4 @@
-// Compares the version of an upgraded service with the requested one.
+// Compares the version of a converged or upgraded service with the wanted one.
 // Pure; any thread.
 #pragma once
 

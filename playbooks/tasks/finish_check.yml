@@ -6,6 +6,11 @@
   loop: "{{ clusterctl_doors_left | selectattr('door', 'eq', 'check') | map(attribute='service') | list }}"
   loop_control: {loop_var: clusterctl_service}
 
+- name: Show warnings
+  ansible.builtin.debug:
+    var: clusterctl_warnings
+  when: clusterctl_warnings | length > 0
+
 - name: Report problems
   ansible.builtin.fail:
     msg: "{{ clusterctl_problems | map(attribute='message') | join('; ') }}"

@@ -117,6 +117,7 @@ class Playbook:
         for host in self.alive(hosts):
             if not self.orders.has("nofacts"):
                 self.events.fact(host, "clusterctl_problems", problems[host])
+                self.events.fact(host, "clusterctl_warnings", self.warnings("check-warning", host))
             if problems[host]:
                 self.events.result(host, "failed", module=False, msg="; ".join(p["message"] for p in problems[host]))
                 self.failed.add(host)
@@ -155,8 +156,13 @@ class Playbook:
             fact.update(healthy=False, message="%s is inactive" % service)
         if (host, service) in self.orders.about("certificate"):
             fact["certificate_ends"] = self.orders.about("certificate")[(host, service)]
+        fact["warnings"] = [warning for warning in self.warnings("warning", host) if warning["service"] == service]
         self.events.fact(host, "clusterctl_service_" + service, fact)
         return fact
+
+    def warnings(self, order, host):
+        return [{"service": words[1], "code": words[2], "message": ":".join(words[3:]), "hint": "take it out of control.json",
+                 "verified": words[2] == "verified", "fault": words[2] == "fault"} for words in self.orders.all(order) if words[0] == host]
 
     def look(self, name, hosts, ignore_unreachable, quorum_only):
         self.events.play(name, hosts)

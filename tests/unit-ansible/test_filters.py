@@ -328,7 +328,7 @@ def test_a_list_with_managers_stays_and_restarts_nothing(plugin, excluded, stays
     ({"answers": True, "info": {"version": "1", "driver": "x", "root": "/d"}}, ["enabled docker.service"], "", False, "to be repaired: enabled"),
 ])
 def test_docker_verdict(plugin, answer, changes, version, healthy, text):
-    fact = plugin("filter", "clusterctl_docker").docker_verdict(answer, changes, version, "/d")
+    fact = plugin("filter", "docker_health").docker_verdict(answer, changes, version, "/d")
     assert fact["healthy"] is healthy and text in fact["message"] and fact["v"] == 1
 
 

@@ -36,6 +36,7 @@ interface Status {
   vip?: { address: string; holders: string[] } | null;
   running_jobs: Job[];
   problems: StatusProblem[];
+  warnings?: (Reason & { nodes: string[] })[];
 }
 
 interface Me {
@@ -75,6 +76,7 @@ interface FleetNode {
     services: Record<string, ServiceFact>;
     hardware: Record<string, string> | null;
     requested?: { host_group?: string; capabilities?: string[]; labels?: Record<string, string> };
+    warnings?: (Reason & { service: string })[];
     conditions: { type: string; reason: string }[];
     maintenance?: { kind: string; reason: string; owner: string; until: string | null } | null;
   };

@@ -95,7 +95,7 @@ class ActionModule(BundlingAction):
         except AnsibleError as error:
             raise AnsibleActionFail(str(error))
         if problems:
-            found["clusterctl_problems"] = []
+            found.update(clusterctl_problems=[], clusterctl_warnings=[])
         result["changed"] = False
         before = time.time()
         result.update(self.call_on_node([Call("clusterctl_node", arguments, bool(self._task.check_mode))], task_vars)[0])

@@ -115,7 +115,8 @@ def with_causes(message, exception):
 
 
 def is_wanted_fact(name):
-    return name.startswith("clusterctl_service_") or name in ("clusterctl_hardware", "clusterctl_problems", "clusterctl_scheduling", "clusterctl_differences")
+    return name.startswith("clusterctl_service_") or name in (
+        "clusterctl_hardware", "clusterctl_problems", "clusterctl_warnings", "clusterctl_scheduling", "clusterctl_differences")
 
 
 class CallbackModule(CallbackBase):

@@ -38,6 +38,12 @@ def clusterctl_differences(variables: Mapping[str, Any], services: List[str]) ->
     return found
 
 
+def clusterctl_verify_warnings(variables: Mapping[str, Any]) -> List[Dict[str, str]]:
+    """Returns the warnings in the verify facts of a host."""
+    return [dict(warning, service=service) for service in variables["clusterctl_services"]
+            for warning in (variables.get("clusterctl_service_" + service) or {}).get("warnings") or []]
+
+
 def clusterctl_unfounded(services: List[str], variables: Mapping[str, Any]) -> List[str]:
     """Returns the services that the door `found` has not completed on a host."""
     return [service for service in services if not variables.get("clusterctl_founded_" + service)]
@@ -51,4 +57,4 @@ def clusterctl_any(hostvars: Mapping[str, Any], hosts: List[str], *names: str) -
 class FilterModule:
     def filters(self) -> Dict[str, Callable[..., Any]]:
         return {"clusterctl_door": clusterctl_door, "clusterctl_differences": clusterctl_differences, "clusterctl_unfounded": clusterctl_unfounded,
-                "clusterctl_any": clusterctl_any}
+                "clusterctl_any": clusterctl_any, "clusterctl_verify_warnings": clusterctl_verify_warnings}

@@ -165,28 +165,11 @@ def docker_problems(answer, data_root, min_free_mb=0, edition="distribution"):
     return found
 
 
-def docker_verdict(answer, changes, version="", data_root=""):
-    wrong = []
-    info = answer.get("info") or {}
-    if not answer.get("answers"):
-        wrong.append(answer.get("message") or "the engine does not answer")
-    else:
-        if not info.get("driver"):
-            wrong.append("the engine has no storage driver")
-        if data_root and info.get("root") != data_root:
-            wrong.append("the engine keeps its data in %s" % info.get("root"))
-        if version and not info.get("version", "").startswith(re.match(r"(?:\d+:)?([\d.]*)", str(version)).group(1)):
-            wrong.append("version %s runs, %s is wanted" % (info.get("version"), version))
-    if changes:
-        wrong.append("to be repaired: " + ", ".join(changes))
-    return {"v": 1, "version": info.get("version", ""), "healthy": not wrong, "message": "; ".join(wrong), "driver": info.get("driver", "")}
-
-
 class FilterModule(object):
     def filters(self):
         return {
             "docker_proxy": docker_proxy, "docker_proxy_accepts": docker_proxy_accepts, "docker_problems": docker_problems,
             "docker_image_store": docker_image_store, "docker_option_problems": docker_option_problems,
-            "docker_source_problems": docker_source_problems, "docker_verdict": docker_verdict,
+            "docker_source_problems": docker_source_problems,
             "clusterctl_no_proxy": clusterctl_no_proxy, "docker_log_problems": docker_log_problems,
         }

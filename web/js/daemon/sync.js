@@ -15,7 +15,7 @@ const RELOAD_MS = 60000; // Some values change without an event.
 const READINESS_MS = 5000;
 const MOST_NAMES = 50;
 const STATUS_FIELDS = [
-  "services.*.members,services.*.reachable,services.*.tolerates,vip,problems",
+  "services.*.members,services.*.reachable,services.*.tolerates,vip,problems,warnings",
   JOB_FIELDS.map(field => `running_jobs.${field}`),
 ];
 

@@ -7,7 +7,7 @@ import { state } from "../state.js";
 import { dotted, pairs, person, shortVersion } from "../text.js";
 import { nodeActions } from "../work/links.js";
 import { causeList } from "./causes.js";
-import { headline, link, placeholder, section, sign, table, time } from "./parts.js";
+import { headline, link, placeholder, section, sign, table, time, warnings } from "./parts.js";
 import { rackFront } from "./racks.js";
 
 /** @param {FleetNode} node */
@@ -81,6 +81,10 @@ export function nodeView(fleet) {
   const neighbours = fleet.nodes.filter(other => rack && place(other).rack === rack);
   const causes = fleet.causes.filter(cause => cause.nodes.includes(name));
   const how = mark === "fault" && causes.length ? MARKS.fault.word : words; // The causes say why.
+  const nodeWarnings = (node.status.warnings ?? []).map(one => ({
+    ...one,
+    message: `${one.service}: ${one.message}`,
+  }));
   const lines = history.map(entry => historyLine(entry, name));
   const front = h("div.elevation", rackFront(neighbours, { here: name, tabStop: name }));
   return [
@@ -91,6 +95,7 @@ export function nodeView(fleet) {
       h(
         "div",
         causeList(causes, name),
+        warnings(nodeWarnings),
         services(node),
         section("History", null, h("ol.events", lines)),
       ),

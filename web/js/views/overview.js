@@ -10,7 +10,7 @@ import { recentEvents } from "./events.js";
 import { jobList } from "./job_list.js";
 import { firstSteps } from "./node_list.js";
 import { nodeTable } from "./node_table.js";
-import { headline, link, section, table } from "./parts.js";
+import { headline, link, section, table, warnings } from "./parts.js";
 import { room } from "./racks.js";
 
 const MOST_LISTED = 24;
@@ -85,6 +85,7 @@ export function overview(fleet) {
   const left = h(
     "div",
     causeList(fleet.causes),
+    warnings((status.warnings ?? []).map(one => ({ ...one, node: someNames(one.nodes) }))),
     jobList("Running", status.running_jobs),
     !services.length && !status.running_jobs.length && firstSteps(fleet),
     listsNodes

@@ -64,9 +64,10 @@ export const failure = (message, hint) =>
 
 /** @param {Reason[]} list */
 export function warnings(list) {
-  const items = list.map(({ message, hint }) =>
-    h("li", sign("ask", "Warning"), h("span", message, h("small", withCode(hint)))),
-  );
+  const items = list.map(({ node, message, hint }) => {
+    const text = node && !message.includes(node) ? `${node}: ${message}` : message;
+    return h("li", sign("ask", "Warning"), h("span", text, h("small", withCode(hint))));
+  });
   return items.length > 0 && h("ul.warnings", { key: "warnings" }, items);
 }
 

@@ -1,0 +1,14 @@
+// Shows the warnings of nodes in `status` and `node inspect`.
+// Pure; any thread.
+#pragma once
+
+#include <string>
+
+#include "base/json.h"
+
+namespace clusterctl::cli {
+
+// Returns the warnings under a heading, wrapped at 80 columns, or "" if there are none.
+std::string warning_list(const Json& warnings);
+
+}  // namespace clusterctl::cli

@@ -1,0 +1,39 @@
+#include "fleet/warnings.h"
+
+#include <algorithm>
+#include <tuple>
+
+namespace clusterctl::fleet {
+namespace {
+
+bool replace_warnings(Node& node, std::vector<Warning> warnings) {
+  if (node.status.warnings == warnings) return false;
+  node.status.warnings = std::move(warnings);
+  ++node.resource_version;
+  return true;
+}
+
+}  // namespace
+
+bool record_warnings(Node& node, const WarningReport& report) {
+  std::vector<Warning> all = report.warnings;
+  for (const Warning& old : node.status.warnings) {
+    if (old.service != report.service || (old.door != report.door && old.door != "both"))
+      all.push_back(old);
+  }
+  const auto finding = [](const Warning& w) { return std::tie(w.service, w.code, w.message); };
+  std::ranges::stable_sort(all, {}, finding);
+  all.erase(std::ranges::unique(all, {}, finding).begin(), all.end());
+  return replace_warnings(node, std::move(all));
+}
+
+bool clear_warnings(Node& node) {
+  return replace_warnings(node, {});
+}
+
+Json to_json(const Warning& w) {
+  return {{"service", w.service}, {"code", w.code}, {"message", w.message},
+          {"hint", w.hint},       {"door", w.door}, {"fault", w.fault}};
+}
+
+}  // namespace clusterctl::fleet

@@ -1,0 +1,24 @@
+// Keeps the warnings of a node, which last until the door that found them reports again.
+// Pure; any thread.
+#pragma once
+
+#include <string_view>
+
+#include "base/json.h"
+#include "fleet/node.h"
+
+namespace clusterctl::fleet {
+
+// The service works, but an update would change its files or restart it.
+inline constexpr std::string_view kDriftedWarning = "drifted";
+// The service works, but runs another version than the wanted one.
+inline constexpr std::string_view kOtherVersionWarning = "other_version";
+
+// Replaces the earlier warnings of this service and door. Returns true if the node has changed.
+bool record_warnings(Node& node, const WarningReport& report);
+// Returns true if the node had a warning.
+bool clear_warnings(Node& node);
+
+Json to_json(const Warning& warning);
+
+}  // namespace clusterctl::fleet

@@ -1,0 +1,99 @@
+#include "job/node_warnings.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "base/strings.h"
+#include "plan/kinds.h"
+
+namespace clusterctl::job {
+namespace {
+
+// The records of nodes and jobs have a size limit, and a node may report anything.
+constexpr size_t kMaxWarningsOfService = 10;
+constexpr size_t kMaxWarningsOfJob = 20;
+constexpr size_t kMaxWarningBytes = 500;
+
+std::string warning_text(const Json& entry, const char* key) {
+  if (!entry.is_object()) return "";
+  return truncate_utf8(one_line(get_string(entry, key).value_or("")), kMaxWarningBytes);
+}
+
+void add_warning(fleet::WarningReport& report, const Json& entry, std::string door) {
+  fleet::Warning warning{report.service, warning_text(entry, "code"),
+                         warning_text(entry, "message"), warning_text(entry, "hint"),
+                         std::move(door)};
+  if (warning.message.empty() || report.warnings.size() >= kMaxWarningsOfService) return;
+  warning.fault = get_bool(entry, "fault").value_or(false);
+  if (warning.code.empty()) warning.code = "warning";
+  report.warnings.push_back(std::move(warning));
+}
+
+std::set<std::string> examined_nodes(const Job& job) {
+  std::set<std::string> ids;
+  for (const StageStatus& stage : job.stages) {
+    if (stage.def.name == plan::stage_name::kCheck || stage.def.name == plan::stage_name::kVerify)
+      ids.insert(stage.nodes.begin(), stage.nodes.end());
+  }
+  return ids;
+}
+
+}  // namespace
+
+fleet::WarningReport verify_warnings(const Json& fact, const Json* listed,
+                                     const std::string& service) {
+  fleet::WarningReport report{service, "verify", check_warnings(listed, service).warnings};
+  std::erase_if(report.warnings, [](const fleet::Warning& w) { return w.door == "check"; });
+  const auto entries = fact.find("warnings");
+  if (entries == fact.end() || !entries->is_array()) return report;
+  for (const Json& entry : *entries) add_warning(report, entry, report.door);
+  return report;
+}
+
+fleet::WarningReport check_warnings(const Json* listed, const std::string& service) {
+  fleet::WarningReport report{service, "check", {}};
+  if (!listed || !listed->is_array()) return report;
+  for (const Json& entry : *listed) {
+    if (warning_text(entry, "service") != service) continue;
+    add_warning(report, entry, get_bool(entry, "verified").value_or(false) ? "both" : "check");
+  }
+  return report;
+}
+
+void fail_for_faults(const Job& job, StageOutcome& outcome) {
+  if (!plan::kind_of(job.kind).verifies_health) return;
+  for (const NodeChange& seen : outcome.observations) {
+    for (const fleet::WarningReport& report : seen.warnings) {
+      const auto fault = std::ranges::find_if(report.warnings, &fleet::Warning::fault);
+      if (fault == report.warnings.end() ||
+          std::ranges::count(outcome.failures, seen.id, &Failure::node) > 0)
+        continue;
+      outcome.failures.push_back(
+          {seen.id, report.service, "verify", fault->message, fault->hint, fault->code});
+      if (outcome.state == StageState::kSucceeded) outcome.state = StageState::kFailed;
+    }
+  }
+}
+
+void add_node_warnings(Job& job, const fleet::Snapshot& fleet) {
+  const std::set<std::string> examined = examined_nodes(job);
+  size_t count = 0;
+  for (const NodeOutcome& outcome : job.nodes) {
+    const auto node = fleet.nodes.find(outcome.node);
+    if (node == fleet.nodes.end() || !examined.contains(outcome.node)) continue;
+    for (const fleet::Warning& w : node->second.status.warnings) {
+      if (w.service + w.message == outcome.service + outcome.message) continue;  // It is the error.
+      if (++count <= kMaxWarningsOfJob)
+        job.warnings.push_back({w.code, w.service + ": " + w.message, w.hint, node->second.name});
+    }
+  }
+  if (count <= kMaxWarningsOfJob) return;
+  job.warnings.push_back(
+      {"more_warnings",
+       fmt::format("the nodes have {} warnings, of which {} are shown", count, kMaxWarningsOfJob),
+       "clusterctl status lists them", ""});
+}
+
+}  // namespace clusterctl::job

@@ -1,0 +1,27 @@
+// Reads the warnings of nodes from a run's facts, and puts them into the result of a job.
+// Pure; any thread.
+#pragma once
+
+#include <string>
+
+#include "base/json.h"
+#include "fleet/snapshot.h"
+#include "job/evaluate.h"
+#include "job/job.h"
+
+namespace clusterctl::job {
+
+// `listed` is the node's fact `clusterctl_warnings`, or null. A malformed entry is left out.
+// Reads the warnings in a service's verify fact, and those in `listed` that verify finds too.
+fleet::WarningReport verify_warnings(const Json& fact, const Json* listed,
+                                     const std::string& service);
+// Reads all entries of one service from `listed`.
+fleet::WarningReport check_warnings(const Json* listed, const std::string& service);
+
+// Fails the nodes that have a warning marked `fault`, if verifying is all that the job does.
+void fail_for_faults(const Job& job, StageOutcome& outcome);
+
+// Adds the present warnings of the nodes that the job has checked or verified to its own.
+void add_node_warnings(Job& job, const fleet::Snapshot& fleet);
+
+}  // namespace clusterctl::job
