@@ -20,6 +20,26 @@ causes:
     hint: nothing is wrong with {node}; fix the first manager, then try again
 
   # ---- reaching the node ------------------------------------------------------------------------
+  - code: jump_forwarding_refused
+    text: "administratively prohibited"
+    hint: "the jump host refuses to forward to {node}: allow it in the jump host's sshd_config (AllowTcpForwarding, PermitOpen) and in its authorized_keys"
+  - code: jump_host_failed
+    text: ["the jump host * did not forward", "by unknown port 65535"]
+    unreachable: true
+    hint: "the jump host of {node} made no connection to it: check that it accepts the controller's key, allows forwarding and reaches {node}"
+  - code: password_expired
+    text:
+      ["your password has expired", "password change required", "you are required to change your password", "account or password is expired",
+       "sudo: password expired"]
+    hint: "the password of the ssh.user of {node} has expired, which also blocks its key: run passwd USER there, or chage -M -1 USER so that it never expires"
+  - code: account_expired
+    text: ["your account has expired", "sudo: account expired"]
+    hint: "the account of the ssh.user of {node} has expired: run chage -E -1 USER there as root"
+  - code: login_runs_no_commands
+    text:
+      ["the login does not run commands", "please login as the user", "log in as * not root", "this account is currently not available",
+       "allows sftp connections only"]
+    hint: "the ssh.user of {node} has a forced command or no shell: set ssh.user to an account that may run commands (on cloud images, the one in the message)"
   - code: host_key_changed
     text: ["remote host identification has changed", "host key for * has changed", "offending * key in"]
     hint: "the host key of {node} differs from the pinned one: was it reinstalled, or is it another machine? Once you know, update its ssh.host_key"
@@ -53,15 +73,18 @@ causes:
   - code: no_return
     text: ["did not come back within", "did not go down"]
     hint: "look at the console of {node}; when it answers again: clusterctl node maintenance exit {node}"
+  - code: ssh_rejected_by_firewall
+    text: "a firewall rejects the controller"
+    hint: "if fail2ban on {node} has banned the controller, add the controller to its ignoreip and unban it; otherwise allow SSH from the controller in the firewall (docs/monitoring.md)"
   - code: ssh_refused
     text: "connect to host * connection refused"
-    hint: "{node} is up, but nothing listens on the ssh port: check ssh.port and sshd there"
+    hint: "{node} refuses connections to the ssh port: check ssh.port and sshd there, and whether fail2ban (ignoreip) or a limit such as ufw's blocks the controller"
   - code: ssh_timeout
     text:
       ["connect to host * timed out", "connection timed out during banner exchange", "timed out during banner", "connection timed out",
        "timeout * waiting for privilege escalation prompt", "operation timed out"]
     unreachable: true
-    hint: "no answer from {node}: is it powered on, is the address right, is a firewall in between?"
+    hint: "no answer from {node}: is it powered on, is the address right, does a firewall or fail2ban (ignoreip) drop the controller's packets?"
   - code: login_timeout
     text: ["timeout * waiting for privilege escalation prompt"]
     hint: "{node} stopped answering after the login: is it frozen or overloaded, or does sudo hang there?"
@@ -92,10 +115,13 @@ causes:
     hint: "move or stop what the message lists, or allow more time with --deadline; clusterctl node pause {target} only blocks new work"
 
   # ---- running tasks ----------------------------------------------------------------------------
+  - code: sudo_needs_tty
+    text: "you must have a tty to run sudo"
+    hint: "sudo on {node} requires a terminal: add `Defaults:USER !requiretty` to sudoers for its ssh.user, or use root"
   - code: sudo_password
     text:
       ["missing sudo password", "sudo: a password is required", "a terminal is required to read the password", "incorrect sudo password",
-       "sudo: no tty present", "sudo: sorry, you must have a tty", "interactive authentication is required", "a terminal is required to authenticate",
+       "sudo: no tty present", "interactive authentication is required", "a terminal is required to authenticate",
        "sudo*: authentication failed, try again", "incorrect authentication attempts"]
     hint: "sudo asks for a password: give the ssh.user of {node} NOPASSWD in sudoers, or use root"
   - code: sudo_refused
@@ -122,6 +148,9 @@ causes:
   - code: fence_stuck
     text: "processes of an earlier run cannot be ended"
     hint: "a task from an interrupted run is stuck on {node}: check the process in the message, or reboot {node}"
+  - code: hosts_block_missing
+    text: "block hosts in /etc/hosts"
+    hint: "clusterctl node update {node} restores /etc/hosts; if cloud-init rewrites it at each boot, turn off its manage_etc_hosts or set base_manage_hosts=false"
 
   # ---- machine resources ------------------------------------------------------------------------
   - code: no_space
@@ -155,7 +184,20 @@ causes:
     hint: "another program is installing packages on {node}: wait for it (unattended upgrades?), or raise base_lock_wait"
   - code: dpkg_interrupted
     text: ["dpkg was interrupted", "dpkg --configure -a", "unmet dependencies. try 'apt", "transaction was interrupted"]
-    hint: "an earlier installation was interrupted on {node}: run dpkg --configure -a and apt-get -f install there"
+    hint: "an earlier installation was interrupted on {node}: run dpkg --configure -a and apt-get -f --no-remove install there"
+  - code: package_held
+    text: ["would change the held package", "held packages were changed"]
+    hint: "a package is on hold on {node}: apt-mark showhold lists it, and apt-mark unhold NAME releases it"
+  - code: package_excluded
+    text: "filtered out by exclude filtering"
+    hint: "dnf on {node} excludes the package: see dnf versionlock list, and exclude= in /etc/dnf/dnf.conf"
+  - code: package_would_be_removed
+    text: ["would remove the installed", "packages need to be removed but remove is disabled"]
+    hint: "clusterctl never removes a package to install another: choose packages that fit, or uninstall the conflicting one on {node} if nothing needs it"
+  - code: package_source_broken
+    text: ["please use apt-cdrom", "the repository 'cdrom:", "malformed entry * in", "malformed line * in source list", "is not known on line",
+           "the list of sources could not be read"]
+    hint: "apt on {node} cannot use one of its sources: correct it or comment it out in /etc/apt/sources.list or sources.list.d"
   - code: repository_signature
     text:
       ["no_pubkey", "expkeysig", "the following signatures were invalid", "signatures couldn't be verified", "is not signed", "gpg check failed",
@@ -173,18 +215,19 @@ causes:
        "no match for argument", "there is no version * offered", "version '*' for '*' was not found", "nothing provides", "no packages found"]
     hint: "no repository of {node} has this package or version: check the name, the version variables and the repositories"
   - code: package_conflict
-    text: ["unmet dependencies", "held broken packages", "conflicts with", "trying to overwrite", "problem: conflicting requests"]
-    hint: "packages on {node} conflict: remove or hold one of those in the message"
+    text: ["unmet dependencies", "held broken packages", "package * conflicts with", "conflicts with file from package", "trying to overwrite",
+           "problem: conflicting requests"]
+    hint: "the packages in the message cannot be installed together on {node}: check its repositories, holds (apt-mark showhold) and the version variables"
 
   # ---- clocks and certificates ------------------------------------------------------------------
   - code: certificate_not_yet_valid
     text:
-      ["certificate is not yet valid", "certificate has expired or is not yet valid: current time * is before", "is not yet valid", "clock skew",
+      ["certificate is not yet valid", "certificate has expired or is not yet valid: current time * is before", "crl is not yet valid", "clock skew",
        "clock is * off", "clock differs"]
     hint: "the clock of {node} is wrong: set it (chrony, ntp), then try again"
   - code: certificate_expired
     text: ["certificate has expired", "certificate expired", "certificate is expired", "is not a valid certificate, or has expired"]
-    hint: "a certificate has expired (or a clock is far ahead): renew it on the server named in the message"
+    hint: "a certificate has expired: renew it on the server named in the message, unless the clock of {node} is wrong"
   - code: certificate_name
     text:
       ["hostname mismatch", "certificate is not valid for", "certificate is valid for", "doesn't contain any ip sans",
@@ -243,10 +286,10 @@ causes:
     text:
       ["vxlan interface * file exists", "could not create vxlan", "error creating vxlan interface", "subnet sandbox join failed",
        "bind: address already in use*4789", "4789*address already in use", "port 4789"]
-    hint: "an old overlay network is left on {node}: ip -d link show type vxlan lists it, ip link delete removes it; or reboot {node}"
+    hint: "an old overlay network is left on {node}: reboot it, or find it with ip -d link show type vxlan; ip link delete removes it and cuts off any container that still uses it"
   - code: swarm_already_member
     text: ["this node is already part of a swarm", "this node is a member of another swarm"]
-    hint: "{node} is already in a swarm: run clusterctl node decommission {node} --force, or docker swarm leave --force on the node"
+    hint: "{node} is already in a swarm: use another machine, or run docker swarm leave on it, which stops its tasks; with --force on the last manager it deletes that swarm's services and secrets"
   - code: swarm_no_leader
     text:
       ["the swarm does not have a leader", "does not have a leader", "has lost its quorum", "lost quorum", "raft: no leader",
@@ -264,7 +307,7 @@ causes:
     text:
       ["cluster id mismatch", "holds data of etcd cluster", "belong to different etcd clusters", "member * has already been bootstrapped",
        "holds data of a cluster with another certificate authority"]
-    hint: "{node} holds data of another etcd cluster: decommission it (level state) and commission it again"
+    hint: "{target} holds data of another etcd cluster: find out whose it is and back it up; a decommission deletes the node's etcd data, containers and volumes"
   - code: etcd_too_old
     text: ["incompatible with current running cluster", "lower than determined cluster version"]
     hint: "{node} has an older etcd than the cluster: install a newer OS release, or set etcd_version to the other managers' version"
@@ -272,7 +315,7 @@ causes:
     text:
       ["unhealthy cluster", "etcd is not healthy", "etcdserver: no leader", "etcdserver: request timed out", "is unhealthy: failed to commit",
        "etcdserver: re-configuration failed due to not enough started members"]
-    hint: "an etcd member is unhealthy: clusterctl status shows which; repair or remove it first"
+    hint: "an etcd member is unhealthy: clusterctl status shows which; repair it first"
   - code: not_in_swarm
     text: ["the cluster does not list"]
     hint: "{target} was removed from the swarm: `clusterctl node update {target} --no-drain` lets it join again"
@@ -280,7 +323,8 @@ causes:
     text: ["service_vip * is taken", "is taken: * answers for it", "duplicate address", "address already assigned", "rtnetlink answers: file exists"]
     hint: "another machine has this address: choose another service_vip, or find that machine with arping"
   - code: interface_missing
-    text: ["does not exist or has no address", "cannot find device", "no such device", "no interface carries"]
+    text: ["does not exist or has no address", "cannot find device", "rtnetlink answers: no such device", "sioc*: no such device",
+           "errno 19]", "no interface carries"]
     hint: "{node} has no such network interface: set control_interface to one that ip address lists"
   - code: port_in_use
     text:

@@ -1,6 +1,7 @@
 // The command `cluster leave`, which runs on a node or after an interrupted join.
 #include <fmt/format.h>
 
+#include "base/data_loss.h"
 #include "cli/cluster_commands.h"
 #include "cli/machine/joining.h"
 #include "cli/machine/management.h"
@@ -56,9 +57,10 @@ class ClusterLeave final : public Command {
             fmt::format("{} was accepted by an operator, who must remove it; its request to leave "
                         "was recorded",
                         m.node),
-            fmt::format("on the controller: clusterctl node decommission {0} (if it is "
-                        "commissioned), clusterctl node rm {0}; then run this command again",
-                        m.node));
+            with_decommission_loss(
+                fmt::format("on the controller: clusterctl node decommission {0} (if it is "
+                            "commissioned), clusterctl node rm {0}; then run this command again",
+                            m.node)));
       }
     }
     const auto removed =
@@ -69,11 +71,11 @@ class ClusterLeave final : public Command {
     session.line(fmt::format("{} has left {}{}", m.node, m.cluster_name,
                              local_ ? ", which was not told" : ""));
     if (local_) {
-      session.note(
+      session.note(with_decommission_loss(
           fmt::format("warning: services that {0} installed on this machine still run; if its "
                       "controller still exists, remove the node there: clusterctl node "
                       "decommission {1} (if it is commissioned), clusterctl node rm {1}",
-                      m.cluster_name, m.node));
+                      m.cluster_name, m.node)));
     }
     return kExitOk;
   }

@@ -61,7 +61,7 @@ std::string difference_text(const Json& plan) {
   if (!missing.empty()) {
     const size_t some = std::min<size_t>(missing.size(), 10);
     out += fmt::format(
-        "not in the inventory, left alone (--prune removes): {}{}\n",
+        "not in the inventory, left alone (--prune removes them, with their volumes): {}{}\n",
         join({missing.begin(), missing.begin() + static_cast<long>(some)}, ", "),
         some < missing.size() ? fmt::format(" and {} more", missing.size() - some) : "");
   }

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <map>
 
+#include "base/data_loss.h"
 #include "base/strings.h"
 #include "cli/node_row.h"
 #include "cli/text.h"
@@ -47,7 +48,8 @@ void check_commissioned(const Json& node, const Json& patch, std::vector<Problem
         {"needs_job",
          fmt::format("is commissioned; {} cannot be changed from {} to {} by an import", key,
                      dump_json(field(field(node, "spec"), key)), dump_json(patch[key])),
-         "decommission and commission it, or leave it as it is in the file", text(node, "name")});
+         with_decommission_loss("decommission and commission it, or leave it as it is in the file"),
+         text(node, "name")});
   }
 }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "base/data_loss.h"
 #include "base/strings.h"
 #include "controller/edit.h"
 #include "fleet/input_checks.h"
@@ -57,7 +58,9 @@ void read_name(fleet::Problems& problems, const Json& patch, const fleet::Snapsh
                  Problem{"cluster_in_use",
                          fmt::format("the name cannot be changed while nodes are commissioned ({})",
                                      in_use->second.name),
-                         "their services depend on the name: decommission all nodes first", ""});
+                         with_decommission_loss(
+                             "their services depend on the name: decommission all nodes first"),
+                         ""});
     return;
   }
   out = value;

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/data_loss.h"
 #include "fleet/conditions.h"
 #include "fleet/words.h"
 
@@ -20,31 +21,31 @@ std::string next_step_hint(const Node& node, Event event) {
         n);
   }
   if (event == Event::kMaintain && node.status.lifecycle == kCancelled) {
-    return fmt::format(
+    return with_decommission_loss(fmt::format(
         "`clusterctl node decommission {0}` finishes the removal; then run `clusterctl node "
         "commission {0}`",
-        n);
+        n));
   }
   switch (node.status.lifecycle) {
     case kUnallocated:
     case kDecommissioned:
       return fmt::format("`clusterctl node commission {}` puts it into service", n);
     case kProvisioning:
-      return fmt::format(
-          "`clusterctl node commission {0}` again, or `clusterctl node decommission {0}`", n);
+      return with_decommission_loss(fmt::format(
+          "`clusterctl node commission {0}` again, or `clusterctl node decommission {0}`", n));
     case kAllocated:
-      return fmt::format("`clusterctl node decommission {}` first", n);
+      return with_decommission_loss(fmt::format("`clusterctl node decommission {}` first", n));
     case kMaintenance:
-      return fmt::format(
+      return with_decommission_loss(fmt::format(
           "`clusterctl node maintenance exit {0}` puts it back into service, `clusterctl node "
           "update {0}` resumes an update, `clusterctl node decommission {0}` takes it out of the "
           "cluster",
-          n);
+          n));
     case kCancelled:
-      return fmt::format(
-          "`clusterctl node decommission {0}` again; if it will never answer: "
-          "`clusterctl node decommission {0} --force --i-have-powered-it-off`",
-          n);
+      return with_decommission_loss(
+          fmt::format("`clusterctl node decommission {0}` again; if it will never answer: "
+                      "`clusterctl node decommission {0} --force --i-have-powered-it-off`",
+                      n));
   }
   return "";
 }

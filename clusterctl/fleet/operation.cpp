@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/data_loss.h"
 #include "base/strings.h"
 #include "base/time.h"
 #include "fleet/input_checks.h"
@@ -76,9 +77,10 @@ Result<Node> add_node(const Snapshot& snapshot, const NewNode& request, std::str
 
 Status check_removable(const Node& node) {
   if (!is_commissioned(node)) return {};
-  return fail(Code::kConflict, "commissioned",
-              fmt::format("{} is {} and cannot be removed", node.name, word(node.status.lifecycle)),
-              fmt::format("`clusterctl node decommission {}` first", node.name));
+  return fail(
+      Code::kConflict, "commissioned",
+      fmt::format("{} is {} and cannot be removed", node.name, word(node.status.lifecycle)),
+      with_decommission_loss(fmt::format("`clusterctl node decommission {}` first", node.name)));
 }
 
 bool set_spec(Node& node, NodeSpec spec) {

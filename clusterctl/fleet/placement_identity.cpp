@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/data_loss.h"
 #include "base/strings.h"
 #include "fleet/identity.h"
 #include "fleet/input_checks.h"
@@ -123,9 +124,10 @@ void check_serials(const Placement& p, Findings& out) {
       const bool gone = same->status.presence == Presence::kDisappeared;
       out.refuse("same_serial", c,
                  message(*same) + (gone ? ", and " + same->name + " does not answer" : ""),
-                 fmt::format("if it is the same machine: `clusterctl node decommission {} --force "
-                             "--i-have-powered-it-off` first",
-                             same->name));
+                 with_forced_removal_loss(fmt::format(
+                     "if it is the same machine: `clusterctl node decommission {} --force "
+                     "--i-have-powered-it-off` first",
+                     same->name)));
     } else if (shares) {
       out.warn("shared_serial", c.node->name, message(*shares),
                "fine for blades of one enclosure and virtual machines on one host");

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/data_loss.h"
 #include "base/strings.h"
 #include "fleet/input_checks.h"
 
@@ -34,11 +35,11 @@ std::string repair(const StepCase& c) {
   const auto known = std::find_if(c.missing.begin(), c.missing.end(), is_name);
   if (known == c.missing.end())
     return "`clusterctl node verify` checks again, `clusterctl status` shows the members";
-  return fmt::format(
+  return with_forced_removal_loss(fmt::format(
       "bring {0} back and run `clusterctl node verify {0}`, or take it out: `clusterctl node "
       "decommission {0} "
       "--force --i-have-powered-it-off`",
-      *known);
+      *known));
 }
 
 Problem problem(const StepCase& c, std::string what, std::string hint,

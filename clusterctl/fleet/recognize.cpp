@@ -6,6 +6,7 @@
 #include <array>
 #include <optional>
 
+#include "base/data_loss.h"
 #include "base/strings.h"
 #include "fleet/conditions.h"
 #include "fleet/input_checks.h"
@@ -243,11 +244,11 @@ Status rename_node(Snapshot& fleet, const std::string& id, const std::string& na
   Node& node = fleet.nodes.edit(id);
   if (node.name == name) return {};
   if (is_commissioned(node)) {
-    return fail(
-        Code::kConflict, "commissioned",
-        fmt::format("{} is {}: its name is part of the cluster", node.name,
-                    word(node.status.lifecycle)),
-        fmt::format("decommission it, rename it, commission it again; or keep {}", node.name));
+    return fail(Code::kConflict, "commissioned",
+                fmt::format("{} is {}: its name is part of the cluster", node.name,
+                            word(node.status.lifecycle)),
+                with_decommission_loss(fmt::format(
+                    "decommission it, rename it, commission it again; or keep {}", node.name)));
   }
   if (auto ok = check_unique(fleet, name, "", id); !ok) return ok;
   node.name = name;

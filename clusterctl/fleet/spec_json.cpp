@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/data_loss.h"
 #include "base/host_name.h"
 #include "base/strings.h"
 #include "fleet/input_checks.h"
@@ -98,7 +99,8 @@ Status check_patch(const Node& node, const SpecPatch& patch) {
   if (patch.needs_job.empty()) return {};
   Error error{Code::kConflict, "needs_job", "", "", {}};
   for (const std::string& field : patch.needs_job) {
-    std::string hint = fmt::format("run `clusterctl node decommission {}`", node.name);
+    const std::string leave = fmt::format("run `clusterctl node decommission {}`", node.name);
+    std::string hint = with_decommission_loss(leave);
     if (field == "availability") {
       hint = fmt::format("run `clusterctl node {} {}`",
                          patch.spec.availability == Availability::kActive
@@ -112,7 +114,8 @@ Status check_patch(const Node& node, const SpecPatch& patch) {
       hint = fmt::format("run `clusterctl node update {} --capabilities={}`", node.name,
                          join(patch.spec.capabilities, ","));
     } else if (field != "acceptance" && field != "allocation") {
-      hint += fmt::format(", change it, then `clusterctl node commission {}`", node.name);
+      hint = with_decommission_loss(
+          fmt::format("{}, change it, then `clusterctl node commission {}`", leave, node.name));
     }
     error.problems.push_back(
         {"needs_job",

@@ -6,6 +6,7 @@
 #include <set>
 #include <string_view>
 
+#include "base/data_loss.h"
 #include "base/strings.h"
 #include "fleet/conditions.h"
 #include "fleet/input_checks.h"
@@ -222,13 +223,15 @@ void Commission::check_cluster() {
     }
   }
   if (outside.empty()) return;
-  problems_.add(Code::kConflict,
-                Problem{"no_reachable_manager",
-                        fmt::format("a cluster exists ({}), and none of its managers is in service",
-                                    join({outside.begin(), outside.end()}, ", ")),
-                        "`clusterctl status` shows its members; name them as well, or decommission "
-                        "what is left of it",
-                        ""});
+  problems_.add(
+      Code::kConflict,
+      Problem{"no_reachable_manager",
+              fmt::format("a cluster exists ({}), and none of its managers is in service",
+                          join({outside.begin(), outside.end()}, ", ")),
+              with_decommission_loss(
+                  "`clusterctl status` shows its members; name them as well, or decommission "
+                  "what is left of it"),
+              ""});
 }
 
 // A partly commissioned manager outside the request may already have founded a cluster.
@@ -241,9 +244,9 @@ void Commission::check_unfinished() {
                 fmt::format("{} is {} and may have founded a cluster already; this request would "
                             "found a second one",
                             node->name, word(node->status.lifecycle)),
-                fmt::format(
+                with_decommission_loss(fmt::format(
                     "wait for its job, name it as well, or `clusterctl node decommission {}` first",
-                    node->name),
+                    node->name)),
                 node->name});
   }
 }

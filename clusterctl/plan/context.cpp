@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/data_loss.h"
 #include "base/host_name.h"
 #include "base/strings.h"
 #include "fleet/conditions.h"
@@ -247,7 +248,9 @@ void sort_by_name(NodeList& nodes) {
 
 std::string into_service_hint(const Node& node) {
   const auto serves = next(node, fleet::Event::kMaintain);
-  return serves ? fmt::format("`clusterctl node decommission {}`", node.name) : serves.error().hint;
+  return serves
+             ? with_decommission_loss(fmt::format("`clusterctl node decommission {}`", node.name))
+             : serves.error().hint;
 }
 
 std::string some_names(const NodeList& nodes) {
@@ -261,7 +264,8 @@ std::string some_names(const NodeList& nodes) {
 
 Problem nothing_verified(const Node& node) {
   return {"transition", fmt::format("{} has no verified services", node.name),
-          fmt::format("`clusterctl node decommission {}`", node.name), node.name};
+          with_decommission_loss(fmt::format("`clusterctl node decommission {}`", node.name)),
+          node.name};
 }
 
 Problem does_not_answer(const Node& node) {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/data_loss.h"
 #include "base/strings.h"
 #include "fleet/conditions.h"
 #include "fleet/lifecycle.h"
@@ -99,10 +100,11 @@ void Decommission::check_state() {
           Code::kConflict,
           Problem{"unreachable",
                   fmt::format("{} does not answer, so it cannot be cleaned", node->name),
-                  fmt::format("bring it back and run `clusterctl node check {0}`; if it will never "
-                              "answer, power it off: "
-                              "`clusterctl node decommission {0} --force --i-have-powered-it-off`",
-                              node->name),
+                  with_forced_removal_loss(fmt::format(
+                      "bring it back and run `clusterctl node check {0}`; if it will never "
+                      "answer, power it off: "
+                      "`clusterctl node decommission {0} --force --i-have-powered-it-off`",
+                      node->name)),
                   node->name,
                   {"force", "powered_off"}});
     }
@@ -111,8 +113,9 @@ void Decommission::check_state() {
           {"was_seen",
            fmt::format("{} answered the last probe; it must be powered off before this job starts",
                        node->name),
-           fmt::format("without --force it is cleaned as well: `clusterctl node decommission {}`",
-                       node->name),
+           with_decommission_loss(fmt::format(
+               "without --force it is cleaned as well: `clusterctl node decommission {}`",
+               node->name)),
            node->name});
     }
   }
@@ -245,10 +248,11 @@ Status check_removable(const fleet::Snapshot& snapshot, const catalog::Catalog& 
   if (is_commissioned(node)) return fleet::check_removable(node);
   return fail(Code::kConflict, "commissioned",
               fmt::format("{} was never in service, but is a member of the cluster", node.name),
-              fmt::format("`clusterctl node decommission {0}` takes it out; if it will never "
-                          "answer: `clusterctl node decommission {0} --force "
-                          "--i-have-powered-it-off`",
-                          node.name));
+              with_decommission_loss(
+                  fmt::format("`clusterctl node decommission {0}` takes it out; if it will never "
+                              "answer: `clusterctl node decommission {0} --force "
+                              "--i-have-powered-it-off`",
+                              node.name)));
 }
 
 Result<Plan> plan_decommission(const Context& context) {

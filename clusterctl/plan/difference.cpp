@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/data_loss.h"
 #include "base/strings.h"
 #include "fleet/input_checks.h"
 #include "fleet/names.h"
@@ -278,7 +279,8 @@ class Differ {
       if (t.leaves) {
         problem(Code::kConflict, "commissioned", node.name,
                 fmt::format("is {} and cannot be removed", word(node.status.lifecycle)),
-                fmt::format("`clusterctl node decommission {}` first", node.name));
+                with_decommission_loss(
+                    fmt::format("`clusterctl node decommission {}` first", node.name)));
       } else if (record_part(node, t.spec) != t.spec ||
                  (t.spec.allocation != node.spec.allocation &&
                   t.spec.allocation != fleet::Allocation::kInService)) {

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "base/data_loss.h"
 #include "fleet/conditions.h"
 #include "fleet/words.h"
 #include "plan/context.h"
@@ -115,10 +116,12 @@ void Replace::check_pair() {
   } else if (leaves_ && joins_ && successor()) {
     problems_.add(
         Code::kConflict,
-        Problem{"replaced",
-                fmt::format("{} has already replaced {}, which only needs to be decommissioned",
-                            successor()->name, old_->name),
-                fmt::format("`clusterctl node decommission {}`", old_->name), old_->name});
+        Problem{
+            "replaced",
+            fmt::format("{} has already replaced {}, which only needs to be decommissioned",
+                        successor()->name, old_->name),
+            with_decommission_loss(fmt::format("`clusterctl node decommission {}`", old_->name)),
+            old_->name});
   } else if (const auto* gone = find_condition(old_->status, fleet::condition::kReplaced);
              gone && !leaves_) {
     problems_.add(
@@ -134,10 +137,11 @@ void Replace::check_pair() {
         Code::kConflict,
         Problem{"unreachable",
                 fmt::format("{} does not answer, so it cannot be cleaned", old_->name),
-                fmt::format("bring it back and run `clusterctl node check {0}`; if it will never "
-                            "answer, power it off: `clusterctl node replace {0} --with {1} --force "
-                            "--i-have-powered-it-off`",
-                            old_->name, new_->name),
+                with_forced_removal_loss(fmt::format(
+                    "bring it back and run `clusterctl node check {0}`; if it will never "
+                    "answer, power it off: `clusterctl node replace {0} --with {1} --force "
+                    "--i-have-powered-it-off`",
+                    old_->name, new_->name)),
                 old_->name,
                 {"force", "powered_off"}});
   }
@@ -197,9 +201,10 @@ void Replace::plan_halves() {
                     Problem{"no_survivor",
                             fmt::format("no manager is left that could remove {} and admit {}",
                                         old_->name, new_->name),
-                            fmt::format("`clusterctl node decommission {} --force "
-                                        "--i-have-powered-it-off`, then commission a new cluster",
-                                        old_->name),
+                            with_forced_removal_loss(fmt::format(
+                                "`clusterctl node decommission {} --force "
+                                "--i-have-powered-it-off`, then commission a new cluster",
+                                old_->name)),
                             old_->name});
     }
     Plan gone;  // lets the other half be checked even if this one was refused

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/data_loss.h"
 #include "base/strings.h"
 #include "fleet/conditions.h"
 #include "fleet/words.h"
@@ -36,9 +37,10 @@ class Steps {
       return add_to_step(kDecommission, node, {{"kind", kind_name::kDecommission}}, true);
     if (!is_commissioned(node)) return add_uncommissioned(node, t.spec);
     if (t.spec.acceptance != node.spec.acceptance) {
-      return problem(Code::kConflict, "needs_job", node.name,
-                     "its acceptance cannot be changed while it is commissioned",
-                     fmt::format("run `clusterctl node decommission {}`", node.name));
+      return problem(
+          Code::kConflict, "needs_job", node.name,
+          "its acceptance cannot be changed while it is commissioned",
+          with_decommission_loss(fmt::format("run `clusterctl node decommission {}`", node.name)));
     }
     const bool out_of_service = t.spec.allocation != fleet::Allocation::kInService;
     if (out_of_service && (t.spec.allocation != node.spec.allocation ||
@@ -46,8 +48,9 @@ class Steps {
       return add_to_step(kDecommission, node, {{"kind", kind_name::kDecommission}});
     if (node.status.lifecycle == Lifecycle::kProvisioning) return add_uncommissioned(node, t.spec);
     if (node.status.lifecycle == Lifecycle::kCancelled) {
-      return warn("unfinished", node, "its decommission was started but has not succeeded",
-                  fmt::format("`clusterctl node decommission {}`", node.name));
+      return warn(
+          "unfinished", node, "its decommission was started but has not succeeded",
+          with_decommission_loss(fmt::format("`clusterctl node decommission {}`", node.name)));
     }
     add_in_service(node, t);
   }
@@ -148,8 +151,9 @@ class Steps {
 
   void update(const Node& node) {
     if (!node.status.applied) {
-      return warn("unfinished", node, "has no verified services",
-                  fmt::format("`clusterctl node decommission {}`", node.name));
+      return warn(
+          "unfinished", node, "has no verified services",
+          with_decommission_loss(fmt::format("`clusterctl node decommission {}`", node.name)));
     }
     if (node.status.presence == fleet::Presence::kDisappeared) {
       return warn("left_out", node, "does not answer and is not updated",
@@ -197,7 +201,8 @@ class Steps {
           Code::kConflict, "needs_job", name,
           fmt::format("is commissioned, and {} cannot make the change that the document asks for",
                       body["kind"].get<std::string>()),
-          fmt::format("`clusterctl node decommission {}`, then apply again", name));
+          with_decommission_loss(
+              fmt::format("`clusterctl node decommission {}`, then apply again", name)));
     }
   }
 

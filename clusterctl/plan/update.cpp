@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "base/data_loss.h"
 #include "base/strings.h"
 #include "base/versions.h"
 #include "fleet/conditions.h"
@@ -178,8 +179,8 @@ void Update::check_members(const Node& node) {
             "ends_membership",
             fmt::format("the variables of {} would remove {}, but an update cannot remove a member",
                         node.name, name),
-            fmt::format("restore the variables, or run `clusterctl node decommission {}`",
-                        node.name),
+            with_decommission_loss(fmt::format(
+                "restore the variables, or run `clusterctl node decommission {}`", node.name)),
             node.name});
   }
 }

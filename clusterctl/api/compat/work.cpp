@@ -8,6 +8,7 @@
 #include "api/compat/routes.h"
 #include "api/compat/views.h"
 #include "base/annotations.h"
+#include "base/data_loss.h"
 #include "base/strings.h"
 #include "controller/core.h"
 #include "controller/jobs.h"
@@ -62,8 +63,9 @@ Status check_present(const Nodes& nodes) {
   if (gone.empty()) return {};
   return fail(Code::kConflict, "disappeared",
               fmt::format("one or more nodes are not in discovered state: {}", join(gone, ", ")),
-              "check their network; if a machine is gone for good: clusterctl node "
-              "decommission NAME --force --i-have-powered-it-off");
+              with_forced_removal_loss(
+                  "check their network; if a machine is gone for good: clusterctl node "
+                  "decommission NAME --force --i-have-powered-it-off"));
 }
 
 Status check_transitions(const Nodes& nodes, std::string_view kind) {

@@ -22,7 +22,8 @@ def check(node: Any) -> Dict[str, Any]:
 
     here = node.here()
     for original in sorted({node.s["others"][replica.id] for replica in here if replica.id in node.s["others"]}):
-        add("dtr_copied_disk", "the machine is a copy of %s: it holds its replica of the registry" % original, "install it anew")
+        add("dtr_copied_disk", "the machine is a copy of %s: it holds its replica of the registry" % original,
+            "reinstall its operating system, which erases everything on it")
     if node.s["manager"]:
         add("dtr_manager", "the node is a manager, whose port %d belongs to UCP" % node.s["ucp_port"], "let a worker carry the registry")
     if not here:
@@ -50,7 +51,7 @@ def check_overlay(node: Any, add: Add) -> None:
     links = left_over_links(node.module, port)
     if links:
         add("dtr_vxlan_links", "%s on UDP port %d: left by an engine that was killed, or of another program" % (", ".join(links), port),
-            "`ip link delete %s`, or give the other program another port" % links[0])
+            "run `ip link delete %s`, which cuts off whatever still uses that link, or give the other program another port" % links[0])
     holders = ", ".join("%s (process %d)" % (name, pid) for pid, name in owners(port))
     if holders:
         add("dtr_vxlan_port", "%s holds UDP port %d, which the engine needs for overlay networks" % (holders, port), "stop it or give it another port")

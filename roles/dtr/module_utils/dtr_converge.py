@@ -57,7 +57,8 @@ def own_replica(node: Any) -> Optional[Replica]:
     if not here:
         return None
     if len(here) > 1:
-        raise Problem("%s carries parts of several replicas (%s): decommission the node and commission it again"
+        raise Problem("%s carries parts of several replicas (%s): decommission the node, which deletes these replicas and its other containers and "
+                      "volumes, and commission it again"
                       % (node.name, ", ".join(one.id for one in here)))
     if not node.note.get("began"):
         return here[0]
@@ -89,7 +90,7 @@ def refuse_second_registry(node: Any) -> None:
         raise Problem("there is no registry that this replica could join: commission a dtr-controller first")
     if node.s["recorded"] and not node.note.get("began"):
         raise Problem("replica %s, which this node carried, is gone, and there is no other: restore the registry from a backup, or decommission the node and "
-                      "commission it again for an empty one" % node.s["recorded"])
+                      "commission it again for an empty one, which deletes the node's containers and volumes" % node.s["recorded"])
     away = [entry["Description"]["Hostname"] for entry in node.ucp.nodes() if (entry.get("Status") or {}).get("State") != "ready"]
     if away and any(network.get("Name") == NETWORK for network in node.ucp.call("GET", "/networks")):
         raise Problem("the registry's network is there and none of its replicas, and UCP does not reach %s: bring it back, or, if it carried no registry, "

@@ -173,7 +173,8 @@ def verdict(seen, members, wanted_role, availability, moved=False, ingress_subne
         fact["message"] = "the node is a %s, a %s is wanted" % ("manager" if own["role"] != "worker" else "worker", wanted_role)
     elif moved:
         fact["message"] = "the node joined the swarm as %s, an address that it has no more: %s" % (
-            seen.get("addr"), "an update lets it join anew" if wanted_role == "worker" else "decommission it and commission it again")
+            seen.get("addr"), "an update lets it join anew" if wanted_role == "worker"
+            else "decommission it and commission it again, which deletes its containers and volumes unless you pass --level membership")
     elif own["state"] != "ready" or not own["reachable"]:
         fact["message"] = "the cluster sees the node as %s" % (own["state"] if own["state"] != "ready" else "unreachable")
     elif own["availability"] != availability:

@@ -168,6 +168,67 @@ std::vector<Row> machine() {
   };
 }
 
+std::vector<Row> hardened() {
+  const auto t = Kind::kTask, u = Kind::kUnreachable;
+  const std::string jump = "the jump host 10.0.0.9 did not forward the connection: ";
+  return {
+      {"jump_forwarding_refused", u,
+       jump + "channel 0: open failed: administratively prohibited: open failed", "", kNone,
+       "the jump host 10.0.0.9"},
+      {"jump_host_failed", u, jump + "ops@10.0.0.9: Permission denied (publickey).", "", kNone,
+       "ops@10.0.0.9: Permission denied"},
+      {"jump_host_failed", u,
+       ssh("kex_exchange_identification: Connection closed by remote host\r\nConnection closed by "
+           "UNKNOWN port 65535"),
+       "", kNone, "Connection closed"},
+      {"password_expired", u, "Failed to create temporary directory.",
+       "WARNING: Your password has expired.\nPassword change required but no TTY available.", 1,
+       "Your password has expired"},
+      {"account_expired", u,
+       ssh("Your account has expired; please contact your system administrator.\r\nConnection "
+           "closed by 10.0.0.1 port 22"),
+       "", kNone, "Your account has expired"},
+      {"login_runs_no_commands", u, "the login does not run commands; it answers: Use debian.", "",
+       kNone, "Use debian."},
+      {"login_runs_no_commands", t, kFailure,
+       "Please login as the user \"debian\" rather than the user \"root\".", 142, "\"debian\""},
+      {"ssh_rejected_by_firewall", u,
+       "a firewall rejects the controller's connections to 10.0.0.1 port 22, also after a pause",
+       "", kNone, "10.0.0.1 port 22"},
+      {"sudo_needs_tty", t, kFailure, "sudo: sorry, you must have a tty to run sudo", 1,
+       "must have a tty"},
+      {"hosts_block_missing", t, "to be repaired: wrote block hosts in /etc/hosts", "", kNone,
+       "/etc/hosts"},
+      {"certificate_expired", t,
+       "x509: certificate has expired or is not yet valid: current time 2026-12-18T10:00:00Z is "
+       "after 2026-11-25T01:41:00Z",
+       "", kNone, "is after"},
+      {"package_held", t, "installing docker.io would change the held package runc", "", kNone,
+       "runc"},
+      {"package_excluded", t,
+       "dnf install: All matches were filtered out by exclude filtering for argument: etcd\nError: "
+       "Unable to find a match: etcd",
+       "", kNone, "argument: etcd"},
+      {"package_would_be_removed", t,
+       "installing docker.io would remove the installed package podman-docker", "", kNone,
+       "podman-docker"},
+      {"package_source_broken", t,
+       "apt-get update: E: The repository 'cdrom://Debian 12 DVD bookworm Release' does not have a "
+       "Release file.",
+       "", kNone, "cdrom:"},
+      {"package_source_broken", t,
+       "apt-get update: E: Malformed entry 3 in list file /etc/apt/sources.list (Component)", "",
+       kNone, "Malformed entry 3"},
+      // Neither of these is about packages or network interfaces.
+      {"unit_failed", t,
+       "docker.service did not start: failed to start daemon: cannot create network 1f (docker0): "
+       "conflicts with network 2e (br-2e)",
+       "", kNone, "conflicts with network"},
+      {"unit_failed", t, "docker.service did not start: failed to mount overlay: no such device",
+       "", kNone, "no such device"},
+  };
+}
+
 std::vector<Row> packages() {
   const auto t = Kind::kTask;
   return {
@@ -415,7 +476,8 @@ std::vector<Row> ansible() {
 
 std::vector<Row> rows() {
   std::vector<Row> out;
-  for (const auto& part : {reaching(), machine(), packages(), network(), services(), ansible()})
+  for (const auto& part :
+       {reaching(), machine(), hardened(), packages(), network(), services(), ansible()})
     out.insert(out.end(), part.begin(), part.end());
   return out;
 }
