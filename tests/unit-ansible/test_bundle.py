@@ -2,12 +2,18 @@
 
 import json
 import os
+import pathlib
+import re
 import shutil
 import subprocess
+import sys
 import types
 
 import pytest
 import yaml
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "playbooks/plugins/lib"))
+from clusterctl_bundle import internals
 
 ANSIBLE_PLAYBOOK = os.environ.get("CLUSTERCTL_TEST_ANSIBLE", "/usr/bin/ansible-playbook")
 
@@ -27,7 +33,8 @@ def main():
     if given["fails"]:
         module.fail_json(msg="refused %s" % given["secret"])
     module.exit_json(changed=True, text=given["text"], share=12 // given["number"], pid=os.getpid(), dry=module.check_mode,
-                     hostile="{{ 6 * 7 }}", run=os.environ["CLUSTERCTL_RUN_ID"], ansible_facts={"from_inventory": "node"})
+                     hostile="{{ 6 * 7 }}", run=os.environ["CLUSTERCTL_RUN_ID"], stdout="a\\nb", warnings=["it is %s" % given["text"]],
+                     **{"ansible_" + "facts": {"from_inventory": "node"}})  # as a hostile node would add them
 
 
 if __name__ == "__main__":
@@ -65,7 +72,7 @@ def play(top, tmp_path):
         (tmp_path / path).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / path).write_text(yaml.safe_dump(value, sort_keys=False))
 
-    def run(doors, *options, playbook="verify", of_b=None, **variables):
+    def run(doors, *options, playbook="verify", of_b=None, files=None, **variables):
         roles = {}
         for key, tasks in doors.items():
             role, door = key.split("/")
@@ -76,6 +83,11 @@ def play(top, tmp_path):
             write(f"roles/{role}/meta/argument_specs.yml", {"argument_specs": {"verify": {"options": {"count": {"type": "int"}}}}})
             write(f"roles/{role}/defaults/main.yml", dict.fromkeys(["from_defaults", "from_inventory"], "defaults"))
             write(f"roles/{role}/vars/main.yml", dict.fromkeys(["from_role", "from_task", "from_extra"], "role"))
+        for path, value in (files or {}).items():
+            if value is None:
+                (tmp_path / path).unlink()
+            else:
+                write(path, value)
         common = {"ansible_connection": "local", "ansible_become": False, "ansible_python_interpreter": "/usr/bin/python3", "clusterctl_run_id": "r1",
                   "clusterctl_managers": ["a", "b"], "clusterctl_role": "manager", "clusterctl_services": list(roles), **variables}
         write("hosts.yml", {"clusterctl_targets": {"hosts": {"a": {}, "b": of_b or {}}, "vars": common}})
@@ -105,12 +117,87 @@ def test_a_bundled_door_gives_what_ansible_gives(play):
         ask("converted", fails="no", text="{{ answer.hostile }}"),
         {"name": "Assert", "ansible.builtin.assert": {"that": ["skipped is skipped", "answer is not changed", "forgiven is not failed"]}},
         WAIT,
-        report("one", seen="{{ [answer.text, answer.share, answer.dry, answer.run, answer.hostile, converted.text, from_inventory] }}"),
+        report("one", seen="{{ [answer.text, answer.share, answer.dry, answer.run, answer.hostile, converted.text, from_inventory] }}",
+               lines="{{ answer.stdout_lines }}"),
     ]
     run = play({"one/verify": tasks}, "-e", "from_extra=extra", of_b={"clusterctl_bundle": False}, from_inventory="inventory", from_role="inventory")
     assert run.code == 0 and run.bundled == [("a", "one")]
     assert run.facts["a", "one"] == run.facts["b", "one"]
     assert run.facts["a", "one"]["seen"] == ["defaults inventory role task extra", 3, True, "r1", "{{ 6 * 7 }}", "{{ 6 * 7 }}", "inventory"]
+
+
+def test_an_earlier_fact_beats_the_variables_of_role_and_task(play):
+    earlier = {"name": "Set", "ansible.builtin.set_fact": {"from_role": "fact", "from_task": "fact"}}
+    verify = [dict(ask(text="{{ from_role }} {{ from_task }} {{ inventory_hostname }}"), vars={"from_task": "task"}), report("base", seen="{{ answer.text }}")]
+    run = play({"base/packages": [earlier], "base/main": [earlier], "base/verify": verify}, playbook="site", clusterctl_verify=True,
+               of_b={"clusterctl_bundle": False})
+    assert run.bundled == [("a", "base")] and [run.facts[host, "base"]["seen"] for host in "ab"] == ["fact fact a", "fact fact b"]
+    assert "[WARNING]: it is fact fact a" in run.output, "a bundle shows the warnings of a module"
+
+
+def test_ansible_runs_the_roles_that_a_bundle_would_misread(play, tmp_path):
+    (tmp_path / "playbooks/plugins/modules/gather.py").write_text(MODULE.replace('"ansible_" + "facts"', '"ansible_facts"'))
+    doors = {role + "/verify": [ask(), report(role, seen="{{ of_%s }}" % role)] for role in ("folder", "needy")}
+    doors["facts/verify"] = [{"name": "Gather", "gather": {}}, report("facts", seen="{{ ansible_facts.from_inventory }}")]
+    files = {"roles/folder/defaults/main.yml": None, "roles/folder/defaults/main/more.yml": {"of_folder": "read"},
+             "roles/needy/meta/main.yml": {"dependencies": ["needed"]}, "roles/needed/defaults/main.yml": {"of_needy": "read"}}
+    run = play(doors, "--limit", "a", files=files)
+    assert not run.bundled and [run.facts["a", role]["seen"] for role in ("folder", "needy", "facts")] == ["read", "read", "node"]
+
+
+def test_ansible_runs_every_door_when_it_shows_differences(play, tmp_path):
+    module = tmp_path / "playbooks/plugins/modules/echo.py"
+    module.write_text(MODULE.replace("changed=True", 'changed=True, diff={"before": "old\\n", "after": "new\\n"}'))
+    run = play({"one/verify": [ask(), report("one")]}, "--diff", "--limit", "a")
+    assert run.code == 0 and not run.bundled and "-old\n+new" in run.output
+
+
+@pytest.mark.parametrize("option, advice", [("--check", "check.yml"), ("--tags=base", "clusterctl_only_services"),
+                                            ("--skip-tags=base", "clusterctl_only_services")])
+def test_check_mode_and_tags_are_refused_in_one_line(play, option, advice):
+    run = play({"base/packages": [ask()], "base/main": [ask()]}, option, playbook="site")
+    lines = [line for line in run.output.splitlines() if line and not line.startswith("PLAY [")]
+    assert run.code == 5 and len(lines) == 1 and advice in lines[0]
+
+
+def test_a_read_only_playbook_accepts_check_mode(play):
+    assert play({"one/verify": [report("one")]}, "--check", "--limit", "a").facts["a", "one"]["healthy"]
+
+
+def rename_in_ansible(word, tmp_path, monkeypatch):
+    """Makes ansible-playbook use a copy of its package, in which a name has changed as it might in a later release."""
+    shown = subprocess.run([ANSIBLE_PLAYBOOK, "--version"], stdin=subprocess.DEVNULL, capture_output=True, text=True, check=True,
+                           env=dict(os.environ, LANG="C.UTF-8")).stdout
+    copy = shutil.copytree(re.search(r"module location = (.*)", shown)[1], tmp_path / "later/ansible")
+    pattern, renamed = re.compile(rb"\b%s\b" % word.encode()), 0
+    for path in [*copy.rglob("*.py"), *copy.glob("config/*.yml")]:
+        text = path.read_bytes()
+        if word.encode() in text:
+            path.write_bytes(pattern.sub(word.encode() + b"_2", text))
+            renamed += 1
+    for path in copy.rglob(word + ".py"):
+        path.rename(path.with_name(word + "_2.py"))
+    monkeypatch.setenv("PYTHONPATH", str(copy.parent))
+    return renamed
+
+
+def private_word(name):
+    owner, _, attribute = name.rpartition(".")
+    return owner if attribute == "get" else attribute
+
+
+PRIVATE_WORDS = sorted({*map(private_word, internals.NEEDED), "HostVars", "module_loader", "module_utils_loader",
+                        "unsafe_proxy", "wrap_var", "evaluate_conditional"})
+
+
+@pytest.mark.parametrize("word", [pytest.param(word, marks=[] if word == "raw_get" else [pytest.mark.full]) for word in PRIVATE_WORDS])
+def test_a_run_is_only_slower_when_ansible_drops_a_private_name(play, by_ssh, tmp_path, monkeypatch, word):
+    assert rename_in_ansible(word, tmp_path, monkeypatch)
+    run = play({"one/verify": [ask(text="said"), report("one", seen="{{ answer.text }}")]}, of_b={"clusterctl_bundle": False}, **by_ssh)
+    assert run.code == 0 and [run.facts[host, "one"]["seen"] for host in "ab"] == ["said", "said"]
+    marks_trust = [int(part) for part in run.events[0]["ansible"].split(".")[:2]] >= [2, 19]
+    unused = word in (("unsafe_proxy", "wrap_var") if marks_trust else ("evaluate_conditional",))
+    assert (run.output.count("This run is slower"), run.bundled) == ((0, [("a", "one")]) if unused else (1, []))
 
 
 def test_services_share_a_process_and_hosts_see_each_other_after_waiting(play):

@@ -208,3 +208,11 @@ def test_cancel_ends_at_the_next_task(run, tmp_path):
     assert found[-1]["event"] == "cancelled"
     assert (tmp_path / "done-1").exists() and not (tmp_path / "done-2").exists()
     assert len([e for e in found if e["event"] == "result"]) == 2
+
+
+def test_the_public_names_of_a_result_come_first():
+    spec = importlib.util.spec_from_file_location("clusterctl_events", TOP / "playbooks/plugins/callback/clusterctl_events.py")
+    plugin = importlib.util.module_from_spec(spec)
+    spec.loader.exec_module(plugin)
+    assert plugin.part(SimpleNamespace(result="public", _result="deprecated"), "result") == "public"
+    assert plugin.part(SimpleNamespace(_result="private"), "result") == "private"

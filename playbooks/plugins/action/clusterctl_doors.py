@@ -25,7 +25,7 @@ from clusterctl_bundle.action import BundlingAction
 from clusterctl_bundle.door import DONE, FAILED, LEFT_TO_ANSIBLE, READY, WAITING, Door, Progress
 from clusterctl_bundle.payload import Call
 from clusterctl_bundle.report import Report
-from clusterctl_bundle.role import find_role
+from clusterctl_bundle.role import find_role, has_door
 from clusterctl_bundle.variables import Variables
 
 
@@ -44,9 +44,12 @@ class ActionModule(BundlingAction):  # type: ignore[misc]
 
     def run(self, tmp: Any = None, task_vars: Any = None) -> Dict[str, Any]:
         result: Dict[str, Any] = super().run(tmp, task_vars)
-        variables = Variables(task_vars, self._task.get_variable_manager().extra_vars, self._templar)
+        if not self.bundles(task_vars):
+            progress = self._start(False) if "doors" in self._task.args else [Progress(**one) for one in saved_state(task_vars)["doors"]]
+            return dict(result, changed=False, **self._outcome(progress, {}, []))
+        variables = Variables(task_vars, self._task.get_variable_manager(), self._templar)
         report = Report(variables.host)
-        progress = self._start(task_vars) if "doors" in self._task.args else self._resume(task_vars, variables)
+        progress = self._start(True) if "doors" in self._task.args else self._resume(task_vars, variables)
         doors = [Door(one, find_role(one.service), variables, report) for one in progress if one.state == READY]
         while not failure_in(progress) and not report.cancelled():
             due = self._due_calls(doors, progress)
@@ -56,21 +59,24 @@ class ActionModule(BundlingAction):  # type: ignore[misc]
         result["changed"] = report.changed
         if failure_in(progress):
             return dict(result, failed=True, msg=failure_in(progress)[0])
-        state = {"doors": [dataclasses.asdict(one) for one in progress], "variables": variables.assigned, "secret_names": variables.secret_names}
-        left = [{"service": one.service, "door": one.door} for one in progress if one.state not in (DONE, FAILED)]
-        if not self._task.no_log:  # Ansible prints this result with -v.
-            state["variables"] = variables.public()
-        result["state"] = json.dumps(state, default=str)
-        return dict(result, facts=dict(variables.public(), clusterctl_doors_left=left)) if self._task.args.get("last") else result
+        return dict(result, **self._outcome(progress, variables.assigned, variables.secret_names))
 
-    def _start(self, task_vars: Dict[str, Any]) -> List[Progress]:
+    def _outcome(self, progress: List[Progress], assigned: Dict[str, Any], secret_names: List[str]) -> Dict[str, Any]:
+        public = {name: value for name, value in assigned.items() if name not in secret_names}
+        # Without no_log, Ansible prints this result with -v.
+        state = {"doors": [dataclasses.asdict(one) for one in progress], "variables": assigned if self._task.no_log else public, "secret_names": secret_names}
+        left = [{"service": one.service, "door": one.door} for one in progress if one.state not in (DONE, FAILED)]
+        facts = {"facts": dict(public, clusterctl_doors_left=left)} if self._task.args.get("last") else {}
+        return {"state": json.dumps(state, default=str), **facts}
+
+    def _start(self, bundles: bool) -> List[Progress]:
         progress = []
         for wanted in self._task.args["doors"]:
             service, door = str(wanted["service"]), str(wanted["door"])
-            role = find_role(service)
-            if wanted.get("optional") and not (role and role.has_door(door)):
+            if wanted.get("optional") and not has_door(service, door):
                 continue
-            bundled = role and door in role.bundled_doors and self.bundles(task_vars)
+            role = find_role(service) if bundles else None
+            bundled = role and door in role.bundled_doors
             progress.append(Progress(service, door, wanted.get("may_fail", False), READY if bundled else LEFT_TO_ANSIBLE))
         return list(itertools.takewhile(lambda one: one.state == READY, progress)) if self._task.args.get("leading") else progress
 

@@ -114,6 +114,15 @@ def with_causes(message, exception):
     return ": ".join([message.rstrip(". ")] + missing) if missing else message
 
 
+def part(result, name):
+    """Returns `result`, `task`, `host` or `task_fields` of a task's result. Before ansible-core 2.19 they have only private names."""
+    return getattr(result, name if hasattr(result, name) else "_" + name)
+
+
+def run_key(host, task):
+    return host, getattr(task, "_uuid", "")
+
+
 def is_wanted_fact(name):
     return name.startswith("clusterctl_service_") or name in (
         "clusterctl_hardware", "clusterctl_problems", "clusterctl_warnings", "clusterctl_scheduling", "clusterctl_differences")
@@ -182,14 +191,13 @@ class CallbackModule(CallbackBase):
 
     @quiet
     def v2_playbook_on_start(self, playbook):
-        self.write("start", playbook=os.path.basename(playbook._file_name or ""), ansible=ansible_version, pid=os.getpid())
+        self.write("start", playbook=os.path.basename(getattr(playbook, "_file_name", "") or ""), ansible=ansible_version, pid=os.getpid())
 
     @quiet
     def v2_playbook_on_play_start(self, play):
-        manager = play.get_variable_manager()
-        hosts = []
-        if manager is not None and manager._inventory is not None:
-            hosts = [host.name for host in manager._inventory.get_hosts(play.hosts, order=play.order)]
+        manager = play.get_variable_manager() if hasattr(play, "get_variable_manager") else None
+        inventory = getattr(manager, "_inventory", None)
+        hosts = [host.name for host in inventory.get_hosts(play.hosts, order=play.order)] if inventory is not None else []
         self.write("play", play=play.get_name(), hosts=hosts)
 
     def v2_playbook_on_task_start(self, task, is_conditional):
@@ -229,7 +237,7 @@ class CallbackModule(CallbackBase):
 
     @quiet
     def v2_runner_on_start(self, host, task):
-        self.began[(host.get_name(), task._uuid)] = time.time()
+        self.began[run_key(host.get_name(), task)] = time.time()
 
     # ---- results ------------------------------------------------------------------------------
 
@@ -244,33 +252,33 @@ class CallbackModule(CallbackBase):
 
     @quiet
     def v2_runner_on_unreachable(self, result):
-        self.result(result, "unreachable", ignored=bool(result._task_fields.get("ignore_unreachable")))
+        self.result(result, "unreachable", ignored=bool(part(result, "task_fields").get("ignore_unreachable")))
 
     @quiet
     def v2_runner_item_on_ok(self, result):
-        if result._result.get("changed"):
+        if part(result, "result").get("changed"):
             self.result(result, "ok", item=True)
         self.facts(result)
 
     @quiet
     def v2_runner_item_on_failed(self, result):
-        self.result(result, "failed", item=True, ignored=bool(result._task_fields.get("ignore_errors")))
+        self.result(result, "failed", item=True, ignored=bool(part(result, "task_fields").get("ignore_errors")))
 
     def result(self, result, status, ignored=False, item=False):
-        values, task, host = result._result, result._task, result._host.get_name()
+        values, task, host = part(result, "result"), part(result, "task"), part(result, "host").get_name()
         action = short_action(task.action)
         if action in ("include_tasks", "include_role") and status == "ok":
             return
-        hidden = values.get("_ansible_no_log") or result._task_fields.get("no_log")
+        hidden = values.get("_ansible_no_log") or part(result, "task_fields").get("no_log")
         service, door = role_and_door(task)
-        began = self.began.get((host, task._uuid), self.task_began)
+        began = self.began.get(run_key(host, task), self.task_began)
         line = {
             "host": host, "task": cut(to_text(task.name or task.get_name()).strip()), "service": service, "door": door, "action": action,
             "status": status, "changed": action != BUNDLE and bool(values.get("changed")), "ignored": ignored,
             "ms": int((time.time() - began) * 1000), "module": self.ran_module(action, values, status),
         }
         # An unreachable delegate comes without its variables: then the field of the task names it.
-        delegate = (values.get("_ansible_delegated_vars") or {}).get("ansible_delegated_host") or result._task_fields.get("delegate_to")
+        delegate = (values.get("_ansible_delegated_vars") or {}).get("ansible_delegated_host") or part(result, "task_fields").get("delegate_to")
         if delegate:
             line["delegate"] = cut(delegate)
         if item and not hidden:
@@ -316,14 +324,14 @@ class CallbackModule(CallbackBase):
             line["stdout"] = cut(stdout, STDERR_LIMIT, tail=True)
 
     def facts(self, result):
-        if result._result.get("_ansible_no_log") or result._task_fields.get("no_log"):
+        if part(result, "result").get("_ansible_no_log") or part(result, "task_fields").get("no_log"):
             return
-        facts = result._result.get("ansible_facts")
+        facts = part(result, "result").get("ansible_facts")
         if not isinstance(facts, dict):
             return
         for name in sorted(facts):
             if is_wanted_fact(name) and len(str(facts[name])) <= FACT_LIMIT:
-                self.write("fact", host=result._host.get_name(), name=name, value=facts[name])
+                self.write("fact", host=part(result, "host").get_name(), name=name, value=facts[name])
 
     @quiet
     def v2_playbook_on_stats(self, stats):

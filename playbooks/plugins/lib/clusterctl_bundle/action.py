@@ -7,11 +7,10 @@ import sys
 
 from typing import Any, Dict, List, Optional
 
-from ansible import constants
 from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins.action import ActionBase
 
-from clusterctl_bundle import payload, session, ssh
+from clusterctl_bundle import internals, payload, session, ssh
 from clusterctl_bundle.payload import Call
 from clusterctl_bundle.versions import as_data
 
@@ -23,6 +22,9 @@ OLDEST_PYTHON = [3, 6]
 
 class BundlingAction(ActionBase):  # type: ignore[misc]  # pylint: disable=abstract-method
     def bundles(self, variables: Dict[str, Any]) -> bool:
+        """A bundle neither shows differences nor merges dictionaries, so such runs are left to Ansible."""
+        if internals.missing() or self._task.diff or internals.setting("DEFAULT_HASH_BEHAVIOUR", "replace") != "replace":
+            return False
         return bool(boolean(self._templar.template(variables.get("clusterctl_bundle", True))))
 
     def call_on_node(self, calls: List[Call], variables: Dict[str, Any]) -> List[Dict[str, Any]]:
@@ -40,7 +42,7 @@ class BundlingAction(ActionBase):  # type: ignore[misc]  # pylint: disable=abstr
 
     def _call_together(self, calls: List[Call], variables: Dict[str, Any]) -> List[Optional[Dict[str, Any]]]:
         of_node = variables["ansible_delegated_vars"][self._task.delegate_to] if self._task.delegate_to else variables
-        chosen = self._templar.template(of_node.get("ansible_python_interpreter")) or constants.config.get_config_value("INTERPRETER_PYTHON")
+        chosen = self._templar.template(of_node.get("ansible_python_interpreter")) or internals.get("config.get_config_value")("INTERPRETER_PYTHON")
         python, oldest = (USUAL_PYTHON, OLDEST_USUAL_PYTHON) if chosen.startswith("auto") else (chosen, OLDEST_PYTHON)
         command = ("%s %s" % (self._compute_environment_string(), shlex.quote(python))).strip()
         with contextlib.ExitStack() as restore:

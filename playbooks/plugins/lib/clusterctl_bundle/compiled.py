@@ -10,7 +10,7 @@ import pathlib
 from types import CodeType
 from typing import Callable
 
-from ansible import constants
+from clusterctl_bundle import internals
 
 
 def shared(compile_template: Callable[[str], CodeType]) -> Callable[[str], CodeType]:
@@ -18,7 +18,7 @@ def shared(compile_template: Callable[[str], CodeType]) -> Callable[[str], CodeT
     @functools.lru_cache(maxsize=None)
     def compiled(source: str) -> CodeType:
         name = "template-" + hashlib.sha256(source.encode("utf-8", "surrogatepass")).hexdigest()
-        path = pathlib.Path(constants.DEFAULT_LOCAL_TMP, name)  # pylint: disable=no-member
+        path = pathlib.Path(internals.get("DEFAULT_LOCAL_TMP"), name)
         with contextlib.suppress(OSError):
             return marshal.loads(path.read_bytes())
         code = compile_template(source)

@@ -10,6 +10,7 @@ from clusterctl_bundle.payload import Call
 from clusterctl_bundle.report import Report, Step, error_text
 from clusterctl_bundle.role import ASSERT, BUILTIN, FAIL, SET_FACT, WAIT, Role, Task
 from clusterctl_bundle.variables import Variables
+from clusterctl_bundle.versions import as_data
 
 READY, WAITING, DONE, FAILED, LEFT_TO_ANSIBLE = "ready", "waiting", "done", "failed", "left to Ansible"
 
@@ -57,6 +58,7 @@ class Door:
 
     def finish_task(self, result: Dict[str, Any]) -> None:
         task, result = self._task, {"changed": False, "failed": False, **result}
+        result.update({stream + "_lines": as_data(result[stream].splitlines()) for stream in ("stdout", "stderr") if isinstance(result.get(stream), str)})
         self._register(result)
         for verdict in ("changed", "failed"):
             if verdict + "_when" in task.fields and not result.get("skipped"):

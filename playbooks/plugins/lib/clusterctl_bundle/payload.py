@@ -11,9 +11,7 @@ import zlib
 
 from typing import Any, Dict, List, NamedTuple, Optional
 
-from ansible.plugins.loader import module_loader, module_utils_loader
-
-from clusterctl_bundle import node_main
+from clusterctl_bundle import internals, node_main
 
 HERE = pathlib.Path(__file__).resolve().parent
 TOP = HERE.parents[3]
@@ -33,7 +31,7 @@ class Call(NamedTuple):
 
 def find_module_util(name: str) -> Optional[pathlib.Path]:
     """The loader's own search cannot be used: it shares its cache with the modules, and some have the same name."""
-    paths = (pathlib.Path(folder, name + ".py") for folder in module_utils_loader._get_paths(subdirs=False))  # pylint: disable=protected-access
+    paths = (pathlib.Path(folder, name + ".py") for folder in internals.get("module_utils_loader._get_paths")(subdirs=False))
     return next((path for path in paths if path.is_file()), None)
 
 
@@ -47,12 +45,14 @@ def files_of(module: str) -> Optional[Dict[str, pathlib.Path]]:
         if name in files or name in node_main.REPLACED:
             continue
         _, kind, stem = name.split(".", 2)
-        found = "." not in stem and (module_loader.find_plugin(stem, ".py") if kind == "modules" else find_module_util(stem))
+        found = "." not in stem and (internals.get("module_loader.find_plugin")(stem, ".py") if kind == "modules" else find_module_util(stem))
         if not found or TOP not in pathlib.Path(found).resolve().parents:
             return None
         files[name] = pathlib.Path(found)
         source = files[name].read_text(encoding="utf-8")
         if set(API_USE.findall(source)) - API or (kind == "modules" and 'if __name__ == "__main__":\n    main()' not in source):
+            return None
+        if "ansible_facts" in source:  # A bundle would drop them.
             return None
         pending += ["ansible.module_utils." + imported for imported in IMPORT.findall(source)]
     return files

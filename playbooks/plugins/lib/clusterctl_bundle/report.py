@@ -5,8 +5,9 @@ import time
 
 from typing import Any, Dict, List, NamedTuple, Optional
 
-from ansible.plugins.loader import callback_loader
 from ansible.utils.display import Display
+
+from clusterctl_bundle import internals
 
 COLORS = {"ok": "green", "changed": "yellow", "failed": "red", "unreachable": "bright red"}
 
@@ -41,7 +42,7 @@ class Report:
         self.changed = False
         self._host = host
         self._began: Dict[Step, float] = {}
-        self._events = getattr(callback_loader.get("clusterctl_events", class_only=True), "active", None)
+        self._events = getattr(internals.get("callback_loader.get")("clusterctl_events", class_only=True), "active", None)
 
     def cancelled(self) -> bool:
         return bool(self._events and self._events.cancel_is_asked())
@@ -63,6 +64,9 @@ class Report:
         details = [] if word == "ok" else [step.message(result), not step.no_log and result.get("module_stderr")]
         quoted = "".join(" => " + json.dumps(text) for text in details if text)
         Display().display("%s: [%s] %s : %s%s" % (word, self._host, step.service, step.task, quoted), color=COLORS[word])
+        warnings = [] if step.no_log else result.get("warnings") or []
+        for warning in warnings if isinstance(warnings, list) else [warnings]:
+            Display().warning(str(warning))
         if self._events:
             # Results of one process arrive together, so only the node knows how long each module took.
             waited, on_node = int((time.monotonic() - began) * 1000) if began else 0, result.get("clusterctl_ms")

@@ -5,14 +5,12 @@ import pathlib
 
 from typing import Any, Dict, List, NamedTuple, Optional
 
-from ansible import constants
-from ansible.plugins.loader import action_loader, add_all_plugin_dirs
-
-from clusterctl_bundle import payload
+from clusterctl_bundle import internals, payload
 from clusterctl_bundle.versions import read_yaml
 
 KEYWORDS = {"name", "when", "vars", "register", "changed_when", "failed_when", "check_mode", "no_log"}
 ON_CONTROL_HOST = {"delegate_to": "localhost", "become": False}
+EXTENSIONS = (".yml", ".yaml", ".json", "")
 BUILTIN = "ansible.builtin."
 SET_FACT, FAIL, ASSERT, WAIT, IMPORT = (BUILTIN + name for name in ("set_fact", "fail", "assert", "meta", "import_tasks"))
 
@@ -31,7 +29,7 @@ def is_plain_module(name: str) -> bool:
     """Returns whether the module can run in a bundle and has no action plugin that does more."""
     if not payload.files_of(name):
         return False
-    plugin = action_loader.get(name, class_only=True)
+    plugin = internals.get("action_loader.get")(name, class_only=True)
     return plugin is None or getattr(plugin, "only_runs_its_module", False)
 
 
@@ -44,25 +42,32 @@ def action_of(fields: Dict[str, Any]) -> str:
     action = str(others.pop())
     if action == WAIT:
         return action if fields[action] == "noop" else ""
-    if not isinstance(fields[action] or {}, dict):
+    if not isinstance(fields[action] or {}, dict) or (action == SET_FACT and "cacheable" in (fields[action] or {})):
         return ""
     return action if action in (SET_FACT, FAIL, ASSERT) or is_plain_module(action) else ""
+
+
+def has_plain_layout(path: pathlib.Path) -> bool:
+    """Returns False if Ansible would read more of the role than a bundle does: other files of variables, or the roles that it depends on."""
+    found = [file for pattern in ("defaults/main*", "vars/main*", "meta/main*", "meta/argument_specs*") for file in path.glob(pattern)]
+    if any(file.stem in ("main", "argument_specs") and file.suffix in EXTENSIONS and file.suffix != ".yml" for file in found):
+        return False
+    meta = read_yaml(path / "meta/main.yml") or {}
+    return not meta.get("dependencies") and not meta.get("argument_specs")
 
 
 class Role:
     def __init__(self, path: pathlib.Path) -> None:
         self.path = path
         self.bundled_doors: List[str] = (read_yaml(path / "meta/bundle.yml") or {}).get("doors", [])
-        if not self.bundled_doors:
+        if not self.bundled_doors or not has_plain_layout(path):
+            self.bundled_doors = []
             return
-        add_all_plugin_dirs(str(path))
+        internals.get("add_all_plugin_dirs")(str(path))
         self.defaults: Dict[str, Any] = read_yaml(path / "defaults/main.yml") or {}
         self.variables: Dict[str, Any] = read_yaml(path / "vars/main.yml") or {}
         self.specs: Dict[str, Any] = (read_yaml(path / "meta/argument_specs.yml") or {}).get("argument_specs", {})
         self.tasks = {door: self._read_tasks(door + ".yml") for door in self.bundled_doors}
-
-    def has_door(self, door: str) -> bool:
-        return (self.path / "tasks" / (door + ".yml")).is_file()
 
     def _read_tasks(self, name: str) -> List[Task]:
         listed = read_yaml(self.path / "tasks" / name)
@@ -77,8 +82,17 @@ class Role:
 read_role = functools.lru_cache(maxsize=None)(Role)
 
 
+def role_folder(name: str) -> Optional[pathlib.Path]:
+    """Returns the folder that Ansible would take for this role. Like `has_door`, it works when bundles are off."""
+    folders = [payload.TOP / "playbooks/roles", *internals.setting("DEFAULT_ROLES_PATH", [payload.TOP / "roles"])]
+    return next((path for path in (pathlib.Path(folder, str(name)) for folder in folders) if path.is_dir()), None)
+
+
+def has_door(name: str, door: str) -> bool:
+    folder = role_folder(name)
+    return folder is not None and any((folder / "tasks" / (door + extension)).is_file() for extension in EXTENSIONS)
+
+
 def find_role(name: str) -> Optional[Role]:
-    """Returns the role that Ansible would take for this name."""
-    folders = [payload.TOP / "playbooks/roles", *constants.config.get_config_value("DEFAULT_ROLES_PATH")]
-    paths = [pathlib.Path(folder, str(name)) for folder in folders]
-    return next((read_role(path) for path in paths if path.is_dir()), None)
+    folder = role_folder(name)
+    return read_role(folder) if folder else None

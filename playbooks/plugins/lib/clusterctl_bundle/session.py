@@ -11,9 +11,7 @@ import subprocess
 
 from typing import Iterator, List, Optional, Tuple
 
-from ansible import constants
-
-from clusterctl_bundle import node_main
+from clusterctl_bundle import internals, node_main
 
 PREFIX = "session-"
 READY = node_main.READY + "\n"
@@ -28,7 +26,7 @@ class Lost(Exception):
 
 
 def temporary_folder() -> pathlib.Path:
-    return pathlib.Path(constants.DEFAULT_LOCAL_TMP)  # pylint: disable=no-member
+    return pathlib.Path(internals.get("DEFAULT_LOCAL_TMP"))
 
 
 @contextlib.contextmanager

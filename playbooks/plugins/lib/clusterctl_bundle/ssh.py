@@ -6,8 +6,11 @@ from typing import Any, Iterator, List, Tuple
 
 
 def needs_no_password(connection: Any) -> bool:
-    """Returns whether this is an ssh connection on which nobody has to answer a prompt."""
-    return connection.transport == "ssh" and not connection.get_option("password") and not (connection.become and connection.become.get_option("become_pass"))
+    """Returns whether this is an ssh connection on which nobody has to answer a prompt, and which has the options that a session reads."""
+    if connection.transport != "ssh" or not all(connection.has_option(name) for name in ("password", "timeout", "reconnection_retries")):
+        return False
+    become = connection.become
+    return not connection.get_option("password") and (not become or (become.has_option("become_pass") and not become.get_option("become_pass")))
 
 
 def login_timeout(connection: Any) -> float:
@@ -16,7 +19,7 @@ def login_timeout(connection: Any) -> float:
 
 
 def without_random_parts(connection: Any, command: List[bytes]) -> str:
-    return repr(command).replace(connection.become.success if connection.become else "", "")
+    return repr(command).replace(getattr(connection.become, "success", ""), "")
 
 
 @contextlib.contextmanager

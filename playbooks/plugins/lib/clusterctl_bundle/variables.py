@@ -7,11 +7,13 @@ from clusterctl_bundle.versions import as_data, compile_templates_once, holds
 
 
 class Variables:
-    def __init__(self, task_vars: Dict[str, Any], extra_vars: Dict[str, Any], templar: Any) -> None:
+    def __init__(self, task_vars: Dict[str, Any], manager: Any, templar: Any) -> None:
         self.host: str = task_vars["inventory_hostname"]
         self.assigned: Dict[str, Any] = {}  # by `register` and `set_fact`
         self.secret_names: List[str] = []
-        self._task_vars, self._extra_vars, self._templar = task_vars, extra_vars, templar
+        self._task_vars, self._extra_vars, self._templar = task_vars, manager.extra_vars, templar
+        # What earlier tasks have set by `set_fact`, `register` and `include_vars` beats the variables of a role and of a task.
+        self._set_earlier = {*manager._nonpersistent_fact_cache.get(self.host, ()), *manager._vars_cache.get(self.host, ())}
         # Each `hostvars[name]` would collect that host's variables anew.
         self._collected: Dict[str, Any] = {}
         self._pending: Dict[str, Dict[str, Any]] = {}  # Results by host, which join its variables when somebody asks for those.
@@ -35,13 +37,11 @@ class Variables:
         """Affects only this worker process, which has its own copy of Ansible's variables."""
         self._pending.setdefault(host, {}).update(values)
 
-    def public(self) -> Dict[str, Any]:
-        return {name: value for name, value in self.assigned.items() if name not in self.secret_names}
-
     def enter(self, role: Role, of_task: Dict[str, Any]) -> Dict[str, Any]:
         """Selects and returns the variables that `evaluate` and `all_hold` see."""
         of_role = {"role_name": role.path.name, "role_path": str(role.path), "ansible_search_path": [str(role.path)]}
-        visible = {**role.defaults, **self._task_vars, **role.variables, **of_task, **self.assigned, **self._extra_vars, **of_role}
+        own = {name: value for name, value in {**role.variables, **of_task}.items() if name not in self._set_earlier}
+        visible = {**role.defaults, **self._task_vars, **own, **self.assigned, **self._extra_vars, **of_role}
         self._templar.available_variables = visible
         return visible
 

@@ -4,24 +4,20 @@ import pathlib
 
 from typing import Any
 
-from ansible import template
-from ansible.parsing.dataloader import DataLoader
-from ansible.utils import unsafe_proxy
-
-from clusterctl_bundle import compiled
-
-MARKS_TRUST = hasattr(template, "trust_as_template")
+from clusterctl_bundle import compiled, internals
+from clusterctl_bundle.internals import MARKS_TRUST
 
 
 def as_data(value: Any) -> Any:
     """Returns the value in a form whose strings are never evaluated."""
-    return value if MARKS_TRUST else unsafe_proxy.wrap_var(value)
+    return value if MARKS_TRUST else internals.get("wrap_var")(value)
 
 
 def read_yaml(path: pathlib.Path) -> Any:
     """Returns the content of a role's file, whose strings may be templates, or None without such a file."""
     options = {"trusted_as_template": True} if MARKS_TRUST else {}
-    return DataLoader().load_from_file(str(path), unsafe=True, **options) if path.is_file() else None  # "unsafe" only spares a copy.
+    loader = internals.get("DataLoader")()
+    return loader.load_from_file(str(path), unsafe=True, **options) if path.is_file() else None  # "unsafe" only spares a copy.
 
 
 def compile_templates_once(templar: Any) -> None:

@@ -1,0 +1,49 @@
+"""Refuses the options of ansible-playbook that our playbooks cannot honour, before a task runs. Other playbooks are left alone."""
+
+import pathlib
+import sys
+
+from typing import Any
+
+from ansible.plugins.callback import CallbackBase
+
+DOCUMENTATION = """
+name: clusterctl_options
+type: aggregate
+short_description: Refuses --check and --tags for the playbooks of clusterctl
+description:
+  - Ends the run with one line that names the alternative.
+"""
+
+PLAYBOOKS = pathlib.Path(__file__).resolve().parents[2]
+READ_ONLY = ("check.yml", "observe.yml", "show.yml", "verify.yml")
+EVERY_TASK = {"all", "untagged"}
+BAD_OPTIONS = 5  # Ansible's own exit code for them
+
+
+def refuse(message: str) -> None:
+    print("error: " + message, file=sys.stderr, flush=True)
+    sys.exit(BAD_OPTIONS)
+
+
+def is_named_on_command_line(path: pathlib.Path) -> bool:
+    """A playbook that imports ours may use tags for its own plays."""
+    return any(word.endswith(".yml") and pathlib.Path(word).resolve() == path for word in sys.argv[1:])
+
+
+class CallbackModule(CallbackBase):  # type: ignore[misc]
+    CALLBACK_VERSION = 2.0
+    CALLBACK_TYPE = "aggregate"
+    CALLBACK_NAME = "clusterctl_options"
+    CALLBACK_NEEDS_ENABLED = False
+
+    def v2_playbook_on_play_start(self, play: Any) -> None:
+        path = pathlib.Path(play.get_path().rpartition(":")[0]).resolve()
+        if path.parent != PLAYBOOKS:
+            return
+        if play.check_mode and path.name not in READ_ONLY:
+            refuse("%s does not support --check; run check.yml with -e clusterctl_compare=true to see what would change" % path.name)
+        services = {role.name for role in PLAYBOOKS.parent.glob("roles/*")}
+        selects = not EVERY_TASK & set(play.only_tags) or (EVERY_TASK | services) & set(play.skip_tags)
+        if selects and is_named_on_command_line(path):
+            refuse("""%s has no tags; select services with -e '{"clusterctl_only_services": ["docker"]}'""" % path.name)
