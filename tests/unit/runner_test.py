@@ -82,6 +82,22 @@ def test_a_failed_test_program_is_not_repeated(tree):
     assert (tree.top / "build/tries").read_text() == "\n"
 
 
+def test_a_program_that_exits_with_0_before_its_tests_end_fails(tree):
+    tree.project("mv results/program.xml results/another.xml")
+    done = tree.run("unit")
+    assert done.returncode == 1 and "failed: program: the program ended before its tests did" in done.stdout
+
+
+def test_no_suite_waits_for_the_unit_tests_to_compile(tree):
+    """Here the build of the unit tests ends only after the page's tests have run, and those start only while it is under way."""
+    tree.write("wait-for", '#!/bin/sh\nfor _ in $(seq 1200); do [ -e "$1" ] && exit; sleep 0.1; done; exit 1\n')
+    tree.project("", more="add_custom_target(slow ALL COMMAND touch compiling COMMAND ../wait-for page-tested)")
+    tree.write("bin/npm", "#!/bin/sh\n./wait-for build/compiling\n")
+    tree.write("tests/web/test_page.py", "def test_page():\n    open('build/page-tested', 'w').close()\n")
+    done = tree.run("unit", "web", PATH=f"{tree.top}/bin:{os.environ['PATH']}")
+    assert done.returncode == 0, done.stdout
+
+
 FAULTS = """#include <climits>
 #include <string.h>
 #include <pthread.h>
