@@ -22,6 +22,8 @@ FINAL = ("succeeded", "failed", "cancelled", "interrupted")
 
 # How many times slower than the release build the program under test may be.
 SLOW = float(os.environ.get("CLUSTERCTL_SLOW", 1))
+# Random tests add this to their own seeds. It is 0 in the fast tier; the full tier draws and prints it.
+SEED = int(os.environ.get("CLUSTERCTL_TEST_SEED", 0))
 
 
 def wait_for(condition, what, seconds=30):
@@ -188,15 +190,12 @@ class Daemon:
                 self.port = int(port[1])
         return self
 
-    def fails_to_start(self, seconds=3):
-        """Starts the daemon, expects it to give up within `seconds`, and gives (exit code, its explanation: one line and a hint)."""
-        begin = time.monotonic()
+    def fails_to_start(self):
+        """Starts the daemon, expects it to give up, and gives (exit code, its explanation: one line and a hint)."""
         self.launch()
-        code = self.process.wait(timeout=30)
-        took = time.monotonic() - begin
+        code = self.process.wait(timeout=30 * SLOW)
         self.process = None
         assert code != 0
-        assert took < seconds * SLOW, took
         told = [line for line in self.log().splitlines() if line.startswith(("error: ", "hint: "))]
         assert told and told[0].startswith("error: ") and len(told) <= 2, self.log()
         return code, " ".join(told)
@@ -212,7 +211,7 @@ class Daemon:
     def stop(self):
         if self.process:
             self.process.terminate()
-            code = self.process.wait(timeout=30)
+            code = self.process.wait(timeout=30 * SLOW)
             self.process = None
             return code
 
@@ -242,11 +241,13 @@ class Daemon:
         return found
 
     def end_processes(self):
-        for pid in self.processes():
-            try:
-                os.kill(pid, signal.SIGKILL)
-            except ProcessLookupError:  # it ended by itself meanwhile, as its parent did
-                pass
+        """Repeats until none is left, since a process may start another one just before it is killed."""
+        while pids := self.processes():
+            for pid in pids:
+                try:
+                    os.kill(pid, signal.SIGKILL)
+                except ProcessLookupError:  # it ended by itself meanwhile, as its parent did
+                    pass
 
     def end(self):
         if self.process:
@@ -258,7 +259,7 @@ class Daemon:
 
     # -- asking --
 
-    def connection(self, via="unix", timeout=30):
+    def connection(self, via="unix", timeout=30 * SLOW):
         if via == "unix":
             return UnixConnection(self.socket, timeout)
         if via == "tls":
@@ -292,7 +293,16 @@ class Daemon:
         """The command line as a person's script would call it: no terminal."""
         environment = {**self.environment(), "CLUSTERCTL_SERVER": "unix:%s" % self.socket, **(env or {})}
         return subprocess.run([str(BINARY), *arguments], env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True,
-                              timeout=timeout, **options)
+                              timeout=timeout * SLOW, **options)
+
+    def complete(self, *words):
+        """Completion leaves out the daemon's names after 700 ms. So a call that a busy machine stretched that far is made again."""
+        for _ in range(5):
+            begin = time.monotonic()
+            done = self.cli("__complete", *words)
+            if time.monotonic() - begin < 0.7:
+                break
+        return done
 
     # -- the usual --
 

@@ -33,7 +33,7 @@ class InTerminal:
                 return self.said
             self.said += piece.decode(errors="replace")
 
-    def wait_for(self, condition, what, seconds=30):
+    def wait_for(self, condition, what, seconds=120):
         end = time.monotonic() + seconds
         while not condition(self.read()):
             assert time.monotonic() < end, "waited %s s for %s; the terminal shows %r" % (seconds, what, self.said[-2000:])
@@ -42,7 +42,7 @@ class InTerminal:
     def press(self, keys):
         os.write(self.master, keys.encode())
 
-    def end(self, seconds=30):
+    def end(self, seconds=120):
         """Its exit code, once it has ended by itself."""
         end = time.monotonic() + seconds
         while self.process.poll() is None:

@@ -9,9 +9,11 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "crash"))
 
 import checker  # noqa: E402
 import storm  # noqa: E402
+from harness import SEED  # noqa: E402
 
 
 def held(kills, power_cuts, seed):
+    seed += SEED
     found, report = storm.run(kills, power_cuts, seed)
     print("seed %d\n%s" % (seed, report))
     assert found == [], "seed %d\n%s" % (seed, report)

@@ -90,7 +90,7 @@ class Recorder:
         # Help and completion change nothing: they are asked side by side, of the fleet as it is at the beginning.
         with concurrent.futures.ThreadPoolExecutor(8) as pool:
             helps = pool.map(lambda path: self.daemon.cli(*path.split(), "--help"), known)
-            tabs = pool.map(lambda line: self.daemon.cli("__complete", *line.split(" ")), [line for case in known.values() for line in case["complete"]])
+            tabs = pool.map(lambda line: self.daemon.complete(*line.split(" ")), [line for case in known.values() for line in case["complete"]])
             helps, tabs = list(helps), list(tabs)
         for (path, case), shown in zip(known.items(), helps):
             assert shown.returncode == 0 and not shown.stderr, (path, shown)

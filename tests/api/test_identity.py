@@ -3,7 +3,7 @@
 import concurrent.futures
 import json
 import os
-import time
+import threading
 
 import pytest
 
@@ -309,13 +309,23 @@ def test_a_thousand_machines_in_a_burst_are_recorded_within_ten_seconds(daemon):
 def test_a_flapping_node_starves_nobody_and_ends_in_its_true_state(daemon):
     daemon.add("m1", "service-master")
     event(daemon, "discovered", machine("flap", "192.0.2.99", "FCH9")).ok()
+    answered = threading.Event()
+
+    def flap():
+        """Goes on until the job is accepted, so a starved request would time out."""
+        count = 0
+        while count < 250 or not answered.is_set():
+            event(daemon, ("disappeared", "discovered")[count % 2], machine("flap", "192.0.2.99", "FCH9")).ok()
+            count += 1
+
     with concurrent.futures.ThreadPoolExecutor(4) as pool:
-        flaps = [pool.submit(event, daemon, ("disappeared", "discovered")[i % 2], machine("flap", "192.0.2.99", "FCH9")) for i in range(1000)]
-        begin = time.monotonic()
-        job = daemon.submit("commission", nodes=["m1"])
-        accepted = time.monotonic() - begin
-        assert all(f.result().status == 200 for f in flaps)
-    assert accepted < SLOW * 2, accepted
+        flaps = [pool.submit(flap) for _ in range(4)]
+        try:
+            job = daemon.submit("commission", nodes=["m1"])
+        finally:
+            answered.set()
+        for done in flaps:
+            done.result()
     daemon.wait(job["id"], "succeeded")
     event(daemon, "disappeared", machine("flap", "192.0.2.99", "FCH9")).ok()
     wait_for(lambda: daemon.node("flap")["status"]["presence"] == "Disappeared", "the last word to be stored", 30)

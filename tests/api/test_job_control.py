@@ -9,6 +9,8 @@ import pytest
 
 from harness import SLOW, wait_for
 
+SHORT_LIMIT = "%ds" % (3 * SLOW)  # The check before the stage site must fit into it, also on a busy machine.
+
 
 def fences(daemon, playbook):
     """Runs that the latest call of a playbook had to end first."""
@@ -369,26 +371,26 @@ def test_the_fence_is_told_to_the_next_job_whatever_it_is(cluster):
 
 
 def test_a_timeout_ends_the_job_and_says_so(fleet):
-    fleet.double.orders(site="slow:10")
-    begun = fleet.cli("node", "commission", "m1", "--timeout", "3s", "--yes")
-    assert begun.returncode == 1 and "not done within 3s in stage site: stopped by its timeout" in begun.stderr
+    fleet.double.orders(site="slow:%d" % (10 * SLOW))
+    begun = fleet.cli("node", "commission", "m1", "--timeout", SHORT_LIMIT, "--yes")
+    assert begun.returncode == 1 and "not done within %s in stage site: stopped by its timeout" % SHORT_LIMIT in begun.stderr
     job = fleet.get("/v1/jobs/last").ok()
     assert job["state"] == "failed" and job["reason"] == "timeout"
     assert fleet.lifecycle("m1") == "Unallocated"
 
 
 def test_silence_is_told_from_slowness(fleet):
-    fleet.double.orders(site="slow:8")
-    fleet.commission("m1", silence_timeout="6s")
+    fleet.double.orders(site="slow:%d" % (4 * SLOW))
+    fleet.commission("m1", silence_timeout=SHORT_LIMIT)
     fleet.wait(fleet.submit("decommission", nodes=["m1"])["id"], "succeeded")
-    fleet.double.orders(site="slow:20")
-    job = fleet.commission("m1", state="failed", silence_timeout=2)
-    assert job["reason"] == "silence_timeout" and "no output for 2s in stage site" in job["error"]
+    fleet.double.orders(site="slow:%d" % (30 * SLOW))
+    job = fleet.commission("m1", state="failed", silence_timeout=int(3 * SLOW))
+    assert job["reason"] == "silence_timeout" and "no output for %s in stage site" % SHORT_LIMIT in job["error"]
 
 
 def test_a_job_that_ran_out_of_time_goes_on_with_more(fleet):
-    fleet.double.orders(site="slow:10")
-    job = fleet.commission("m1", state="failed", timeout="2s", keep_on_failure=True)
+    fleet.double.orders(site="slow:%d" % (10 * SLOW))
+    job = fleet.commission("m1", state="failed", timeout=SHORT_LIMIT, keep_on_failure=True)
     assert "clusterctl job resume %s --timeout DUR" % job["id"] in job["hint"]
     fleet.double.orders()
     wrong = fleet.cli("job", "resume", job["id"], "--timeout", "soon")

@@ -9,6 +9,7 @@ import pytest
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "crash"))
 
 import model  # noqa: E402
+from harness import SEED  # noqa: E402
 
 
 def held(operations, seed):
@@ -18,13 +19,13 @@ def held(operations, seed):
 
 
 def test_operations_end_as_the_model_says_whenever_the_daemon_dies():
-    held(int(os.environ.get("CLUSTERCTL_MODEL_KILLS", "14")), int(os.environ.get("CLUSTERCTL_MODEL_SEED", "5")))
+    held(int(os.environ.get("CLUSTERCTL_MODEL_KILLS", "14")), int(os.environ.get("CLUSTERCTL_MODEL_SEED", SEED + 5)))
 
 
 @pytest.mark.full
 @pytest.mark.parametrize("seed", [11, 12])
 def test_two_hundred_operations_and_kills(seed):
-    held(100, seed)
+    held(100, SEED + seed)
 
 
 def test_the_model_refuses_what_it_is_there_to_refuse():

@@ -104,5 +104,5 @@ def test_a_machine_reported_elsewhere_is_followed_when_its_old_place_falls_silen
 def test_mistakes_in_the_settings(daemon, monitor, named):
     daemon.stop()
     daemon.config["monitor"] = monitor
-    _, told = daemon.fails_to_start(10)
+    _, told = daemon.fails_to_start()
     assert named in told

@@ -7,6 +7,7 @@ import random
 import pytest
 import yaml
 
+from harness import SEED
 from wanted import plan, write
 
 
@@ -48,7 +49,7 @@ def values_of(found):
 
 def test_plain_scalars_are_those_of_ansible(daemon):
     """PyYAML is what Ansible reads with."""
-    chance = random.Random(4)
+    chance = random.Random(SEED + 4)
     words = ["yes", "Yes", "YES", "yEs", "no", "on", "Off", "OFF", "y", "n", "true", "TRUE", "tRUE", "null", "Null", "nULL", "~", "012", "0o14", "08", "0x1F", "0X1f", "0b101",
              "1e3", "1e+3", "1.5e3", "1.5e+3", "1.5E-3", "1.", ".5", "-.5", "+.5", "1_000", "1__0", "_1", "+12", "-0", "-012", "12:30:45", "1:60", "1:5", "1:30.5", "0:10", "190:20:30",
              "2026-11-30", "2026-1-3", "10.0.0.1", "1.10", "20.10", "1.10.2", "0.1.2", "00", "0", "0_7", "9223372036854775807", "9223372036854775808", "18446744073709551615",
@@ -114,7 +115,7 @@ def generated(chance, folder):
 
 @pytest.mark.parametrize("seed", [0, 1] + [pytest.param(seed, marks=pytest.mark.full) for seed in range(2, 6)])
 def test_both_readers_find_the_same(daemon, seed):
-    chance = random.Random(seed)
+    chance = random.Random(SEED + seed)
     for n in range(2):
         path = generated(chance, daemon.directory / ("g%d" % n))
         own = plan(daemon, "-f", path, "--records-only", "--reader", "own")

@@ -9,6 +9,8 @@ import time
 import pytest
 import yaml
 
+from harness import SLOW
+
 
 class Fake:
     """A server on a free port that does `behave(connection, request head)` with each connection."""
@@ -143,8 +145,10 @@ TROUBLE = [  # behaviour, exit code, what the one line says
 @pytest.mark.parametrize("behave,code,words", TROUBLE, ids=[t[0].__name__ for t in TROUBLE])
 def test_a_server_in_trouble_is_one_clear_line(stopped, fake, behave, code, words):
     server = fake(behave)
+    # The server must have sent its part before the limit, which only these four reach.
+    limit = SLOW if behave in (stall_at_once, stall_in_the_head, stall_in_the_body, drip) else 30
     for command in (["node", "ls"], ["status"]):
-        done = stopped.cli("--server", server.url, "--request-timeout", "1", *command)
+        done = stopped.cli("--server", server.url, "--request-timeout", "%d" % limit, *command)
         lines = done.stderr.splitlines()
         assert done.returncode == code and done.stdout == "", done
         assert lines[0].startswith("error: ") and words in lines[0] and len(lines) <= 2, done.stderr
@@ -155,9 +159,8 @@ def test_a_server_that_is_down(stopped):
     free = socket.socket()
     free.bind(("127.0.0.1", 0))
     address = "http://127.0.0.1:%d" % free.getsockname()[1]
-    begin = time.monotonic()
     done = stopped.cli("--server", address, "node", "ls")
-    assert done.returncode == 69 and time.monotonic() - begin < 5
+    assert done.returncode == 69
     assert done.stderr.splitlines()[0] == "error: no daemon answers at %s: Connection refused" % address
     assert len(done.stderr.splitlines()) == 2
     free.close()

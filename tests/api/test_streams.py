@@ -79,7 +79,7 @@ class Crowd:
             active.append(client)
         return active
 
-    def until(self, text, seconds=60):
+    def until(self, text, seconds=240):
         left = {c for c in self.clients if text not in c.got}
         end = time.monotonic() + seconds
         while left:

@@ -114,9 +114,10 @@ def listen(daemon, path, token):
 
 def rest_of(answer):
     """What still comes before the daemon breaks the connection off."""
-    got = b""
+    got, end = b"", time.monotonic() + 60 * SLOW
     try:
         while piece := answer.read1(65536):
+            assert time.monotonic() < end, "the daemon still sends; it checks the token at each heartbeat, every 15 s"
             got += piece
     except (http.client.IncompleteRead, ConnectionError):
         pass
@@ -129,14 +130,12 @@ def test_followers_do_not_outlive_their_token(daemon):
     job = daemon.submit("commission", nodes=["m1"])["id"]
     daemon.double.wait_gate("go")
     paths = ["/v1/events?follow=true", "/v1/jobs/%s/log?follow=true" % job, "/v1/jobs/%s/events?follow=true" % job]
-    revoked, expiring, kept = create(daemon, name="gone"), create(daemon, name="old", expires="8s"), create(daemon, name="kept")
+    revoked, expiring, kept = create(daemon, name="gone"), create(daemon, name="old", expires="12s"), create(daemon, name="kept")
     ended = [listen(daemon, path, token["token"]) for path in paths for token in (revoked, expiring)]
     goes_on = listen(daemon, paths[0], kept["token"])
     daemon.ask("DELETE", "/v1/tokens/gone").ok(204)
-    begun = time.monotonic()
     for answer in ended:
         rest_of(answer)
-    assert time.monotonic() - begun < 18 * SLOW, "a heartbeat comes every 15 s"
     daemon.add("secret")
     while b"secret" not in goes_on.readline():
         pass

@@ -6,7 +6,7 @@ import shutil
 
 import pytest
 
-from harness import wait_for
+from harness import SLOW, wait_for
 
 
 @pytest.fixture(name="one")
@@ -178,7 +178,7 @@ def test_a_node_between_two_roles_in_maintenance_is_told_its_way(cluster):
 # ---- a cancel at the last moment -----------------------------------------------------------------
 
 
-@pytest.mark.parametrize("limit", [None, "2s"])
+@pytest.mark.parametrize("limit", [None, "%ds" % (3 * SLOW)], ids=["cancel", "timeout"])
 def test_a_cancel_in_the_last_task_of_a_stage_cleans_as_well(one, limit):
     one.double.orders(site="gate:go:swarm")
     job = one.submit("commission", nodes=["m1"], **({"timeout": limit} if limit else {}))["id"]

@@ -38,7 +38,7 @@ class Lab:
     def boot_id(self, node):
         return self.ssh(node, "cat /proc/sys/kernel/random/boot_id")
 
-    def wait(self, condition, seconds=20):
+    def wait(self, condition, seconds=180):
         end = time.monotonic() + seconds
         while not condition():
             assert time.monotonic() < end, self.run("ls", check=False).stdout
@@ -101,15 +101,16 @@ def processes_with(text):
     return found
 
 
-@pytest.mark.parametrize("how", [pytest.param(signal.SIGTERM, marks=FULL), signal.SIGKILL])
+@FULL
+@pytest.mark.parametrize("how", [signal.SIGTERM, signal.SIGKILL])
 def test_an_interrupted_build_leaves_nothing(tmp_path, how):
     lab = Lab(tmp_path / "keys")
     engine = tmp_path / "engine"
     lab.env["CLUSTERCTL_LAB_ENGINE_DIR"] = str(engine)
     with subprocess.Popen([LAB, "ansible", "trixie"], env=lab.env, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as build:
-        lab.wait(lambda: (engine / "build" / "root" / "var" / "lib" / "apt").exists(), 60)
+        lab.wait(lambda: (engine / "build" / "root" / "var" / "lib" / "apt").exists())
         build.send_signal(how)
-    lab.wait(lambda: not processes_with(str(engine)) and not (engine / "build").exists(), 60)
+    lab.wait(lambda: not processes_with(str(engine)) and not (engine / "build").exists())
     assert sorted(path.name for path in engine.iterdir()) == ["build.lock", "build.log"]
 
 
@@ -178,7 +179,8 @@ def test_containers_run_inside_a_node(lab):
     assert lab.ssh("node1", "sudo docker info --format '{{.Driver}}'") == "overlay2"
 
 
-@pytest.mark.parametrize("seconds", [pytest.param(0.5, marks=FULL), pytest.param(1, marks=FULL), 2, pytest.param(3, marks=FULL)])
+@FULL
+@pytest.mark.parametrize("seconds", [0.5, 1, 2, 3])
 def test_recovers_from_an_interrupted_up(lab, seconds):
     lab.run("down")
     with subprocess.Popen([LAB, "up", "4"], env=lab.env, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as up:

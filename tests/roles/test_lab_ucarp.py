@@ -84,6 +84,12 @@ def holder(lab, nodes=MANAGERS):
     return found[0]
 
 
+def has_one_steady_holder(lab, nodes):
+    before = holders(lab, nodes)
+    time.sleep(3)
+    return len(before) == 1 and holders(lab, nodes) == before
+
+
 def moved(lab, node):
     """Exactly one holder, and another one than `node`."""
     found = holders(lab)
@@ -205,7 +211,9 @@ def test_power_cut_of_the_holder(ucarp):
     rest = [n for n in MANAGERS if n != node]
     ucarp.lab("kill", node)
     try:
-        assert seconds_until(lambda: len(holders(ucarp, rest)) == 1, 10, "power cut of the holder, another one holds") < 10
+        seconds_until(lambda: holders(ucarp, rest), 10, "power cut of the holder, another one holds")
+        # Both survivors may take the address at the same moment; one gives it up when it hears the other.
+        seconds_until(lambda: has_one_steady_holder(ucarp, rest), 30, "one holder remains")
         new = holder(ucarp, rest)
     finally:
         ucarp.lab("start", node)

@@ -1,6 +1,6 @@
 """What the modules of the role etcd reckon without a cluster."""
 
-import os
+import random
 import struct
 import types
 
@@ -50,7 +50,7 @@ def test_ids_are_read_from_the_log(tmp_path):
     assert data_of(str(tmp_path)) == {"member": 0xFE4FA6748CE5E87B, "cluster": 1}
 
 
-@pytest.mark.parametrize("data", [b"", b"\0" * 64, b"\xff" * 64, log(5, 6)[:20], os.urandom(256)])
+@pytest.mark.parametrize("data", [b"", b"\0" * 64, b"\xff" * 64, log(5, 6)[:20], random.Random(1).randbytes(256)])
 def test_a_damaged_log_is_no_empty_directory(tmp_path, data):
     folder = tmp_path / "member" / "wal"
     folder.mkdir(parents=True)

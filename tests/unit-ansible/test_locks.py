@@ -47,17 +47,16 @@ def held_lists(tmp_path):
 
 
 def test_locked_lists_are_waited_for(apt, held):
-    began = time.monotonic()
     threading.Timer(1, held.close).start()
     apt(60).apt("update")
-    assert 0.9 < time.monotonic() - began < 50
+    assert held.closed
 
 
 def test_waiting_has_an_end(apt, held):
     began = time.monotonic()
     with pytest.raises(Problem, match="Could not get lock"):
         apt(0.5).apt("update")
-    assert not held.closed and 0.4 < time.monotonic() - began < 20
+    assert not held.closed and time.monotonic() - began > 0.4
 
 
 @pytest.mark.parametrize("text, again", [

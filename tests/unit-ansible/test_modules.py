@@ -241,7 +241,10 @@ def test_the_fence_finds_processes_of_a_run_and_not_itself(plugin):
     child = subprocess.Popen(["sleep", "60"], env={"CLUSTERCTL_RUN_ID": "run-under-test"})
     other = subprocess.Popen(["sleep", "60"], env={"CLUSTERCTL_RUN_ID": "run-under-test-2"})
     try:
-        time.sleep(0.2)
+        end = time.monotonic() + 60
+        while not (node.marked(["run-under-test"]) and node.marked(["run-under-test-2"])):  # The environment appears late in an exec.
+            assert time.monotonic() < end
+            time.sleep(0.01)
         assert list(node.marked(["run-under-test"])) == [child.pid]
         assert node.marked([""]) == {}
         threading.Thread(target=child.wait).start()

@@ -159,7 +159,7 @@ def test_a_restart_is_due_when_the_unit_was_started_with_something_else(tmp_path
 
 def test_a_program_that_a_package_has_replaced(tmp_path):
     program, newer = (shutil.copy("/bin/sleep", tmp_path / name) for name in ("program", "newer"))
-    with subprocess.Popen([program, "5"]) as process:
+    with subprocess.Popen([program, "120"]) as process:
         state = {"MainPID": str(process.pid)}
         assert not replaced(state)
         os.replace(newer, program)

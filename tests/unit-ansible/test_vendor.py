@@ -76,7 +76,7 @@ def vendor_of_run(node, tmp_path):
 
 
 def until(condition):
-    end = time.monotonic() + 20
+    end = time.monotonic() + 120
     while not condition():
         assert time.monotonic() < end
         time.sleep(0.02)
