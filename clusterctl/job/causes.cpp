@@ -63,9 +63,9 @@ std::string key_of(const NodeOutcome& n, const fleet::Snapshot* fleet) {
 }  // namespace
 
 bool answers_and_refuses(std::string_view code) {
-  constexpr std::array<std::string_view, 5> kCodes{"host_key_changed", "host_key_unknown",
-                                                   "ssh_auth_refused", "ssh_too_many_keys",
-                                                   "ssh_no_common_algorithm"};
+  constexpr std::array<std::string_view, 8> kCodes{
+      "host_key_changed",        "host_key_unknown", "ssh_auth_refused", "ssh_too_many_keys",
+      "ssh_no_common_algorithm", "password_expired", "account_expired",  "login_runs_no_commands"};
   return std::find(kCodes.begin(), kCodes.end(), code) != kCodes.end();
 }
 

@@ -25,6 +25,8 @@ def presence(daemon):
 @pytest.mark.parametrize("text, code", [
     ("@    WARNING: REMOTE HOST IDENTIFICATION HAS CHANGED!     @", "host_key_changed"),
     ("root@10.0.0.1: Permission denied (publickey).", "ssh_auth_refused"),
+    ("Your account has expired; please contact your system administrator.", "account_expired"),
+    ("the login does not run commands; it answers: Log in as debian.", "login_runs_no_commands"),
     ("Unable to negotiate with 10.0.0.1 port 22: no matching host key type found. Their offer: ssh-rsa", "ssh_no_common_algorithm")])
 def test_who_answers_and_refuses_has_not_disappeared(fleet, text, code):
     fleet.commission("m1")

@@ -44,6 +44,16 @@ def test_a_node_behind_another(lab, c, jump_is_known):
     c.rest("PATCH", "/v1/nodes/node2", {"spec": {"ssh": {"jump": ""}}}, status=200)
 
 
+@pytest.mark.usefixtures("jump_is_known")
+def test_a_jump_host_that_does_not_forward_is_named(lab, c):
+    node1 = lab.address("node1")
+    lab.sh("node1", "printf 'Match User ops\\n  AllowTcpForwarding no\\n' >>/etc/ssh/sshd_config; systemctl restart ssh")
+    c.rest("PATCH", "/v1/nodes/node2", {"spec": {"ssh": {"jump": f"ops@{node1}"}}}, status=200)
+    row, = c.do("check", ["node2"], state="failed")["nodes"]
+    c.rest("PATCH", "/v1/nodes/node2", {"spec": {"ssh": {"jump": ""}}}, status=200)
+    assert row["code"] == "jump_forwarding_refused" and f"the jump host {node1}" in row["message"], row
+
+
 def test_a_changed_host_key_is_named_at_once_and_can_be_learnt_anew(lab, c):
     old = c.node("node1")["spec"]["ssh"]["host_key"]
     assert old

@@ -6,6 +6,7 @@ __metaclass__ = type
 
 import time
 
+from ansible.module_utils.clusterctl_journal import why_it_failed
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_systemd import Record, replaced, show_all
 
@@ -128,11 +129,4 @@ class Units(object):
             self.remember(name, digest)
 
     def reason(self, name, began):
-        """The last words of the program itself; without any, those of systemd about it."""
-        since = ["--since", "@%d" % began, "--no-pager", "-o", "cat"]
-        for match in (["_SYSTEMD_UNIT=" + name, "-n", "4"], ["-u", name, "-n", "8"]):
-            _code, out, _error = self.module.run_command(["journalctl"] + match + since)
-            lines = [line.strip() for line in out.splitlines() if line.strip() and not line.startswith("-- ")]
-            if lines:
-                return " | ".join(lines)[-1500:]
-        return ""
+        return why_it_failed(self.module, name, began)

@@ -4,10 +4,15 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import os
+import sys
 import time
 
 from ansible.errors import AnsibleError
 from ansible.plugins.action import ActionBase
+
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../playbooks/plugins/lib"))
+from clusterctl_bundle import refusals
 
 PAUSE = 2  # seconds between two looks
 STARTING = ("", "initializing", "starting", "stopping")
@@ -52,7 +57,9 @@ class ActionModule(ActionBase):
                 said = seen["error"]
             if time.monotonic() >= end:
                 break
-            time.sleep(PAUSE)
+            # Frequent attempts would keep a firewall's rate limit closed for ever.
+            limited = refusals.rejected_by_firewall(seen.get("error", ""))
+            time.sleep(min(refusals.RATE_LIMIT_SECONDS, max(end - time.monotonic(), 0)) if limited else PAUSE)
         result["msg"] = "did not come back within %s of its reboot: %s" % (spoken(wait), said)
         result["unreachable" if seen.get("error") else "failed"] = True
         return result

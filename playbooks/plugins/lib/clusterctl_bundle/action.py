@@ -10,7 +10,7 @@ from typing import Any, Dict, List, Optional
 from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins.action import ActionBase
 
-from clusterctl_bundle import internals, payload, session, ssh
+from clusterctl_bundle import internals, payload, refusals, session, ssh
 from clusterctl_bundle.payload import Call
 from clusterctl_bundle.versions import as_data
 
@@ -39,6 +39,10 @@ class BundlingAction(ActionBase):  # type: ignore[misc]  # pylint: disable=abstr
         """Returns None if the call was declined."""
         done = subprocess.run([sys.executable, "-I"], input=payload.program([call], OLDEST_PYTHON), capture_output=True, check=False)
         return as_data(payload.results_in(done.stdout.decode(), done.stderr.decode(errors="replace"), 1)[0])
+
+    def _low_level_execute_command(self, *arguments: Any, **named: Any) -> Any:
+        execute = super()._low_level_execute_command
+        return refusals.with_diagnosis(self._connection, lambda: execute(*arguments, **named))
 
     def _call_together(self, calls: List[Call], variables: Dict[str, Any]) -> List[Optional[Dict[str, Any]]]:
         of_node = variables["ansible_delegated_vars"][self._task.delegate_to] if self._task.delegate_to else variables

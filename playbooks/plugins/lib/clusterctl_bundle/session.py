@@ -11,7 +11,7 @@ import subprocess
 
 from typing import Iterator, List, Optional, Tuple
 
-from clusterctl_bundle import internals, node_main
+from clusterctl_bundle import internals, node_main, refusals
 
 PREFIX = "session-"
 READY = node_main.READY + "\n"
@@ -94,7 +94,10 @@ class Session:
                 open(self._folder / "errors", "ab") as errors:
             ssh = subprocess.Popen(self._command, stdin=requests, stdout=answers, stderr=errors)  # pylint: disable=consider-using-with
         try:
-            if not self._exchange(json.dumps(SERVER.read_text(encoding="utf-8") + "\nserve()\n"), self._timeout).endswith(READY):
+            output = self._exchange(json.dumps(SERVER.read_text(encoding="utf-8") + "\nserve()\n"), self._timeout)
+            if not output.endswith(READY):
+                if ENDED not in output:
+                    refusals.check_login_runs_commands(ssh, output, (self._folder / "errors").read_text(errors="replace"))
                 raise Lost()
         except Lost:
             ssh.kill()
