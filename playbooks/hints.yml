@@ -195,8 +195,7 @@ causes:
     text: ["would remove the installed", "packages need to be removed but remove is disabled"]
     hint: "clusterctl never removes a package to install another: choose packages that fit, or uninstall the conflicting one on {node} if nothing needs it"
   - code: package_source_broken
-    text: ["please use apt-cdrom", "the repository 'cdrom:", "malformed entry * in", "malformed line * in source list", "is not known on line",
-           "the list of sources could not be read"]
+    text: ["malformed entry * in", "malformed line * in source list", "is not known on line", "the list of sources could not be read"]
     hint: "apt on {node} cannot use one of its sources: correct it or comment it out in /etc/apt/sources.list or sources.list.d"
   - code: repository_signature
     text:
@@ -209,6 +208,9 @@ causes:
   - code: repository_expired
     text: ["release file * is expired", "is expired (invalid since"]
     hint: "the mirror is stale or the clock of {node} is ahead: check both"
+  - code: package_source_failed
+    text: "the package lists may be incomplete"
+    hint: "a package source of {node} could not be read and the others lack the package: correct the source in the message, or add a mirror"
   - code: package_not_found
     text:
       ["unable to locate package", "no package matching", "no package * available", "has no installation candidate", "unable to find a match",

@@ -117,6 +117,7 @@ class Evaluation {
     }
     // A check that broke off has not shown that the earlier warnings are gone.
     if (has_findings(name) || (!cause && result_.in_stats(name))) read_check_warnings(name, change);
+    if (stage_.def.name == plan::stage_name::kCleanup) read_cleanup_warnings(id, name);
     out_.observations.push_back(std::move(change));
   }
 
@@ -128,6 +129,15 @@ class Evaluation {
     for (const std::string& service : services_of(change.id)) {
       if (only.empty() || contains(only, service))
         change.warnings.insert(change.warnings.begin(), check_warnings(fact, service));
+    }
+  }
+
+  // These warnings belong to the job, because the node is leaving.
+  void read_cleanup_warnings(const std::string& id, const std::string& name) {
+    const Json* fact = result_.fact(name, "clusterctl_warnings");
+    for (const std::string& service : services_of(id)) {
+      for (const fleet::Warning& w : check_warnings(fact, service).warnings)
+        out_.warnings.push_back({w.code, w.message, w.hint, name});
     }
   }
 

@@ -25,6 +25,7 @@ struct StageOutcome {
   StageState state = StageState::kSucceeded;
   std::vector<Failure> failures;         // per target
   std::vector<Problem> problems;         // findings of `check`, with node names
+  std::vector<Problem> warnings;         // what `cleanup` has left on purpose, with node names
   std::vector<NodeChange> observations;  // facts and presence, valid even if the stage failed
   std::string error;                     // a failure of the whole run that no target explains
   std::string code, hint;                // These belong to `error`.

@@ -43,6 +43,10 @@ std::vector<StageStatus> role_undo_stages(const Job& job, const std::vector<std:
 void record_outcome(Job& job, const StageStatus& stage, const StageOutcome& outcome,
                     const std::vector<std::string>& touched) {
   job.problems.insert(job.problems.end(), outcome.problems.begin(), outcome.problems.end());
+  constexpr size_t kMostWarnings = 100;  // A job's record has a size limit.
+  for (const Problem& warning : outcome.warnings) {
+    if (job.warnings.size() < kMostWarnings) job.warnings.push_back(warning);
+  }
   // An unreachable member is a result of an observation, not a failure of the job.
   if (stage.def.name == plan::stage_name::kObserve) return;
   const bool undoing = stage.added_to_undo;

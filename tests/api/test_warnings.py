@@ -73,3 +73,12 @@ def test_a_fault_that_no_update_can_mend_fails_only_verify(daemon: Any) -> None:
     for kind in ("reboot", "update"):
         assert "swarm: port 4789/udp is closed" in [warning["message"] for warning in run(daemon, kind, "w1", force=True)["warnings"]]
     run(daemon, "decommission", "w1")
+
+
+def test_a_decommission_says_what_its_cleanup_has_left(daemon: Any) -> None:
+    daemon.add("m1", "service-master")
+    daemon.add("w1", "service-worker")
+    daemon.commission("m1", "w1")
+    daemon.double.orders(cleanup="cleanup-warning:w1:base:packages_kept:docker.io stays")
+    assert "warning: w1: docker.io stays" in daemon.cli("node", "decommission", "w1", "--level", "packages", "--yes").stderr
+    assert not codes(daemon, "w1")

@@ -301,6 +301,9 @@ class Playbook:
             for service in reversed(self.ordered(group)):
                 self.service_task([h for h in group if service in self.services(h)], service, "cleanup",
                                   lambda host: self.cluster.leave(host, service))
+        for host in self.alive(hosts):
+            if self.warnings("cleanup-warning", host):
+                self.events.fact(host, "clusterctl_warnings", self.warnings("cleanup-warning", host))
 
     def forget(self):
         peer = self.given.vars.get("clusterctl_peer")

@@ -71,7 +71,7 @@ def comes_and_goes(lab, **variables):
     assert play(lab, "site", **variables).must().changed() == {}
 
     found = play(lab, "check").facts("clusterctl_problems")["node1"]
-    assert [problem["code"] for problem in found] == ["engine_edition"], "Debian's engine does not replace it silently"
+    assert {problem["code"] for problem in found} == {"engine_edition", "package_conflict"}, "Debian's engine does not replace it silently"
 
     play(lab, "cleanup", clusterctl_leaving=["node1"], clusterctl_cleanup_level="packages", **variables).must()
     assert not [name for name in ("docker-ce", "docker-ce-cli", "containerd.io", "containerd") if "ii" in installed(lab, name)]

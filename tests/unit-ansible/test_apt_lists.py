@@ -8,7 +8,7 @@ import types
 
 import pytest
 
-from ansible.module_utils import clusterctl_apt_lists
+from ansible.module_utils import clusterctl_apt_lists, clusterctl_package_managers
 from ansible.module_utils.clusterctl_problem import Problem
 
 PRIVATE = """
@@ -41,7 +41,7 @@ class Node:
     def run_command(self, command, environ_update=None):
         if command[0] == "systemctl":
             return 0, "", ""
-        if command[0] == "apt-get":
+        if command[0] == "apt-get" and "--simulate" not in command:
             self.commands.append(command[5] + (" offline" if "SYSTEMD_OFFLINE" in environ_update else ""))
         done = subprocess.run(command, env={**os.environ, **(environ_update or {})}, capture_output=True, text=True, check=False)
         return done.returncode, done.stdout, done.stderr
@@ -49,7 +49,7 @@ class Node:
     def install(self, name="tool", version=""):
         apt = self.packages.Apt(types.SimpleNamespace(params={"retries": 0, "lock_wait": 5, "max_age": 3600}, run_command=self.run_command))
         apt.refresh()
-        apt.install([(name, version)])
+        apt.install([(name, version)], str(self.folder / "arrivals"))
         return self.commands
 
 
@@ -62,7 +62,7 @@ def node_whose_apt_has_fetched_its_lists(plugin, tmp_path, monkeypatch):
     (tmp_path / "apt.conf").write_text(PRIVATE.format(tmp_path))
     (tmp_path / "sources.list").write_text(f"deb [trusted=yes] copy:{tmp_path}/repository ./\n")
     monkeypatch.setenv("APT_CONFIG", str(tmp_path / "apt.conf"))
-    monkeypatch.setattr(node.packages, "POLICY", str(tmp_path / "policy"))
+    monkeypatch.setattr(clusterctl_package_managers, "POLICY", str(tmp_path / "policy"))
     for constant, name in (("LISTS", "lists"), ("SOURCES", "sources.list"), ("STAMP", "stamp")):
         monkeypatch.setattr(clusterctl_apt_lists, constant, str(tmp_path / name))
     node.publish("1")

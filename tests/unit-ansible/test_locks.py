@@ -78,5 +78,5 @@ def test_only_a_lock_is_waited_for(monkeypatch, text, again):
 def test_dnf_would_wait_for_ever(plugin):
     commands = []
     module = types.SimpleNamespace(params={"lock_wait": 1}, run_command=lambda command: commands.append(command) or (0, "", ""))
-    plugin("modules", "clusterctl_packages").Dnf(module).remove(["docker-ce"])
+    plugin("modules", "clusterctl_packages").Dnf(module).remove(["docker-ce"], purged=[])
     assert commands == [["dnf", "-q", "-y", "--setopt=exit_on_lock=True", "remove", "--noautoremove", "docker-ce"]]

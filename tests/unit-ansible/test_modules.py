@@ -4,7 +4,6 @@ import types
 
 import pytest
 
-from ansible.module_utils.clusterctl_installed import installed_by_us, read_record
 from ansible.module_utils.clusterctl_notes import write_note
 from ansible.module_utils import clusterctl_offered
 from ansible.module_utils.clusterctl_offered import version_to_be
@@ -108,62 +107,9 @@ def test_an_engine_that_goes_leaves_volumes_of_other_drivers(plugin, tmp_path):
     assert [path for method, path, _ in there.calls if method == "DELETE"] == ["/volumes/own"]
 
 
-class Manager(object):
-    """What is installed; `install` breaks off after some of it, or dies."""
-
-    def __init__(self, *names, **offered):
-        self.now = dict((name, "1") for name in names)
-        self.repositories, self.lists_are_new = offered, False
-
-    def refresh(self):
-        self.lists_are_new = True
-
-    def offered(self, name):
-        return self.repositories.get(name, []) if self.lists_are_new else []
-
-    def installed(self):
-        return dict(self.now)
-
-    def install(self, wanted):
-        for name, _version in wanted:
-            if name == "death":
-                raise KeyboardInterrupt
-            self.now[name] = "1"
-
-    def remove(self, names):
-        for name in names:
-            del self.now[name]
-
-
-def packages_module(tmp_path, *names):
-    return types.SimpleNamespace(params={"names": list(names), "record": str(tmp_path / "installed.json")}, check_mode=False)
-
-
-def test_what_a_killed_transaction_has_brought_is_ours(plugin, tmp_path, monkeypatch):
-    packages = plugin("modules", "clusterctl_packages")
-    manager = Manager("theirs")
-    written = []
-    monkeypatch.setattr(packages, "settle", lambda module, record, now: written.append(1) or None)
-    with pytest.raises(KeyboardInterrupt):  # as good as killed: nothing is written down afterwards
-        packages.present(packages_module(tmp_path, "docker.io", "death"), manager)
-    monkeypatch.undo()
-    record = read_record(str(tmp_path / "installed.json"))
-    assert installed_by_us(record, "docker.io") and not installed_by_us(record, "theirs")
-    assert packages.present(packages_module(tmp_path, "docker.io", "etcd"), manager)[0] == ["etcd"]
-    record = read_record(str(tmp_path / "installed.json"))
-    assert sorted(record["packages"]) == ["docker.io", "etcd"] and "before" not in record
-    assert packages.absent(packages_module(tmp_path), manager) == ["docker.io", "etcd"] and manager.now == {"theirs": "1"}
-
-
-def test_an_optional_package_is_installed_where_it_is_offered(plugin, tmp_path):
-    packages = plugin("modules", "clusterctl_packages")
-    assert [packages.parsed(text) for text in ("a", "a=1.2", "a?", "a?=1.2")] == [
+def test_names_of_packages(plugin):
+    assert [plugin("modules", "clusterctl_packages").parsed(text) for text in ("a", "a=1.2", "a?", "a?=1.2")] == [
         ("a", "", False), ("a", "1.2", False), ("a", "", True), ("a", "1.2", True)]
-    names = packages_module(tmp_path, "engine", "command?")
-    assert packages.present(names, Manager(command=["1"]))[0] == ["command", "engine"]
-    older = Manager()
-    assert packages.present(names, older)[0] == ["engine"]
-    assert packages.present(names, older)[0] == [] and sorted(older.now) == ["engine"]
 
 
 def test_an_engine_is_ours_by_its_marker_or_its_package_until_we_left_it(plugin, tmp_path):

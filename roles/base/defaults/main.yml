@@ -4,6 +4,7 @@ base_set_host_name: true
 base_manage_hosts: true
 base_endpoint_alias: clusterctl-endpoint
 base_extra_packages: []
+base_block_unattended_upgrades: true
 base_package_lists_max_age: 3600
 base_lock_wait: 300
 base_min_free_mb: 2048

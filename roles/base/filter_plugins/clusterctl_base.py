@@ -117,10 +117,17 @@ def package_owners(services: list, variables: dict) -> dict:
     return owners
 
 
-def base_package_changes(names: list, services: list, variables: dict) -> list:
-    """Returns a difference for each package that is missing or has the wrong version."""
+def base_package_changes(names: list, services: list, variables: dict, blacklist_changes: tuple = ()) -> list:
+    """Returns a difference for each package that is missing or has the wrong version, and one for an outdated blacklist."""
     owners = package_owners(services, variables) if names else {}
-    return [{"service": owners.get(name, "base"), "message": "to do: install the package " + name} for name in names]
+    return ([{"service": owners.get(name, "base"), "message": "to do: install the package " + name} for name in names]
+            + [{"service": "base", "message": "to do: change the blacklist of unattended-upgrades"} for _change in blacklist_changes])
+
+
+def base_obstacles(obstacles: list, warnings: bool) -> list:
+    """Returns either the warnings or the problems among the obstacles that clusterctl_packages has found."""
+    return [{"service": "base", "code": found["code"], "message": found["message"], "hint": found["hint"]}
+            for found in obstacles if found.get("warning", False) == warnings]
 
 
 def base_package_problems(missing, services, variables):
@@ -153,5 +160,5 @@ class FilterModule(object):
         return {
             "base_hosts": base_hosts, "base_is_address": is_address, "base_own_lines": base_own_lines, "base_problems": base_problems,
             "base_family_problems": base_family_problems, "base_package_problems": base_package_problems, "base_verdict": base_verdict,
-            "base_package_changes": base_package_changes,
+            "base_package_changes": base_package_changes, "base_obstacles": base_obstacles,
         }

@@ -10,13 +10,14 @@ module: clusterctl_packages
 short_description: Install packages, or remove what was installed earlier
 description:
   - Does nothing but one query when everything is there. Services of new packages are not started by their package.
-  - What was installed, dependencies included, is recorded in O(record); O(state=absent) removes exactly that.
+  - An installation never removes a package. What it brings, dependencies included, is recorded in O(record).
+  - O(state=absent) removes the recorded packages, except those that the operator needs or has marked as manually installed.
   - O(state=offered) changes nothing. It tells what could not be installed.
 options:
   names:
     description:
       - Package names, C(name) or C(name=version). A version is also met by a longer one that begins with it.
-      - C(name?) and C(name?=version) are left out where no repository offers the package.
+      - C(name?) and C(name?=version) are left out where no repository offers the package, or where it does not fit the installed ones.
     type: list
     elements: str
     default: []
@@ -34,6 +35,18 @@ options:
     description: Where it is recorded what was installed.
     type: path
     default: /var/lib/clusterctl-node/installed.json
+  keep_data:
+    description: With O(state=absent), do not purge. A purge deletes configuration files, and some packages then delete their data.
+    type: bool
+    default: false
+  blacklist:
+    description: Packages that unattended-upgrades must leave alone. Without this option the list stays as it is.
+    type: list
+    elements: str
+  blacklist_chosen:
+    description: Whether the operator has asked for the blacklist. Otherwise check mode does not miss it on a node that never had one.
+    type: bool
+    default: false
   max_age:
     description: Seconds after which the package lists are read anew before something is installed.
     type: int
@@ -59,6 +72,13 @@ EXAMPLES = r"""
 RETURN = r"""
 installed: {description: packages that were installed, type: list, elements: str, returned: always}
 removed: {description: packages that were removed, type: list, elements: str, returned: always}
+kept: {description: recorded packages that were not removed and why, type: dict, returned: with O(state=absent)}
+changes: {description: changes to the blacklist, type: list, elements: str, returned: with O(state=present)}
+obstacles:
+  description: What stands in the way of the installation, with C(code), C(message) and C(hint). Those with C(warning) do not stop it.
+  type: list
+  elements: dict
+  returned: with O(state=offered)
 missing:
   description: Packages that no repository has, with C(name), C(version), the versions C(offered), and the C(reason) why lists are missing.
   type: list
@@ -67,22 +87,19 @@ missing:
 versions: {description: versions of the named packages, type: dict, returned: always}
 """
 
-import os
-import re
-import time
+from typing import List, Tuple, Union
 
 from ansible.module_utils import clusterctl_apt_lists
+from ansible.module_utils import clusterctl_own_packages
 from ansible.module_utils.basic import AnsibleModule
-from ansible.module_utils.clusterctl_installed import read_record
-from ansible.module_utils.clusterctl_locks import run_when_free
+from ansible.module_utils.clusterctl_installed import arrivals_file, read_record
 from ansible.module_utils.clusterctl_notes import write_note
 from ansible.module_utils.clusterctl_offered import not_offered, version_matches
-from ansible.module_utils.clusterctl_problem import Problem
+from ansible.module_utils.clusterctl_package_managers import Apt, Dnf, Wanted
+from ansible.module_utils.clusterctl_problem import Problem, in_words
+from ansible.module_utils.clusterctl_unattended import set_blacklist
 
-POLICY = "/usr/sbin/policy-rc.d"
-POLICY_HEAD = "#!/bin/sh\n# clusterctl: packages being installed do not start their services\n"
-# Another program may install packages while we wait for its lock. Its services start and restart as usual.
-POLICY_TEXT = POLICY_HEAD + '[ -z "$CLUSTERCTL_INSTALLING" ] || exit 101\n'
+Manager = Union[Apt, Dnf]
 
 
 def parsed(text):
@@ -91,126 +108,8 @@ def parsed(text):
     return name.rstrip("?"), version, name.endswith("?")
 
 
-class Apt(object):
-    def __init__(self, module):
-        self.module = module
-        self.refreshed = False
-        self.environment = {"DEBIAN_FRONTEND": "noninteractive", "LC_ALL": "C.UTF-8", "NEEDRESTART_SUSPEND": "1"}
-
-    def installed(self):
-        code, out, error = self.module.run_command(["dpkg-query", "-W", "-f", "${Package}\t${Version}\t${db:Status-Abbrev}\n"])
-        if code != 0:
-            raise Problem("dpkg-query: %s" % error.strip())
-        rows = (line.split("\t") for line in out.splitlines())
-        return dict((row[0], row[1]) for row in rows if len(row) == 3 and row[2][1:2] == "i")
-
-    def apt(self, *arguments):
-        # apt has an option to wait for the lock of dpkg, and none for those of its lists and downloads.
-        command = ["apt-get", "-q", "-y", "-o", "Acquire::Retries=%d" % self.module.params["retries"]] + list(arguments)
-        code, out, error = run_when_free(self.module, command, self.module.params["lock_wait"], environ_update=self.environment)
-        if code != 0:
-            lines = [line for line in (out + error).splitlines() if re.match(r"(E:|W:|dpkg: error|.*unmet dep| \S+ : )", line)]
-            raise Problem("apt-get %s: %s" % (arguments[0], " | ".join(lines[-6:]) or (error or out).strip()[-500:]))
-
-    def refresh(self):
-        if not self.refreshed and not clusterctl_apt_lists.are_recent(self.module.params["max_age"]):
-            self.update()
-
-    def update(self) -> None:
-        self.refreshed = True
-        self.apt("update")
-        clusterctl_apt_lists.note_update()
-
-    def offered(self, name):
-        """The versions in the repositories, as far as the package lists know."""
-        _code, out, _error = self.module.run_command(["apt-cache", "madison", name])
-        return [line.split("|")[1].strip() for line in out.splitlines() if line.count("|") >= 2]
-
-    def resolve(self, name, version):
-        if not version:
-            return name
-        offered = self.offered(name)
-        for candidate in offered:
-            if version_matches(candidate, version):
-                return "%s=%s" % (name, candidate)
-        raise Problem("there is no version %s of %s; offered: %s" % (version, name, ", ".join(offered) or "none"))
-
-    def install(self, wanted):
-        try:
-            self.install_from_lists(wanted)
-        except Problem as problem:
-            if self.refreshed or not clusterctl_apt_lists.may_have_caused(str(problem)):
-                raise
-            self.update()
-            self.install_from_lists(wanted)
-
-    def install_from_lists(self, wanted: list) -> None:
-        policy = not os.path.exists(POLICY) or self.is_ours()
-        if policy:
-            with open(POLICY, "w") as handle:
-                handle.write(POLICY_TEXT)
-            os.chmod(POLICY, 0o755)
-            # Each package would reload systemd, although none may start its service. One reload follows below.
-            self.environment.update(SYSTEMD_OFFLINE="1", CLUSTERCTL_INSTALLING="1")
-        try:
-            options = ["-o", "Dpkg::Options::=--force-confdef", "-o", "Dpkg::Options::=--force-confold", "--no-install-recommends", "--allow-downgrades"]
-            self.apt("install", *(options + [self.resolve(*pair) for pair in wanted]))
-        finally:
-            if policy:
-                os.unlink(POLICY)
-                del self.environment["SYSTEMD_OFFLINE"], self.environment["CLUSTERCTL_INSTALLING"]
-                if os.path.isdir("/run/systemd/system"):
-                    self.module.run_command(["systemctl", "daemon-reload"])
-
-    @staticmethod
-    def is_ours():
-        with open(POLICY) as handle:
-            return handle.read() in (POLICY_TEXT, POLICY_HEAD + "exit 101\n")  # An interrupted run of an older release leaves the second.
-
-    def remove(self, names):
-        # --auto-remove would also take what was unused before us.
-        self.apt("purge", *names)
-
-
-class Dnf(object):
-    def __init__(self, module):
-        self.module = module
-
-    def installed(self):
-        code, out, error = self.module.run_command(["rpm", "-qa", "--qf", "%{NAME}\t%{VERSION}-%{RELEASE}\n"])
-        if code != 0:
-            raise Problem("rpm: %s" % error.strip())
-        return dict(line.split("\t") for line in out.splitlines() if "\t" in line)
-
-    def dnf(self, *arguments):
-        # By itself it waits for ever.
-        command = ["dnf", "-q", "-y", "--setopt=exit_on_lock=True"] + list(arguments)
-        code, out, error = run_when_free(self.module, command, self.module.params["lock_wait"])
-        if code != 0:
-            raise Problem("dnf %s: %s" % (arguments[0], (error or out).strip()[-500:]))
-
-    def refresh(self):
-        """dnf reads its lists anew by itself."""
-
-    def offered(self, name):
-        _code, out, _error = self.module.run_command(["dnf", "-q", "repoquery", "--qf", "%{version}\n", name])
-        return out.split()
-
-    def install(self, wanted):
-        self.dnf("install", *["%s-%s*" % pair if pair[1] else pair[0] for pair in wanted])
-
-    def remove(self, names):
-        self.dnf("remove", "--noautoremove", *names)
-
-
-def settle(module, record, now):
-    """What an earlier transaction that was broken off has brought is ours, too."""
-    if "before" not in record:
-        return
-    for name in sorted(set(now) - set(record.pop("before"))):
-        record["packages"].setdefault(name, {"version": now[name], "time": int(time.time())})
-    if not module.check_mode:
-        write_note(module.params["record"], record)
+def named(module: AnsibleModule) -> set:
+    return {parsed(text)[0] for text in module.params["names"]}
 
 
 def to_install(module, before):
@@ -219,52 +118,92 @@ def to_install(module, before):
     return [p for p in packages if p[0] not in before or (p[1] and not version_matches(before[p[0]], p[1]))]
 
 
+def fitting(module: AnsibleModule, manager: Manager, missing: list, before: dict) -> Tuple[Wanted, List[dict]]:
+    """Returns the packages to install, and a warning for each optional one that would remove or replace an installed one."""
+    wanted = [(name, version) for name, version, optional in missing if not optional]
+    offered_too = [(name, version) for name, version, optional in missing if optional and manager.offered(name)]
+    staying = (named(module) & set(before)) - {name for name, _version, _optional in missing}
+    warnings = []
+    for package in offered_too:
+        simulation = manager.simulate_install(wanted + [package])
+        harmed = sorted(simulation.removes | (simulation.installs & staying))
+        # If the required packages fail by themselves, the optional one is not to blame.
+        if (harmed or simulation.error) and not (wanted and manager.simulate_install(wanted).error):
+            reason = "it would remove or replace " + ", ".join(harmed) if harmed else simulation.error
+            warnings.append({"code": "package_skipped", "message": "the optional package %s is not installed: %s" % (package[0], reason),
+                             "hint": "check that the node's repositories are all for its release", "warning": True})
+        else:
+            wanted.append(package)
+    return wanted, warnings
+
+
 def offered(module, manager):
-    wanted = [(name, version) for name, version, optional in to_install(module, manager.installed()) if not optional]
-    return not_offered(module, module.params["family"], wanted)
-
-
-def present(module, manager):
     before = manager.installed()
-    record = read_record(module.params["record"])
-    settle(module, record, before)
+    missing = to_install(module, before)
+    required = [(name, version) for name, version, optional in missing if not optional]
+    obstacles = manager.obstacles(required) if required else fitting(module, manager, missing, before)[1]
+    lacking = []
+    if obstacles is None:  # The installation fails, and no installed package is the cause.
+        lacking, obstacles = not_offered(module, module.params["family"], required), []
+    if required and module.params["family"] == "Debian":
+        obstacles += [{"code": "package_source_broken", "message": "apt cannot update from a disc: " + source, "warning": True,
+                       "hint": "comment that line out; the installation uses the other sources"} for source in clusterctl_apt_lists.disc_sources()]
+    return {"missing": lacking, "obstacles": obstacles}
+
+
+def install(module: AnsibleModule, manager: Manager, record: dict) -> Tuple[List[str], dict, List[str]]:
+    """Returns the names that were installed, the versions of all packages, and warnings."""
+    path, before = module.params["record"], manager.installed()
+    clusterctl_own_packages.settle(path, record, manager, named(module), module.check_mode)
     missing = to_install(module, before)
     if any(not optional for _name, _version, optional in missing) and not module.check_mode:
         manager.refresh()
-    wanted = [(name, version) for name, version, optional in missing if not optional or manager.offered(name)]
-    if not wanted:
-        return [], before
-    if module.check_mode:
-        return [p[0] for p in wanted], before
+    wanted, skipped = fitting(module, manager, missing, before)
+    names, warnings = [name for name, _version in wanted], [warning["message"] for warning in skipped]
+    if not wanted or module.check_mode:
+        return names, before, warnings
     manager.refresh()
-    # Written down first: also who is killed in the middle leaves behind what is ours to take away.
-    write_note(module.params["record"], dict(record, before=sorted(before)))
+    clusterctl_own_packages.begin(path, record, manager, names)
     try:
-        manager.install(wanted)
+        manager.install(wanted, arrivals_file(path))
     finally:
-        after = manager.installed()
-        record["before"] = sorted(before)
-        settle(module, record, after)
-    new = set(after) - set(before)
-    return sorted(set(new) | set(p[0] for p in wanted)), after
+        new = clusterctl_own_packages.settle(path, record, manager, named(module))
+    return sorted(set(new + names)), manager.installed(), warnings + manager.warnings()
+
+
+def keep_blacklist(module: AnsibleModule, record: dict) -> List[str]:
+    """A node of an earlier release gets the blacklist with its next converge. That it has none is no reason to converge it."""
+    if module.params["blacklist"] is None or (module.check_mode and not record.get("blacklist") and not module.params["blacklist_chosen"]):
+        return []
+    if not record.get("blacklist") and not module.check_mode:
+        write_note(module.params["record"], dict(record, blacklist=True))
+    return set_blacklist(module.params["blacklist"], module.check_mode)
+
+
+def present(module, manager):
+    record = read_record(module.params["record"])
+    installed, now, warnings = install(module, manager, record)
+    changes = keep_blacklist(module, record)
+    result = {"changed": bool(installed or changes), "installed": installed, "changes": changes, "versions": {name: now.get(name, "") for name in named(module)}}
+    return dict(result, msg="; ".join(warnings)) if warnings else result
 
 
 def absent(module, manager):
-    record = read_record(module.params["record"])
-    now = manager.installed()
-    settle(module, record, now)
-    names = sorted(set(record["packages"]) & set(now))
-    if module.check_mode:
-        return names
-    if names:
-        manager.remove(names)
-    left = sorted(set(names) & set(manager.installed()))
-    if left:
-        raise Problem("still installed: %s" % ", ".join(left))
-    if record["packages"]:
-        record["packages"] = {}
-        write_note(module.params["record"], record)
-    return names
+    path = module.params["record"]
+    record = read_record(path)
+    if not module.check_mode and record != {"v": 1, "packages": {}}:
+        manager.wait_until_free()  # The program that holds the lock may be installing something that needs our packages.
+    clusterctl_own_packages.settle(path, record, manager, named(module), module.check_mode)
+    names, kept = clusterctl_own_packages.removable(record, manager, named(module))
+    if names and not module.check_mode:
+        manager.remove(names, purged=[name for name in names if not module.params["keep_data"] and not record["packages"][name].get("keep_files")])
+        left = sorted(set(names) & set(manager.installed()))
+        if left:
+            raise Problem("still installed: %s" % ", ".join(left))
+    if record["packages"] and not module.check_mode:
+        write_note(path, dict(record, packages={}))
+    result = {"changed": bool(names), "removed": names, "kept": kept}
+    return dict(result, msg="these packages stay: " + "; ".join("%s (%s)" % pair for pair in sorted(kept.items()))) if kept else result
 
 
 def main():
@@ -274,6 +213,9 @@ def main():
             state=dict(type="str", choices=["present", "offered", "absent"], default="present"),
             family=dict(type="str", choices=["Debian", "RedHat"], required=True),
             record=dict(type="path", default="/var/lib/clusterctl-node/installed.json"),
+            keep_data=dict(type="bool", default=False),
+            blacklist=dict(type="list", elements="str"),
+            blacklist_chosen=dict(type="bool", default=False),
             max_age=dict(type="int", default=3600),
             lock_wait=dict(type="int", default=300),
             retries=dict(type="int", default=3),
@@ -282,16 +224,10 @@ def main():
     )
     manager = Apt(module) if module.params["family"] == "Debian" else Dnf(module)
     try:
-        if module.params["state"] == "offered":
-            module.exit_json(changed=False, installed=[], removed=[], versions={}, missing=offered(module, manager))
-        if module.params["state"] == "present":
-            installed, now = present(module, manager)
-            versions = dict((name, now.get(name, "")) for name, _version, _optional in map(parsed, module.params["names"]))
-            module.exit_json(changed=bool(installed), installed=installed, removed=[], versions=versions)
-        removed = absent(module, manager)
-        module.exit_json(changed=bool(removed), installed=[], removed=removed, versions={})
-    except Problem as problem:
-        module.fail_json(msg=str(problem))
+        result = {"present": present, "offered": offered, "absent": absent}[module.params["state"]](module, manager)
+    except (Problem, OSError) as problem:
+        module.fail_json(msg=in_words(problem))
+    module.exit_json(**dict({"changed": False, "installed": [], "removed": [], "versions": {}}, **result))
 
 
 if __name__ == "__main__":

@@ -20,6 +20,10 @@ argument_specs:
         elements: str
         default: []
         description: Extra packages, as C(name) or C(name=version). C(name?) is skipped if no repository has it.
+      base_block_unattended_upgrades:
+        type: bool
+        default: true
+        description: Put the packages of Docker and etcd on the blacklist of unattended-upgrades, which would restart them on all nodes at once.
       base_package_lists_max_age:
         type: int
         default: 3600

@@ -5,6 +5,10 @@ import os
 import re
 import time
 
+from typing import List
+
+from ansible.module_utils.clusterctl_machine import read_text
+
 LISTS = "/var/lib/apt/lists"
 SOURCES = "/etc/apt/sources.list"
 # An update that finds nothing new leaves no trace in the lists, so our own updates touch this file.
@@ -34,3 +38,10 @@ def note_update() -> None:
 def may_have_caused(error: str) -> bool:
     """Returns whether newer lists could make a failed installation succeed."""
     return bool(OUTDATED.search(error))
+
+
+def disc_sources() -> List[str]:
+    """Returns the place and text of each source that is a CD or DVD. An installation from a disc leaves one behind."""
+    paths = [SOURCES] + sorted(glob.glob(SOURCES + ".d/*.list") + glob.glob(SOURCES + ".d/*.sources"))
+    return ["%s line %d: %s" % (path, number, line.strip()) for path in paths for number, line in enumerate(read_text(path).splitlines(), 1)
+            if re.match(r"\s*(deb|deb-src|URIs:)\s[^#]*\bcdrom:", line)]

@@ -25,5 +25,19 @@
     base_found: >-
       {{ hostvars[inventory_hostname] | base_problems(base_min_free_mb, base_max_clock_skew, control_interface)
       + base_unsupported
+      + base_offered.obstacles | default([]) | base_obstacles(warnings=false)
       + base_offered.missing | default([]) | base_package_problems(base_supported, hostvars[inventory_hostname]) }}
   when: base_found | length > 0
+
+- name: Look for settings that work against clusterctl
+  base_hardening:
+    probed: "{{ 'Proxy' not in ansible_ssh_common_args | default('') }}"
+    manage_hosts: "{{ base_manage_hosts | bool }}"
+  register: base_hardened
+
+- name: Add the warnings about this node
+  ansible.builtin.set_fact:
+    clusterctl_warnings: "{{ clusterctl_warnings | default([]) + base_warnings }}"
+  vars:
+    base_warnings: "{{ base_offered.obstacles | default([]) | base_obstacles(warnings=true) + base_hardened.found }}"
+  when: base_warnings | length > 0

@@ -10,6 +10,8 @@
   clusterctl_packages:
     names: "{{ base_selected | clusterctl_packages(clusterctl_node.family, hostvars[inventory_hostname]) + base_extra_packages }}"
     family: "{{ clusterctl_node.family }}"
+    blacklist: "{{ base_blacklist }}"
+    blacklist_chosen: "{{ 'base_block_unattended_upgrades' in hostvars[inventory_hostname] }}"
   check_mode: true
   changed_when: false
   register: base_lacking
@@ -17,5 +19,5 @@
 - name: Report the changes
   ansible.builtin.set_fact:
     clusterctl_package_changes: >-
-      {{ base_lacking.installed | base_package_changes(base_selected, hostvars[inventory_hostname])
+      {{ base_lacking.installed | base_package_changes(base_selected, hostvars[inventory_hostname], base_lacking.changes)
       + ([{'service': 'docker', 'message': 'to do: change its package source'}] if base_engine_source and docker_source is changed else []) }}

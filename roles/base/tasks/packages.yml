@@ -10,6 +10,7 @@
   clusterctl_packages:
     names: "{{ base_selected | clusterctl_packages(clusterctl_node.family, hostvars[inventory_hostname]) + base_extra_packages }}"
     family: "{{ clusterctl_node.family }}"
+    blacklist: "{{ base_blacklist }}"
     max_age: "{{ base_package_lists_max_age }}"
     lock_wait: "{{ base_lock_wait }}"
   register: clusterctl_installed

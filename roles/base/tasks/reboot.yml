@@ -4,3 +4,14 @@
     order: "{{ clusterctl_order | default(clusterctl_run_id) }}"
     wait: "{{ base_reboot_wait }}"
     delay: "{{ base_reboot_delay }}"
+
+# cloud-init and similar programs rewrite /etc/hosts and the host name at each boot.
+- name: Restore the names that the boot has reset
+  clusterctl_unit:
+    files: "{{ base_files if base_was_named else [] }}"
+    blocks: "{{ base_needed_blocks if base_hosts_lines else [] }}"
+
+- name: Restore the host name
+  base_host_name:
+    name: "{{ base_host_name }}"
+  when: base_was_named

@@ -11,6 +11,10 @@ base_blocks:
   - path: /etc/hosts
     name: hosts
     content: "{{ base_hosts_lines | join('\n') }}"
+# A healthy node needs only its own lines. One that is called by its address has none: it lists only managers, which come and go.
+base_own: "{{ base_hosts_lines | base_own_lines(inventory_hostname, base_endpoint_alias) }}"
+base_needed_blocks: "{{ base_blocks | map('combine', {'enough': base_own}) | list if base_own or not base_hosts_lines else [] }}"
+base_was_named: "{{ base_host_name != '' and clusterctl_hardware.host_name == base_host_name }}"
 
 # The services whose packages are installed, and whether the operator says where those of the engine are.
 base_selected: "{{ clusterctl_services | clusterctl_select(clusterctl_only_services | default([])) }}"
@@ -19,3 +23,11 @@ base_engine_source: "{{ 'docker' in base_selected and (docker_repository | defau
 # The problems of services that have no package list for the node's OS family, and the remaining services.
 base_unsupported: "{{ base_selected | base_family_problems(clusterctl_node.family) }}"
 base_supported: "{{ base_selected | reject('in', base_unsupported | map(attribute='service') | list) | list }}"
+
+# An upgrade of these packages restarts their service. dnf-automatic has no list that a file could add to.
+base_restarting_packages:
+  docker: [docker.io, docker-cli, docker-ce, docker-ce-cli, docker-ce-rootless-extras, docker-ee, docker-ee-cli, docker-engine, containerd, containerd.io, runc]
+  etcd: [etcd, etcd-server, etcd-client]
+base_blacklist: >-
+  {{ clusterctl_services | select('in', base_restarting_packages) | map('extract', base_restarting_packages) | flatten
+  if base_block_unattended_upgrades | bool and clusterctl_node.family == 'Debian' else [] }}

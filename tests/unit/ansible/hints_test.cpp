@@ -212,8 +212,9 @@ std::vector<Row> hardened() {
       {"package_would_be_removed", t,
        "installing docker.io would remove the installed package podman-docker", "", kNone,
        "podman-docker"},
-      {"package_source_broken", t,
-       "apt-get update: E: The repository 'cdrom://Debian 12 DVD bookworm Release' does not have a "
+      {"package_source_failed", t,
+       "apt-get install: E: Unable to locate package docker.io; the package lists may be "
+       "incomplete: apt-get update: E: The repository 'cdrom://Debian 12 DVD bookworm Release' does not have a "
        "Release file.",
        "", kNone, "cdrom:"},
       {"package_source_broken", t,
