@@ -21,6 +21,9 @@
       ansible.builtin.set_fact:
       args: "{{ clusterctl_begun.facts }}"
 
+    - name: Try the ports
+      ansible.builtin.import_tasks: tasks/ports.yml
+
     - name: Check the bundled services
       ansible.builtin.import_tasks: tasks/examine.yml
       vars:

@@ -17,6 +17,9 @@
       ansible.builtin.set_fact:
       args: "{{ clusterctl_begun.facts }}"
 
+    - name: Try the ports
+      ansible.builtin.import_tasks: tasks/ports.yml
+
     - name: Verify
       ansible.builtin.import_tasks: tasks/verify_doors.yml
       vars:

@@ -90,15 +90,15 @@ def test_observe_and_show_do_not_fail_for_a_host_that_is_away(cluster):
 # node -> (what is done to it, the services whose verify door must see it with a word of the message, the services that repair it)
 BROKEN = {
     "stopped and edited": {
-        "node1": ("sed -i 's/ node1$/ nodeX/' /etc/hosts || { sed 's/ node1$/ nodeX/' /etc/hosts >/tmp/h; cat /tmp/h >/etc/hosts; }", {"base": "block hosts"}, {"base"}),
-        "node2": ("systemctl stop docker.socket docker.service", {"docker": "started docker", "swarm": "does not answer"}, {"docker"}),
-        "node3": ("echo '{}' > /etc/docker/daemon.json", {"docker": "daemon.json"}, {"docker"}),
+        "node1": ("sed -i 's/ node1$/ nodeX/' /etc/hosts || { sed 's/ node1$/ nodeX/' /etc/hosts >/tmp/h; cat /tmp/h >/etc/hosts; }", {}, {"base"}),
+        "node2": ("systemctl stop docker.socket docker.service", {"docker": "docker.service is not running", "swarm": "does not answer"}, {"docker"}),
+        "node3": ("echo '{}' > /etc/docker/daemon.json", {}, {"docker"}),
         "node4": ("docker swarm leave", {"swarm": "not in a swarm"}, {"swarm"}),
     },
     "renamed, disabled, drained, left": {
-        "node1": ("hostname somebody-else", {"base": "somebody-else"}, {"base"}),
+        "node1": ("hostname somebody-else", {}, {"base"}),
         "node2": ("docker swarm leave --force", {"swarm": "not in a swarm"}, {"swarm"}),
-        "node3": ("systemctl disable docker.service", {"docker": "enabled docker"}, {"docker"}),
+        "node3": ("systemctl disable docker.service", {"docker": "not enabled for boot"}, {"docker"}),
         "node4": ("@node1 docker node update --availability drain node4", {"swarm": "drain"}, {"swarm"}),
     },
     "demoted, thrown out": {

@@ -93,9 +93,10 @@ def test_again_without_a_change(nodes):
 
 
 def test_verify_sees_what_is_wrong(nodes):
-    assert "to be repaired: wrote /root/.docker/config.json" in verdict(nodes, registry_password="another")["message"]
+    drifted = verdict(nodes, registry_password="another")
+    assert drifted["healthy"] and "would write /root/.docker/config.json" in drifted["warnings"][0]["message"]
     nodes.on("node1", f"rm /etc/docker/certs.d/{PLACE}/ca.crt")
-    assert "ca.crt" in verdict(nodes)["message"]
+    assert "does not trust" in verdict(nodes)["message"]
     run(nodes, "site").must()
     nodes.on("node2", "systemctl stop docker-registry")
     assert "does not answer" in verdict(nodes)["message"]

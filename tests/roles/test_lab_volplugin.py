@@ -188,12 +188,11 @@ def test_other_networks_take_effect_at_once(healthy):
 # ---- verify sees it, converge repairs it ----------------------------------------------------------
 
 BROKEN = {
-    "driver stopped": ("node3", "systemctl stop clusterctl-volplugin", "to be repaired: started clusterctl-volplugin.service"),
-    "driver not enabled": ("node3", "systemctl disable -q clusterctl-volplugin", "enabled clusterctl-volplugin.service"),
-    "driver edited": ("node3", "echo '# edited' >>/etc/systemd/system/clusterctl-volplugin.service", "wrote /etc/systemd/system/clusterctl-volplugin.service"),
+    "driver stopped": ("node3", "systemctl stop clusterctl-volplugin", "clusterctl-volplugin.service is not running"),
+    "driver not enabled": ("node3", "systemctl disable -q clusterctl-volplugin", "clusterctl-volplugin.service is not enabled"),
     "program damaged": ("node3", "echo x >>%s/volcli" % HOME, "not installed, or not all of it"),
-    "interface stopped": ("node1", "systemctl stop clusterctl-volplugin-apiserver", "started clusterctl-volplugin-apiserver.service"),
-    "supervisor stopped": ("node1", "systemctl stop clusterctl-volplugin-supervisor", "started clusterctl-volplugin-supervisor.service"),
+    "interface stopped": ("node1", "systemctl stop clusterctl-volplugin-apiserver", "clusterctl-volplugin-apiserver.service is not running"),
+    "supervisor stopped": ("node1", "systemctl stop clusterctl-volplugin-supervisor", "clusterctl-volplugin-supervisor.service is not running"),
     "member stopped": ("node2", "systemctl stop " + ETCD, "the store: clusterctl-volplugin-etcd.service is inactive"),
     "firewall flushed": ("node2", "iptables -F CLUSTERCTL-VOLPLUGIN", "rules of iptables that close the ports"),
     "firewall left out": ("node2", "iptables -D INPUT -j CLUSTERCTL-VOLPLUGIN", "rules of iptables that close the ports"),
@@ -211,6 +210,14 @@ def test_what_is_broken_is_seen_and_repaired(healthy, name):
     assert text in healthy.wrong(node)
     healthy.converge([node]).must()
     assert healthy.facts([node])[node]["message"] == ""
+
+
+def test_an_edited_unit_is_drift(healthy):
+    healthy.on("node3", "echo '# edited' >>/etc/systemd/system/clusterctl-volplugin.service")
+    fact = healthy.facts(["node3"])["node3"]
+    assert fact["healthy"] and "would write /etc/systemd/system/clusterctl-volplugin.service" in fact["warnings"][0]["message"]
+    healthy.converge(["node3"]).must()
+    assert healthy.facts(["node3"])["node3"]["warnings"] == []
 
 
 def test_a_store_that_was_stopped_everywhere(healthy):
@@ -359,7 +366,7 @@ def test_a_mirror_and_another_release(healthy):
     assert "has the checksum %s" % checksum in run.failed()["node1"]["msg"]
     assert all(fact["healthy"] for fact in healthy.facts().values())
     healthy.settings_of_role.update(newer)
-    assert "version 0.4.0 is here, 0.4.1 is wanted" in healthy.wrong("node3")
+    assert "version 0.4.0 runs, 0.4.1 is wanted" in str(healthy.facts(["node3"])["node3"]["warnings"])
     healthy.converge().must()
     assert {fact["version"] for fact in healthy.facts().values()} == {"0.4.1"}
     assert healthy.converge().must().changed() == {}

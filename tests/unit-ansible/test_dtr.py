@@ -329,12 +329,17 @@ def test_a_healthy_replica_reports_all_members(world, tmp_path):
 @pytest.mark.parametrize("state, settings, reason", [
     ({"node": "n2"}, {}, "carries no replica"), ({"parts": PARTS - {"dtr-api"}}, {}, "no container dtr-api"), ({"state": "exited"}, {}, "not running"),
     ({"healthy": False}, {}, "not healthy"), ({"counted": False}, {}, "does not count"), ({"left": 86400}, {}, "expires in 1 days"),
-    ({}, {"version": "2.8.2"}, "version 2.7.1 runs, 2.8.2 is wanted"),
 ])
 def test_verify_sees(world, tmp_path, state, settings, reason):
     world.add(FIRST, **dict({"node": "n1"}, **state))
     fact = verify(world.node("n1", tmp_path, **settings))["fact"]
     assert not fact["healthy"] and reason in fact["message"]
+
+
+def test_another_version_is_only_a_warning(world, tmp_path):
+    world.add(FIRST, node="n1")
+    fact = verify(world.node("n1", tmp_path, version="2.8.2"))["fact"]
+    assert fact["healthy"] and fact["warnings"][0]["message"] == "version 2.7.1 runs, 2.8.2 is wanted"
 
 
 # ---- check ------------------------------------------------------------------------------------

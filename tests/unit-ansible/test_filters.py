@@ -318,20 +318,6 @@ def test_a_list_with_managers_stays_and_restarts_nothing(plugin, excluded, stays
     assert bool(re.fullmatch(docker.docker_proxy_accepts(known, "w1", env), text.replace(wanted, excluded))) is stays
 
 
-@pytest.mark.parametrize("answer, changes, version, healthy, text", [
-    ({"answers": True, "info": {"version": "20.10.24+dfsg1", "driver": "overlay2", "root": "/d"}}, [], "20.10.24", True, ""),
-    ({"answers": True, "info": {"version": "20.10.24+dfsg1", "driver": "overlay2", "root": "/d"}}, [], "23.0", False, "23.0 is wanted"),
-    ({"answers": True, "info": {"version": "20.10.24", "driver": "", "root": "/d"}}, [], "", False, "no storage driver"),
-    ({"answers": True, "info": {"version": "20.10.24", "driver": "x", "root": "/e"}}, [], "", False, "keeps its data in /e"),
-    ({"answers": True, "info": {"version": "27.3.1", "driver": "x", "root": "/d"}}, [], "5:27.3.1-1~debian.12~bookworm", True, ""),
-    ({"answers": False, "message": "refused"}, [], "", False, "refused"),
-    ({"answers": True, "info": {"version": "1", "driver": "x", "root": "/d"}}, ["enabled docker.service"], "", False, "to be repaired: enabled"),
-])
-def test_docker_verdict(plugin, answer, changes, version, healthy, text):
-    fact = plugin("filter", "docker_health").docker_verdict(answer, changes, version, "/d")
-    assert fact["healthy"] is healthy and text in fact["message"] and fact["v"] == 1
-
-
 @pytest.mark.parametrize("options, store", [
     ({}, ""), ({"features": {"containerd-snapshotter": True}}, "containerd"), ({"features": {"containerd-snapshotter": False}}, "engine"),
     ({"features": {"other": True}}, ""), ({"storage-driver": "overlay2"}, "engine"),

@@ -340,7 +340,7 @@ NODES = [{"id": "m", "name": "m1", "state": "ready", "message": ""}, {"id": "w",
 
 @pytest.mark.parametrize("own, witness, wanted, message", [
     ({"seen": {"node_id": "m", "version": "3.2.0", "message": "", "nodes": NODES}}, {}, "3.2.0", ""),
-    ({"seen": {"node_id": "m", "version": "3.2.0", "message": "", "nodes": NODES}}, {}, "3.3.4", "clusterctl service upgrade ucp --version 3.3.4"),
+    ({"seen": {"node_id": "m", "version": "3.2.0", "message": "", "nodes": NODES}}, {}, "3.3.4", ""),
     ({"seen": {"node_id": "w", "version": "3.2.0", "message": ""}}, {}, "", "UCP sees the node as down: [Pending] x"),
     ({"seen": {"node_id": "w", "version": "3.2.0", "message": ""}}, {"seen": {"nodes": [dict(NODES[1], state="ready")]}}, "", ""),
     ({"seen": {"node_id": "x", "version": "3.2.0", "message": ""}}, {"seen": {"nodes": [], "message": "does not answer"}}, "", "does not answer"),
@@ -351,6 +351,7 @@ def test_verdict(role_filter, own, witness, wanted, message):
     hostvars = {"m1": {"ucp_seen": {"seen": {"nodes": NODES}}}, "h": {"ucp_seen": own, "ucp_witness": witness, "clusterctl_role": "worker"}}
     fact = role_filter("ucp").ucp_verdict(hostvars, "h", ["m1", "h"], wanted)
     assert fact["healthy"] is (not message) and message in fact["message"] and fact["role"] == "worker"
+    assert [warning["code"] for warning in fact.get("warnings", [])] == (["other_version"] if wanted == "3.3.4" else [])
     assert fact.get("member_id") == own.get("seen", {}).get("node_id")
 
 

@@ -6,6 +6,8 @@ from typing import Any, Callable, Dict, List, Mapping
 IMPERATIVES = {"wrote": "write", "made": "make", "removed": "remove", "emptied": "empty", "started": "start", "restarted": "restart",
                "stopped": "stop", "enabled": "enable", "disabled": "disable", "unmasked": "unmask", "loaded": "load", "installed": "install",
                "uploaded": "upload", "gave": "give", "joined": "join", "reconfigured": "reconfigure", "upgraded": "upgrade", "closed": "close"}
+# These changes show that a service does not work, or will not after a reboot. All others are drift.
+FAULTS = {"started": "%s is not running", "enabled": "%s is not enabled for boot", "unmasked": "%s is masked"}
 
 
 def as_order(change: str) -> str:
@@ -17,6 +19,17 @@ def as_orders(message: str) -> str:
     """Rewords a verdict that lists changes, so that they do not read as if they had been made."""
     before, mark, changes = message.partition("to be repaired: ")
     return before + "to do: " + ", ".join(map(as_order, changes.split(", "))) if mark else message
+
+
+def clusterctl_with_drift(fact: Mapping[str, Any]) -> Dict[str, Any]:
+    """Judges the `changes` of a verify fact: a unit that is down makes the service unhealthy, and the rest becomes a warning."""
+    parts = [change.partition(" ") for change in fact.get("changes") or []]
+    wrong = [FAULTS[verb] % unit for verb, _space, unit in parts if verb in FAULTS]
+    drift = [as_order("".join(part)) for part in parts if part[0] not in FAULTS]
+    warnings = list(fact.get("warnings") or [])
+    if drift:
+        warnings.append({"code": "drifted", "message": "an update would " + ", ".join(drift), "hint": "clusterctl node update applies this"})
+    return dict(fact, healthy=fact["healthy"] and not wrong, message="; ".join(filter(None, wrong + [fact["message"]])), warnings=warnings)
 
 
 def clusterctl_door(services: List[str], door: str, **options: bool) -> List[Dict[str, Any]]:
@@ -32,16 +45,18 @@ def clusterctl_differences(variables: Mapping[str, Any], services: List[str]) ->
         messages = [] if fact.get("healthy") is True else [fact.get("message") or "it could not be verified"]
         if changes is None:
             messages = messages or ["its role cannot tell what an update would change"]
-        unnamed = [change for change in changes or [] if change not in "".join(messages)]
+        messages += [warning["message"] for warning in fact.get("warnings") or [] if warning.get("code") == "other_version"]
+        unnamed = [change for change in dict.fromkeys([*fact.get("changes", []), *(changes or [])]) if change not in "".join(messages)]
         messages += ["to do: " + ", ".join(map(as_order, unnamed))] if unnamed else []
         found += [{"service": service, "message": as_orders(message)} for message in messages]
     return found
 
 
 def clusterctl_verify_warnings(variables: Mapping[str, Any]) -> List[Dict[str, str]]:
-    """Returns the warnings in the verify facts of a host."""
-    return [dict(warning, service=service) for service in variables["clusterctl_services"]
-            for warning in (variables.get("clusterctl_service_" + service) or {}).get("warnings") or []]
+    """Returns the warnings of a host, with those in its verify facts."""
+    found = [dict(warning, service=service) for service in variables["clusterctl_services"]
+             for warning in (variables.get("clusterctl_service_" + service) or {}).get("warnings") or []]
+    return found + list(variables.get("clusterctl_warnings", []))
 
 
 def clusterctl_unfounded(services: List[str], variables: Mapping[str, Any]) -> List[str]:
@@ -57,4 +72,4 @@ def clusterctl_any(hostvars: Mapping[str, Any], hosts: List[str], *names: str) -
 class FilterModule:
     def filters(self) -> Dict[str, Callable[..., Any]]:
         return {"clusterctl_door": clusterctl_door, "clusterctl_differences": clusterctl_differences, "clusterctl_unfounded": clusterctl_unfounded,
-                "clusterctl_any": clusterctl_any, "clusterctl_verify_warnings": clusterctl_verify_warnings}
+                "clusterctl_any": clusterctl_any, "clusterctl_verify_warnings": clusterctl_verify_warnings, "clusterctl_with_drift": clusterctl_with_drift}

@@ -19,6 +19,8 @@ except ImportError:  # pragma: no cover
 SOCKET = "/var/run/docker.sock"
 # The newest version of the engine's API that this code was run with.
 KNOWN_API = "1.45"
+# Marks the container that verify starts for a moment. It is none of the operator's.
+PROBE_LABEL = "clusterctl.probe"
 
 
 class EngineError(Exception):

@@ -32,3 +32,9 @@ def still_wrong(look, seconds, pause=0.5):
         if not wrong or time.time() >= until:
             return wrong
         time.sleep(pause)
+
+
+def other_version(service: str, running: str, wanted: str) -> dict:
+    """The warning of a service that works in another version than the wanted one."""
+    return {"code": "other_version", "message": "version %s runs, %s is wanted" % (running, wanted),
+            "hint": "clusterctl service upgrade %s --version %s" % (service, wanted)}

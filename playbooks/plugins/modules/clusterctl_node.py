@@ -49,6 +49,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_machine import free_mb, read_bytes, read_text
 from ansible.module_utils.clusterctl_network import interfaces, listening
 from ansible.module_utils.clusterctl_problem import Problem
+from ansible.module_utils.clusterctl_routes import site_routes
 
 FAMILIES = {
     "debian": "Debian", "ubuntu": "Debian", "rhel": "RedHat", "centos": "RedHat", "fedora": "RedHat", "rocky": "RedHat",
@@ -237,6 +238,7 @@ def main():
         "host_names": sorted(set([socket.gethostname(), socket.getfqdn()])),
         "etc_hostname": read("/etc/hostname"),
         "listening": listening(),
+        "routes": site_routes(),
     }
     module.exit_json(changed=bool(fenced), fenced=fenced, hardware=hardware(release), node=node)
 

@@ -9,6 +9,7 @@ base_package_lists_max_age: 3600
 base_lock_wait: 300
 base_min_free_mb: 2048
 base_max_clock_skew: 30
+base_probe_ports: true
 base_reboot_wait: 900
 base_reboot_delay: 2
 control_interface: ""  # noqa: var-naming[no-role-prefix]

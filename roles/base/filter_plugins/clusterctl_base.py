@@ -148,11 +148,9 @@ def base_package_problems(missing, services, variables):
 
 
 def base_verdict(hardware, changes, name=""):
-    wrong = ["to be repaired: " + ", ".join(changes)] if changes else []
-    if name and hardware["host_name"] != name:
-        wrong.append("the host name is %s" % hardware["host_name"])
+    renaming = ["change the host name from %s to %s" % (hardware["host_name"], name)] if name and hardware["host_name"] != name else []
     version = ("%s %s" % (hardware["os"], hardware["os_version"])).strip()
-    return {"v": 1, "version": version, "healthy": not wrong, "message": "; ".join(wrong)}
+    return {"v": 1, "version": version, "healthy": True, "message": "", "changes": list(changes) + renaming}
 
 
 class FilterModule(object):

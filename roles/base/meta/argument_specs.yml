@@ -40,6 +40,10 @@ argument_specs:
         type: int
         default: 30
         description: Seconds by which the node's clock may differ from the control host's.
+      base_probe_ports:
+        type: bool
+        default: true
+        description: Let check and verify try whether the other nodes reach this node's ports of swarm and etcd.
       base_reboot_wait:
         type: int
         default: 900

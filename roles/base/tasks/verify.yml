@@ -9,4 +9,4 @@
 
 - name: Report
   ansible.builtin.set_fact:
-    clusterctl_service_base: "{{ clusterctl_hardware | base_verdict(base_seen.changes, base_host_name) }}"
+    clusterctl_service_base: "{{ clusterctl_hardware | base_verdict(base_seen.changes, base_host_name) | clusterctl_with_drift }}"

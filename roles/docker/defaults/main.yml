@@ -12,5 +12,6 @@ docker_log_max_size: 50m
 docker_log_max_files: 3
 docker_data_root: /var/lib/docker
 docker_min_free_mb: 2048
+docker_start_probe: true
 docker_wait: 60
 env: {}  # noqa: var-naming[no-role-prefix]

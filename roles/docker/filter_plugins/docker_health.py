@@ -5,21 +5,17 @@ import re
 from typing import Any, Callable, Dict, List
 
 
-def docker_verdict(answer: Dict[str, Any], changes: List[str], version: str = "", data_root: str = "") -> Dict[str, Any]:
-    wrong = []
-    info = answer.get("info") or {}
-    if not answer.get("answers"):
-        wrong.append(answer.get("message") or "the engine does not answer")
-    else:
-        if not info.get("driver"):
-            wrong.append("the engine has no storage driver")
-        if data_root and info.get("root") != data_root:
-            wrong.append("the engine keeps its data in %s" % info.get("root"))
-        if version and not info.get("version", "").startswith(re.findall(r"^(?:\d+:)?([\d.]*)", str(version))[0]):
-            wrong.append("version %s runs, %s is wanted" % (info.get("version"), version))
-    if changes:
-        wrong.append("to be repaired: " + ", ".join(changes))
-    return {"v": 1, "version": info.get("version", ""), "healthy": not wrong, "message": "; ".join(wrong), "driver": info.get("driver", "")}
+def docker_verdict(answer: Dict[str, Any], changes: List[str], wanted: str = "") -> Dict[str, Any]:
+    """Returns the verify fact for the answer of the module docker_health. `wanted` is the version of the package."""
+    findings = answer.get("findings", [{"broken": True, "message": answer.get("msg") or "the engine could not be examined"}])
+    wrong = [finding["message"] for finding in findings if finding.get("broken")]
+    warnings = [finding for finding in findings if not finding.get("broken")]
+    version = answer.get("version", "")
+    if version and not version.startswith(re.findall(r"^(?:\d+:)?([\d.]*)", str(wanted))[0]):
+        warnings.append({"code": "other_version", "message": "version %s runs, %s is wanted" % (version, wanted),
+                         "hint": "clusterctl node update installs it"})
+    return {"v": 1, "version": version, "healthy": not wrong, "message": "; ".join(wrong), "driver": answer.get("driver", ""), "warnings": warnings,
+            "changes": changes}
 
 
 class FilterModule:

@@ -64,7 +64,11 @@ argument_specs:
       docker_min_free_mb:
         type: int
         default: 2048
-        description: Megabytes that have to be free where the engine keeps images before a node is commissioned.
+        description: Megabytes that have to be free where the engine keeps images before a node is commissioned. Later, less is a warning.
+      docker_start_probe:
+        type: bool
+        default: true
+        description: Let verify start a container from an image that the node has. It runs none of the image's programs and is removed at once.
       docker_wait:
         type: int
         default: 60

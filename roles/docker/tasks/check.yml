@@ -23,3 +23,6 @@
       + docker_package_files | docker_source_problems(docker_packages_dir, docker_repository_key_file, clusterctl_node.family,
       docker_version) }}
   when: docker_found | length > 0
+
+- name: Look at the site
+  ansible.builtin.import_tasks: check_site.yml

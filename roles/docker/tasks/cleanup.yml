@@ -22,7 +22,7 @@
     # Its packages stay: who uses them from now on is not us.
     files: "{{ [{'path': docker_left, 'content': 'left by clusterctl\n'}] if clusterctl_cleanup_level == 'state' else [] }}"
   vars:
-    docker_own_paths: ["{{ docker_proxy_file }}", /etc/docker/daemon.json, /run/docker]
+    docker_own_paths: ["{{ docker_proxy_file }}", /etc/docker/daemon.json, /run/docker, /etc/sysctl.d/zz-clusterctl-forwarding.conf]
     # An engine that does not answer cannot be asked what belongs to images, so everything goes.
     docker_everything: "{{ clusterctl_cleanup_level == 'images' or not docker_emptied.answers }}"
     docker_data: >-

@@ -8,11 +8,18 @@
   changed_when: false
   register: docker_seen
 
-- name: Ask the engine
-  clusterctl_engine:
+- name: Examine what containers need
+  docker_health:
+    operation: verify
+    data_root: "{{ docker_data_root }}"
+    node: "{{ clusterctl_node }}"
+    drifted: "{{ docker_seen.changes | length > 0 }}"
+    min_free_mb: "{{ docker_min_free_mb }}"
+    start_probe: "{{ docker_start_probe | bool }}"
     wait: "{{ 0 if docker_seen.units['docker.service'].active == 'inactive' else docker_wait }}"
-  register: docker_answer
+  register: docker_examined
+  failed_when: false
 
 - name: Report
   ansible.builtin.set_fact:
-    clusterctl_service_docker: "{{ docker_answer | docker_verdict(docker_seen.changes, docker_version, docker_data_root) }}"
+    clusterctl_service_docker: "{{ docker_examined | docker_verdict(docker_seen.changes, docker_version) | clusterctl_with_drift }}"

@@ -5,7 +5,7 @@ import time
 from typing import Any, Dict, List
 
 from ansible.module_utils.clusterctl_certificate import as_fact
-from ansible.module_utils.clusterctl_problem import Problem, still_wrong
+from ansible.module_utils.clusterctl_problem import Problem, other_version, still_wrong
 from ansible.module_utils.dtr_registry import Replica
 
 
@@ -13,8 +13,8 @@ def verify(node: Any) -> Dict[str, Any]:
     """The door verify. Changes nothing."""
     fact: Dict[str, Any] = {"v": 1, "version": "", "healthy": False, "message": "", "endpoint": node.s["registry"]}
     wrong = still_wrong(lambda: examine(node, fact), node.s["verify_wait"], 1)
-    if not wrong and node.s["version"] not in ("", fact["version"]):  # no waiting changes it
-        wrong = "version %s runs, %s is wanted" % (fact["version"], node.s["version"])
+    if not wrong and node.s["version"] not in ("", fact["version"]):
+        fact["warnings"] = [other_version("dtr", fact["version"], node.s["version"])]
     fact["healthy"], fact["message"] = not wrong, wrong
     return {"fact": fact, "changed": False}
 

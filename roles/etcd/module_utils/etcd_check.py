@@ -4,6 +4,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ansible.module_utils.clusterctl_disks import DataDisk
 from ansible.module_utils.clusterctl_machine import free_mb
 from ansible.module_utils.clusterctl_network import listening
 from ansible.module_utils.clusterctl_offered import version_to_be
@@ -44,6 +45,7 @@ def check(node):
             if port in taken:
                 add("etcd_port_taken", "port %d is in use by another program" % port,
                     "stop that program or set etcd_client_port and etcd_peer_port")
+    problems += DataDisk(node.s["unit"], node.s["data_dir"]).problems("etcd", is_new=not node.managed())
     free, folder = free_mb(node.s["data_dir"])
     if data is None and free < node.s["min_free_mb"]:
         add("etcd_disk_space", "%d MiB are free in %s, etcd wants %d" % (free, folder, node.s["min_free_mb"]),

@@ -8,6 +8,7 @@ import os
 import pwd
 import tempfile
 
+from ansible.module_utils.clusterctl_disks import DataDisk
 from ansible.module_utils.clusterctl_files import empty
 from ansible.module_utils.clusterctl_machine import read_text
 from ansible.module_utils.clusterctl_problem import Problem
@@ -32,6 +33,7 @@ def prepare(node):
         raise Problem("there is no user %s" % node.s["user"])
     node.address = node.find_address()
     adopt(node)
+    DataDisk(node.s["unit"], node.s["data_dir"]).remember()
     user = node.s["user"]
     node.files.directory(config_directory(node))
     key = node.s["key"]

@@ -7,8 +7,10 @@ __metaclass__ = type
 import os
 
 from ansible.module_utils.clusterctl_certificate import X509, first_end
+from ansible.module_utils.clusterctl_disks import DataDisk
 from ansible.module_utils.clusterctl_network import host_of
 from ansible.module_utils.clusterctl_problem import still_wrong
+from ansible.module_utils.etcd_applied import use_applied_settings
 from ansible.module_utils.etcd_client import in_parallel
 from ansible.module_utils.etcd_cluster import peer_endpoints
 from ansible.module_utils.etcd_names import hexadecimal
@@ -17,7 +19,11 @@ from ansible.module_utils.etcd_releases import hangs_up
 
 def verify(node):
     fact = {"v": 1, "version": "", "healthy": False, "message": ""}
+    fact["changes"] = use_applied_settings(node)
+    disk = DataDisk(node.s["unit"], node.s["data_dir"]).findings(node.s["min_free_mb"])
+    fact["warnings"] = [finding for finding in disk if not finding.get("broken")]
     wrong = still_wrong(lambda: examine(node, fact), node.s["verify_wait"], min(1, node.s["retry_delay"]))
+    wrong = "; ".join([finding["message"] for finding in disk if finding.get("broken")] + ([wrong] if wrong else []))
     fact["healthy"], fact["message"] = not wrong, wrong
     return {"fact": fact, "changed": False}
 

@@ -9,4 +9,6 @@
 
 - name: Report the member
   ansible.builtin.set_fact:
-    clusterctl_service_etcd: "{{ etcd_verified.fact | default({'v': 1, 'version': '', 'healthy': false, 'message': etcd_verified.msg | default('the node could not be asked')}) }}"
+    clusterctl_service_etcd: >-
+      {{ etcd_verified.fact | default({'v': 1, 'version': '', 'healthy': false, 'message': etcd_verified.msg | default('the node could not be asked')})
+      | clusterctl_with_drift }}

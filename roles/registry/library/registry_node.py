@@ -55,10 +55,12 @@ def main() -> None:
         module.fail_json(msg=in_words(error), changes=client.changes)
     if operation != "verify":
         module.exit_json(changed=bool(client.changes), changes=client.changes)
-    wrong = "to be repaired: " + ", ".join(client.changes) if client.changes else ""
-    if settings["address"] and not wrong:
-        wrong = what_is_wrong(Engine(), settings, given["password"], given["may_be_missing"], given["wait"])
-    fact = {"v": 1, "version": "", "healthy": not wrong, "message": wrong, "endpoint": settings["address"]}
+    wrong = ""
+    if client.was_set_up_for(settings):
+        # A login that the node does not have yet need not work yet.
+        applied = dict(settings, username="") if client.changes else settings
+        wrong = what_is_wrong(Engine(), applied, given["password"], given["may_be_missing"], given["wait"])
+    fact = {"v": 1, "version": "", "healthy": not wrong, "message": wrong, "endpoint": settings["address"], "changes": client.changes}
     module.exit_json(changed=False, changes=[], fact=fact)
 
 

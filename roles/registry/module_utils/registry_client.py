@@ -51,6 +51,12 @@ class Client:
         if wanted["login"]:
             self.write_login(address, settings["username"], password)
 
+    def was_set_up_for(self, settings: Dict[str, str]) -> bool:
+        """Returns whether the engine should be able to reach this registry without an update. Call it after `converge`."""
+        before = read_note(self.note)
+        applied = before.get("address") == settings["address"] and (before.get("authority") or not settings["authority"])
+        return bool(settings["address"] and (applied or not self.changes))
+
     def remove(self) -> None:
         """Takes away what converge has written."""
         before = read_note(self.note)

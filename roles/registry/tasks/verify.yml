@@ -12,4 +12,5 @@
 - name: Report
   ansible.builtin.set_fact:
     clusterctl_service_registry: >-
-      {{ registry_verified.fact | default({'v': 1, 'version': '', 'healthy': false, 'message': registry_verified.msg | default('the node cannot be asked')}) }}
+      {{ registry_verified.fact | default({'v': 1, 'version': '', 'healthy': false, 'message': registry_verified.msg | default('the node cannot be asked')})
+      | clusterctl_with_drift }}

@@ -28,7 +28,8 @@ argument_specs:
         type: list
         elements: str
         default: []
-        description: Address pools for overlay networks. Used when the swarm is created. Empty means Docker's own.
+        description: >-
+          Address pools for overlay networks. Used when the swarm is created. Empty means Docker's 10.0.0.0/8, or a smaller pool if a node has a route there.
       swarm_subnet_size:
         type: int
         default: 24

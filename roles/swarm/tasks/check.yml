@@ -11,3 +11,6 @@
       {{ swarm_here | swarm_problems(hostvars, inventory_hostname, [swarm_port, swarm_gossip_port])
       + swarm_here | swarm_pool_problems(hostvars, inventory_hostname, swarm_address_pools, swarm_subnet_size | int) }}
   when: swarm_found | length > 0
+
+- name: Compare the address pools with the routes
+  ansible.builtin.import_tasks: check_routes.yml

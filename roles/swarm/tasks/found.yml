@@ -14,7 +14,7 @@
     data_address: "{{ swarm_data_address }}"
     port: "{{ swarm_port }}"
     data_port: "{{ swarm_data_port }}"
-    pools: "{{ swarm_address_pools }}"
+    pools: "{{ swarm_address_pools | swarm_pools(hostvars, ansible_play_hosts, swarm_subnet_size | int) }}"
     subnet_size: "{{ swarm_subnet_size }}"
     availability: "{{ clusterctl_availability }}"
     wait: "{{ swarm_wait }}"

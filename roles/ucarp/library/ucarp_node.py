@@ -43,6 +43,7 @@ import time
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_machine import processes, read_text
 from ansible.module_utils.clusterctl_network import as_address, interfaces
+from ansible.module_utils.clusterctl_notes import read_note
 from ansible.module_utils.clusterctl_problem import Problem, in_words, still_wrong
 from ansible.module_utils.clusterctl_systemd import show, show_all
 from ansible.module_utils.common.text.converters import to_native, to_text
@@ -191,7 +192,10 @@ class Node(object):
     # -- verify --
 
     def verify(self):
-        fact = {"v": 1, "version": "", "healthy": False, "message": "", "endpoint": self.p["vip"]}
+        # The node is judged by the settings that it runs with. Other wanted ones are drift.
+        applied = dict((name, value) for name, value in read_note(CONFIG).items() if name in ("vip", "interface") and value != self.p[name])
+        self.p = dict(self.p, **applied)
+        fact = {"v": 1, "version": "", "healthy": False, "message": "", "endpoint": self.p["vip"], "changes": ["wrote " + CONFIG] if applied else []}
         code, out, _error = self.module.run_command(["dpkg-query", "-W", "-f", "${Version}", "ucarp"]) if self.module.get_bin_path("dpkg-query") else \
             self.module.run_command(["rpm", "-q", "--qf", "%{VERSION}", "ucarp"])
         if code == 0:

@@ -2,17 +2,16 @@
 - name: Look where the address is
   ucarp_node:
     operation: verify
-    vip: "{{ service_vip }}"
+    vip: "{{ service_vip | default('', true) }}"
     address: "{{ ansible_host | default(inventory_hostname) }}"
     interface: "{{ control_interface | default('', true) }}"
     wait: "{{ ucarp_verify_wait }}"
     listen: "{{ ucarp_listen }}"
-  when: service_vip | default('', true) != ''
   register: ucarp_verified
   failed_when: false
 
 - name: Report where the address is
   ansible.builtin.set_fact:
-    clusterctl_service_ucarp: "{{ ucarp_verified.fact | default({'v': 1, 'version': '', 'healthy': false, 'message': ucarp_verified.msg | default(ucarp_why)}) }}"
-  vars:
-    ucarp_why: "{{ 'it runs, and service_vip is not set any more' if ucarp_verified.skipped | default(false) else 'the node could not be asked' }}"
+    clusterctl_service_ucarp: >-
+      {{ ucarp_verified.fact | default({'v': 1, 'version': '', 'healthy': false, 'message': ucarp_verified.msg | default('the node could not be asked')})
+      | clusterctl_with_drift }}

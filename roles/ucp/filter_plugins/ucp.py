@@ -41,9 +41,10 @@ def ucp_verdict(hostvars: Any, host: str, hosts: List[str], wanted: str = "") ->
     seen = (hostvars[host].get("ucp_seen") or {}).get("seen") or {}
     version = seen.get("version", "")
     message = wrong_with(hostvars, host, hosts)
-    if not message and wanted and version != wanted:
-        message = "UCP %s runs, %s is wanted: clusterctl service upgrade ucp --version %s" % (version, wanted, wanted)
     fact = {"v": 1, "version": version, "healthy": not message, "message": message, "role": hostvars[host].get("clusterctl_role") or "worker"}
+    if not message and wanted and version != wanted:
+        fact["warnings"] = [{"code": "other_version", "message": "UCP %s runs, %s is wanted" % (version, wanted),
+                             "hint": "clusterctl service upgrade ucp --version %s" % wanted}]
     fact.update({key: seen[name] for key, name in (("member_id", "node_id"), ("endpoint", "endpoint")) if seen.get(name)})
     return fact
 

@@ -48,6 +48,10 @@ class Settings:
         left = self.note["policies"]
         return [name for name, policy in sorted(self.settings["policies"].items()) if left.get(name) != [digest(policy), self.shown(name)]]
 
+    def was_uploaded(self, name: str) -> bool:
+        """Returns whether the policy was uploaded from here as it is wanted now."""
+        return bool(self.note["policies"].get(name, [""])[0] == digest(self.settings["policies"][name]))
+
     def upload(self, title: str, words: List[str], value: Any) -> str:
         worked, text = (True, "") if self.dry else volcli(self.apiserver, words, json.dumps(value))
         if not worked:

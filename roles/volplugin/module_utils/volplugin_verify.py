@@ -1,9 +1,11 @@
 """What is wrong with volplugin on this node."""
 
+import os
+
 from typing import Any, Dict, List
 
-from ansible.module_utils.clusterctl_problem import Problem, still_wrong
-from ansible.module_utils.volplugin_layout import DRIVER, HOME, firewall
+from ansible.module_utils.clusterctl_problem import Problem, other_version, still_wrong
+from ansible.module_utils.volplugin_layout import DRIVER, HOME, SYSTEMD, firewall
 from ansible.module_utils.volplugin_node import Node
 from ansible.module_utils.volplugin_release import installed
 from ansible.module_utils.volplugin_settings import Settings
@@ -14,46 +16,52 @@ def verify(node: Node, member: Dict[str, Any]) -> Dict[str, Any]:
     """The fact that the door reports. `member`: that of the store's member on a manager, else {}."""
     release = installed()
     fact = dict((key, member[key]) for key in ("role", "member_id", "endpoint") if member.get(key))
-    fact.update(v=1, version=str(release.get("version", "")))
+    fact.update(v=1, version=str(release.get("version", "")), warnings=list(member.get("warnings") or []))
     if not release:
         wrong = "volplugin is not installed, or not all of it"
     else:
-        wrong = still_wrong(lambda: "; ".join(examine(node, member, release["version"])), node.s["verify_wait"], 1)
+        wrong = still_wrong(lambda: "; ".join(examine(node, member, fact)), node.s["verify_wait"], 1)
+    if release and release["version"] != node.s["version"]:
+        fact["warnings"].append(other_version("volplugin", release["version"], node.s["version"]))
     fact.update(healthy=not wrong, message=wrong)
     return fact
 
 
-def examine(node: Node, member: Dict[str, Any], version: str) -> List[str]:
-    """One line for each thing that is wrong. Volumes are tried when all else is well."""
+def examine(node: Node, member: Dict[str, Any], fact: Dict[str, Any]) -> List[str]:
+    """One line for each thing that is wrong. Volumes are tried when all else is well and the wanted settings are in effect."""
     wrong = []
     if member.get("message"):
         wrong.append("the store: %s" % member["message"])
-    if version != node.s["version"]:
-        wrong.append("version %s is here, %s is wanted" % (version, node.s["version"]))
     changes = node.differences(firewall(node.s))
     wanted = node.wanted_daemons(node.known_servers() or node.all_servers())
-    for daemon in wanted.values():
-        changes += node.differences(daemon)
-    if changes:
-        wrong.append("to be repaired: " + ", ".join(changes))
+    for name, daemon in wanted.items():
+        # A daemon that the node is still to get has not stopped.
+        changes += node.differences(daemon) if not daemon["files"] or os.path.exists(SYSTEMD + name) else ["installed " + name]
+    # These are judged here, so that verify waits for a daemon that is just starting.
+    wrong += ["%s is not running" % change.partition(" ")[2] for change in changes if change.startswith("started ")]
+    fact["changes"] = list(member.get("changes") or []) + [change for change in changes if not change.startswith("started ")]
     code, out, _error = node.run(HOME + "/firewall", "check")
     if code != 0:
         wrong.append(out.strip() or "the firewall cannot be looked at")
-    if node.s["store"] and not wrong:
-        wrong += wrong_settings(node)
+    if node.s["store"] and not wrong and not fact["changes"]:
+        wrong += wrong_settings(node, fact["changes"])
     if wanted[DRIVER]["files"]:
         wrong += forgotten_servers(node)
-        if not wrong:
+        if not wrong and not fact["changes"]:
             wrong += wrong_volumes(node)
     return wrong
 
 
-def wrong_settings(node: Node) -> List[str]:
+def wrong_settings(node: Node, changes: List[str]) -> List[str]:
+    """Adds the policies that only wait for their upload to `changes`."""
     settings = Settings(node.s)
     silent = settings.silent()
     if silent:
         return ["the interface does not answer: %s" % silent]
-    return ["the policy %s is not as it was left" % name for name in settings.changed_policies()]
+    changed = settings.changed_policies()
+    damaged = [name for name in changed if settings.was_uploaded(name)]
+    changes += ["uploaded the policy %s" % name for name in changed if name not in damaged]
+    return ["the policy %s is not as it was left" % name for name in damaged]
 
 
 def forgotten_servers(node: Node) -> List[str]:

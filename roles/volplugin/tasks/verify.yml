@@ -18,4 +18,6 @@
 
 - name: Report volplugin
   ansible.builtin.set_fact:
-    clusterctl_service_volplugin: "{{ volplugin_verified.fact | default({'v': 1, 'version': '', 'healthy': false, 'message': volplugin_verified.msg | default('the node could not be asked')}) }}"
+    clusterctl_service_volplugin: >-
+      {{ volplugin_verified.fact | default({'v': 1, 'version': '', 'healthy': false, 'message': volplugin_verified.msg | default('the node could not be asked')})
+      | clusterctl_with_drift }}

@@ -1,0 +1,118 @@
+#!/usr/bin/python
+"""Finds out whether containers can work on a node, and repairs what the engine needs of the kernel."""
+
+import os
+
+from typing import Any, Dict, List
+
+from ansible.module_utils.basic import AnsibleModule
+from ansible.module_utils.clusterctl_disks import DataDisk
+from ansible.module_utils.clusterctl_engine import Engine, EngineError
+from ansible.module_utils.clusterctl_notes import read_note
+from ansible.module_utils.clusterctl_problem import Problem, in_words
+from ansible.module_utils.docker_forwarding import Forwarding
+from ansible.module_utils.docker_in_effect import data_root_in_effect, settings_findings
+from ansible.module_utils.docker_site_networks import network_findings, planned_findings
+from ansible.module_utils.docker_start_probe import start_findings
+
+DOCUMENTATION = r"""
+module: docker_health
+short_description: Examine what containers need on a node
+options:
+  operation:
+    description: C(check) judges a node before the work, C(verify) examines its engine, and C(repair) restores forwarding and the firewall rules.
+    type: str
+    required: true
+    choices: [check, verify, repair]
+  data_root: {description: The wanted data folder of the engine., type: path, required: true}
+  options: {description: Settings that will be added to the engine's file (check)., type: dict, default: {}}
+  marker: {description: A file which shows that clusterctl has set up the engine (check)., type: path, default: ""}
+  node: {description: The fact C(clusterctl_node)., type: dict, default: {}}
+  drifted: {description: Whether the engine has yet to be restarted with the wanted settings (verify)., type: bool, default: false}
+  min_free_mb: {description: Less free space is a warning (verify)., type: int, default: 0}
+  start_probe: {description: Whether to start a container (verify)., type: bool, default: false}
+  wait: {description: Seconds to wait for the engine., type: int, default: 0}
+author: [clusterctl]
+"""
+
+RETURN = r"""
+problems: {description: entries for clusterctl_problems, type: list, elements: dict, returned: by check}
+findings: {description: "warnings, and with C(broken) what makes the engine unhealthy", type: list, elements: dict, returned: by check and verify}
+version: {description: the engine's version, type: str, returned: by verify}
+driver: {description: the engine's storage driver, type: str, returned: by verify}
+"""
+
+UNIT = "docker.service"
+SETTINGS = "/etc/docker/daemon.json"
+CONTAINERD_DATA = "/var/lib/containerd"
+
+
+def carrying_interfaces(node: Dict[str, Any]) -> Dict[str, str]:
+    control = node.get("interface") or ""
+    return {"bridge": node.get("default_interface") or control, "overlay": control}
+
+
+def check(module: Any) -> Dict[str, Any]:
+    given = module.params
+    is_new = not os.path.exists(given["marker"])
+    found = planned_findings(dict(read_note(SETTINGS), **given["options"]), carrying_interfaces(given["node"])) if is_new else []
+    refused = [{"service": "docker", "code": one["code"], "message": one["message"], "hint": one["hint"]} for one in found if one.get("refused")]
+    return {"problems": DataDisk(UNIT, given["data_root"]).problems("docker", is_new) + refused,
+            "findings": [dict(one, service="docker", verified=True) for one in found if not one.get("refused")]}
+
+
+def disk_findings(info: Dict[str, Any], min_free_mb: int) -> List[Dict[str, Any]]:
+    found: List[Dict[str, Any]] = DataDisk(UNIT, data_root_in_effect(info)).findings(min_free_mb)
+    if not found and ["driver-type", "io.containerd.snapshotter.v1"] in (info.get("DriverStatus") or []):
+        return list(DataDisk("containerd.service", CONTAINERD_DATA).findings(min_free_mb))
+    return found
+
+
+def verify(module: Any) -> Dict[str, Any]:
+    given, engine, settings = module.params, Engine(), read_note(SETTINGS)
+    try:
+        info = engine.info(given["wait"])
+    except EngineError as error:
+        return {"findings": DataDisk(UNIT, given["data_root"]).findings(0) + [{"broken": True, "message": str(error)}]}
+    networks = engine.get("/networks")
+    found = disk_findings(info, given["min_free_mb"]) + Forwarding(module, settings).findings(networks)
+    if not info.get("Driver"):
+        found.append({"broken": True, "message": "the engine has no storage driver"})
+    if not given["drifted"]:
+        found += settings_findings(info, settings, given["data_root"])
+    if given["start_probe"] and not module.check_mode and not any(finding.get("broken") for finding in found):
+        found += start_findings(engine)
+    found += network_findings(info, networks, carrying_interfaces(given["node"]))
+    return {"findings": found, "version": info.get("ServerVersion", ""), "driver": info.get("Driver", "")}
+
+
+def repair(module: Any) -> Dict[str, Any]:
+    if not module.check_mode:
+        DataDisk(UNIT, module.params["data_root"]).remember()
+    try:
+        networks = Engine().get("/networks")
+    except EngineError:
+        networks = []  # In check mode there may be no engine yet. Otherwise verify reports it.
+    changes = Forwarding(module, read_note(SETTINGS)).repair(networks)
+    return {"changed": bool(changes), "changes": changes}
+
+
+OPERATIONS = {"check": check, "verify": verify, "repair": repair}
+ARGUMENTS = {
+    "operation": {"type": "str", "required": True, "choices": list(OPERATIONS)}, "data_root": {"type": "path", "required": True},
+    "options": {"type": "dict", "default": {}}, "marker": {"type": "path", "default": ""}, "node": {"type": "dict", "default": {}},
+    "drifted": {"type": "bool", "default": False}, "min_free_mb": {"type": "int", "default": 0}, "start_probe": {"type": "bool", "default": False},
+    "wait": {"type": "int", "default": 0},
+}
+
+
+def main() -> None:
+    module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
+    try:
+        module.exit_json(**OPERATIONS[module.params["operation"]](module))
+    except (Problem, EngineError, OSError) as error:
+        module.fail_json(msg=in_words(error))
+
+
+if __name__ == "__main__":
+    main()

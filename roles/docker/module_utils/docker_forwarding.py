@@ -1,0 +1,81 @@
+"""Examines and repairs what the kernel needs to carry the traffic of containers: forwarding and the engine's firewall rules."""
+
+import glob
+import re
+
+from typing import Any, Dict, List
+
+from ansible.module_utils.clusterctl_files import Files
+from ansible.module_utils.clusterctl_machine import processes, read_text
+from ansible.module_utils.clusterctl_problem import Problem
+
+SWITCH = "/proc/sys/net/ipv4/ip_forward"
+# Files are applied in the order of their names, and the last value wins.
+OVERRIDE = "/etc/sysctl.d/zz-clusterctl-forwarding.conf"
+SYSCTL_FILES = ("/etc/sysctl.conf", "/etc/sysctl.d/*.conf", "/run/sysctl.d/*.conf", "/usr/local/lib/sysctl.d/*.conf", "/usr/lib/sysctl.d/*.conf")
+TURNS_OFF = re.compile(r"^\s*-?net[./]ipv4[./](ip_forward|conf[./]all[./]forwarding)\s*=\s*0\s*$", re.M)
+# Each row holds a table, a chain, and a rule that the engine puts there for its default bridge.
+RULES = (("filter", "FORWARD", r"-j DOCKER(-FORWARD)?$"), ("nat", "PREROUTING", r"-j DOCKER$"), ("nat", "POSTROUTING", r"-o {bridge} .*-j (MASQUERADE|SNAT)"))
+
+
+class Forwarding:
+    def __init__(self, module: Any, settings: Dict[str, Any]) -> None:
+        """`settings` are those of the engine's file."""
+        self.module, self.settings = module, settings
+
+    def is_turned_off(self, setting: str) -> bool:
+        """Returns whether the operator has told the engine to leave this alone, in its file or by a flag."""
+        flags = [word for _pid, words in processes() if words[0].endswith("dockerd") for word in words]
+        return self.settings.get(setting) is False or "--%s=false" % setting in flags or "--%s=0" % setting in flags
+
+    def missing_rules(self, networks: List[Dict[str, Any]]) -> List[str]:
+        """Returns the chains that have lost the engine's rules. A chain that cannot be listed is not judged."""
+        options = next((network.get("Options") or {} for network in networks if network["Name"] == "bridge"), None)
+        program = self.module.get_bin_path("iptables")
+        if options is None or not program or self.settings.get("firewall-backend") == "nftables":
+            return []
+        bridge = re.escape(options.get("com.docker.network.bridge.name", "docker0"))
+        masquerades = options.get("com.docker.network.bridge.enable_ip_masquerade") != "false"
+        missing = []
+        for table, chain, rule in RULES if masquerades else RULES[:-1]:
+            code, out, _error = self.module.run_command([program, "-w", "5", "-t", table, "-S", chain])
+            if code == 0 and not re.search(rule.format(bridge=bridge), out, re.M):
+                missing.append(chain)
+        return [] if missing and self.is_turned_off("iptables") else missing
+
+    def findings(self, networks: List[Dict[str, Any]]) -> List[Dict[str, Any]]:
+        found: List[Dict[str, Any]] = []
+        if read_text(SWITCH).strip() == "0":
+            found.append({"code": "forwarding", "broken": not self.is_turned_off("ip-forward"), "hint": "take ip-forward out of the engine's settings",
+                          "message": "forwarding is off (net.ipv4.ip_forward=0), so containers cannot reach other machines"})
+        missing = self.missing_rules(networks)
+        if missing:
+            found.append({"code": "firewall_rules", "broken": True,
+                          "message": "the engine's firewall rules are missing from %s, as after a reload of the firewall" % ", ".join(missing)})
+        return found
+
+    def repair(self, networks: List[Dict[str, Any]]) -> List[str]:
+        files = Files(self.module, lambda: None)
+        is_off = read_text(SWITCH).strip() == "0"
+        contested = any(TURNS_OFF.search(read_text(path)) for pattern in SYSCTL_FILES for path in glob.glob(pattern))
+        if (is_off or contested) and not self.is_turned_off("ip-forward"):
+            if contested:
+                files.file({"path": OVERRIDE, "content": "# Written by clusterctl: containers need forwarding.\nnet.ipv4.ip_forward = 1\n", "mode": "0644",
+                            "owner": "root", "group": "root", "in_place": False, "restart": False})
+            if is_off:
+                files.changes.append("turned on forwarding")
+            if is_off and not self.module.check_mode:
+                with open(SWITCH, "w", encoding="ascii") as switch:
+                    switch.write("1\n")
+        if self.missing_rules(networks):
+            files.changes.append("restarted docker.service to restore its firewall rules")
+            self.restart_engine()
+        return list(files.changes)
+
+    def restart_engine(self) -> None:
+        if self.module.check_mode:
+            return
+        self.module.run_command(["systemctl", "reset-failed", "docker.service"])  # This also resets its limit of starts.
+        code, _out, error = self.module.run_command(["systemctl", "restart", "docker.service"])
+        if code != 0:
+            raise Problem("docker.service did not start again: %s" % error.strip())

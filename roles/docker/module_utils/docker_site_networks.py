@@ -1,0 +1,57 @@
+"""Compares the addresses and the MTU of the engine's networks with those of the site. All findings of a running engine are warnings."""
+
+from typing import Any, Dict, List
+
+from ansible.module_utils.clusterctl_routes import hidden_route, mtu_of, site_routes
+
+USUAL_MTU = 1500
+USUAL_BRIDGE = "172.17.0.0/16"
+MTU_OPTION = "com.docker.network.driver.mtu"
+POOL_HINTS = {"overlay": "give overlay networks a free --subnet; only a new swarm takes other swarm_address_pools",
+              "bridge": "set bip and default-address-pools in docker_daemon_options; existing networks keep their subnets"}
+MTU_HINTS = {"overlay": "create overlay networks, ingress too, with --opt " + MTU_OPTION + "=%d",
+             "bridge": "set mtu to %d in docker_daemon_options, and give other bridge networks the option " + MTU_OPTION}
+
+
+def overlap(what: str, pool: str, routes: List[Dict[str, Any]], driver: str) -> List[Dict[str, Any]]:
+    route = hidden_route(pool, routes)
+    message = "%s %s overlaps the route %s, which containers may not reach" % (what, pool, route)
+    return [{"code": "address_pools", "message": message, "hint": POOL_HINTS[driver]}] if route else []
+
+
+def too_large(what: str, mtu: Any, interface: str, driver: str) -> List[Dict[str, Any]]:
+    """The engine subtracts its own headers from the MTU of an overlay network, so that one may equal the interface's too."""
+    limit, mtu = mtu_of(interface), int(mtu) if str(mtu).isdigit() and int(mtu) else USUAL_MTU
+    message = "%s is set up for an MTU of %d, but %s has %d, so large packets may be lost" % (what, mtu, interface, limit)
+    return [{"code": "mtu", "message": message, "hint": MTU_HINTS[driver] % limit}] if 0 < limit < mtu else []
+
+
+def planned_findings(settings: Dict[str, Any], interfaces: Dict[str, str]) -> List[Dict[str, Any]]:
+    """Judges an engine before it is set up. `interfaces` names the one that carries the traffic of each network driver."""
+    routes, pools = site_routes(), settings.get("default-address-pools")
+    found = too_large("the network bridge", settings.get("mtu"), interfaces["bridge"], "bridge")
+    if settings.get("bip"):
+        found += [dict(finding, refused=True) for finding in overlap("the engine's bip", str(settings["bip"]), routes, "bridge")]
+    for pool in pools if isinstance(pools, list) else []:
+        found += overlap("the engine's address pool", str(pool.get("base")) if isinstance(pool, dict) else "", routes, "bridge")
+    if not pools and not settings.get("bip"):
+        # The engine itself avoids the networks that need no gateway.
+        found += overlap("the engine's usual network", USUAL_BRIDGE, [route for route in routes if not route["direct"]], "bridge")
+    return found
+
+
+def network_findings(info: Dict[str, Any], networks: List[Dict[str, Any]], interfaces: Dict[str, str]) -> List[Dict[str, Any]]:
+    """Returns at most one finding of each kind for each driver, since a swarm can have thousands of networks."""
+    own = {(network.get("Options") or {}).get("com.docker.network.bridge.name") for network in networks}
+    routes = [route for route in site_routes() if route["interface"] not in own]
+    found = []
+    for pool in ((info.get("Swarm") or {}).get("Cluster") or {}).get("DefaultAddrPool") or []:  # Only managers know these.
+        found += overlap("the swarm's address pool", pool, routes, "overlay")
+    for network in sorted(networks, key=lambda network: network["Name"]):
+        driver, name = network.get("Driver", ""), "the network " + network["Name"]
+        if driver not in POOL_HINTS:
+            continue
+        for part in (network.get("IPAM") or {}).get("Config") or []:
+            found += overlap(name + " with", part.get("Subnet", ""), routes, driver)
+        found += too_large(name, (network.get("Options") or {}).get(MTU_OPTION), interfaces[driver], driver)
+    return list({finding["hint"]: finding for finding in reversed(found)}.values())
