@@ -39,6 +39,15 @@ if(CLUSTERCTL_PRECOMPILE)
   clusterctl_compile_for_tests(tests_precompiled)
 endif()
 
+# The linker keeps the first copy of each template. If that is a test's unoptimised one, the controller's tests run seven times as long.
+# So the room's own library and the base come before the tests' objects.
+function(clusterctl_prefer_optimised_code target room)
+  if(CMAKE_BUILD_TYPE STREQUAL Release)
+    set(libraries $<TARGET_FILE:clusterctl_${room}> $<TARGET_FILE:clusterctl_base>)  # CMake drops a repeated one.
+    target_link_options(${target} PRIVATE LINKER:--whole-archive ${libraries} LINKER:--no-whole-archive)
+  endif()
+endfunction()
+
 # One test program per room: tests/unit/<room>/*_test.cpp.
 foreach(room base access http fleet catalog ansible plan run store job monitor notify controller api inventory client cli)
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${room}/*.cpp)
@@ -46,6 +55,7 @@ foreach(room base access http fleet catalog ansible plan run store job monitor n
     add_executable(${room}_test ${sources})
     target_link_libraries(${room}_test PRIVATE clusterctl_${room})
     clusterctl_compile_for_tests(${room}_test)
+    clusterctl_prefer_optimised_code(${room}_test ${room})
     clusterctl_keep_sanitizer_reports(${room}_test)
     clusterctl_add_tests(${room} ${room}_test)
     if(room IN_LIST threaded)
