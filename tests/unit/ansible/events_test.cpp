@@ -5,6 +5,7 @@
 #include <random>
 
 #include "base/time.h"
+#include "fakes/seed.h"
 
 namespace clusterctl::ansible {
 namespace {
@@ -72,7 +73,7 @@ TEST(DecodeEvent, RefusesWhatIsNoEvent) {
 }
 
 TEST(DecodeEvent, RandomDamageNeverCrashes) {
-  std::mt19937 random(7);
+  std::mt19937 random(fakes::seed(7));
   const std::vector<std::string> seeds = {result("n1", "ok"), stats({{"n1", {{"ok", 1}}}}),
                                           line({{"event", "fact"},
                                                 {"host", "n1"},

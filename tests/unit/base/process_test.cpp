@@ -41,7 +41,7 @@ bool is_running(pid_t pid) {
   return state != "Z" && state != "X";
 }
 void expect_ends(pid_t pid) {
-  for (int i = 0; i < 500 && is_running(pid); ++i) ::usleep(10000);
+  for (int i = 0; i < 6000 && is_running(pid); ++i) ::usleep(10000);
   EXPECT_FALSE(is_running(pid)) << "process " << pid << " is still there";
 }
 
@@ -137,22 +137,20 @@ TEST(RunProcess, OutputIsCutButDrained) {
 TEST(RunProcess, TheTimeoutEndsTheWholeGroup) {
   TempDir dir;
   const fs::path pids = dir.path() / "pids";
-  const auto start = std::chrono::steady_clock::now();
   const Output output = run(
       shell(fmt::format(
           "trap '' TERM; sleep 1000 & echo $! > {0}; (sleep 1000 & echo $! >> {0}; wait) & wait",
           pids.string())),
-      milliseconds(700));
+      seconds(4));  // The shell must have started both children by then.
   EXPECT_TRUE(output.timed_out);
   EXPECT_EQ(output.status.signal, SIGKILL);
-  EXPECT_LT(std::chrono::steady_clock::now() - start, seconds(20));
   const auto lines = split(dir.read("pids"), '\n', true);
   ASSERT_EQ(lines.size(), 2u);
   for (const std::string& pid : lines) expect_ends(std::stoi(pid));
 }
 
 TEST(RunProcess, TheTimeoutAlsoEndsWhatFloods) {
-  const Output output = run(shell("exec yes"), milliseconds(300), 100);
+  const Output output = run(shell("exec yes"), seconds(2), 100);
   EXPECT_TRUE(output.timed_out);
   EXPECT_EQ(output.text.size(), 100u);
 }

@@ -6,6 +6,8 @@
 #include <random>
 #include <thread>
 
+#include "fakes/seed.h"
+
 namespace clusterctl {
 namespace {
 
@@ -16,7 +18,7 @@ SharedMap<int> map_of_numbers(int count) {
 }
 
 TEST(SharedMap, EveryCopyBehavesLikeItsOwnStdMap) {
-  std::mt19937 random(7);
+  std::mt19937 random(fakes::seed(7));
   std::vector<std::pair<SharedMap<int>, std::map<std::string, int>>> copies(4);
   for (int step = 0; step < 20000; ++step) {
     auto& [map, model] = copies[random() % copies.size()];

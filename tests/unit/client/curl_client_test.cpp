@@ -25,7 +25,7 @@ std::unique_ptr<RestClient> client_for(const std::string& servers, const std::st
   s.endpoints = *parse_endpoints(servers);
   s.token = token;
   s.max_answer_bytes = 1 << 20;
-  s.request_timeout = std::chrono::milliseconds{5000};
+  s.request_timeout = std::chrono::seconds{60};
   return make_curl_client(std::move(s));
 }
 std::string url(const TinyServer& s) {

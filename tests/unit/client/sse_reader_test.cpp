@@ -5,6 +5,7 @@
 #include <random>
 
 #include "fakes/fake_rest.h"
+#include "fakes/seed.h"
 
 namespace clusterctl::client {
 namespace {
@@ -53,7 +54,7 @@ TEST(SseParser, PiecesDoNotMatter) {
   std::vector<std::string> bytes;
   for (char c : text) bytes.emplace_back(1, c);
   EXPECT_EQ(read(bytes), whole);
-  std::mt19937 random(1);
+  std::mt19937 random(fakes::seed(1));
   for (int round = 0; round < 200; ++round) {
     std::vector<std::string> pieces;
     for (size_t at = 0; at < text.size();) {
@@ -75,7 +76,7 @@ TEST(SseParser, HasLimits) {
 }
 
 TEST(SseParser, RecoversAfterNoise) {
-  std::mt19937 random(2);
+  std::mt19937 random(fakes::seed(2));
   for (int round = 0; round < 300; ++round) {
     std::string noise;
     for (int i = 0; i < 500; ++i) noise += "dataidevent:\n\r \0\xff{}"[random() % 20];

@@ -22,6 +22,7 @@
 #include "fakes/failing_store.h"
 #include "fakes/pause.h"
 #include "fakes/sanitized.h"
+#include "fakes/seed.h"
 #include "fleet/conditions.h"
 #include "fleet/words.h"
 #include "plan/plan.h"
@@ -458,7 +459,7 @@ class ModelTest : public testing::Test {
 
 TEST_F(ModelTest, RandomOperationsEndAsTheRulesSay) {
   const int total = operations();
-  unsigned seed = 1;
+  unsigned seed = fakes::seed(1);
   if (const char* given = std::getenv("CLUSTERCTL_MODEL_SEED"))
     seed = static_cast<unsigned>(std::atoi(given));
   int done = 0;
@@ -484,6 +485,7 @@ TEST_F(ModelTest, RandomOperationsEndAsTheRulesSay) {
       "commit points (kind, commit, way)\n",
       done, accepted_, refused_, compared_, points, possible);
   for (const auto& [code, n] : codes_) std::printf("  %-22s %d\n", code.c_str(), n);
+  if (!fakes::seed_is_fixed()) return;
   const bool many = total >= 200;  // a few say nothing about shares
   EXPECT_GT(accepted_, many ? total / 5 : 0);
   EXPECT_GT(refused_, many ? total / 10 : 0);

@@ -8,6 +8,7 @@
 #include "controller/fixture.h"
 #include "controller/job_control.h"
 #include "fakes/pause.h"
+#include "fakes/seed.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -104,7 +105,7 @@ class RandomTest : public ControllerTest, public testing::WithParamInterface<uns
     return all;
   }
 
-  std::mt19937 chance_{GetParam()};
+  std::mt19937 chance_{fakes::seed(GetParam())};
   std::vector<std::string> names_{"m1", "m2", "m3", "w1", "w2", "w3", "w4"};
   std::vector<std::string> jobs_;
 };

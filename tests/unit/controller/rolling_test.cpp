@@ -8,6 +8,7 @@
 #include "controller/mortal_test.h"
 #include "controller/nodes.h"
 #include "fakes/pause.h"
+#include "fakes/seed.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -240,7 +241,7 @@ TEST_F(RollingTest, WhatAJobOnlyFoundIsNotTakenBackWithIt) {
 
 // Whatever is asked for, fails and is cancelled: in the end nothing is wanted that is not true.
 TEST_F(RollingTest, WhenAllIsOverWhatIsWantedIsWhatIs) {
-  std::mt19937 chance{7};
+  std::mt19937 chance{fakes::seed(7)};
   const auto any = [&](int n) { return std::uniform_int_distribution<int>(0, n - 1)(chance); };
   const std::vector<std::string> kinds{"drain", "pause", "activate", "maintenance-enter", "reboot"};
   for (int round = 0; round < (fakes::kSanitized ? 3 : 50); ++round) {

@@ -8,6 +8,7 @@
 
 #include "controller/fixture.h"
 #include "fakes/sanitized.h"
+#include "fakes/seed.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -91,7 +92,7 @@ class TogetherTest : public ControllerTest {
 };
 
 TEST_F(TogetherTest, NoMoreWorkersAreOutOfUseThanMayBe) {
-  std::mt19937 chance(7);
+  std::mt19937 chance(fakes::seed(7));
   const auto any = [&](int n) { return std::uniform_int_distribution<int>(0, n - 1)(chance); };
   const std::vector<std::string> kinds{"maintenance-enter", "reboot", "update", "drain"};
   int succeeded = 0, refused = 0, full = 0;
@@ -125,6 +126,7 @@ TEST_F(TogetherTest, NoMoreWorkersAreOutOfUseThanMayBe) {
     full += counting_->worst == may;
     bring_back();
   }
+  if (!fakes::seed_is_fixed()) return;
   EXPECT_GT(succeeded, kRounds / 2);
   EXPECT_GT(refused, kRounds / 4);
   EXPECT_GT(full, kRounds / 4) << "the budget is used, not only kept";

@@ -8,6 +8,7 @@
 #include "engine_fixture.h"
 #include "fakes/pause.h"
 #include "fakes/sanitized.h"
+#include "fakes/seed.h"
 
 namespace clusterctl::http {
 namespace {
@@ -314,7 +315,7 @@ TEST_F(AbuseTest, HalfCloseAfterTheRequestStillGetsTheAnswer) {
 // correct one.
 TEST_F(AbuseTest, RandomHeads) {
   start();
-  std::mt19937 random(4711);
+  std::mt19937 random(fakes::seed(4711));
   const std::vector<std::string> words = {"GET",      "POST",
                                           " ",        "/",
                                           "/x",       "HTTP/1.1",
@@ -351,7 +352,7 @@ TEST(RequestReader, PiecesDoNotMatter) {
       "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: "
       "chunked\r\n\r\n3\r\nabc\r\n2;x\r\nde\r\n0\r\nT: "
       "u\r\n\r\nGET /b HTTP/1.1\r\nHost: y\r\n\r\n";
-  std::mt19937 random(1);
+  std::mt19937 random(fakes::seed(1));
   for (int round = 0; round < 500; ++round) {
     RequestReader reader{RequestLimits{}};
     std::vector<RawRequest> got;
