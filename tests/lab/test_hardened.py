@@ -3,16 +3,13 @@
 import pytest
 
 import product
+from hardened import INSTALL, SPEAK_GERMAN, failure, log_in_as, warnings
 
 pytestmark = pytest.mark.full
 
 lab = product.running_lab("hardened", 1)
 controller = product.running_controller()
 
-INSTALL = "DEBIAN_FRONTEND=noninteractive apt-get -qq install --no-install-recommends "
-ADD_USER = """useradd -m -s /bin/sh {0} && install -d -o {0} /home/{0}/.ssh && install -o {0} /root/.ssh/authorized_keys /home/{0}/.ssh/
-usermod -p '*' {0} && echo '{0} ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/{0}
-"""
 BUILD = """mkdir -p /srv/debs/{0}/DEBIAN && cd /srv/debs
 printf 'Package: {0}\\nVersion: 99\\nArchitecture: all\\nMaintainer: t\\nDescription: t\\n{1}\\n' >{0}/DEBIAN/control && dpkg-deb -b {0}
 """
@@ -22,43 +19,6 @@ printf '[Service]\\nType=oneshot\\nExecStart=cp /etc/hosts.template /etc/hosts\\
 systemctl enable hosts.service
 """
 BLACKLIST = "apt-config dump | grep Package-Blacklist:: || true"
-
-
-def log_in_as(c, user):
-    c.rest("PATCH", "/v1/nodes/node1", {"spec": {"ssh": {"user": user}}}, status=200)
-
-
-def failure(c, kind="check", **fields):
-    row, = c.do(kind, ["node1"], state="failed", **fields)["nodes"]
-    print(row["code"], "|", row["message"], "|", row["hint"])
-    return row
-
-
-def warnings(c):
-    return {warning["code"]: warning["message"] + " | " + warning["hint"] for warning in c.do("check", ["node1"])["warnings"]}
-
-
-@pytest.fixture(scope="module", autouse=True)
-def german_messages(lab):
-    lab.sh("node1", "printf 'LANG=C.UTF-8\\nLANGUAGE=de_DE:de\\n' >/etc/default/locale")
-
-
-@pytest.mark.parametrize("user, setting, code, advice", [
-    ("asked", "echo 'asked ALL=(ALL) ALL' >/etc/sudoers.d/asked", "sudo_password", "NOPASSWD"),
-    ("notty", "echo 'Defaults:notty requiretty' >>/etc/sudoers.d/notty", "sudo_needs_tty", "!requiretty"),
-    ("aged", "chage -M 90 -d 2020-01-01 aged", "password_expired", "chage"),
-    ("ended", "chage -E 2020-01-01 ended", "account_expired", "chage -E"),
-    ("noshell", "usermod -s /usr/sbin/nologin noshell", "login_runs_no_commands", "ssh.user"),
-    ("forced", """sed -i 's/^/command="echo x >>logins;echo Use debian.;sleep 1;exit 142" /' /home/forced/.ssh/authorized_keys""",
-     "login_runs_no_commands", "ssh.user"),
-], ids=lambda value: value if value.isalpha() else "")
-def test_a_login_that_cannot_work_gets_its_own_hint(lab, c, user, setting, code, advice):
-    lab.sh("node1", ADD_USER.format(user) + setting)
-    log_in_as(c, user)
-    row = failure(c)
-    assert row["code"] == code and advice in row["hint"]
-    if user == "forced":
-        assert "Use debian." in row["message"] and lab.sh("node1", "cat /home/forced/logins") == "x"
 
 
 def test_the_check_names_a_conflict_and_a_hold(lab, c):
@@ -72,9 +32,9 @@ def test_the_check_names_a_conflict_and_a_hold(lab, c):
     assert row["code"] == "package_held" and "apt-mark unhold etcd-server" in row["hint"]
 
 
-def test_a_commission_with_a_strict_umask_a_disc_and_a_locked_dpkg(lab, c):
+def test_a_commission_in_german_with_a_strict_umask_a_disc_and_a_locked_dpkg(lab, c):
     log_in_as(c, "ops")
-    lab.sh("node1", REWRITE_HOSTS_AT_BOOT + "echo 'Defaults umask=0077,umask_override' >/etc/sudoers.d/umask\n"
+    lab.sh("node1", SPEAK_GERMAN + REWRITE_HOSTS_AT_BOOT + "echo 'Defaults umask=0077,umask_override' >/etc/sudoers.d/umask\n"
            "echo 'deb cdrom:[Debian 12 DVD]/ bookworm main' >/etc/apt/sources.list.d/dvd.list")
     c.cli("global", "set", "etcd_data_dir=/srv/fast/etcd")
     # The lock is held until a few seconds after our installation has begun.
@@ -121,16 +81,3 @@ def test_a_decommission_leaves_what_a_package_of_the_operator_needs(lab, c):
     installed = lab.sh("node1", "dpkg-query -W -f '${db:Status-Abbrev}${Package}\\n' | sed -n 's/^ii //p'").split()
     assert {"compose", "docker.io", "containerd", "runc"} <= set(installed) and "etcd-server" not in installed
     assert lab.sh("node1", BLACKLIST) == ""
-
-
-def test_fail2ban_is_named_before_and_after_a_ban(lab, c):
-    lab.sh("node1", "mkdir -p /etc/fail2ban && printf '[sshd]\\nenabled = true\\nbackend = systemd\\nmode = aggressive\\nmaxretry = 99\\n' "
-           ">/etc/fail2ban/jail.local && " + INSTALL + "fail2ban python3-systemd iptables && systemctl restart fail2ban")
-    c.until(lambda: "sshd" in lab.sh("node1", "fail2ban-client status", check=False))
-    address = lab.address("node1").rpartition(".")[0] + ".1"
-    assert f"add {address} to ignoreip" in warnings(c)["fail2ban"]
-    lab.sh("node1", f"fail2ban-client set sshd banip {address}")
-    row = failure(c)
-    assert row["code"] == "ssh_rejected_by_firewall" and "ignoreip" in row["hint"]
-    lab.sh("node1", f"fail2ban-client set sshd addignoreip {address} && fail2ban-client unban {address}")
-    assert "fail2ban" not in warnings(c)
