@@ -70,6 +70,10 @@ class Page:
     def shows(self, text, selector="body", seconds=20):
         self.until(lambda: any(text in one for one in self.texts(selector)), "%r in %s" % (text, selector), seconds)
 
+    def lists(self, selector, expected):
+        """Waits for exactly these texts. The parts of a view come from separate requests, in any order."""
+        self.until(lambda: self.texts(selector) == expected, "%r as %s" % (expected, selector))
+
     def lacks(self, selector):
         self.until(lambda: not self.texts(selector), "%s to go" % selector)
 

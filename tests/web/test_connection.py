@@ -53,14 +53,14 @@ def test_the_link_of_the_command_line_signs_in_once(page, cluster):
 
 
 def test_the_page_outlives_a_restart_of_the_daemon(page, cluster):
-    page.open(cluster)
+    page.open(cluster).shows("spare", ".name a")
     cluster.config["listen"]["tcp"] = f"127.0.0.1:{cluster.port}"
     cluster.kill()
     page.shows("The daemon does not answer", ".outage")
     assert page.texts("h1")[0].startswith("At ") and len(page.texts(".name a")) == 6
     cluster.start().add("meanwhile")
     page.shows("meanwhile", ".row")
-    assert not page.texts(".banner")
+    page.lacks(".banner")
     cluster.add("later")
     shows_each_event_once(page, cluster, "later")
 

@@ -11,7 +11,7 @@ def test_a_silent_rack_is_one_cause(page, cluster):
     page.open(cluster).shows("Nothing needs you", "h1")
     cluster.send("POST", "/v1/monitor/event", {"name": "disappeared", "nodes": [{"name": name} for name in ("w1", "w2", "m3")]}).ok()
     page.shows("2 things need you", "h1")
-    assert page.texts(".problems .what a") == ["None of the 2 nodes of rack a2 answers", "m3 does not answer"]
+    page.lists(".problems .what a", ["None of the 2 nodes of rack a2 answers", "m3 does not answer"])
     page.click("Verify…", ".problems")
     page.shows("Verify w1 and w2", "dialog h2")
 
@@ -34,7 +34,7 @@ def test_a_stopped_engine_is_one_cause(page, cluster):
     cluster.wait(cluster.submit("verify", nodes=["w1"])["id"], "failed")
     page.go("/")
     page.shows("2 things need you", "h1")
-    assert page.texts(".problems .what a") == ["w1: docker: too old", "w1: swarm: not a member"]
+    page.lists(".problems .what a", ["w1: docker: too old", "w1: swarm: not a member"])
 
 
 def test_the_filter_is_the_address_and_back_returns_to_the_same_row(page, large):
@@ -137,7 +137,7 @@ def test_new_lines_leave_the_reader_of_a_log_alone(page, cluster):
     lines = page.texts(".line")
     cluster.double.open_gate("go")
     page.job_is("succeeded")
-    assert len(page.texts(".line")) > len(lines)
+    page.until(lambda: len(page.texts(".line")) > len(lines), "new lines")
     assert page.run("return [log.scrollTop, String(getSelection())]") == [200, lines[15]]
 
 

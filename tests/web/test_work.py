@@ -1,5 +1,6 @@
 """Planning, starting and steering work from the page."""
 
+import json
 import shlex
 import subprocess
 
@@ -25,11 +26,13 @@ def test_from_an_empty_fleet_to_a_cluster(page, empty):
     page.shows("etcd", ".activity")
     empty.double.open_gate("go")
     page.job_is("succeeded")
-    assert page.texts(".lane .who a") == ["m1", "m2"]
+    page.lists(".lane .who a", ["m1", "m2"])
+    events = map(json.loads, empty.get("/v1/jobs/last/events").body.splitlines())
+    results = [event for event in events if event["event"] == "result" and (event.get("service") or event.get("module"))]
+    page.until(lambda: len(page.texts(".line")) == len(results), "all %d results" % len(results))
     followed = page.texts(".line")
     page.driver.refresh()
-    page.find(".line")
-    assert page.texts(".line") == followed
+    page.lists(".line", followed)
     page.click("Ansible's output")
     page.shows(empty.get("/v1/jobs/last/log").body, ".output")
     page.find("nav a").click()
@@ -149,7 +152,7 @@ def test_a_lost_response_starts_nothing_twice(page, cluster, proxy):
 def test_a_link_presets_nothing_unseen(page, cluster):
     page.open(cluster, "/?do=decommission&nodes=w1&force=true&powered_off=true&vars=a=1&selector=x")
     assert page.find("[name=force]").is_selected() and page.find("[name=force]").is_displayed()
-    assert page.texts(".command code") == ["clusterctl node decommission w1 --force"]
+    page.lists(".command code", ["clusterctl node decommission w1 --force"])
 
 
 LINKS = {
