@@ -1,4 +1,5 @@
-"""The fleet of examples/datacenter on seven nodes, from one `apply`, with the stand-ins of UCP, DTR and volplugin. Every test builds on the one before.
+"""The fleet of examples/datacenter on seven nodes, from one `apply`, with the stand-ins of UCP, DTR and volplugin. The tests run in order.
+Those of upgrades and those of nodes that come and go can also run by themselves, as scripts/test.d/parts has them.
 
 CLUSTERCTL_TEST_KEEP=FOLDER keeps nodes and controller there, and the next call goes on with them.
 """
@@ -34,6 +35,13 @@ def seven_nodes(tmp_path_factory):
 @pytest.fixture(name="c")
 def controller(site):
     return site.c
+
+
+@pytest.fixture(name="applied")
+def commissioned_fleet(site):
+    """Commissions the fleet, unless the first test has done so."""
+    if not newest(site.c, "commission"):
+        site.apply()
 
 
 def table(text):
@@ -113,6 +121,7 @@ def upgrade(site, service, old, new, half, reason, load):
     assert table(c.cli("service", "ls").stdout)[service][0] == new
 
 
+@pytest.mark.usefixtures("applied")
 def test_the_registry_is_upgraded_under_load(site):
     for node in CARRIERS:  # the tool works on one that it chooses
         site.order(node, "dtr-upgrade-stops", "no space left on device")
@@ -135,6 +144,7 @@ def all_are_back(site):
     assert {site.c.lifecycle(node) for node in EVERYBODY} == {"Allocated"}
 
 
+@pytest.mark.usefixtures("applied")
 def test_another_machine_takes_the_place_of_the_first_controller(site, c):
     site.lab.run("kill", "node1")
     c.do("decommission", ["node1"], force=True, powered_off=True)
@@ -148,6 +158,7 @@ def test_another_machine_takes_the_place_of_the_first_controller(site, c):
     assert site.commands("node1", "ucp-install") == 0, "it joins"
 
 
+@pytest.mark.usefixtures("applied")
 def test_the_power_fails_while_a_replica_comes_back(site, c):
     leave(site, ["node2", "node5", WORKER])
     begun = site.commands("node5", "dtr-join")
@@ -160,12 +171,14 @@ def test_the_power_fails_while_a_replica_comes_back(site, c):
     assert site.commands("node5", "dtr-join") == begun + 1, "the resumed job follows the command"
 
 
+@pytest.mark.usefixtures("applied")
 def test_a_third_round(site):
     leave(site, ["node3", "node6", WORKER])
     site.apply()
     all_are_back(site)
 
 
+@pytest.mark.usefixtures("applied")
 def test_ucp_is_upgraded_under_load(site):
     last = max(CONTROLLERS, key=lambda node: site.lab.sh(node, "docker info --format '{{.Swarm.NodeID}}'"))  # the order in which UCP takes them
     site.order(last, "ucp-reconcile-fails", "no space left on device")

@@ -8,6 +8,7 @@ import re
 import runpy
 import shutil
 import subprocess
+import sys
 
 import pytest
 
@@ -190,16 +191,21 @@ def test_the_help_lists_every_part(tree):
         assert f"suite_{part.kind}()" in (TOP / "scripts/test.d/suite").read_text()
 
 
+def collected(*arguments):
+    output = subprocess.check_output([sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", "--collect-only", *arguments], cwd=TOP, text=True)
+    return [line for line in output.splitlines() if "::" in line]
+
+
 def test_every_test_belongs_to_exactly_one_part():
-    keywords = collections.defaultdict(list)
+    parts_of = collections.defaultdict(list)
     for part in PARTS["PARTS"]:
         for file in PARTS["files_of"](part):
-            keywords[file].append(part.keyword)
+            parts_of[file].append(part)
     files = {str(path.relative_to(TOP)) for path in (TOP / "tests").rglob("*.py") if PARTS["is_test_file"](path)}
-    assert set(keywords) == files, "correct the paths in scripts/test.d/parts"
-    for file, words in keywords.items():
-        word = min(words, key=len)
-        assert sorted(words, key=len) == ([word, "not " + word] if word else [""]), file
+    assert set(parts_of) == files, "correct the paths in scripts/test.d/parts"
+    for file, parts in parts_of.items():
+        if len(parts) > 1 or parts[0].keyword:
+            assert sorted(test for part in parts for test in collected(*PARTS["arguments_of"](part))) == sorted(collected(file))
 
 
 def test_a_new_file_joins_the_part_that_has_its_folder(tree):
