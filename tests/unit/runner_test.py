@@ -99,6 +99,16 @@ def test_no_suite_waits_for_the_unit_tests_to_compile(tree):
     assert done.returncode == 0, done.stdout
 
 
+def test_only_the_suite_trixie_makes_debian_13(tree):
+    tree.project("")
+    tree.write("scripts/lab", '#!/bin/sh\necho "$*" >>lab-calls\n')
+    for name in ("lab/test_product.py", "lab/test_rolling.py", "lab/test_lab.py", "contract/test_ucp.py"):
+        tree.write("tests/" + name, PASSES)
+    for suite in ("lab", "trixie"):
+        assert f"{suite}: 2 passed, 0 failed" in tree.run(suite, CLUSTERCTL_LAB_ENGINE_DIR=str(tree.top / "engine")).stdout
+        assert ("trixie" in (tree.top / "lab-calls").read_text()) == (suite == "trixie")
+
+
 FAULTS = """#include <climits>
 #include <string.h>
 #include <pthread.h>
@@ -170,7 +180,7 @@ def test_a_suite_without_a_result_fails(tree, name, text):
 
 def test_arguments_choose_suites_and_parts(tree):
     assert tree.rows() == ["lint", "unit", "api", "web", "roles", "lab"]
-    assert tree.rows("asan", "tsan", "asan") == ["asan", "tsan"]
+    assert tree.rows("asan", "tsan", "trixie", "asan") == ["asan", "tsan", "trixie"]
     assert tree.rows("api", "--full") == ["api", "api-asan"]
     assert tree.rows("--part", "lab-other", "--part", "web") == ["lab-other", "web"]
     assert tree.rows("--full") == [part.name for part in PARTS["PARTS"]]
