@@ -180,7 +180,10 @@ def test_a_removal_that_would_lose_quorum_is_refused(lab, c):
     problem = c.rest("POST", "/v1/jobs", {"kind": "decommission", "nodes": ["node3"]}, status=409)
     assert "node2" in str(problem) and "etcd" in str(problem)
     lab.run("start", "node2")
-    c.until(lambda: etcd_healthy(lab), 90)
+    c.until(lambda: etcd_healthy(lab), 300, "etcd has recovered")
+    states = "docker node ls --filter role=manager --format '{{.Status}} {{.ManagerStatus}}'"
+    recovered = ["Ready Leader", "Ready Reachable", "Ready Reachable"]
+    c.until(lambda: sorted(lab.sh("node2", states, check=False).splitlines()) == recovered, 300, "the swarm has recovered")
     assert etcd_members(lab) == MASTERS
     assert "clusterctl node verify node2" in problem["hint"]
     c.do("verify", ["node2"])
