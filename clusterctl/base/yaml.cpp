@@ -10,6 +10,7 @@
 #include <sstream>
 
 #include "base/strings.h"
+#include "base/yaml_mistakes.h"
 #include "base/yaml_scalars.h"
 
 namespace clusterctl {
@@ -150,6 +151,7 @@ class Builder final : public YAML::EventHandler {
   struct Frame {
     Value value;
     std::optional<std::string> key;
+    std::map<std::string, int> key_lines = {};
   };
 
   bool expects_key() const {
@@ -174,8 +176,10 @@ class Builder final : public YAML::EventHandler {
     if (!quoted && !untagged(tag) && tag != std::string(kCoreTag) + "str")
       return bad_tag(mark, tag);
     Frame& frame = frames_.back();
-    if (frame.value.json.contains(text))
-      return problem(mark, fmt::format("the key \"{}\" appears twice", shown(text)));
+    if (const auto [first, fresh] = frame.key_lines.try_emplace(text, mark.line + 1); !fresh) {
+      const Problem twice = repeated_yaml_key(text, first->second, mark.line + 1);
+      return problem(mark, twice.message, twice.hint);
+    }
     frame.key = text;
   }
 

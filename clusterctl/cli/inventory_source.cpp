@@ -12,6 +12,7 @@
 #include "base/process.h"
 #include "base/strings.h"
 #include "cli/text.h"
+#include "inventory/mistakes.h"
 
 namespace clusterctl::cli {
 namespace {
@@ -78,9 +79,24 @@ struct Source {
   fs::path inventory, vars;
 };
 
+struct AnsibleAnswer {
+  std::string json;
+  std::string skipped;  // Ansible's first warning about an entry that it passed over, or ""
+};
+
+// Ansible only warns about a misspelt "hosts:" and the like, and then leaves those hosts out.
+std::string first_skip_warning(const std::string& output) {
+  const size_t at = output.find("[WARNING]: Skipping ");
+  if (at == std::string::npos) return "";
+  const size_t begin = output.find("Skipping", at);
+  const std::string warning = output.substr(begin, output.find("\n[", begin) - begin);
+  const bool of_group = warning.find("group") != std::string::npos;
+  return of_group ? truncate_utf8(trim(one_line(warning)), 300) : "";
+}
+
 // Runs ansible-inventory, keeping hyphens in group names and ignoring variables in the working
 // directory.
-Result<std::string> ask_ansible(const Source& source, const fs::path& folder, bool exported) {
+Result<AnsibleAnswer> ask_ansible(const Source& source, const fs::path& folder, bool exported) {
   const fs::path answer = folder / (exported ? "exported.json" : "listed.json");
   ProcessSpec spec;
   spec.argv = {"ansible-inventory",
@@ -113,7 +129,9 @@ Result<std::string> ask_ansible(const Source& source, const fs::path& folder, bo
         fmt::format("ansible-inventory -i {} --list shows more",
                     one_line(source.inventory.string())));
   }
-  return read_file(answer, kMaxAnswer);
+  auto json = read_file(answer, kMaxAnswer);
+  if (!json) return fail(json.error());
+  return AnsibleAnswer{std::move(*json), first_skip_warning(output->text)};
 }
 
 // As in the built-in reader, a subdirectory inventory/ holds the hosts and its parent the
@@ -134,8 +152,12 @@ Result<inventory::Inventory> through_ansible(const fs::path& path,
   if (!exported) return fail(exported.error());
   auto listed = ask_ansible(source, folder.path(), false);
   if (!listed) return fail(listed.error());
-  auto read = inventory::inventory_of_ansible(*exported, *listed, one_line(path.string()), groups);
-  if (read) read->left_out = inventory::ignored_files(path);
+  auto read = inventory::inventory_of_ansible(exported->json, listed->json, one_line(path.string()),
+                                              groups);
+  if (!read) return read;
+  read->left_out = inventory::ignored_files(path);
+  if (!listed->skipped.empty())
+    read->left_out.push_back({"a part of " + one_line(path.string()), listed->skipped});
   return read;
 }
 
@@ -158,6 +180,7 @@ Result<inventory::Inventory> of_stdin(Result<inventory::Inventory> read, const f
   const std::string file = one_line(path.string());
   if (read) {
     for (std::string& note : read->notes) replace_all(note, file, kStdin);
+    for (inventory::LeftOut& part : read->left_out) replace_all(part.file, file, kStdin);
     return read;
   }
   Error error = read.error();
@@ -186,10 +209,17 @@ Result<inventory::Inventory> read_path(Session& session, const fs::path& path,
   const auto named = [&](Result<inventory::Inventory> read) {
     return stdin_copy ? of_stdin(std::move(read), path) : read;
   };
-  if (reader == "ansible") return named(through_ansible(path, groups));
+  using inventory::SyntaxJudge;
+  if (reader == "ansible") {
+    const Status fine = inventory::check_for_ansible(path, SyntaxJudge::kAnsible);
+    if (!fine) return named(fail(fine.error()));
+    return named(through_ansible(path, groups));
+  }
   auto own = named(inventory::read_inventory(path, groups));
   const auto reason = reason_to_ask(own);
   if (reader == "own" || !reason) return own;
+  if (auto fine = inventory::check_for_ansible(path, SyntaxJudge::kOwnReader); !fine)
+    return named(fail(fine.error()));
   auto other = named(through_ansible(path, groups));
   if (other) {
     session.note(clean("note: read by ansible-inventory, because: " + *reason));

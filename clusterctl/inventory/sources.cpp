@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
+#include <cmath>
 
 #include "base/strings.h"
 #include "base/yaml.h"
@@ -19,17 +19,15 @@ std::string in_quotes(std::string_view text) {
   return "\"" + truncate_utf8(one_line(text), 80) + "\"";
 }
 
-bool is_yaml(const fs::path& path) {
-  const std::string e = path.extension().string();
-  return e == ".yml" || e == ".yaml" || e == ".json";
+bool is_digits(const std::string& text) {
+  return !text.empty() && text.find_first_not_of("0123456789") == std::string::npos;
 }
 
-// Recognises entries that Ansible does not read as inventories: variables, documents, backups.
-bool is_beside_inventory(const fs::path& file) {
-  static const std::set<std::string> names{"group_vars", "host_vars", "vars_plugins"};
-  static const std::set<std::string> endings{".pyc", ".pyo", ".swp", ".bak",  ".rpm",  ".md",
-                                             ".txt", ".rst", ".cfg", ".orig", ".retry"};
-  return names.contains(file.filename().string()) || endings.contains(file.extension().string());
+// A double holds any number of digits without overflow.
+double value_of_digits(const std::string& digits) {
+  double value = 0;
+  for (const char digit : digits) value = (value * 10) + (digit - '0');
+  return value;
 }
 
 // Ansible passes over these files too, but people do call a list of machines hosts.txt.
@@ -210,7 +208,8 @@ class Reader {
     }
     const auto names = expand_range(pattern);
     if (!names) {
-      out_.problem(names.error().reason, fmt::format("{}: {}", where, names.error().message));
+      out_.problem(names.error().reason, fmt::format("{}: {}", where, names.error().message),
+                   names.error().hint);
       return;
     }
     for (const std::string& name : *names) {
@@ -290,6 +289,18 @@ class Reader {
 
 }  // namespace
 
+bool is_yaml(const fs::path& path) {
+  const std::string e = path.extension().string();
+  return e == ".yml" || e == ".yaml" || e == ".json";
+}
+
+bool is_beside_inventory(const fs::path& file) {
+  static const std::set<std::string> names{"group_vars", "host_vars", "vars_plugins"};
+  static const std::set<std::string> endings{".pyc", ".pyo", ".swp", ".bak",  ".rpm",  ".md",
+                                             ".txt", ".rst", ".cfg", ".orig", ".retry"};
+  return names.contains(file.filename().string()) || endings.contains(file.extension().string());
+}
+
 void Sources::problem(std::string code, std::string message, std::string hint, std::string node) {
   problems.push_back({std::move(code), std::move(message), std::move(hint), std::move(node)});
 }
@@ -305,38 +316,45 @@ void overlay(Json& base, const Json& top) {
   for (const auto& [key, value] : top.items()) base[key] = value;
 }
 
+// These errors have their own codes, so that the caller does not fall back to Ansible.
+Status check_ranges(const std::string& pattern) {
+  const auto wrong = [&](std::string reason, std::string_view why, std::string hint) {
+    return fail(Code::kInvalid, std::move(reason),
+                fmt::format("host {}: {}", in_quotes(pattern), why), std::move(hint));
+  };
+  double hosts = 1;
+  for (size_t open = pattern.find('['); open != std::string::npos;
+       open = pattern.find('[', open + 1)) {
+    const auto parts = split(pattern.substr(open + 1, pattern.find(']', open) - open - 1), ':');
+    if (parts.size() < 2 || parts.size() > 3 || !std::ranges::all_of(parts, is_digits)) continue;
+    const double from = value_of_digits(parts[0]), to = value_of_digits(parts[1]);
+    if (from > to)
+      return wrong("backward_range", "the range ends before it begins", "swap its two numbers");
+    const double step = parts.size() == 3 ? std::max(value_of_digits(parts[2]), 1.0) : 1;
+    hosts *= std::floor((to - from) / step) + 1;
+    if (hosts > kMaxHosts || parts[1].size() > 6) {
+      return wrong("range_too_large", "the range is too large",
+                   fmt::format("an inventory has at most {} hosts", kMaxHosts));
+    }
+  }
+  return {};
+}
+
 Result<std::vector<std::string>> expand_range(const std::string& pattern) {
   const size_t open = pattern.find('[');
   if (open == std::string::npos) return std::vector{pattern};
+  if (auto fine = check_ranges(pattern); !fine) return fail(fine.error());
   const auto bad = [&](std::string_view why) {
     return fail(Code::kInvalid, "bad_range", fmt::format("host {}: {}", in_quotes(pattern), why));
-  };
-  // This has its own code, so that the caller does not fall back to Ansible.
-  const auto too_large = [&] {
-    return fail(Code::kInvalid, "range_too_large",
-                fmt::format("host {}: the range is too large", in_quotes(pattern)),
-                fmt::format("an inventory has at most {} hosts", kMaxHosts));
   };
   const size_t close = pattern.find(']', open);
   if (close == std::string::npos) return bad("the range has no end");
   const std::vector<std::string> ends = split(pattern.substr(open + 1, close - open - 1), ':');
-  if (ends.size() != 2) return bad("only ranges of numbers are understood, like node[01:12]");
-  int from = 0, to = 0;
-  const auto number = [](const std::string& text, int& out) {
-    const auto [end, ec] = std::from_chars(text.data(), text.data() + text.size(), out);
-    return !text.empty() && text.size() <= 6 && text[0] != '-' && ec == std::errc() &&
-           end == text.data() + text.size();
-  };
-  const auto huge = [](const std::string& text) {
-    return text.size() > 6 && text.find_first_not_of("0123456789") == std::string::npos;
-  };
-  if (huge(ends[0]) || huge(ends[1])) return too_large();
-  if (!number(ends[0], from) || !number(ends[1], to)) {
+  if (ends.size() != 2 || !std::ranges::all_of(ends, is_digits))
     return bad("only ranges of numbers are understood, like node[01:12]");
-  }
-  if (from > to) return bad("the range ends before it begins");
-  if (to - from >= static_cast<int>(kMaxHosts)) return too_large();
   if (pattern.find('[', close) != std::string::npos) return bad("only one range is understood");
+  const int from = static_cast<int>(value_of_digits(ends[0]));
+  const int to = static_cast<int>(value_of_digits(ends[1]));
   std::vector<std::string> out;
   const int width = ends[0].size() > 1 && ends[0][0] == '0' ? static_cast<int>(ends[0].size()) : 0;
   for (int i = from; i <= to; ++i) {

@@ -45,6 +45,12 @@ inline constexpr const char* kUnsafeMark = "__ansible_unsafe";
 // Unwraps the strings marked unsafe. Leaves ansible-vault values as they are and sets `encrypted`.
 Json unwrap_unsafe(const Json& value, bool& encrypted);
 
+bool is_yaml(const fs::path& path);
+// Recognises entries that Ansible does not read as inventories: variables, documents, backups.
+bool is_beside_inventory(const fs::path& file);
+
+// Refuses numeric ranges in a host pattern that run backwards or give too many hosts.
+Status check_ranges(const std::string& pattern);
 // Expands "node[01:12].rack" to node01.rack … node12.rack. A name without a range stays as it is.
 Result<std::vector<std::string>> expand_range(const std::string& pattern);
 

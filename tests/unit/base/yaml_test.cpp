@@ -139,8 +139,9 @@ TEST(Yaml, ErrorsSayWhere) {
   EXPECT_THAT(whole("a: 1\nb: [1\nc: 2\n"), StartsWith("f.yml:3:"));
   EXPECT_THAT(whole("a:\n\t- 1\n"), StartsWith("f.yml:2:"));
   EXPECT_THAT(whole("a: *nope"), StartsWith("f.yml:1:4: "));
-  EXPECT_EQ(whole("a: 1\nb:\n  c: 1\n  c: 2\n"), "f.yml:4:3: the key \"c\" appears twice");
-  EXPECT_EQ(whole("{a: 1, 'a': 2}"), "f.yml:1:8: the key \"a\" appears twice");
+  EXPECT_EQ(whole("a: 1\nb:\n  c: 1\n  c: 2\n"),
+            "f.yml:4:3: the key \"c\" appears twice, on lines 3 and 4");
+  EXPECT_EQ(whole("{a: 1, 'a': 2}"), "f.yml:1:8: the key \"a\" appears twice, on line 1");
   EXPECT_EQ(whole("? [1]\n: 2\n"), "f.yml:1:3: a key must be plain text");
   EXPECT_EQ(whole("~: 2\n"), "f.yml:1:1: a key must be plain text");
   EXPECT_THAT(whole("a: 1\n---\nb: 2\n"), StartsWith("f.yml:2:1: more than one document"));
