@@ -17,9 +17,12 @@ std::string install_line(const std::string& url, const Json& made) {
   const std::string pin = text(made, "install_pin");
   if (pin.empty()) return "";
   // curl checks the pin also with -k. No process list shows a token in the environment.
+  // A pipe into sh would succeed when curl fails, so the script goes into a file that only root
+  // can write.
   return fmt::format(
-      "curl -fsSk --pinnedpubkey {} '{}/v1/join/install' | CLUSTERCTL_JOIN_TOKEN={} sh", pin, url,
-      text(made, "token"));
+      "curl -fsSk --pinnedpubkey {0} -o {1} '{2}/v1/join/install' && CLUSTERCTL_JOIN_TOKEN={3} sh "
+      "{1}",
+      pin, "/run/clusterctl-join.sh", url, text(made, "token"));
 }
 
 Result<int> create_join_token(Session& session, const std::string& expires,

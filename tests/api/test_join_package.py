@@ -28,22 +28,29 @@ def daemon_with_packages(stopped):
 def pasted_line(daemon):
     shown = daemon.cli("cluster", "token", "create", "--join").stdout
     # The command line never names a loopback address for other machines.
-    return re.sub(r"https://[^/]+", f"https://127.0.0.1:{daemon.port}", re.search(r"curl .* sh$", shown, re.M)[0])
+    line = re.sub(r"https://[^/]+", f"https://127.0.0.1:{daemon.port}", re.search(r"curl .*", shown)[0])
+    return line.replace("/run/", f"{daemon.directory}/")
 
 
 def paste(line, path):
     return subprocess.run(["/bin/sh", "-c", line], env={"PATH": path}, capture_output=True, text=True, check=False)
 
 
-def test_the_line_joins_with_the_options_behind_it(offering, machine):
-    done = paste(f"{pasted_line(offering)} -s -- --root {machine} --addr 192.0.2.11", f"{BINARY.parent}:{machine}/bin:{os.environ['PATH']}")
+def piped(line):
+    """Returns the line as earlier releases printed it."""
+    return re.sub(r"-o \S+ (\S+) && (\S+) sh \S+", r"\1 | \2 sh -s --", line)
+
+
+@pytest.mark.parametrize("form", [str, piped, "{} -s --".format], ids=["printed", "piped", "with-the-options-of-a-pipe"])
+def test_the_line_joins_with_the_options_behind_it(offering, machine, form):
+    done = paste(f"{form(pasted_line(offering))} --root {machine} --addr 192.0.2.11", f"{BINARY.parent}:{machine}/bin:{os.environ['PATH']}")
     assert done.returncode == 0, done.stderr
     assert offering.node("n1")["spec"]["addr"] == "192.0.2.11"
 
 
-def test_another_key_gets_nothing_to_run(offering):
-    download = re.sub(r"sha256//\S+", "sha256//" + "A" * 43 + "=", pasted_line(offering)).split("|")[0]
-    done = paste(download, os.environ["PATH"])
+def test_the_line_fails_and_runs_nothing_when_the_pin_is_stale(offering):
+    (offering.directory / "clusterctl-join.sh").write_text("echo left by an earlier attempt")
+    done = paste(re.sub(r"sha256//\S+", "sha256//" + "A" * 43 + "=", pasted_line(offering)), os.environ["PATH"])
     assert (done.returncode, done.stdout) == (90, "")
 
 
