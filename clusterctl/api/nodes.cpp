@@ -19,6 +19,7 @@
 #include "http/problem.h"
 #include "http/response_writer.h"
 #include "plan/plan.h"
+#include "plan/variable_rules.h"
 
 namespace clusterctl::api {
 namespace {
@@ -109,12 +110,24 @@ Result<Response> list(const Controller& c, NodeLists& lists, const Request& requ
   return Response::json(texts->list(*fleet, nodes, next));
 }
 
+// Returns warnings about the rules that the new variables of `node` break.
+std::vector<Problem> broken_by(const fleet::Node& node, const fleet::Snapshot& before,
+                               const Controller& c) {
+  const auto old = before.nodes.find(node.id);
+  if (old == before.nodes.end() || !plan::serves(node) || old->second.spec.vars == node.spec.vars)
+    return {};
+  fleet::Snapshot after = before;
+  after.nodes.put(node.id, node);
+  return plan::newly_broken_rules(before, after, c.core().catalog());
+}
+
 // Returns the created or changed node, with warnings about the variables that `body` set.
-Response changed_answer(const fleet::Node& node, const Controller& c, const Json& body,
-                        int status) {
+Response changed_answer(const fleet::Node& node, const Controller& c, const Json& body, int status,
+                        std::vector<Problem> warnings = {}) {
   const Json spec = get_object(body, "spec").value_or(Json::object());
-  const auto warnings = controller::unknown_variables(
-      get_object(spec, "vars").value_or(Json::object()), c.core().variables().known);
+  const Json vars = get_object(spec, "vars").value_or(Json::object());
+  for (Problem& warning : controller::unknown_variables(vars, c.core().variables().known))
+    warnings.push_back(std::move(warning));
   Json out = view(node, c.core().catalog());
   if (!warnings.empty()) out["warnings"] = http::warnings_json(warnings);
   return Response::json(out, status)
@@ -157,9 +170,10 @@ void add_node_routes(Router& router, Controller& c) {
     if (!body) return fail(body.error());
     const auto versions = http::if_match(r);
     if (!versions) return fail(versions.error());
+    const auto before = c.core().fleet();
     auto node = c.nodes().patch(r.param("n"), *body, *versions, {r.identity.name});
     if (!node) return fail(node.error());
-    return changed_answer(*node, c, *body, 200);
+    return changed_answer(*node, c, *body, 200, broken_by(*node, *before, c));
   });
   router.del("/v1/nodes/{n}", [&c](const Request& r) -> Result<Response> {
     if (auto ok = http::no_body(r); !ok) return fail(ok.error());

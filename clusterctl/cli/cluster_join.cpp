@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <cstdlib>
+#include <tuple>
 
 #include "access/join_token.h"
 #include "base/host_name.h"
@@ -84,6 +85,7 @@ class ClusterJoin final : public Command {
     if (!body) return fail(body.error());
     (*body)["dry_run"] = true;
     const auto offer = post(**rest, "/v1/join", *body);
+    if (!offer && !dry_run_) report_conflict(**rest, *body, offer.error());
     if (!offer) return refused(session, **rest, *before, offer.error());
     const std::string cluster = text(field(*offer, "cluster"), "id");
     if (*before && (*before)->cluster != cluster) return fail(still_member(**before));
@@ -119,6 +121,13 @@ class ClusterJoin final : public Command {
                   "omit --user, or run clusterctl cluster leave first");
     if (user_.empty()) user_ = before ? before->user : "clusterctl";
     return {};
+  }
+
+  // The controller records nothing of a dry run, so only the real request reaches its operators.
+  static void report_conflict(client::RestClient& rest, Json body, const Error& refusal) {
+    if (refusal.code != Code::kConflict) return;
+    body.erase("dry_run");
+    std::ignore = post(rest, "/v1/join", body);
   }
 
   // Checks that no operator has removed or rejected the node since it joined.

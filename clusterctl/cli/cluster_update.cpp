@@ -20,7 +20,7 @@ class ClusterUpdate final : public Command {
   void options(Options& o) override {
     o.value("--name", "NAME", name_, "name of the cluster");
     o.value("--accept-policy", "WORD", accept_,
-            "accept new nodes at once (always) or by node accept (manual)")
+            "accept joining machines at once (always) or by node accept (manual)")
         .choices = {"always", "manual"};
     o.value("--max-unavailable", "N|N%", budget_, "how many workers may be down at once");
     o.value("--drift-policy", "WORD", drift_, "when to correct drift: never, ask or auto")

@@ -25,7 +25,8 @@ class Events final : public Command {
         "prints one JSON object per line.\n\n"
         "Types: node.added, node.updated, node.removed, node.lifecycle, node.condition,\n"
         "node.maintenance_overdue, node.presence, node.returned, node.identity, node.renamed,\n"
-        "node.joined, monitor.isolated, monitor.connected, job.queued, job.started, job.stage,\n"
+        "node.joined, node.join_refused, monitor.isolated, monitor.connected,\n"
+        "job.queued, job.started, job.stage,\n"
         "job.paused, job.resumed, job.ended, globals.updated, cluster.updated, token.created,\n"
         "token.revoked, daemon.started.";
   }

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "ansible/render.h"
+#include "base/log.h"
 #include "controller/core.h"
 #include "controller/edit.h"
 #include "controller/secret_records.h"
@@ -11,6 +12,7 @@
 #include "controller/variable_types.h"
 #include "fleet/input_checks.h"
 #include "fleet/placement_vip.h"
+#include "plan/variable_rules.h"
 
 namespace clusterctl::controller {
 
@@ -47,7 +49,12 @@ Result<std::vector<Problem>> Globals::set(const Json& vars, bool merge, const If
   edit.change.add_event("globals.updated", "", "",
                         fmt::format("{} variables", edit.change.globals->size()));
   if (auto done = edit.commit(); !done) return fail(done.error());
-  return unknown_variables(vars, core_.variables().known);
+  auto warnings = plan::newly_broken_rules(*now->fleet, *edit.fleet(), core_.catalog());
+  // contiv's routes cannot return warnings.
+  for (const Problem& warning : warnings) log::warn("globals: {}", warning.message);
+  for (Problem& warning : unknown_variables(vars, core_.variables().known))
+    warnings.push_back(std::move(warning));
+  return warnings;
 }
 
 }  // namespace clusterctl::controller

@@ -17,7 +17,8 @@ class Globals {
   explicit Globals(Core& core) : core_(core) {}
 
   // Replaces all variables, or with `merge` only the given ones, where null removes a variable.
-  // Returns warnings about names that no role knows. `if_match` holds revisions of the globals.
+  // Returns warnings about rules that the change breaks and names that no role knows. `if_match`
+  // holds revisions of the globals.
   Result<std::vector<Problem>> set(const Json& vars, bool merge,
                                    const IfMatch& if_match = std::nullopt, const Author& by = {});
 

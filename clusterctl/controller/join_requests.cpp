@@ -6,6 +6,8 @@
 
 #include "access/join_token.h"
 #include "base/ids.h"
+#include "base/log.h"
+#include "base/ssh_key.h"
 #include "catalog/catalog.h"
 #include "controller/change.h"
 #include "controller/core.h"
@@ -44,6 +46,32 @@ bool has_joined_by(const fleet::Snapshot& fleet, const std::string& id, const st
          node->second.status.requested->token == token;
 }
 
+// Tells the operators about a refused machine, since nobody may be watching its console.
+void report_refusal(Edit& edit, const fleet::Announcement& machine, const Error& refusal,
+                    bool dry_run) {
+  const std::string fingerprint = ssh_fingerprint(machine.identity.host_key);
+  const std::string message = fmt::format("{} at {} with host key {} may not join: {}",
+                                          machine.name, machine.addr, fingerprint, refusal.line());
+  log::warn("{}", message);
+  if (dry_run) return;
+  fleet::Snapshot fleet = *edit.fleet();
+  const auto claimed = fleet::claimed_nodes(fleet, machine);
+  const std::string id = claimed.size() == 1 ? claimed[0]->id : "";
+  edit.change.add_event("node.join_refused", id.empty() ? "" : claimed[0]->name, "", message);
+  if (!id.empty() && refusal.reason == "host_key_changed") {
+    fleet::Node& node = fleet.nodes.edit(id);
+    fleet::set_condition(
+        node, fleet::condition::kHostKeyChanged,
+        fmt::format("a machine at {} tried to join as {} with another host key, {}; if that is "
+                    "the node's new key, forget the old one and join again",
+                    machine.addr, node.name, fingerprint),
+        "", edit.now());
+    put_changed_nodes(edit, fleet, {id});
+  }
+  if (auto done = edit.commit(); !done)
+    log::error("cannot record the refused join of {}: {}", machine.name, done.error().line());
+}
+
 }  // namespace
 
 Result<Joined> JoinRequests::join(const Json& body) {
@@ -76,7 +104,10 @@ Result<Joined> JoinRequests::join(const Json& body) {
   std::set<std::string> changed;
   auto admission =
       fleet::join_machine(fleet, *machine, [this] { return core_.ids().node_id(); }, now, changed);
-  if (!admission) return fail(admission.error());
+  if (!admission) {
+    report_refusal(edit, *machine, admission.error(), *dry_run);
+    return fail(admission.error());
+  }
   out.admission = std::move(*admission);
   out.node = fleet.nodes.at(out.admission.node);
   if (*dry_run) return out;

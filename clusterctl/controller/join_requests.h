@@ -26,7 +26,8 @@ class JoinRequests {
   JoinRequests(Core& core, const JoinTokens& tokens) : core_(core), tokens_(tokens) {}
 
   // Takes the body of POST /v1/join. Fails with kUnauthenticated without a valid token, otherwise
-  // with kInvalid or kConflict. A refusal changes nothing and does not use up the token.
+  // with kInvalid or kConflict. A refusal does not use up the token. A conflict is recorded as an
+  // event, and another host key also as a condition of the node.
   Result<Joined> join(const Json& body);
   // Takes the body of POST /v1/join/leave: {"node", "secret", "dry_run"}. Returns true if the
   // machine is no longer a member. Otherwise operators see its request as a condition of the node.

@@ -117,9 +117,9 @@ Json confirm_hardware(const Case&) {
 
 Json forget_host_key(const Case& c) {
   const job::NodeOutcome* outcome = c.job ? c.job->outcome(c.node.id) : nullptr;
-  const bool fits =
-      outcome && outcome->code == "host_key_changed" && !c.node.spec.ssh.host_key.empty();
-  return fits ? Json("forget-hostkey") : Json();
+  const bool changed = (outcome && outcome->code == "host_key_changed") ||
+                       has_condition(c.node.status, fleet::condition::kHostKeyChanged);
+  return changed && !c.node.spec.ssh.host_key.empty() ? Json("forget-hostkey") : Json();
 }
 
 struct Row {

@@ -16,6 +16,7 @@ inline constexpr std::string_view kDirty = "Dirty";
 inline constexpr std::string_view kDrifted = "Drifted";
 inline constexpr std::string_view kFailed = "Failed";
 inline constexpr std::string_view kHardwareReplaced = "HardwareReplaced";
+inline constexpr std::string_view kHostKeyChanged = "HostKeyChanged";
 inline constexpr std::string_view kIdentityConflict = "IdentityConflict";
 inline constexpr std::string_view kInterrupted = "Interrupted";
 inline constexpr std::string_view kLeaveRequested = "LeaveRequested";

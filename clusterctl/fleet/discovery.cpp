@@ -216,6 +216,7 @@ class Discovery {
               s_.name));
     }
     wanted.spec.addr = s_.addr;
+    wanted.spec.acceptance = acceptance_by_policy(fleet_.cluster);
     auto made = add_node(fleet_, wanted, new_id, now_);
     if (!made) return answer(Finding::kIgnored, "", made.error().message);
     merge_identity(*made, s_.identity);

@@ -103,7 +103,7 @@ class Joining {
           "give this machine's own address with --addr; to make the controller's machine a node, "
           "use `clusterctl cluster init --node NAME`");
     }
-    const auto found = matching_nodes(fleet_, {a_.name, a_.addr, a_.identity}, "");
+    const auto found = claimed_nodes(fleet_, a_);
     if (found.size() > 1) {
       std::vector<std::string> names;
       for (const Node* n : found) names.push_back(n->name);
@@ -112,24 +112,12 @@ class Joining {
                     "an operator has to tell them apart first: clusterctl node ls");
     }
     if (found.size() == 1) return rejoin(fleet_.nodes.edit(found[0]->id));
-    if (Node* named = of_this_name_and_addr()) return rejoin(*named);
     return make();
   }
 
  private:
   static tl::unexpected<Error> refuse(std::string reason, std::string message, std::string hint) {
     return fail(Code::kConflict, std::move(reason), std::move(message), std::move(hint));
-  }
-
-  // Finds a node that was added in advance and whose machine is not known yet.
-  Node* of_this_name_and_addr() {
-    for (const auto& [id, node] : fleet_.nodes) {
-      if (fleet::same_name(node.name, a_.name) &&
-          canonical_addr(node.spec.addr) == canonical_addr(a_.addr) && !is_commissioned(node) &&
-          compare_nodes(a_.identity, known_identity(node)) == Likeness::kUnknown)
-        return &fleet_.nodes.edit(id);
-    }
-    return nullptr;
   }
 
   // Handles a known machine. It may join again, but cannot change its pinned key or identity.
@@ -199,6 +187,7 @@ class Joining {
     set_spec(n, std::move(spec));
     if (moves) note_move(n, from, now_);
     clear_condition(n, condition::kLeaveRequested);
+    clear_condition(n, condition::kHostKeyChanged);
     record(n);
   }
 
@@ -229,6 +218,7 @@ class Joining {
     NewNode wanted;
     wanted.name = a_.name;
     wanted.spec.addr = a_.addr;
+    wanted.spec.acceptance = acceptance_by_policy(fleet_.cluster);
     wanted.spec.ssh.user = a_.user;
     wanted.spec.ssh.port = a_.ssh_port;
     wanted.spec.ssh.host_key = a_.identity.host_key;
@@ -283,6 +273,19 @@ Result<Announcement> parse_announcement(const Json& body) {
   out.requested = read_join_requests(body, problems);
   if (!problems.empty()) return problems.refuse("nothing is recorded");
   return out;
+}
+
+std::vector<const Node*> claimed_nodes(const Snapshot& fleet, const Announcement& machine) {
+  auto found = matching_nodes(fleet, {machine.name, machine.addr, machine.identity}, "");
+  if (!found.empty()) return found;
+  // A node that was added in advance has no identity yet.
+  for (const auto& [id, node] : fleet.nodes) {
+    if (same_name(node.name, machine.name) &&
+        canonical_addr(node.spec.addr) == canonical_addr(machine.addr) && !is_commissioned(node) &&
+        compare_nodes(machine.identity, known_identity(node)) == Likeness::kUnknown)
+      return {&node};
+  }
+  return {};
 }
 
 Result<Admission> join_machine(Snapshot& fleet, const Announcement& machine,

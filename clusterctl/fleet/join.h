@@ -28,6 +28,9 @@ struct Announcement {
 // Parses the body of POST /v1/join and reports all problems. It ignores "token" and "dry_run".
 Result<Announcement> parse_announcement(const Json& body);
 
+// Returns the nodes that the machine could be. More than one is a conflict.
+std::vector<const Node*> claimed_nodes(const Snapshot& fleet, const Announcement& machine);
+
 // The result of a successful join.
 struct Admission {
   Finding finding = Finding::kNew;  // kNew, kKnown or kMoved

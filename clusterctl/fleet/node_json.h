@@ -41,7 +41,6 @@ Result<NodeSpec> parse_spec(const Json& spec);
 struct NewNode {
   std::string name;
   NodeSpec spec;
-  bool acceptance_given = false;  // else the cluster's accept_policy decides
 };
 Result<NewNode> parse_new_node(const Json& body);
 

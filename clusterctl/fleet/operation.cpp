@@ -68,11 +68,11 @@ Result<Node> add_node(const Snapshot& snapshot, const NewNode& request, std::str
   node.name = request.name;
   node.created = now;
   node.spec = request.spec;
-  if (!request.acceptance_given) {
-    node.spec.acceptance =
-        snapshot.cluster.accept_policy == "manual" ? Acceptance::kPending : Acceptance::kAccepted;
-  }
   return node;
+}
+
+Acceptance acceptance_by_policy(const Cluster& cluster) {
+  return cluster.accept_policy == "manual" ? Acceptance::kPending : Acceptance::kAccepted;
 }
 
 Status check_removable(const Node& node) {
@@ -85,6 +85,8 @@ Status check_removable(const Node& node) {
 
 bool set_spec(Node& node, NodeSpec spec) {
   if (node.spec == spec) return false;
+  if (node.spec.ssh.host_key != spec.ssh.host_key)
+    clear_condition(node.status, condition::kHostKeyChanged);
   node.spec = std::move(spec);
   ++node.generation;
   return bump(node, true);

@@ -21,8 +21,10 @@ namespace clusterctl::fleet {
 Status check_unique(const Snapshot& snapshot, std::string_view name, const std::string& addr,
                     std::string_view except = "");
 
-// Returns the record of a new node. Its acceptance defaults to the cluster's policy.
+// Returns the record of a new node.
 Result<Node> add_node(const Snapshot& snapshot, const NewNode& request, std::string id, Time now);
+// Returns the acceptance of a machine that announces itself. What an operator adds is accepted.
+Acceptance acceptance_by_policy(const Cluster& cluster);
 // Fails with kConflict "commissioned" while the node is in service or busy.
 Status check_removable(const Node& node);
 

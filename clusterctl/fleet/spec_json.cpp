@@ -56,7 +56,6 @@ Result<NewNode> parse_new_node(const Json& body) {
   else
     out.spec = read_spec(problems, *spec);
   if (!problems.empty()) return problems.refuse("the node cannot be added");
-  out.acceptance_given = spec->contains("acceptance") && !(*spec)["acceptance"].is_null();
   return out;
 }
 

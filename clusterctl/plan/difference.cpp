@@ -14,6 +14,7 @@
 #include "fleet/tombstone.h"
 #include "plan/changed_fields.h"
 #include "plan/steps.h"
+#include "plan/variable_rules.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -71,6 +72,7 @@ class Differ {
       refuse_work();
     }
     if (!problems_.empty()) return problems_.refuse("nothing is changed");
+    warn_about_variables();
     sum_up();
     return std::move(out_);
   }
@@ -162,8 +164,6 @@ class Differ {
     node.name = w.name;
     node.created = around_.now;
     node.spec = std::move(request->spec);
-    if (!request->acceptance_given && around_.snapshot.cluster.accept_policy == "manual")
-      node.spec.acceptance = fleet::Acceptance::kPending;
     fleet::mark_returned(around_.snapshot, node, around_.now);
     NodeDifference d{node.id, w.name, NodeDifference::What::kAdd,
                      changed_fields(fleet::NodeSpec{}, node.spec), true};
@@ -290,6 +290,15 @@ class Differ {
                 "apply it with jobs allowed, or leave these fields unchanged");
       }
     }
+  }
+
+  // The rules apply to the fleet that the last step leaves, which may have fewer managers.
+  void warn_about_variables() {
+    if (newly_broken_rules(around_.snapshot, out_.after, around_.catalog).empty()) return;
+    fleet::Snapshot end = out_.after;
+    for (const Step& step : out_.steps) end = fleet_after(end, around_.catalog, step.plan);
+    for (Problem& warning : newly_broken_rules(around_.snapshot, end, around_.catalog))
+      out_.warnings.push_back(std::move(warning));
   }
 
   // Drops the changes that need a job from nodes for which no job is planned.

@@ -57,6 +57,11 @@ class Steps {
 
   // Plans each step on the predicted result of the steps before it.
   void make() {
+    if (!set_aside_.empty()) {
+      out_.warnings.push_back(
+          {"not_in_service",
+           "spare and retired nodes are not commissioned: " + some_names(set_aside_), "", ""});
+    }
     fleet::Snapshot fleet = out_.after;
     for (auto& [key, group] : groups_) {
       Json body = group.body;
@@ -87,9 +92,13 @@ class Steps {
   };
 
   void add_uncommissioned(const Node& node, const NodeSpec& spec) {
-    if (spec.allocation != fleet::Allocation::kInService ||
-        spec.acceptance != fleet::Acceptance::kAccepted)
-      return;
+    if (spec.allocation != fleet::Allocation::kInService) return set_aside_.push_back(&node);
+    if (spec.acceptance != fleet::Acceptance::kAccepted) {
+      return warn("not_accepted", node,
+                  fmt::format("is not commissioned, because it is {}", word(spec.acceptance)),
+                  fmt::format("`clusterctl node accept {}`, or set clusterctl_acceptance: accepted",
+                              node.name));
+    }
     if (spec.host_group.empty()) {
       return warn("no_group", node, "has no host group and is not commissioned",
                   "put it into one of: " + join(around_.catalog.host_group_names(), ", "));
@@ -219,6 +228,7 @@ class Steps {
   Difference& out_;
   fleet::Problems& problems_;
   std::map<std::pair<Rank, std::string>, Group> groups_;
+  NodeList set_aside_;  // spare or retired, and not commissioned
 };
 
 }  // namespace

@@ -10,20 +10,17 @@
 #include <algorithm>
 #include <iterator>
 
-#include "base/data_loss.h"
 #include "base/strings.h"
-#include "base/versions.h"
 #include "fleet/conditions.h"
 #include "fleet/lifecycle.h"
 #include "fleet/recognize.h"
-#include "fleet/vars.h"
 #include "fleet/words.h"
-#include "plan/candidates.h"
 #include "plan/compared.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
 #include "plan/update_stages.h"
 #include "plan/updated_services.h"
+#include "plan/variable_rules.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -79,8 +76,6 @@ class Update {
   std::string_view order() const;
   bool is_for_tool(const Node& node) const;
   void fill();
-  void check_members(const Node& node);
-  void check_versions(const Node& node);
 
   const Context& context_;
   const Request& request_;
@@ -160,50 +155,14 @@ void Update::check_targets() {
     } else if (node->status.presence == fleet::Presence::kDisappeared) {
       problems_.add(Code::kConflict, does_not_answer(*node));
     } else {
-      check_members(*node);
-      if (request_.version.empty()) check_versions(*node);
+      for (Problem& p : check_members_stay(context_, services_, *node))
+        problems_.add(Code::kConflict, std::move(p));
+      if (request_.version.empty()) {
+        for (Problem& p : check_versions_stay(context_, services_, *node))
+          problems_.add(Code::kConflict, std::move(p));
+      }
       if (!request_.services.empty()) check_narrowed(*node);
     }
-  }
-}
-
-// An update removes services that are no longer desired. That must not happen to a quorum member.
-void Update::check_members(const Node& node) {
-  const auto after = services_.after(node);
-  for (const std::string& name : node.status.applied->services) {
-    const catalog::Service* service = catalog_.service(name);
-    if (!service || !service->quorum_members || contains(after, name)) continue;
-    problems_.add(
-        Code::kConflict,
-        Problem{
-            "ends_membership",
-            fmt::format("the variables of {} would remove {}, but an update cannot remove a member",
-                        node.name, name),
-            with_decommission_loss(fmt::format(
-                "restore the variables, or run `clusterctl node decommission {}`", node.name)),
-            node.name});
-  }
-}
-
-// An update goes node by node, so it cannot change the version of a service whose own tool upgrades
-// many nodes at once.
-void Update::check_versions(const Node& node) {
-  for (const auto& [name, seen] : node.status.services) {
-    const catalog::Service* service = catalog_.service(name);
-    if (!service || service->upgrade == "node" || !services_.covers(name)) continue;
-    const std::string desired = fleet::var_text(services_.vars(node), service->version_variable);
-    const bool newer = is_older(seen.version, desired);
-    if (!newer && !is_older(desired, seen.version)) continue;
-    if (!contains(services_.after(node), name)) continue;
-    problems_.add(
-        Code::kConflict,
-        Problem{
-            "version_differs",
-            fmt::format("{} on {} is {}, and an update cannot change it to {}", name, node.name,
-                        seen.version, desired),
-            newer ? fmt::format("`clusterctl service upgrade {} --version {}` first", name, desired)
-                  : fmt::format("set {} to {}", service->version_variable, seen.version),
-            node.name});
   }
 }
 
@@ -258,15 +217,7 @@ void Update::sort_targets() {
 
 // Variables may have changed since the nodes were put into service.
 void Update::check_rules() {
-  std::vector<fleet::Candidate> candidates;
-  for (const Node* node : targets_) {
-    const fleet::Applied& applied = *node->status.applied;
-    candidates.push_back(candidate_for(context_, *node, applied.host_group, applied.capabilities,
-                                       services_.after(*node)));
-  }
-  fleet::Findings findings = check_placement(
-      placement_for(context_, candidates, context_.managers(ids_of(targets_)), nullptr),
-      fleet::Rules::kVariables);
+  const fleet::Findings findings = check_variables(context_, services_, targets_);
   for (const Problem& p : findings.problems.list()) problems_.add(Code::kRefused, p);
   plan_.warnings.insert(plan_.warnings.end(), findings.warnings.begin(), findings.warnings.end());
 }

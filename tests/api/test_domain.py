@@ -72,7 +72,7 @@ def test_an_import_with_one_wrong_address_adds_nothing_in_between(daemon, tmp_pa
 
 def test_accept_reject_and_what_they_grant(daemon):
     daemon.send("PATCH", "/v1/cluster", {"accept_policy": "manual"}).ok()
-    node = daemon.add("n1")
+    node = daemon.add("n1", acceptance="pending")
     assert node["spec"]["acceptance"] == "pending"
     assert daemon.cli("node", "check", "n1", "--detach").returncode == 65
     done = daemon.cli("node", "accept", "n1", "-g", "service-master", "--label", "rack=r3", "--reason", "new blade")

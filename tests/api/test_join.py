@@ -170,6 +170,14 @@ def test_the_same_machine_that_joins_again_is_the_same_node(manual):
     assert "rename" not in told and "taken is another node's name" in told
 
 
+def without_key_warnings(listing):
+    found = json.loads(listing)
+    for node in found:
+        del node["resource_version"]
+        node["status"]["conditions"] = [c for c in node["status"]["conditions"] if c["type"] != "HostKeyChanged"]
+    return found
+
+
 TAKEOVERS = [
     ("name", dict(name="n1"), "name_taken"), ("short name", dict(name="n1.example.com"), "name_taken"), ("address", dict(addr="192.0.2.11"), "addr_taken"),
     ("identity elsewhere", dict(serial="FCH1", uuid=UUID % 1, macs=["00:25:b5:00:00:01"], host_keys=[host_key(1)]), "identity_conflict"),
@@ -185,7 +193,7 @@ def test_nothing_of_a_living_node_can_be_taken_over(manual, what, claims, code):
     before = nodes(manual)
     problem = join(manual, announcement(token, 2, **claims)).problem(409, code)
     assert "n1" in problem["detail"]
-    assert nodes(manual) == before
+    assert without_key_warnings(nodes(manual)) == without_key_warnings(before)
     assert manual.get("/v1/join-tokens").ok()["tokens"][0]["used"] == 1
 
 
@@ -204,7 +212,7 @@ def test_a_commissioned_node_cannot_be_taken_over(cluster):
                          (dict(serial=identity["serial"], uuid=identity["uuid"], macs=identity["macs"], host_keys=[key]),
                           "identity_conflict")):
         join(cluster, announcement(token, 7, **claims)).problem(409, code)
-    assert nodes(cluster) == before
+    assert without_key_warnings(nodes(cluster)) == without_key_warnings(before)
     # Who claims to be it in everything is taken for it, and changes nothing that counts.
     join(cluster, announcement(token, 7, serial=identity["serial"], uuid=identity["uuid"], addr=worker["spec"]["addr"], host_keys=[host_key(8)],
                                user="evil", ssh_port=2222)).ok()

@@ -109,6 +109,17 @@ def test_a_remedy_keeps_the_variables_of_the_failed_job(page, cluster):
     assert (job["continues"], job["request"]["vars"]) == (failed["id"], {"mtu": 9000})
 
 
+def test_a_join_with_another_host_key_shows_its_remedy(page, empty):
+    token = joining.new_token(empty, uses=2)["token"]
+    joining.join(empty, joining.announcement(token, 1)).ok()
+    joining.join(empty, joining.announcement(token, 1, host_keys=[joining.host_key(2)])).problem(409, "host_key_changed")
+    page.open(empty).shows("a machine at 192.0.2.11 tried to join as n1 with another host key, SHA256:", ".problems")
+    page.click("Forget host key…", ".problems")
+    page.start()
+    page.lacks(".problems li")
+    assert not empty.node("n1")["spec"]["ssh"]["host_key"]
+
+
 def test_accepting_shows_host_keys(page, empty):
     empty.send("PATCH", "/v1/cluster", {"accept_policy": "manual"}).ok()
     token = joining.new_token(empty, uses=2)["token"]

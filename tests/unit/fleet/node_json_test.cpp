@@ -183,8 +183,8 @@ TEST(ParseNewNode, NameAndSpecTogether) {
   const auto node = parse_new_node(
       {{"name", "n1"}, {"spec", {{"addr", "n1.example.com"}, {"acceptance", "pending"}}}});
   ASSERT_TRUE(node) << node.error().line();
-  EXPECT_TRUE(node->acceptance_given);
-  EXPECT_FALSE(parse_new_node({{"name", "n1"}, {"spec", {{"addr", "h"}}}})->acceptance_given);
+  EXPECT_EQ(parse_new_node({{"name", "n1"}, {"spec", {{"addr", "h"}}}})->spec.acceptance,
+            Acceptance::kAccepted);
   EXPECT_FALSE(parse_new_node({{"name", "n1"}}));
   EXPECT_EQ(parse_new_node({{"name", "N1.Example.COM."}, {"spec", {{"addr", "h"}}}})->name,
             "n1.example.com");

@@ -29,13 +29,13 @@ TEST(Operation, AddedNodesAreUnique) {
   EXPECT_EQ(node->spec.acceptance, Acceptance::kAccepted);
 }
 
-TEST(Operation, AcceptanceFollowsThePolicyUnlessGiven) {
+TEST(Operation, AnAddedNodeIsAcceptedUnlessTheRequestSaysOtherwise) {
   FleetBuilder fleet;
   fleet.snapshot().cluster.accept_policy = "manual";
   NewNode r = request("n1", "10.0.0.9");
-  EXPECT_EQ(add_node(fleet.snapshot(), r, "id", at(1))->spec.acceptance, Acceptance::kPending);
-  r.acceptance_given = true;
   EXPECT_EQ(add_node(fleet.snapshot(), r, "id", at(1))->spec.acceptance, Acceptance::kAccepted);
+  r.spec.acceptance = Acceptance::kPending;
+  EXPECT_EQ(add_node(fleet.snapshot(), r, "id", at(1))->spec.acceptance, Acceptance::kPending);
 }
 
 TEST(Operation, OnlyUncommissionedNodesCanBeRemoved) {

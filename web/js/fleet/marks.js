@@ -26,6 +26,7 @@ const CODES = {
   Disappeared: "away",
   Drifted: "ask",
   HardwareReplaced: "ask",
+  HostKeyChanged: "ask",
   LeaveRequested: "ask",
   MaintenanceOverdue: "ask",
   NeedsVerification: "ask",
