@@ -43,7 +43,7 @@ def codes_of_text(text):
         yield from ((word, "400") for word in re.findall(r"\bbad\(" + WORD, text))
     for word in re.findall(r"\b(?:give_up\(|job\.reason = )\s*" + WORD, text):
         yield word, REASON
-    for word in re.findall(r"\bwarn\(" + WORD + ", node", text):
+    for word in re.findall(r"\bwarn\(\s*" + WORD + ", node", text):
         yield word, WARNING
     for word in re.findall(r"warnings\.push_back\(\s*\{" + WORD, text):
         yield word, WARNING
