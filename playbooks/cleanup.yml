@@ -21,6 +21,11 @@
       ansible.builtin.set_fact:
       args: "{{ clusterctl_begun.facts }}"
 
+    - name: Find out what belongs to the operator
+      ansible.builtin.include_role:
+        name: "{{ clusterctl_machine_role }}"
+        tasks_from: begin_cleanup
+
     - name: Sort hosts by role
       ansible.builtin.group_by:
         key: clusterctl_role_{{ clusterctl_role }}

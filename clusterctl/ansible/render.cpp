@@ -124,6 +124,8 @@ Json host_vars(const Host& host, const RunInput& input) {
   out["clusterctl_services"] = host.services;
   out["clusterctl_recorded"] = unsafe_value(Json(host.recorded));
   out["clusterctl_availability"] = fleet::word(host.availability);
+  if (!host.existing.empty()) out["clusterctl_existing"] = host.existing;
+  if (host.returning) out["clusterctl_returning"] = true;
   if (host.in_service) out["clusterctl_in_service"] = *host.in_service;
   return out;
 }
@@ -142,6 +144,9 @@ Json all_vars(const RunInput& input) {
   if (!input.vars.only_services.empty()) out["clusterctl_only_services"] = input.vars.only_services;
   if (input.vars.compare) out["clusterctl_compare"] = true;
   if (input.also_verify) out["clusterctl_verify"] = true;
+  if (input.undo) out["clusterctl_undo"] = true;
+  if (!input.controller_id.empty())
+    out["clusterctl_controller_id"] = unsafe_text(input.controller_id);
   if (!input.order.empty()) out["clusterctl_order"] = input.order;
   if (!input.members.empty()) out["clusterctl_members"] = unsafe_text(input.members);
   if (input.vars.drain_deadline) out["clusterctl_drain_deadline"] = *input.vars.drain_deadline;

@@ -24,6 +24,10 @@ struct Host {
   fleet::Role role = fleet::Role::kWorker;
   fleet::Availability availability = fleet::Availability::kActive;
   std::optional<bool> in_service;  // in a handover: whether movable services may come here
+  // What a commission does with a machine that is in use: "refuse", "keep" or "wipe". It is empty
+  // for a node that is not about to be commissioned.
+  std::string existing;
+  bool returning = false;  // It was decommissioned, so it may hold what that has left.
   std::vector<std::string> services;
   std::map<std::string, std::string> recorded;  // service -> member id
   std::string interpreter;     // the path of its Python, if known; `vars` override it
@@ -33,9 +37,11 @@ struct Host {
 struct RunInput {
   std::string run_id;
   std::string cluster_name;
+  std::string controller_id;
   std::vector<Host> hosts;  // targets in the order of work, then peers
   fleet::RunVars vars;
   bool also_verify = false;  // site.yml ends by verifying its targets.
+  bool undo = false;         // cleanup.yml removes only what the job `order` has made.
   std::vector<std::string> fence_runs;
   std::string members;  // member_lines() of the fleet
   std::string order;    // an id shared by a job and the jobs that continue it

@@ -39,6 +39,8 @@ class FleetPlan : public Command {
              "for updates: stop after this many nodes have failed");
     o.flag("--allow-outage", outage_, "proceed even if a service will be down for a while");
     o.flag("--force", force_, "when commissioning: proceed even if cluster members are missing");
+    o.flag("--keep-existing", keep_existing_,
+           "when commissioning: accept machines that are in use, and keep what they hold");
     o.flag("--controller-host", own_machine_,
            "allow commissioning the machine that the controller runs on");
     o.value("--timeout", "DUR", timeout_,
@@ -82,6 +84,7 @@ class FleetPlan : public Command {
     if (max_failures_) options["max_failures"] = *max_failures_;
     if (outage_) options["allow_outage"] = true;
     if (force_) options["force"] = true;
+    if (keep_existing_) options["keep_existing"] = true;
     if (own_machine_) options["controller_host"] = true;
     if (!timeout_.empty()) options["timeout"] = timeout_;
     if (!silence_.empty()) options["silence_timeout"] = silence_;
@@ -114,6 +117,7 @@ class FleetPlan : public Command {
   std::string file_, reader_ = "auto", max_unavailable_, timeout_, silence_;
   std::optional<int64_t> revision_, max_failures_;
   bool prune_ = false, records_ = false, outage_ = false, force_ = false, own_machine_ = false;
+  bool keep_existing_ = false;
 };
 
 class PlanCommand final : public FleetPlan {

@@ -114,6 +114,19 @@ void JobCommand::keep_on_failure(Options& o, std::string help) {
   flag(o, "keep_on_failure", "--keep-on-failure", std::move(help));
 }
 
+void JobCommand::machines_in_use(Options& o) {
+  flag(o, "keep_existing", "--keep-existing",
+       "accept a machine that is in use, and keep its containers, volumes and files");
+  flag(o, "wipe", "--wipe",
+       "accept a machine that is in use, and delete its containers, volumes, etcd data and swarm "
+       "membership");
+}
+
+bool JobCommand::wipes() const {
+  const auto wipe = flags_.find("wipe");
+  return wipe != flags_.end() && wipe->second;
+}
+
 void JobCommand::removal(Options& o) {
   value(o, "level", "--level", "LEVEL",
         "how much to remove: membership, state (default), packages or images")

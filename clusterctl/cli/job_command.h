@@ -46,6 +46,8 @@ class JobCommand : public Command {
              std::string help = "names or ids of the nodes");
   void selector(Options& o);
   void capabilities(Options& o, std::string help);
+  void machines_in_use(Options& o);  // --keep-existing and --wipe
+  bool wipes() const;
   void keep_on_failure(Options& o, std::string help);
   void removal(Options& o);
   void max_unavailable(Options& o);

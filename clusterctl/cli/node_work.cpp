@@ -28,6 +28,7 @@ class Check final : public JobCommand {
     selector(o);
     value(o, "host_group", "-g,--host-group", "GROUP",
           "with names: the host group to check them for; without: select all nodes in this group");
+    machines_in_use(o);
     common(o);
   }
 };
@@ -41,6 +42,9 @@ class Commission final : public JobCommand {
         "the host group in their record unless you pass --host-group.\n\n"
         "Without names, selects every accepted node in the given host group that is not yet\n"
         "commissioned. It lists them and asks for confirmation unless you pass --yes.\n\n"
+        "A machine with a swarm, etcd data, containers or volumes of which the controller has no\n"
+        "record is refused. --keep-existing keeps them; --wipe lists them, asks and deletes "
+        "them.\n\n"
         "Examples:\n"
         "  clusterctl node commission --host-group=service-master\n"
         "  clusterctl node commission n4 -g service-worker -e '{\"docker_version\": \"20.10\"}'");
@@ -54,6 +58,7 @@ class Commission final : public JobCommand {
     value(o, "availability", "--availability", "WORD",
           "initial availability: active, pause or drain")
         .choices = {"active", "pause", "drain"};
+    machines_in_use(o);
     keep_on_failure(o, "leave a failed node as it is, for debugging");
     flag(o, "controller_host", "--controller-host",
          "allow commissioning the machine that the controller runs on");
@@ -69,8 +74,9 @@ class Commission final : public JobCommand {
         "name the nodes, or give a host group to commission all of its uncommissioned nodes",
         "clusterctl node commission NAME…, or --host-group=GROUP");
   }
-  bool asks() const override { return nodes().empty(); }
+  bool asks() const override { return nodes().empty() || wipes(); }
   std::string question(const std::vector<std::string>& nodes) const override {
+    if (wipes()) return fmt::format("Wipe and commission {}?", listed(nodes));
     return counted("Commission", nodes);
   }
 };
@@ -120,6 +126,7 @@ class Replace final : public JobCommand {
     names(o, "OLD", "name or id of the node to replace");
     value(o, "with", "--with", "NEW", "name or id of the new node");
     flag(o, "take_vars", "--take-vars", "also copy the old node's variables");
+    machines_in_use(o);
     keep_on_failure(o, "leave the new node as it is if it fails");
     removal(o);
     force(o);

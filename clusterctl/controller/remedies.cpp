@@ -66,6 +66,7 @@ Json commission(const Case& c) {
   if (asked.availability != c.node.spec.availability)
     out["availability"] = fleet::word(asked.availability);
   if (c.job->request.controller_host) out["controller_host"] = true;
+  if (c.job->request.keep_existing) out["keep_existing"] = true;
   const Json& vars = c.job->request.vars;
   if (!secret_references(vars).empty()) return {};  // only a retry of the job has their values
   if (!vars.empty()) out["vars"] = vars;

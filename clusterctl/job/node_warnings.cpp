@@ -14,6 +14,7 @@ namespace {
 // The records of nodes and jobs have a size limit, and a node may report anything.
 constexpr size_t kMaxWarningsOfService = 10;
 constexpr size_t kMaxWarningsOfJob = 20;
+constexpr size_t kMaxNotices = 60;
 constexpr size_t kMaxWarningBytes = 500;
 
 std::string warning_text(const Json& entry, const char* key) {
@@ -29,6 +30,10 @@ void add_warning(fleet::WarningReport& report, const Json& entry, std::string do
   warning.fault = get_bool(entry, "fault").value_or(false);
   if (warning.code.empty()) warning.code = "warning";
   report.warnings.push_back(std::move(warning));
+}
+
+bool is_notice(const Json& entry) {
+  return entry.is_object() && get_bool(entry, "once").value_or(false);
 }
 
 std::set<std::string> examined_nodes(const Job& job) {
@@ -56,10 +61,25 @@ fleet::WarningReport check_warnings(const Json* listed, const std::string& servi
   fleet::WarningReport report{service, "check", {}};
   if (!listed || !listed->is_array()) return report;
   for (const Json& entry : *listed) {
-    if (warning_text(entry, "service") != service) continue;
+    if (warning_text(entry, "service") != service || is_notice(entry)) continue;
     add_warning(report, entry, get_bool(entry, "verified").value_or(false) ? "both" : "check");
   }
   return report;
+}
+
+void add_notices(Job& job, const StageStatus& stage, const ansible::RunResult& result) {
+  if (stage.def.name != plan::stage_name::kCheck) return;
+  const std::set<std::string> checked(stage.nodes.begin(), stage.nodes.end());
+  for (const NodeOutcome& node : job.nodes) {
+    const Json* listed = result.fact(node.name, "clusterctl_warnings");
+    if (!listed || !listed->is_array() || !checked.contains(node.node)) continue;
+    for (const Json& entry : *listed) {
+      if (!is_notice(entry) || job.warnings.size() >= kMaxNotices) continue;
+      job.warnings.push_back({warning_text(entry, "code"),
+                              node.name + ": " + warning_text(entry, "message"),
+                              warning_text(entry, "hint"), node.name});
+    }
+  }
 }
 
 void fail_for_faults(const Job& job, StageOutcome& outcome) {

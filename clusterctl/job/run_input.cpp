@@ -8,6 +8,7 @@
 #include "job/early_verify.h"
 #include "job/undo.h"
 #include "plan/drift.h"
+#include "plan/kinds.h"
 #include "plan/plan.h"
 
 namespace clusterctl::job {
@@ -46,6 +47,17 @@ std::vector<std::string> capabilities_of(const fleet::Node& node, const Job& job
   return catalog.capabilities_for(group_of(node, job, wanted), given);
 }
 
+// Returns true if the job commissions the node, or checks whether it could.
+bool is_newcomer(const fleet::Node& node, const Job& job) {
+  const plan::Kind& kind = plan::kind_of(job.part_of(node.id));
+  return kind.joins || (kind.takes.has(plan::Field::kWipe) && !node.status.applied);
+}
+
+bool was_decommissioned(const fleet::NodeStatus& status) {
+  const bool started = status.lifecycle == fleet::Lifecycle::kProvisioning;
+  return (started ? status.previous : status.lifecycle) == fleet::Lifecycle::kDecommissioned;
+}
+
 class InputBuilder {
  public:
   InputBuilder(const Context& context, const Job& job, const StageStatus& stage)
@@ -57,6 +69,9 @@ class InputBuilder {
     in.also_verify = verify_within(job_, stage_).has_value();
     in.run_id = run_id;
     in.cluster_name = fleet_->cluster.name;
+    in.controller_id = fleet_->cluster.id;
+    in.undo = stage_.added_to_undo && job_.work.undo_cleanup &&
+              stage_.def.name == job_.work.undo_cleanup->name;
     in.order = job_.continuation.order.empty() ? job_.id : job_.continuation.order;
     in.fence_runs = stage_.fences;
     in.members = ansible::member_lines(fleet_->nodes);
@@ -103,6 +118,11 @@ class InputBuilder {
     host.role = role_for(node, job_, context_.catalog, wanted);
     host.availability = availability_during(job_, stage_, node);
     if (target) host.in_service = stage_.def.in_service;
+    if (target && is_newcomer(node, job_)) {
+      const plan::Request& request = job_.request;
+      host.existing = request.wipe ? "wipe" : request.keep_existing ? "keep" : "refuse";
+      host.returning = was_decommissioned(node.status);
+    }
     if (const auto services = stage_.def.services.find(id); services != stage_.def.services.end()) {
       host.services = services->second;
     }

@@ -262,6 +262,7 @@ bool Stepper::conclude(StageStatus& stage, const run::RunState& state,
   refuse_machines(job_, stage, *fleet, c_.catalog, outcome);
   refuse_other_version(job_, stage, outcome);
   fail_for_faults(job_, outcome);
+  add_notices(job_, stage, result);
   stage.state = outcome.state;
   stage.ended = now;
 

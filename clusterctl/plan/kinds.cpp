@@ -32,6 +32,7 @@ constexpr Fields kUsual{Field::kHostGroup, Field::kVars, Field::kKeepOnFailure};
 constexpr Fields kLeaving{Field::kVars, Field::kKeepOnFailure, Field::kLevel, Field::kPoweredOff};
 constexpr Fields kOutOfService{Field::kHostGroup, Field::kMaxUnavailable, Field::kDeadline,
                                Field::kOwner};
+constexpr Fields kInUse{Field::kKeepExisting, Field::kWipe};
 constexpr Fields kScheduling{Field::kHostGroup, Field::kKeepOnFailure};
 constexpr Fields kRolling{Field::kMaxUnavailable, Field::kMaxFailures, Field::kDrain,
                           Field::kDeadline};
@@ -47,10 +48,10 @@ constexpr NodeEvents kMaintained{Event::kMaintain,
 constexpr std::array kTable{
     Kind{.name = kind_name::kCommission,
          .make = plan_commission,
-         .takes =
-             kUsual | Fields{Field::kCapabilities, Field::kAvailability, Field::kControllerHost},
-         .from_apply = {Field::kControllerHost, Field::kAllowOutage, Field::kForce,
-                        Field::kKeepOnFailure},
+         .takes = kUsual | kInUse |
+                  Fields{Field::kCapabilities, Field::kAvailability, Field::kControllerHost},
+         .from_apply = {Field::kControllerHost, Field::kKeepExisting, Field::kAllowOutage,
+                        Field::kForce, Field::kKeepOnFailure},
          .events = NodeEvents{Event::kCommission, Event::kCommissioned, Event::kCommissionFailed,
                               Event::kCommissionFailed, fleet::condition::kDirty},
          .recheck = recheck_joining,
@@ -67,7 +68,7 @@ constexpr std::array kTable{
          .in_maintenance = true},
     Kind{.name = "check",
          .make = plan_check,
-         .takes = kUsual | Fields{Field::kCapabilities},
+         .takes = kUsual | kInUse | Fields{Field::kCapabilities},
          .read_only = true,
          .in_maintenance = true,
          .failure_reason = "check_failed"},
@@ -135,7 +136,7 @@ constexpr std::array kTable{
          .done = "demoted"},
     Kind{.name = "replace",  // one commission and one decommission: NodeWork::parts
          .make = plan_replace,
-         .takes = kLeaving | Fields{Field::kWith, Field::kTakeVars},
+         .takes = kLeaving | kInUse | Fields{Field::kWith, Field::kTakeVars},
          .recheck = recheck_pair,
          .targets = Targets::kPair},
     Kind{.name = "maintenance-enter",
@@ -184,6 +185,8 @@ constexpr std::string_view kFieldNames[] = {
     "level",
     "powered_off",
     "controller_host",
+    "keep_existing",
+    "wipe",
     "max_unavailable",
     "max_failures",
     "drain",

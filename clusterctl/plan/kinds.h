@@ -46,6 +46,8 @@ enum class Field : uint8_t {
   kLevel,
   kPoweredOff,
   kControllerHost,
+  kKeepExisting,
+  kWipe,
   kMaxUnavailable,
   kMaxFailures,
   kDrain,

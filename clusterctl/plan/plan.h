@@ -41,6 +41,8 @@ struct Request {
   bool allow_outage = false;
   bool controller_host = false;  // commission: allows the controller's own machine as a target
   bool keep_on_failure = false;
+  // commission, check: accepts a machine that is in use, and keeps or deletes what it holds.
+  bool keep_existing = false, wipe = false;
   std::string if_busy = "queue";
   bool dry_run = false;
   // The job is stopped after `timeout`, or when its run has been silent for `silence_timeout`.

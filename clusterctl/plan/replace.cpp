@@ -174,6 +174,7 @@ Request Replace::leaving() const {
   r.kind = kind_name::kDecommission;
   r.nodes = {old_->name};
   r.vars = Json::object();
+  r.keep_existing = r.wipe = false;
   r.with.clear();
   return r;
 }

@@ -18,16 +18,38 @@
 namespace clusterctl::plan {
 namespace {
 
-const std::vector<std::string> kKeys{"kind",         "nodes",           "host_group",
-                                     "capabilities", "availability",    "vars",
-                                     "selector",     "level",           "force",
-                                     "powered_off",  "allow_outage",    "keep_on_failure",
-                                     "if_busy",      "dry_run",         "timeout",
-                                     "max_failures", "max_unavailable", "deadline",
-                                     "drain",        "silence_timeout", "controller_host",
-                                     "with",         "take_vars",       "reason",
-                                     "owner",        "until",           "for",
-                                     "services",     "version",         "always"};
+const std::vector<std::string> kKeys{"keep_existing",
+                                     "wipe",
+                                     "kind",
+                                     "nodes",
+                                     "host_group",
+                                     "capabilities",
+                                     "availability",
+                                     "vars",
+                                     "selector",
+                                     "level",
+                                     "force",
+                                     "powered_off",
+                                     "allow_outage",
+                                     "keep_on_failure",
+                                     "if_busy",
+                                     "dry_run",
+                                     "timeout",
+                                     "max_failures",
+                                     "max_unavailable",
+                                     "deadline",
+                                     "drain",
+                                     "silence_timeout",
+                                     "controller_host",
+                                     "with",
+                                     "take_vars",
+                                     "reason",
+                                     "owner",
+                                     "until",
+                                     "for",
+                                     "services",
+                                     "version",
+                                     "always"};
 const std::vector<std::string> kLevels{"membership", "state", "packages", "images"};
 
 void one_of(fleet::Problems& problems, const std::string& value,
@@ -223,6 +245,8 @@ Result<Request> parse_request(const Json& body) {
   r.force = problems.take(get_bool(body, "force"));
   r.powered_off = problems.take(get_bool(body, "powered_off"));
   r.allow_outage = problems.take(get_bool(body, "allow_outage"));
+  r.keep_existing = problems.take(get_bool(body, "keep_existing"));
+  r.wipe = problems.take(get_bool(body, "wipe"));
   r.controller_host = problems.take(get_bool(body, "controller_host"));
   r.keep_on_failure = problems.take(get_bool(body, "keep_on_failure"));
   r.dry_run = problems.take(get_bool(body, "dry_run"));
@@ -249,6 +273,8 @@ Json to_json(const Request& r) {
   if (r.force) out["force"] = true;
   if (r.powered_off) out["powered_off"] = true;
   if (r.allow_outage) out["allow_outage"] = true;
+  if (r.keep_existing) out["keep_existing"] = true;
+  if (r.wipe) out["wipe"] = true;
   if (r.controller_host) out["controller_host"] = true;
   if (r.keep_on_failure) out["keep_on_failure"] = true;
   if (r.if_busy != "queue") out["if_busy"] = r.if_busy;

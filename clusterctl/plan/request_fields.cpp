@@ -79,6 +79,15 @@ void check_pair(fleet::Problems& problems, const Request& r) {
                        "`clusterctl node replace OLD --with NEW`", ""});
 }
 
+void check_in_use(fleet::Problems& problems, const Request& r) {
+  check_field(problems, r, r.keep_existing, Field::kKeepExisting);
+  check_field(problems, r, r.wipe, Field::kWipe);
+  if (!r.keep_existing || !r.wipe) return;
+  problems.add(Code::kInvalid,
+               Problem{"keep_and_wipe", "\"keep_existing\" and \"wipe\" cannot be combined",
+                       "either keep what the machine holds, or delete it", ""});
+}
+
 void check_upgrade(fleet::Problems& problems, const Request& r) {
   check_field(problems, r, !r.version.empty(), Field::kVersion);
   if (!kind_of(r.kind).takes.has(Field::kVersion) || (r.services.size() == 1 && !r.version.empty()))
@@ -113,6 +122,7 @@ void check_request_fields(fleet::Problems& problems, const Request& r) {
               "it belongs to decommission and replace with force");
   check_field(problems, r, r.controller_host, Field::kControllerHost,
               "only commission puts a machine into service");
+  check_in_use(problems, r);
   check_upgrade(problems, r);
   check_rolling(problems, r);
   check_maintenance_fields(problems, r);

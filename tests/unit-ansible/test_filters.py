@@ -352,22 +352,6 @@ def test_a_new_node_needs_space_for_images(plugin, free, ours, codes):
     assert [problem["code"] for problem in found] == codes and all("/var/lib/containerd" in problem["message"] for problem in found)
 
 
-@pytest.mark.parametrize("options, start, swarm, text", [
-    ({"debug": True, "live-restore": False, "firewall-backend": "iptables"}, "", True, None),
-    ({"live-restore": True}, "", True, "live-restore does not work with swarm"),
-    ({"live-restore": True}, "", False, None),
-    ({"firewall-backend": "nftables"}, "", True, "nftables does not work with swarm"),
-    ({"hosts": []}, "", False, "hosts cannot be set"),
-    ({"containerd": "/run/c.sock"}, "", True, "containerd cannot be set"),
-    ({"hosts": ["fd://"]}, "/usr/sbin/dockerd --host=fd://", True, "hosts cannot be set"),
-    ({"hosts": ["fd://"], "containerd": "/run/c.sock"}, "/usr/sbin/dockerd", True, None),
-])
-def test_daemon_options_that_stop_the_engine(plugin, options, start, swarm, text):
-    found = plugin("filter", "clusterctl_docker").docker_option_problems(options, start, swarm)
-    assert [problem["code"] for problem in found] == (["daemon_option"] if text else [])
-    assert not text or text in found[0]["message"] and list(options)[0] in found[0]["hint"]
-
-
 @pytest.mark.parametrize("size, files, wrong", [
     ("50m", 3, []), ("1.5 GiB", 1, []), (1000, 1, []), ("banana", 3, ["docker_log_max_size"]), ("0", 0, ["docker_log_max_size", "docker_log_max_files"])])
 def test_log_limits_with_which_no_container_starts(plugin, size, files, wrong):

@@ -125,17 +125,6 @@ def test_an_engine_is_ours_by_its_marker_or_its_package_until_we_left_it(plugin,
     assert engine.is_ours(params, record)
 
 
-def test_an_operators_own_start_of_the_engine(plugin, tmp_path):
-    engine = plugin("modules", "clusterctl_engine")
-    assert engine.own_start(str(tmp_path)) == ""
-    folder = tmp_path / "docker.service.d"
-    folder.mkdir()
-    (folder / "clusterctl-proxy.conf").write_text("[Service]\nEnvironment=a=b\n")
-    assert engine.own_start(str(tmp_path)) == ""
-    (folder / "own.conf").write_text("[Service]\nExecStart=\nExecStart=/usr/sbin/dockerd \\\n  --debug\n")
-    assert engine.own_start(str(tmp_path)).split() == ["/usr/sbin/dockerd", "--debug"]
-
-
 class Ctr(object):
     """containerd behind its command `ctr`, with the engine's things and somebody else's namespace."""
 

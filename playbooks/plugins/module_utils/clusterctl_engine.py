@@ -5,6 +5,7 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import json
+import os
 import re
 import socket
 import time
@@ -40,6 +41,13 @@ class _UnixConnection(HTTPConnection):
         self.sock = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
         self.sock.settimeout(self.timeout)
         self.sock.connect(self.path)
+
+
+def would_be_started(path: str) -> bool:
+    """Returns whether a connection would start the stopped engine of a machine that clusterctl has not configured, and its containers with it."""
+    active = "/run/systemd/units/invocation:docker."
+    return (path == SOCKET and os.path.lexists(active + "socket") and not os.path.lexists(active + "service")
+            and not os.path.exists("/var/lib/clusterctl-node/services/docker"))
 
 
 def as_numbers(version):
@@ -80,6 +88,8 @@ class Engine(object):
 
     def exchange(self, method: str, target: str, data=None, timeout=None) -> tuple:
         """Returns the response and its text."""
+        if would_be_started(self.path):
+            raise EngineError("the engine does not answer at %s: docker.service is stopped" % self.path)
         connection = _UnixConnection(self.path, timeout or self.timeout)
         try:
             connection.request(method, target, data, {"Content-Type": "application/json"} if data else {})

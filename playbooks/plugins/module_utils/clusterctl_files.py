@@ -16,6 +16,7 @@ import tempfile
 
 from typing import Iterator
 
+from ansible.module_utils.clusterctl_before import Before
 from ansible.module_utils.clusterctl_blocks import lines_of_block, with_block
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.common.text.converters import to_bytes, to_native
@@ -40,6 +41,7 @@ class Files(object):
         self.module = module
         self.check = module.check_mode
         self.before_change = before_change
+        self.before = Before()
         self.changes = []
         self.reload = False
 
@@ -67,6 +69,8 @@ class Files(object):
         uid, gid = self.ids(owner, group)
         info = os.stat(path)
         changed = False
+        if not self.check and (stat.S_IMODE(info.st_mode), info.st_uid, info.st_gid) != (mode, uid, gid):
+            self.before.save(path)
         if stat.S_IMODE(info.st_mode) != mode:
             changed = True
             if not self.check:
@@ -88,7 +92,8 @@ class Files(object):
             if self.check:
                 return
             os.makedirs(path, 0o755)
-            self.attributes(path, mode, item["owner"], item["group"])
+            os.chown(path, *self.ids(item["owner"], item["group"]))
+            os.chmod(path, mode)
         elif self.attributes(path, mode, item["owner"], item["group"]):
             self.note("set mode or owner of", path)
 
@@ -117,6 +122,7 @@ class Files(object):
             self.note("wrote", path)
             if self.check:
                 return
+            self.before.save(path, item.get("shared", False))
             if item["in_place"] and os.path.exists(path):
                 self.write_in_place(path, data)
             else:
@@ -172,10 +178,21 @@ class Files(object):
         else:
             self.write_in_place(path, new)
 
+    def give_back(self, path: str, original: dict) -> None:
+        if not self.before.is_back(path, original):
+            self.note("restored", path)
+            if not self.check:
+                self.before.restore(path, original)
+
     def absent(self, path):
+        """Removes the path. If clusterctl has replaced a file of the operator there, that file returns instead."""
         path = os.path.normpath(path)
         if path.count("/") < 2:
             raise Problem("refusing to remove %s" % path)
+        original = self.before.originals().get(path)
+        if original:
+            self.give_back(path, original)
+            return
         if not os.path.lexists(path):
             return
         mount = os.path.ismount(path) and not os.path.islink(path)

@@ -10,6 +10,29 @@ from ansible.module_utils.clusterctl_files import Files
 from ansible.module_utils.clusterctl_units import Units
 from ansible.module_utils.common.text.converters import to_bytes
 
+OWNER = {"owner": {"type": "str", "default": "root"}, "group": {"type": "str", "default": "root"}}
+PATH = {"type": "path", "required": True}
+
+
+def list_of(**options: Any) -> Dict[str, Any]:
+    return {"type": "list", "elements": "dict", "default": [], "options": options}
+
+
+# The arguments of the module clusterctl_unit.
+PART_ARGUMENTS = {
+    "directories": list_of(path=PATH, mode={"type": "str", "default": "0755"}, **OWNER),
+    "files": list_of(path=PATH, content={"type": "str", "required": True}, mode={"type": "str", "default": "0644"}, accepts={"type": "str"},
+                     in_place={"type": "bool", "default": False}, restart={"type": "bool", "default": True}, **OWNER),
+    "blocks": list_of(path=PATH, name={"type": "str", "required": True}, content={"type": "str", "default": ""},
+                      enough={"type": "list", "elements": "str"}),
+    "absent": {"type": "list", "elements": "path", "default": []},
+    "units": list_of(name={"type": "str", "required": True}, state={"type": "str", "choices": ["started", "stopped"]}, enabled={"type": "bool"},
+                     restart={"type": "bool", "default": True}, program={"type": "bool", "default": False}),
+    "inputs": {"type": "dict", "default": {}},
+    "settle": {"type": "float", "default": 1.0},
+    "reload": {"type": "bool", "default": True},
+}
+
 
 def digest_of(files: List[Dict[str, Any]], blocks: List[Dict[str, Any]], inputs: Dict[str, Any]) -> str:
     """Stands for all that a restart depends on."""

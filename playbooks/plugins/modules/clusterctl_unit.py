@@ -105,44 +105,12 @@ started: {description: units started, type: list, elements: str, returned: alway
 units: {description: state of each unit at the end, type: dict, returned: always}
 """
 from ansible.module_utils.basic import AnsibleModule
-from ansible.module_utils.clusterctl_parts import Parts
+from ansible.module_utils.clusterctl_parts import PART_ARGUMENTS, Parts
 from ansible.module_utils.clusterctl_problem import Problem, in_words
-
-OWNER = dict(owner=dict(type="str", default="root"), group=dict(type="str", default="root"))
-ARGUMENTS = dict(
-    directories=dict(
-        type="list", elements="dict", default=[],
-        options=dict(OWNER, path=dict(type="path", required=True), mode=dict(type="str", default="0755")),
-    ),
-    files=dict(
-        type="list", elements="dict", default=[],
-        options=dict(
-            OWNER, path=dict(type="path", required=True), content=dict(type="str", required=True),
-            mode=dict(type="str", default="0644"), in_place=dict(type="bool", default=False),
-            restart=dict(type="bool", default=True), accepts=dict(type="str"),
-        ),
-    ),
-    blocks=dict(
-        type="list", elements="dict", default=[],
-        options=dict(path=dict(type="path", required=True), name=dict(type="str", required=True), content=dict(type="str", default=""),
-                     enough=dict(type="list", elements="str")),
-    ),
-    absent=dict(type="list", elements="path", default=[]),
-    units=dict(
-        type="list", elements="dict", default=[],
-        options=dict(
-            name=dict(type="str", required=True), state=dict(type="str", choices=["started", "stopped"]),
-            enabled=dict(type="bool"), restart=dict(type="bool", default=True), program=dict(type="bool", default=False),
-        ),
-    ),
-    inputs=dict(type="dict", default={}),
-    settle=dict(type="float", default=1.0),
-    reload=dict(type="bool", default=True),
-)
 
 
 def main():
-    module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
+    module = AnsibleModule(argument_spec=PART_ARGUMENTS, supports_check_mode=True)
     parts = Parts(module, module.params)
     units = parts.units
     try:

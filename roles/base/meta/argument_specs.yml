@@ -68,6 +68,9 @@ argument_specs:
   cleanup:
     short_description: Clean up to the level in clusterctl_cleanup_level
     options: *options
+  begin_cleanup:
+    short_description: Find out which services a cleanup has to leave alone
+    options: *options
   forget:
     short_description: "Through a manager: remove lost members"
     options: *options

@@ -41,3 +41,6 @@
   vars:
     base_warnings: "{{ base_offered.obstacles | default([]) | base_obstacles(warnings=true) + base_hardened.found }}"
   when: base_warnings | length > 0
+
+- name: Examine the contents
+  ansible.builtin.import_tasks: check_contents.yml

@@ -1,12 +1,19 @@
 ---
+- name: Ask what the removal of packages has to spare
+  clusterctl_ownership:
+    op: packages
+  register: base_spared
+  when: clusterctl_cleanup_level in ['packages', 'images']
+
 - name: Remove recorded packages
   clusterctl_packages:
     state: absent
     names: "{{ base_supported | clusterctl_packages(clusterctl_node.family, hostvars[inventory_hostname]) + base_extra_packages }}"
     family: "{{ clusterctl_node.family }}"
     lock_wait: "{{ base_lock_wait }}"
+    keep_data: "{{ base_spared.keep_data }}"
   register: base_removed
-  when: clusterctl_cleanup_level in ['packages', 'images']
+  when: clusterctl_cleanup_level in ['packages', 'images'] and not base_spared.stay
 
 - name: Report the packages that stay
   ansible.builtin.set_fact:
@@ -21,10 +28,11 @@
   clusterctl_unit:
     blocks:
       - {path: /etc/hosts, name: hosts}
-    absent: "{{ base_records[clusterctl_cleanup_level] }}"
-  vars:
-    base_records:
-      state: [/var/lib/clusterctl-node/units]
-      packages: [/var/lib/clusterctl-node]
-      images: [/var/lib/clusterctl-node]
+    absent: [/var/lib/clusterctl-node/units]
   when: clusterctl_cleanup_level != 'membership'
+
+- name: Restore what was replaced
+  clusterctl_ownership:
+    op: end_cleanup
+    undo: "{{ clusterctl_undo | default(false) }}"
+    level: "{{ clusterctl_cleanup_level }}"

@@ -1,4 +1,14 @@
 ---
+- name: Record what is there before the first change
+  clusterctl_ownership:
+    op: begin
+    existing: "{{ clusterctl_existing | default('') }}"
+    returning: "{{ clusterctl_returning | default(false) }}"
+    controller: "{{ clusterctl_controller_id | default('') }}"
+    order: "{{ clusterctl_order | default('') }}"
+    docker_data_root: "{{ base_docker_data_root }}"
+    etcd_data_dir: "{{ base_etcd_data_dir }}"
+
 - name: Know the operator's packages of the engine
   ansible.builtin.include_role:
     name: docker

@@ -31,3 +31,7 @@ base_restarting_packages:
 base_blacklist: >-
   {{ clusterctl_services | select('in', base_restarting_packages) | map('extract', base_restarting_packages) | flatten
   if base_block_unattended_upgrades | bool and clusterctl_node.family == 'Debian' else [] }}
+
+# The data folders of other roles. Their contents are recorded before a package can change them.
+base_docker_data_root: "{{ docker_data_root | default('/var/lib/docker') }}"
+base_etcd_data_dir: "{{ etcd_data_dir | default('/var/lib/etcd/clusterctl') }}"

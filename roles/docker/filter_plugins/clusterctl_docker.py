@@ -9,11 +9,6 @@ import os
 import re
 
 
-# Options that the unit gives on the command line of the engine. The engine refuses to start when daemon.json has them, too.
-UNIT_FLAGS = {"hosts": ("-H", "--host"), "containerd": ("--containerd",)}
-PACKAGED_START = "dockerd -H fd:// --containerd=/run/containerd/containerd.sock"
-
-
 def clusterctl_no_proxy(given, addresses, subnet="", names=()):
     """The operator's exclusions, loopback, the control subnet, then what lies outside it: one text, nothing twice."""
     entries = [part.strip() for part in (given.split(",") if isinstance(given, str) else list(given or []))]
@@ -79,28 +74,6 @@ def docker_proxy_accepts(hostvars, host, env):
     return "\n".join([re.escape(first), re.escape(second)] + lines) + "\n"
 
 
-def docker_option_problems(options, start="", swarm=True):
-    """Keys of daemon.json with which the engine does not start, or takes part in no swarm.
-
-    `start`: the operator's own ExecStart of docker.service; empty when the unit is as its package made it.
-    """
-    found = []
-
-    def problem(key, message, hint):
-        found.append({"service": "docker", "code": "daemon_option", "message": "docker_daemon_options: " + message, "hint": hint % {"key": key}})
-
-    words = (start or PACKAGED_START).replace("=", " ").split()
-    for key, flags in UNIT_FLAGS.items():
-        if key in options and set(flags) & set(words):
-            problem(key, "%s cannot be set, the unit of the engine sets it already" % key,
-                    "leave %(key)s out, or give docker.service a drop-in with an ExecStart that does not set it")
-    if swarm and options.get("live-restore"):
-        problem("live-restore", "live-restore does not work with swarm", "leave %(key)s out")
-    if swarm and options.get("firewall-backend") == "nftables":
-        problem("firewall-backend", "firewall-backend nftables does not work with swarm", "leave %(key)s out: the engine uses iptables then")
-    return found
-
-
 def docker_log_problems(size: str, files: int) -> list:
     """The engine accepts any log limits when it starts, and reads them only when it starts a container."""
     found = re.fullmatch(r"(\d*\.?\d+) ?[kmgtp]?i?b?", str(size), re.I)
@@ -150,17 +123,11 @@ def docker_problems(answer, data_root, min_free_mb=0, edition="distribution"):
                 images["free_mb"], images["folder"], min_free_mb),
             "hint": "free some space there, or mount a bigger file system",
         })
-    if not answer.get("answers"):
-        return found
-    info = answer["info"]
-    if info["containers"] and not answer.get("ours"):
+    info = answer.get("info") or {}
+    root = answer.get("root") or ("" if info.get("in_data_root") else info.get("root"))
+    if root and root != data_root:
         found.append({
-            "service": "docker", "code": "engine_in_use", "message": "the engine holds %d containers that clusterctl did not make" % info["containers"],
-            "hint": "remove them, or take another machine: decommissioning removes every container",
-        })
-    if info["root"] and info["root"] != data_root:
-        found.append({
-            "service": "docker", "code": "data_root_differs", "message": "the engine keeps its data in %s" % info["root"],
+            "service": "docker", "code": "data_root_differs", "message": "the engine keeps its data in %s" % root,
             "hint": "set docker_data_root to it, or move the data to %s" % data_root,
         })
     return found
@@ -170,7 +137,7 @@ class FilterModule(object):
     def filters(self):
         return {
             "docker_proxy": docker_proxy, "docker_proxy_accepts": docker_proxy_accepts, "docker_problems": docker_problems,
-            "docker_image_store": docker_image_store, "docker_option_problems": docker_option_problems,
+            "docker_image_store": docker_image_store,
             "docker_source_problems": docker_source_problems,
             "clusterctl_no_proxy": clusterctl_no_proxy, "docker_log_problems": docker_log_problems,
         }

@@ -10,7 +10,8 @@ module: clusterctl_engine
 short_description: Ask or empty the Docker engine of a node
 description:
   - With O(op=info) the engine's own account; an engine that does not answer is an answer, not a failure.
-  - With O(op=empty) every container, volume, network of its own and build cache is removed. Images stay, unless O(images) is set.
+  - With O(op=empty) every container, volume, network of its own and build cache is removed, unless it was there before the commission.
+    Images stay, unless O(images) is set.
   - An engine may keep its images in containerd. They go from there with O(images), and also when the engine does not answer.
   - With O(op=sweep) what a stopped engine leaves in the kernel is removed (bridges, firewall chains).
 options:
@@ -87,22 +88,23 @@ RETURN = r"""
 ours: {description: whether the engine is ours, type: bool, returned: always}
 answers: {description: whether there is an engine, type: bool, returned: always}
 message: {description: why not, type: str, returned: always}
-start: {description: "the operator's own ExecStart of the engine's unit, empty if there is none", type: str, returned: by info}
+root: {description: "the data folder of a stopped engine, if it is not O(data_root)", type: str, returned: by info}
 images: {description: "C(folder) in which the engine keeps images, and C(free_mb) there", type: dict, returned: by info with O(data_root)}
 others: {description: installed packages of another edition, type: list, elements: str, returned: by info}
 info: {description: version, driver, root, containers, swarm state, proxy settings, type: dict, returned: when it answers}
 """
 
-import glob
 import os
 import re
 import shlex
 import time
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible.module_utils.clusterctl_before import Before, is_spared_container, spared
+from ansible.module_utils.clusterctl_dockerd import DEFAULT_ROOT, configured_root, contents, own_entries, work_folders
 from ansible.module_utils.clusterctl_engine import Engine, EngineError, segment
 from ansible.module_utils.clusterctl_installed import RECORD, installed_by_us, read_record
-from ansible.module_utils.clusterctl_machine import free_mb, read_text
+from ansible.module_utils.clusterctl_machine import free_mb
 from ansible.module_utils.clusterctl_offered import installed_version, version_to_be
 from ansible.module_utils.clusterctl_problem import Problem
 
@@ -114,22 +116,44 @@ BUILT_IN = ("bridge", "host", "none", "docker_gwbridge", "ingress")
 
 
 def empty(engine):
-    changes = []
+    """Removes all that was not there before the commission."""
+    changes, before = [], Before()
+    if before.engine.get("swarm") and (engine.info().get("Swarm") or {}).get("LocalNodeState", "inactive") != "inactive":
+        return changes  # The node is still in the operator's swarm, whose tasks come and go.
+    containers, volumes, networks = spared("containers"), spared("volumes"), spared("networks")
     for item in engine.get("/containers/json", {"all": "true"}):
-        attempt(lambda: engine.delete("/containers/" + item["Id"], {"force": "true", "v": "true"}))
-        changes.append("container " + (item.get("Names") or [item["Id"]])[0].lstrip("/"))
+        if not is_spared_container(item, containers):
+            attempt(lambda: engine.delete("/containers/" + item["Id"], {"force": "true"}))
+            changes.append("container " + (item.get("Names") or [item["Id"]])[0].lstrip("/"))
     for item in (engine.get("/volumes") or {}).get("Volumes") or []:
-        if item.get("Driver") != "local":
-            continue  # its data is kept elsewhere, and other nodes may use it
-        attempt(lambda: engine.delete("/volumes/" + segment(item["Name"]), {"force": "true"}))
-        changes.append("volume " + item["Name"])
+        # Other drivers keep their data elsewhere, and other nodes may use it.
+        if item.get("Driver") == "local" and item["Name"] not in volumes:
+            if attempt(lambda: engine.delete("/volumes/" + segment(item["Name"]), {"force": "true"})):
+                changes.append("volume " + item["Name"])
     for item in engine.get("/networks"):
-        if item["Name"] not in BUILT_IN and item.get("Scope") == "local":
-            attempt(lambda: engine.delete("/networks/" + item["Id"]))
-            changes.append("network " + item["Name"])
-    cache = engine.post("/build/prune", query={"all": "true"}) or {}
-    changes += ["build cache " + name for name in cache.get("CachesDeleted") or []]
+        if item["Name"] not in BUILT_IN and item.get("Scope") == "local" and item["Id"] not in networks:
+            if attempt(lambda: engine.delete("/networks/" + item["Id"]), in_use=403):
+                changes.append("network " + item["Name"])
+    if not had_data(before):
+        cache = engine.post("/build/prune", query={"all": "true"}) or {}
+        changes += ["build cache " + name for name in cache.get("CachesDeleted") or []]
     return changes
+
+
+def had_data(before: Before) -> bool:
+    """Returns whether the engine had a data folder before the commission."""
+    return any(set(names) & set(own_entries(root)) for root, names in (before.engine.get("entries") or {}).items())
+
+
+def remove_images(module, engine) -> list:
+    """Images of an engine that was in use go one by one. All stay if it is not known which were there before."""
+    before = Before()
+    if not had_data(before):
+        return Containerd(module).clear()
+    if not engine or not before.engine["images_known"] or module.check_mode:
+        return []
+    new = [item for item in engine.get("/images/json") if item["Id"] not in before.engine["images"]]
+    return ["image " + item["Id"][:19] for item in new if attempt(lambda: engine.delete("/images/" + item["Id"], {"force": "true", "noprune": "true"}))]
 
 
 class Containerd(object):
@@ -214,15 +238,16 @@ def is_docker_rule(line):
     return any(BRIDGE.match(word) or CHAIN.match(word) for word in shlex.split(line))
 
 
-def own_start(folder="/etc/systemd/system"):
-    """The command line that the operator gives the engine in a unit or drop-in of their own; empty if there is none."""
-    found = ""
-    for path in [folder + "/docker.service"] + sorted(glob.glob(folder + "/docker.service.d/*.conf")):
-        for line in read_text(path).replace("\\\n", " ").splitlines():
-            key, _, value = line.partition("=")
-            if key.strip() == "ExecStart" and value.strip():
-                found = value.strip()
-    return found
+def stopped_root() -> str:
+    """Returns the data folder of an engine that is set up and does not answer, if the operator has data there."""
+    root = configured_root()
+    held = contents(root)
+    return root if held["containers"] or held["volumes"] or held["swarm"] or root != os.path.realpath(DEFAULT_ROOT) else ""
+
+
+def is_in(root: str, data_root: str) -> bool:
+    """Links are resolved. With user namespaces the engine works in a subfolder."""
+    return bool(data_root) and os.path.realpath(root) in work_folders(os.path.realpath(data_root))
 
 
 def image_space(module, info=None):
@@ -241,12 +266,15 @@ def image_space(module, info=None):
     return {"folder": folder, "free_mb": free_mb(folder)[0]}
 
 
-def attempt(action):
+def attempt(action, in_use: int = 409) -> bool:
+    """Returns False if the thing is gone, is being removed already, or is used by a container that stays."""
     try:
         action()
     except EngineError as error:
-        if error.status not in (404, 409):  # gone or going already
+        if error.status not in (404, 409, in_use):
             raise
+        return False
+    return True
 
 
 def is_ours(params, record=RECORD):
@@ -292,7 +320,7 @@ def main():
             changes = empty(engine)
         info = engine.info(module.params["wait"])
         if module.params["op"] == "empty" and module.params["images"]:
-            changes += Containerd(module).clear()
+            changes += remove_images(module, engine)
     except Problem as problem:
         module.fail_json(msg=str(problem), changes=changes)
     except EngineError as error:
@@ -300,19 +328,22 @@ def main():
             module.fail_json(msg=str(error), changes=changes)
         if module.params["op"] == "empty":
             try:
-                changes += Containerd(module).clear()
+                changes += remove_images(module, None)
             except Problem as problem:
                 if module.params["images"]:
                     module.fail_json(msg=str(problem), changes=changes)
-        module.exit_json(changed=bool(changes), answers=False, ours=ours, message=str(error), changes=changes, start=own_start(),
+        root = stopped_root() if module.params["data_root"] else ""
+        root = "" if root and is_in(root, module.params["data_root"]) else root
+        module.exit_json(changed=bool(changes), answers=False, ours=ours, message=str(error), changes=changes, root=root,
                          images=image_space(module), others=others)
     module.exit_json(
-        changed=bool(changes), changes=changes, answers=True, ours=ours, message="", start=own_start(), images=image_space(module, info),
+        changed=bool(changes), changes=changes, answers=True, ours=ours, message="", images=image_space(module, info),
         others=others,
         info={
             "version": info.get("ServerVersion", ""),
             "driver": info.get("Driver", ""),
             "root": info.get("DockerRootDir", ""),
+            "in_data_root": is_in(info.get("DockerRootDir", ""), module.params["data_root"]),
             "containers": info.get("Containers", 0),
             "swarm": (info.get("Swarm") or {}).get("LocalNodeState", ""),
             "http_proxy": info.get("HttpProxy", ""),

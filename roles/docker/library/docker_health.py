@@ -7,6 +7,7 @@ from typing import Any, Dict, List
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_disks import DataDisk
+from ansible.module_utils.clusterctl_dockerd import settings_path, unit_flags
 from ansible.module_utils.clusterctl_engine import Engine, EngineError
 from ansible.module_utils.clusterctl_notes import read_note
 from ansible.module_utils.clusterctl_problem import Problem, in_words
@@ -43,7 +44,6 @@ driver: {description: the engine's storage driver, type: str, returned: by verif
 """
 
 UNIT = "docker.service"
-SETTINGS = "/etc/docker/daemon.json"
 CONTAINERD_DATA = "/var/lib/containerd"
 
 
@@ -55,7 +55,7 @@ def carrying_interfaces(node: Dict[str, Any]) -> Dict[str, str]:
 def check(module: Any) -> Dict[str, Any]:
     given = module.params
     is_new = not os.path.exists(given["marker"])
-    found = planned_findings(dict(read_note(SETTINGS), **given["options"]), carrying_interfaces(given["node"])) if is_new else []
+    found = planned_findings(dict(read_note(settings_path(unit_flags())), **given["options"]), carrying_interfaces(given["node"])) if is_new else []
     refused = [{"service": "docker", "code": one["code"], "message": one["message"], "hint": one["hint"]} for one in found if one.get("refused")]
     return {"problems": DataDisk(UNIT, given["data_root"]).problems("docker", is_new) + refused,
             "findings": [dict(one, service="docker", verified=True) for one in found if not one.get("refused")]}
@@ -69,7 +69,7 @@ def disk_findings(info: Dict[str, Any], min_free_mb: int) -> List[Dict[str, Any]
 
 
 def verify(module: Any) -> Dict[str, Any]:
-    given, engine, settings = module.params, Engine(), read_note(SETTINGS)
+    given, engine, settings = module.params, Engine(), read_note(settings_path(unit_flags()))
     try:
         info = engine.info(given["wait"])
     except EngineError as error:
@@ -93,7 +93,7 @@ def repair(module: Any) -> Dict[str, Any]:
         networks = Engine().get("/networks")
     except EngineError:
         networks = []  # In check mode there may be no engine yet. Otherwise verify reports it.
-    changes = Forwarding(module, read_note(SETTINGS)).repair(networks)
+    changes = Forwarding(module, read_note(settings_path(unit_flags()))).repair(networks)
     return {"changed": bool(changes), "changes": changes}
 
 

@@ -12,13 +12,29 @@
   vars:
     docker_wanted: "{{ ['docker'] | clusterctl_packages(clusterctl_node.family, hostvars[inventory_hostname]) }}"
 
+- name: Examine the settings
+  docker_setup:
+    op: check
+    data_root: "{{ docker_data_root }}"
+    log_options: "{{ docker_log_options }}"
+    options: "{{ docker_daemon_options }}"
+    marker: "{{ docker_marker }}"
+    version: "{{ docker_version | string }}"
+    swarm: "{{ 'swarm' in clusterctl_services }}"
+  register: docker_settings
+
+- name: Add what becomes of the operator's settings
+  ansible.builtin.set_fact:
+    clusterctl_warnings: "{{ clusterctl_warnings | default([]) + docker_settings.notes }}"
+  when: docker_settings.notes | length > 0
+
 - name: Add what speaks against this node
   ansible.builtin.set_fact:
     clusterctl_problems: "{{ clusterctl_problems + docker_found }}"
   vars:
     docker_found: >-
       {{ docker_answer | docker_problems(docker_data_root, docker_min_free_mb | int, docker_edition)
-      + docker_daemon_options | docker_option_problems(docker_answer.start, 'swarm' in clusterctl_services)
+      + docker_settings.problems
       + ([] if 'log-opts' in docker_daemon_options else docker_log_max_size | docker_log_problems(docker_log_max_files | int))
       + docker_package_files | docker_source_problems(docker_packages_dir, docker_repository_key_file, clusterctl_node.family,
       docker_version) }}

@@ -1,6 +1,10 @@
 ---
 - name: Configure and run the engine
-  clusterctl_unit:
+  docker_setup:
+    data_root: "{{ docker_data_root }}"
+    log_options: "{{ docker_log_options }}"
+    options: "{{ docker_daemon_options }}"
+    marker: "{{ docker_marker }}"
     files: "{{ docker_files }}"
     absent: "{{ docker_absent }}"
     units: "{{ docker_units }}"

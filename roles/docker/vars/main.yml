@@ -4,10 +4,7 @@ docker_marker: /var/lib/clusterctl-node/services/docker
 docker_engine_packages: [docker.io, docker-ce, docker-ee, docker-engine]
 docker_left: /var/lib/clusterctl-node/services/docker.left
 docker_proxy_file: /etc/systemd/system/docker.service.d/clusterctl-proxy.conf
-docker_daemon_defaults:
-  data-root: "{{ docker_data_root }}"
-  log-driver: json-file
-  log-opts: {max-size: "{{ docker_log_max_size }}", max-file: "{{ docker_log_max_files | string }}"}
+docker_log_options: {max-size: "{{ docker_log_max_size }}", max-file: "{{ docker_log_max_files | string }}"}
 docker_proxy_lines: "{{ hostvars | docker_proxy(inventory_hostname, env) }}"
 docker_proxy_files:
   - path: "{{ docker_proxy_file }}"
@@ -15,8 +12,6 @@ docker_proxy_files:
     content: "{{ docker_proxy_lines | join('\n') }}\n"
     accepts: "{{ hostvars | docker_proxy_accepts(inventory_hostname, env) }}"
 docker_own_files:
-  - path: /etc/docker/daemon.json
-    content: "{{ docker_daemon_defaults | combine(docker_daemon_options) | to_nice_json(sort_keys=true) }}\n"
   - path: "{{ docker_marker }}"
     content: "configured by clusterctl\n"
     restart: false

@@ -101,6 +101,7 @@ ARGUMENTS = dict(
     revoked=dict(type="str", default=""),
     founding=dict(type="dict", default={}),
     remaining=dict(type="list", elements="str", default=[]),
+    existing=dict(type="str", default=""),
     dissolving=dict(type="bool", default=False),
     bootstrap=dict(type="bool", default=False),
     pending=dict(type="list", elements="str", default=[]),

@@ -26,8 +26,10 @@ def check(node):
     except Problem as problem:
         node.address = ""
         add("etcd_address", to_native(problem), "set etcd_address of this node to an address of its own that the other managers reach")
+    # In a commission, the role base reports what the machine holds.
+    existing = node.module.params.get("existing")
     try:
-        data = node.data()
+        data = None if existing == "wipe" else node.data()
     except Problem as problem:
         data = {}
         add("etcd_data_damaged", to_native(problem), "decommission the node, which removes %s, and commission it again" % node.s["data_dir"])
@@ -36,7 +38,7 @@ def check(node):
         add("etcd_copied_disk", "the machine is a copy of %s: it holds the data of its member of etcd" % original,
             "install it anew, or remove %s and %s from it, and only there" % (node.s["data_dir"], node.s["config_dir"]))
     active = node.runs()
-    if active and not node.managed() and holds_foreign_keys(node):
+    if active and not existing and not node.managed() and holds_foreign_keys(node):
         add("etcd_unmanaged", "an etcd that clusterctl does not manage runs here and holds data",
             "move its data elsewhere and remove it, or give the cluster another machine")
     if not active:

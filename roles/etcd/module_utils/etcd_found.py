@@ -2,7 +2,6 @@
 
 from typing import Any, Dict
 
-from ansible.module_utils.clusterctl_files import empty
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.etcd_cluster import look_at_peers, remove_through
 from ansible.module_utils.etcd_config import remember, write_configuration, write_files
@@ -17,7 +16,7 @@ def found(node: Any) -> Dict[str, Any]:
     if node.data() and node.founding.read().get("id") != founding["id"]:
         raise Problem("%s holds data of an etcd cluster, so no new one is started: repeat the run" % node.s["data_dir"])
     stop(node)
-    if empty(node.s["data_dir"]):
+    if node.remove_data():
         node.changes.append("removed the data of an unfinished founding")
     node.founding.write(founding)
     write_files(node, cluster=",".join("%s=%s" % member for member in founding["members"].items()), state="new", token=founding["token"])

@@ -8,7 +8,6 @@ import os
 import re
 import time
 
-from ansible.module_utils.clusterctl_files import empty
 from ansible.module_utils.clusterctl_network import host_of
 from ansible.module_utils.clusterctl_problem import Problem, still_wrong
 from ansible.module_utils.common.text.converters import to_native
@@ -47,7 +46,7 @@ def stale_entries(node, view):
 def join(node, view, deadline):
     stale = stale_entries(node, view)
     stop(node)
-    empty(node.s["data_dir"])
+    node.remove_data()
     node.founding.remove()
     for entry in stale:
         remove_through(node, view.endpoint, entry["id"])

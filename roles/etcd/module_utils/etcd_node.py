@@ -4,12 +4,11 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import glob
 import ipaddress
 import os
 import socket
 
-from ansible.module_utils.clusterctl_files import Files
+from ansible.module_utils.clusterctl_files import Files, empty, remove
 from ansible.module_utils.clusterctl_network import as_address, interfaces
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_systemd import Record, show
@@ -102,7 +101,25 @@ class Node(object):
 
     def managed(self):
         """Is the etcd on this node ours? Any of its parts says so: the others may be lost."""
-        return any(os.path.exists(self.s[name]) for name in ("unit_file", "config", "crt")) or bool(glob.glob(os.path.join(self.s["data_dir"], "member")))
+        paths = [self.s[name] for name in ("unit_file", "config", "crt")] + [self.member_folder]
+        return any(os.path.exists(path) and not self.files.before.is_operators(path) for path in paths)
+
+    @property
+    def member_folder(self) -> str:
+        """etcd keeps all its data in this subfolder."""
+        return os.path.join(os.path.realpath(self.s["data_dir"]), "member")
+
+    def has_foreign_data(self) -> bool:
+        return os.path.exists(self.member_folder) and self.files.before.is_operators(self.member_folder)
+
+    def remove_data(self) -> bool:
+        """Removes the member's data and no other file of the data directory. Returns whether there was any."""
+        if not os.path.exists(self.member_folder) or self.has_foreign_data():
+            return False
+        if os.path.ismount(self.member_folder):
+            return empty(self.member_folder)
+        remove(self.member_folder)
+        return True
 
     def result(self, member, cluster):
         return {"member_id": hexadecimal(member), "cluster_id": hexadecimal(cluster), "address": self.address}

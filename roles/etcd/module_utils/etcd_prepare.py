@@ -9,7 +9,6 @@ import pwd
 import tempfile
 
 from ansible.module_utils.clusterctl_disks import DataDisk
-from ansible.module_utils.clusterctl_files import empty
 from ansible.module_utils.clusterctl_machine import read_text
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.etcd_check import holds_foreign_keys
@@ -32,22 +31,26 @@ def prepare(node):
     except KeyError:
         raise Problem("there is no user %s" % node.s["user"])
     node.address = node.find_address()
+    if node.has_foreign_data():
+        raise Problem("%s holds data of an etcd that clusterctl did not make: set etcd_data_dir to another folder" % node.s["data_dir"])
     adopt(node)
     DataDisk(node.s["unit"], node.s["data_dir"]).remember()
     user = node.s["user"]
     node.files.directory(config_directory(node))
     key = node.s["key"]
-    if not os.path.exists(key) or node.run("openssl", "pkey", "-in", key, "-noout")[0] != 0:
+    if not os.path.exists(key) or node.files.before.is_operators(key) or node.run("openssl", "pkey", "-in", key, "-noout")[0] != 0:
         descriptor, temporary = tempfile.mkstemp(prefix=".clusterctl-", dir=node.s["config_dir"])
         os.close(descriptor)
         node.must("openssl", "genpkey", "-algorithm", "EC", "-pkeyopt", "ec_paramgen_curve:P-256", "-out", temporary)
+        node.files.before.save(key)
         os.rename(temporary, key)
         node.changes.append("made %s" % key)
     if node.files.attributes(key, 0o600, user, user) and "made %s" % key not in node.changes:
         node.changes.append("set mode or owner of %s" % key)
     csr = node.must(*request_command(node))
     founding = node.founding.read().get("id", "")
-    return {"address": node.address, "csr": csr, "certificate": read_text(node.s["crt"]), "authority": read_text(node.s["ca"]),
+    certificate, authority = ("" if node.files.before.is_operators(node.s[name]) else read_text(node.s[name]) for name in ("crt", "ca"))
+    return {"address": node.address, "csr": csr, "certificate": certificate, "authority": authority,
             "has_data": node.data() is not None, "peer_url": node.peer_url, "nonce": os.urandom(8).hex(), "founding": founding,
             "serves": bool(founding) and not node.client.listening(node.endpoint) and not node.client.healthy(node.endpoint)}
 
@@ -60,5 +63,3 @@ def adopt(node):
         raise Problem("an etcd that clusterctl does not manage runs on this machine and holds data: move it away first")
     node.must("systemctl", "stop", "--", node.s["unit"])
     node.changes.append("stopped the unmanaged %s" % node.s["unit"])
-    if empty("/var/lib/etcd/default"):
-        node.changes.append("emptied /var/lib/etcd/default")

@@ -8,7 +8,6 @@ import json
 import re
 import time
 
-from ansible.module_utils.clusterctl_files import empty
 from ansible.module_utils.clusterctl_problem import Problem
 
 
@@ -43,7 +42,7 @@ def stop(node):
 def discard(node, why):
     stop(node)
     node.record.forget()
-    empty(node.s["data_dir"])
+    node.remove_data()
     node.changes.append(why)
 
 

@@ -7,7 +7,6 @@ __metaclass__ = type
 import glob
 import os
 
-from ansible.module_utils.clusterctl_files import empty
 from ansible.module_utils.clusterctl_installed import installed_by_us, read_record
 from ansible.module_utils.clusterctl_machine import processes
 from ansible.module_utils.clusterctl_problem import Problem
@@ -32,24 +31,26 @@ def wipe(node):
     node.record.forget()
     if level == "membership":
         return {}
-    if empty(node.s["data_dir"]):
+    if node.remove_data():
         node.changes.append("removed the data")
     node.founding.remove()
-    if os.path.isdir(node.s["data_dir"]) and not os.path.ismount(node.s["data_dir"]):
-        os.rmdir(node.s["data_dir"])
-    mine = [node.s[name] for name in ("key", "crt", "ca", "revoked", "config", "environment", "unit_file")]
+    before = node.files.before
+    data_dir = node.s["data_dir"]
+    made = not os.path.islink(data_dir) and os.path.realpath(data_dir) not in before.first.get("folders", {})
+    if made and os.path.isdir(data_dir) and not os.listdir(data_dir) and not os.path.ismount(data_dir):
+        os.rmdir(data_dir)
+    mine = [node.s[name] for name in ("key", "crt", "ca", "revoked", "config", "environment", "unit_file") if not before.is_operators(node.s[name])]
     for path in mine + glob.glob(os.path.join(node.s["config_dir"], ".clusterctl-*")):
-        if os.path.exists(path):
-            os.unlink(path)
-            node.changes.append("removed %s" % path)
+        node.files.absent(path)
+    mine = [path for path in mine if not before.originals().get(path)] + ([] if node.has_foreign_data() else [node.member_folder])
     for path in [node.s["config_dir"]] + ([] if node.s["own_unit"] else [os.path.dirname(node.s["unit_file"])]):
-        if os.path.isdir(path) and not os.listdir(path):
+        if os.path.isdir(path) and not os.listdir(path) and path not in before.first.get("folders", {}):
             os.rmdir(path)
     if node.changes:
         node.must("systemctl", "daemon-reload")
         node.run("systemctl", "reset-failed", "--", node.s["unit"])
-    left = [path for path in mine + [os.path.join(node.s["data_dir"], "member")] if os.path.exists(path)]
-    if running(node):
+    left = [path for path in mine if os.path.exists(path)]
+    if running(node) and not before.is_operators(node.s["config"]):
         left.append("a running etcd")
     if left:
         raise Problem("still there after the cleanup: %s" % ", ".join(left))
@@ -59,6 +60,8 @@ def wipe(node):
 def ours(node):
     """Did clusterctl configure etcd here, or install it?"""
     record = read_record()
+    if node.files.before.last.get("visit"):
+        return False
     return node.managed() or (not node.s["own_unit"] and any(installed_by_us(record, name) for name in ("etcd-server", "etcd")))
 
 

@@ -5,6 +5,7 @@
     settings: "{{ etcd_settings }}"
     peers: "{{ etcd_other_managers }}"
     others: "{{ etcd_others }}"
+    existing: "{{ clusterctl_existing | default('') }}"
     family: "{{ clusterctl_node.family }}"
     package: "{{ clusterctl_node.family | clusterctl_version_package('etcd') }}"
     version: "{{ etcd_version | default('', true) }}"

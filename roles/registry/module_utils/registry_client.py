@@ -68,7 +68,8 @@ class Client:
 
     def write(self, path: str, content: str, mode: str) -> None:
         """Writes a file of root."""
-        self.files.file({"path": path, "content": content, "mode": mode, "owner": "root", "group": "root", "in_place": False, "restart": False})
+        self.files.file({"path": path, "content": content, "mode": mode, "owner": "root", "group": "root", "in_place": False, "restart": False,
+                         "shared": path == self.config})
 
     def remove_authority(self, address: str) -> None:
         """The folder stays while there is something of somebody else in it."""
@@ -103,12 +104,15 @@ class Client:
         self.write(self.config, json.dumps(config, indent="\t") + "\n", "0600")
 
     def remove_login(self, address: str) -> None:
-        """Removes the login, and the file if nothing else is in it."""
+        """Removes the login, and the file if nothing else is in it. A login that the operator had for the same address returns."""
         config = self.read_config()
         if address not in config.get("auths", {}):
             return
+        saved = self.files.before.originals().get(self.config)
+        original = json.loads(self.files.before.content(saved).decode("utf-8") or "{}")
         del config["auths"][address]
-        if config == {"auths": {}}:
+        config["auths"].update((name, login) for name, login in original.get("auths", {}).items() if name == address)
+        if config == dict({"auths": {}}, **original):
             self.files.absent(self.config)
         else:
             self.write(self.config, json.dumps(config, indent="\t") + "\n", "0600")

@@ -96,17 +96,21 @@ def swarm_problems(here, hostvars, host, ports):
     theirs = [address.rsplit(":", 1)[0] for address in here.get("managers") or []]
     stranger = here.get("state") == "active" and here.get("node_id") != recorded
     owner = swarm_copy_of(hostvars, host, here)
-    if owner or stranger and set(theirs) & set(managers) and swarm_moved(here, mine.get("clusterctl_node")):
+    # In a commission, the role base reports a swarm that the controller does not know, and deletes the membership if it is told to.
+    existing = mine.get("clusterctl_existing")
+    if existing == "wipe":
+        pass
+    elif owner or stranger and set(theirs) & set(managers) and swarm_moved(here, mine.get("clusterctl_node")):
         found.append({
             "service": "swarm", "code": "copied_disk",
             "message": "the machine is a copy of %s: it has the same member id in the swarm" % (owner or "another one, which has the address " + here["addr"]),
             "hint": "install it anew, or run `docker swarm leave --force` on it, and only there",
         })
-    elif stranger and theirs and not set(theirs) & set(managers):
+    elif not existing and stranger and theirs and not set(theirs) & set(managers):
         found.append({
             "service": "swarm", "code": "foreign_cluster",
             "message": "the node is a member of another swarm (managers %s)" % ", ".join(theirs),
-            "hint": "remove it there, then run `docker swarm leave` on it",
+            "hint": "remove it there, then run `docker swarm leave` on it, which ends its tasks of that swarm",
         })
     if here.get("state", "inactive") == "inactive":
         taken = [port for port in ports if port in (mine.get("clusterctl_node") or {}).get("listening", [])]

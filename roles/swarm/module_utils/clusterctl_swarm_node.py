@@ -4,6 +4,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ansible.module_utils.clusterctl_before import Before, spared
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_network import host_of
 from ansible.module_utils.clusterctl_problem import Problem
@@ -70,10 +71,16 @@ class Node(Swarm):
         if now["state"] == "active" and theirs and not theirs & ours:
             raise Problem("this node is a member of another swarm (managers %s); remove it there first" % ", ".join(sorted(theirs)))
 
+    @staticmethod
+    def is_last_manager(now: dict) -> bool:
+        return now["control"] and not any(m["voter"] and m["id"] != now["node_id"] for m in now["members"])
+
     def leave(self):
         now = self.status_now()
         if not now["answers"]:
             return {"answers": False}
+        if now["node_id"] and now["node_id"] == Before().engine.get("swarm") and self.is_last_manager(now):
+            return {"answers": True, "msg": "the swarm was there before the commission, so its last manager keeps it"}
         if now["state"] != "inactive":
             self.changes.append("left")
             if not self.check:
@@ -82,6 +89,8 @@ class Node(Swarm):
         try:
             bridge = self.engine.get("/networks/docker_gwbridge")
         except EngineError:
+            return {"answers": True}
+        if bridge.get("Id") in spared("networks"):
             return {"answers": True}
         self.changes.append("removed docker_gwbridge")
         if not self.check:

@@ -16,7 +16,7 @@
     operation: leave
     settings: "{{ ucp_settings }}"
     run_id: "{{ clusterctl_run_id | default('') }}"
-    last: "{{ hostvars | clusterctl_peer_for(inventory_hostname, anyone=true) == '' }}"
+    last: "{{ hostvars | clusterctl_peer_for(inventory_hostname, anyone=true) == '' and not clusterctl_cleanup.had_swarm | default(false) }}"
     swarm_stays: "{{ not ucp_goes }}"
   when: clusterctl_role == 'manager'
 

@@ -20,6 +20,7 @@ const always = () => true;
 const USUAL = ["timeout", "vars", "keep_on_failure"];
 const DRAINING = ["max_unavailable", "deadline"];
 const ROLLING = [...DRAINING, "max_failures", "drain", ...USUAL];
+const IN_USE = ["keep_existing", "wipe"];
 const PLACEMENT = ["host_group", "capabilities"];
 
 /**
@@ -42,10 +43,10 @@ export const ACTIONS = {
   commission: {
     label: "Commission",
     fields: ["host_group"],
-    more: ["capabilities", "availability", ...USUAL],
+    more: ["capabilities", "availability", ...IN_USE, ...USUAL],
     offered: ready,
   },
-  check: { label: "Check", fields: ["host_group"], more: ["vars"], offered: ready },
+  check: { label: "Check", fields: ["host_group"], more: [...IN_USE, "vars"], offered: ready },
   "maintenance-enter": {
     label: "Start maintenance",
     title: "Start maintenance of %s",

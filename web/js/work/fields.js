@@ -51,6 +51,8 @@ export const FIELDS = {
   take_vars: { label: "Copy the old node's variables", type: "flag" },
   force: { label: "Force it", type: "flag" },
   allow_outage: { label: "Allow an outage", type: "flag" },
+  keep_existing: { label: "Keep the containers and volumes of a machine in use", type: "flag" },
+  wipe: { label: "Delete the containers, volumes, etcd data and swarm on it", type: "flag" },
   controller_host: { label: "Allow the controller's own machine", type: "flag" },
   powered_off: {
     label: "I have powered it off for good",

@@ -1,0 +1,101 @@
+"""Gives an emptied engine back: its settings and units return to what the operator had, and the data that clusterctl's engine made is removed."""
+
+import os
+
+from typing import Any, Dict, List
+
+from ansible.module_utils import clusterctl_dockerd as dockerd
+from ansible.module_utils.clusterctl_before import LEFT, LEFT_TEXT, Before, spared
+from ansible.module_utils.clusterctl_files import Files
+from ansible.module_utils.clusterctl_units import Units
+from ansible.module_utils.docker_service import SERVICE, running_of_operator, start_again
+
+UNITS = ["docker.socket", SERVICE, "containerd.service"]
+
+
+class Release:
+    """`module.params` are those of the module docker_setup."""
+
+    def __init__(self, module: Any) -> None:
+        self.params = module.params
+        self.before = Before()
+        self.files = Files(module, lambda: None)
+        self.units = Units(module, UNITS, 0)
+        self.path = dockerd.settings_path(dockerd.unit_flags())
+
+    @property
+    def changes(self) -> List[str]:
+        return list(self.units.changes + self.files.changes)
+
+    def release(self) -> Dict[str, Any]:
+        stays = self.before.keeps_engine()
+        containers = running_of_operator(self.before) if stays and self.params["answers"] else []
+        if not stays or not self.params["answers"]:
+            self.stop(stays)
+            self.remove_data()
+        self.restore_settings()
+        if stays and not self.files.check and (self.needs_restart() or not self.params["answers"]):
+            self.units.systemctl("reset-failed", "docker.socket", SERVICE)
+            self.units.must("restart", SERVICE)
+            self.units.changes.append("restarted " + SERVICE)
+            start_again(containers or self.before.engine.get("running") or [])
+        for name in UNITS if self.before.unit(SERVICE).get("active") else []:
+            self.units.stop({"name": name, "state": None, "enabled": self.before.unit(name).get("enabled", False)})
+        if self.params["level"] == "state" and not self.before.commissions:  # With a record, the end of the cleanup writes this file.
+            self.files.file({"path": LEFT, "content": LEFT_TEXT, "mode": "0644", "owner": "root", "group": "root", "in_place": False, "restart": False})
+        self.files.absent(self.params["marker"])
+        return {"sweep": not stays and not self.before.first.get("firewall")}
+
+    def stop(self, stays: bool) -> None:
+        """containerd may run other programs' containers, so it goes on if the operator had it running."""
+        for name in UNITS:
+            had = self.before.unit(name)
+            goes_on = name == "containerd.service" and (stays or had.get("active"))
+            self.units.stop({"name": name, "state": None if goes_on else "stopped", "enabled": stays or had.get("enabled", False)})
+        if not stays:
+            self.files.absent("/run/docker")
+
+    def restore_settings(self) -> None:
+        for path in self.params["absent"]:
+            self.files.absent(path)
+        written = self.path in self.before.originals() or "files" not in self.before.first
+        if written and not self.before.keeps_engine_settings():
+            self.files.absent(self.path)
+        if self.files.reload and not self.files.check:
+            self.units.must("daemon-reload")
+
+    def needs_restart(self) -> bool:
+        return self.files.reload or any(change.endswith(" " + self.path) for change in self.files.changes)
+
+    def remove_data(self) -> None:
+        """Only the engine can tell which files belong to images, so without its answer they go too, unless they were there before."""
+        root = os.path.realpath(self.params["data_root"])
+        had = (self.before.engine.get("entries") or {}).get(root, [])
+        everything = self.params["level"] == "images" or not self.params["answers"]
+        if set(had) & set(dockerd.own_entries(root)):
+            self.remove_from_used_folder(root)
+            return
+        names = dockerd.STATE_ENTRIES + (dockerd.IMAGE_ENTRIES if everything else ())
+        for folder in dockerd.work_folders(root):
+            if os.path.basename(folder) in had:
+                continue
+            for name in [name for name in names if folder != root or name not in had]:
+                self.files.absent(os.path.join(folder, name))
+            if folder != root and everything:
+                self.files.absent(folder)
+        is_ours = root not in (self.before.first.get("folders") or {}) and root == os.path.normpath(self.params["data_root"])
+        is_empty = os.path.isdir(root) and not os.listdir(root) and not os.path.ismount(root)
+        if everything and is_ours and is_empty and not self.files.check:
+            os.rmdir(root)
+
+    def remove_from_used_folder(self, root: str) -> None:
+        """Removes what the engine could not be asked to remove from a folder that also holds the operator's data."""
+        held = dockerd.contents(root)
+        if held["swarm"] and self.before.engine.get("swarm"):
+            return  # The node is still in the operator's swarm, whose tasks come and go.
+        kept = spared("containers")
+        paths = ["containers/" + key for key, name in held["containers"].items() if not kept & {key, name}]
+        paths += ["volumes/" + name for name in set(held["volumes"]) - spared("volumes")]
+        for folder in dockerd.work_folders(root):
+            for path in paths + (["swarm"] if held["swarm"] else []):
+                self.files.absent(os.path.join(folder, path))

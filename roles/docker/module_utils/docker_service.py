@@ -1,0 +1,197 @@
+"""Configures and starts the engine. Settings are validated before a running engine is stopped, and the old ones return if it does not start."""
+
+import contextlib
+import hashlib
+import os
+import tempfile
+import time
+
+from typing import Any, Dict, List, Optional
+
+from ansible.module_utils import clusterctl_dockerd as dockerd
+from ansible.module_utils import docker_settings as settings
+from ansible.module_utils.clusterctl_before import FOLDER, Before, attributes_of, has_traces
+from ansible.module_utils.clusterctl_engine import Engine, EngineError
+from ansible.module_utils.clusterctl_files import Files
+from ansible.module_utils.clusterctl_machine import read_bytes, read_text
+from ansible.module_utils.clusterctl_notes import read_note, write_note
+from ansible.module_utils.clusterctl_parts import Parts, digest_of
+from ansible.module_utils.clusterctl_problem import Problem
+from ansible.module_utils.clusterctl_systemd import Record
+
+SERVICE = "docker.service"
+# Holds the digest of the daemon.json that the role wrote last. Any other text has been edited by hand.
+WRITTEN = FOLDER + "/units/daemon.json.json"
+NO_FOLDER = "/dev/null/clusterctl"
+
+
+def whole_file(path: str, content: str, **more: Any) -> Dict[str, Any]:
+    return {"path": path, "content": content, "mode": "0644", "owner": "root", "group": "root", "in_place": False, "restart": True, **more}
+
+
+def start_again(containers: List[str]) -> None:
+    """A restart of the engine stops the containers that have no restart policy."""
+    for container in containers:
+        with contextlib.suppress(EngineError):
+            Engine(timeout=60).post("/containers/%s/start" % container)
+
+
+def running_of_operator(before: Before) -> List[str]:
+    if not before.engine.get("containers"):
+        return []
+    try:
+        listed = Engine().get("/containers/json")
+    except EngineError:
+        return []
+    return [item["Id"] for item in listed if item["Id"] in before.engine["containers"] and "com.docker.swarm.task.id" not in (item.get("Labels") or {})]
+
+
+class Service:
+    """`module.params` are those of the module docker_setup."""
+
+    def __init__(self, module: Any) -> None:
+        self.module, self.params = module, module.params
+        self.before = Before()
+        self.flags = dockerd.unit_flags()
+        self.path = dockerd.settings_path(self.flags)
+        self.is_new = not self.before.commissions and not has_traces()
+        self.changes: List[str] = []
+
+    def operators_text(self) -> bytes:
+        originals = self.before.originals()
+        if self.path in originals:
+            return self.before.content(originals[self.path])
+        return read_bytes(self.path) if self.is_new or "files" in self.before.first else b""
+
+    def sources(self) -> settings.Sources:
+        try:
+            theirs = dockerd.parse_settings(self.operators_text())
+        except ValueError as error:
+            raise Problem("the machine's %s cannot be read: %s" % (self.path, error)) from None
+        engine = self.before.first.get("engine") or {}
+        in_use = bool(engine.get("running") or (engine.get("swarm") and self.before.unit(SERVICE).get("active")))
+        return settings.Sources(theirs, self.flags, self.params["data_root"], self.params["log_options"], self.params["options"], in_use)
+
+    def present(self) -> Optional[settings.Settings]:
+        try:
+            return dockerd.parse_settings(read_bytes(self.path))
+        except ValueError:
+            return None
+
+    def rejection(self, wanted: settings.Settings) -> str:
+        """Returns why dockerd rejects the settings, or "". Engines before 23 have no --validate, but stop at a data folder that cannot exist."""
+        program = self.module.get_bin_path("dockerd")
+        if not program:
+            return ""
+        trial = {key: value for key, value in wanted.items() if key not in ("graph", "userns-remap")}
+        with tempfile.NamedTemporaryFile("w", prefix="clusterctl-", suffix=".json") as handle:
+            handle.write(settings.as_text(dict(trial, **{"data-root": NO_FOLDER})))
+            handle.flush()
+            code, out, error = self.module.run_command(["timeout", "20", program, "--config-file", handle.name])
+        last = (out + error).strip().split("\n")[-1]
+        return "" if code != 1 or "/dev/null" in last else last.replace(handle.name, self.path)
+
+    def gets_other_version(self) -> bool:
+        """The installed engine cannot judge the settings of the version that replaces it."""
+        program, version = self.module.get_bin_path("dockerd"), self.params["version"].split(":")[-1].split("-")[0]
+        return bool(program and version) and " " + version not in self.module.run_command([program, "--version"])[1]
+
+    def is_edited(self) -> bool:
+        """Returns whether daemon.json has been changed since the role wrote it. An earlier release did not note what it wrote."""
+        written = read_note(WRITTEN).get("digest")
+        text = read_bytes(self.path)
+        return bool(text) and text != self.operators_text() and hashlib.sha256(text).hexdigest() != written
+
+    def check(self) -> Dict[str, Any]:
+        try:
+            given = self.sources()
+        except Problem as problem:
+            return {"problems": [settings.finding("daemon_option", str(problem), "correct the file, or remove it")], "notes": []}
+        wanted, present = settings.wanted(given), self.present()
+        problems = settings.problems(given, self.params["swarm"])
+        rejection = self.rejection(wanted) if not problems and wanted != present and not self.gets_other_version() else ""
+        if rejection:
+            problems.append(settings.finding("daemon_option", "the engine rejects the settings: " + rejection, "correct docker_daemon_options"))
+        notes = settings.kept_notes(given) if self.is_new else []
+        lost = {key: value for key, value in (present or {}).items() if key not in wanted} if self.is_edited() else {}
+        if lost:
+            notes.append(settings.lost_note(lost, "an update saves a copy of %s and removes the settings that no variable asks for" % self.path))
+        return {"problems": problems, "notes": [dict(note, once=True) for note in notes]}
+
+    def settings_files(self, wanted: settings.Settings) -> List[Dict[str, Any]]:
+        """A file that says the same in other words stays as it is, and so does the mode of the operator's file."""
+        same = self.present() == wanted
+        if same and not os.path.exists(self.path):
+            return []
+        item = whole_file(self.path, read_text(self.path) if same else settings.as_text(wanted))
+        if self.operators_text() and os.path.exists(self.path):
+            had = attributes_of(self.path)
+            item.update(mode="%04o" % had["mode"], owner=str(had["uid"]), group=str(had["gid"]))
+        return [item]
+
+    def parts(self, wanted: settings.Settings, check: bool) -> Parts:
+        files = self.params["files"] + self.settings_files(wanted)
+        return Parts(self.module, {"files": files, "absent": self.params["absent"], "units": self.params["units"],
+                                   "directories": [], "blocks": [], "inputs": {}, "settle": 1.0}, check)
+
+    def converge(self) -> Dict[str, Any]:
+        wanted = settings.wanted(self.sources())
+        parts = self.parts(wanted, False)
+        runs = parts.units.show(SERVICE).get("ActiveState") == "active"
+        if self.module.check_mode:
+            parts.converge()
+        else:
+            self.prepare(parts, wanted, runs)
+            self.apply(parts, runs)
+        self.changes += parts.changes
+        states = {unit["name"]: parts.units.show(unit["name"]) for unit in self.params["units"]}
+        return {"settings": wanted, "restarted": parts.units.restarted, "started": parts.units.started,
+                "units": {name: {"active": now.get("ActiveState"), "enabled": now.get("UnitFileState"), "sub": now.get("SubState")}
+                          for name, now in states.items()}}
+
+    def prepare(self, parts: Parts, wanted: settings.Settings, runs: bool) -> None:
+        if wanted != self.present():
+            rejection = self.rejection(wanted) if runs else ""
+            if rejection:
+                raise Problem("the engine rejects the settings, so nothing was changed: " + rejection)
+            if self.is_edited():
+                copy = "%s.%s.replaced" % (self.path, time.strftime("%Y%m%dT%H%M%SZ", time.gmtime()))
+                parts.files.replace(copy, read_bytes(self.path), 0o600, "root", "root")
+                self.changes.append("saved the edited settings as " + copy)
+        elif runs and self.before.unit(SERVICE).get("active") and not os.path.exists(self.params["marker"]):
+            # The operator's engine runs with these settings already. Files that still have to be written remove this record again.
+            Record(SERVICE).remember(digest_of(parts.wanted["files"], [], {}), dict(parts.units.show(SERVICE)))
+
+    def apply(self, parts: Parts, runs: bool) -> None:
+        paths = [item["path"] for item in parts.wanted["files"] if item["restart"]] + [path for path in self.params["absent"] if path.endswith(".conf")]
+        old = {path: (Files.read(path), attributes_of(path) if os.path.isfile(path) else {}) for path in paths}
+        containers = running_of_operator(self.before) if runs else []
+        try:
+            parts.converge()
+        except Problem as problem:
+            self.changes += parts.changes
+            if runs and any(Files.read(path) != text for path, (text, _attributes) in old.items()):
+                raise Problem("%s; %s" % (problem, self.roll_back(parts, old, containers))) from None
+            raise
+        if parts.units.restarted:
+            start_again(containers)
+        note = {"digest": hashlib.sha256(read_bytes(self.path)).hexdigest()}
+        if read_note(WRITTEN) != note and any(change.endswith(self.path) for change in parts.changes):
+            write_note(WRITTEN, note)
+
+    def roll_back(self, parts: Parts, old: Dict[str, Any], containers: List[str]) -> str:
+        """Returns the end of the error message."""
+        for path, (text, had) in old.items():
+            if text is not None:
+                parts.files.replace(path, text, had["mode"], str(had["uid"]), str(had["gid"]))
+            elif os.path.exists(path):
+                os.unlink(path)
+        parts.units.systemctl("daemon-reload")
+        parts.units.systemctl("reset-failed", "docker.socket", SERVICE)
+        if parts.units.systemctl("restart", SERVICE)[0] != 0:
+            return "the engine does not start with its previous settings either"
+        # With this record, the engine needs no further restart once the variables are back at their old values.
+        files = [dict(item, content=read_text(item["path"])) for item in parts.wanted["files"] if os.path.exists(item["path"])]
+        parts.units.remember(SERVICE, digest_of(files, [], {}))
+        start_again(containers)
+        return "the engine runs with its previous settings again"
