@@ -305,7 +305,8 @@ def test_cleanup_without_a_peer_still_leaves(etcd):
 def test_cleanup_of_a_half_installed_node(etcd):
     leave(etcd, "node3").must()
     for damage in ("systemctl enable -q etcd; systemctl start etcd", "mkdir -p /etc/etcd /var/lib/etcd/clusterctl/member/wal; touch /etc/etcd/ca.crt", "true"):
-        etcd.on("node3", damage)
+        # Without this file, the node looks as if an earlier release had installed the packages and stopped halfway.
+        etcd.on("node3", "rm -f /var/lib/clusterctl-node/services/docker.left; " + damage)
         leave(etcd, "node3").must()
         nothing_left(etcd, "node3")
 
@@ -321,7 +322,8 @@ def test_the_packages_own_start_is_undone(etcd):
     etcd.on("node3", "systemctl stop etcd; rm -rf /var/lib/etcd/default; systemctl start etcd")
     assert etcd.play("check", inventory(etcd, ["node3"], ["node1"], clusterctl_managers=MANAGERS)).facts("clusterctl_problems")["node3"] == []
     etcd.play("site", inventory(etcd, ["node3"], ["node1", "node2"])).must()
-    assert etcd.on("node3", "ls /var/lib/etcd/default", check=False) == ""
+    assert etcd.on("node3", "ls /var/lib/etcd/default") == "member"
+    etcd.on("node3", "rm -rf /var/lib/etcd/default /var/lib/clusterctl-node/before.json")  # Later tests expect a node that had no etcd before.
     assert healthy(etcd)
 
 

@@ -161,6 +161,7 @@ def test_only_the_controller_that_left_a_machine_knows_its_volumes(folder, entry
     ([], {"undo": True}, "state", ["base", "swarm"]),
     ([{"order": "j0", "ended": True}, {"order": "j1"}], {"undo": True}, "membership", []),
     ([record.EARLIER_RELEASE, {"order": "j1", "engine": {"swarm": "n1"}}], {"undo": True}, "membership", ["base", "swarm"]),
+    ([{"order": "j0"}, {"order": "j1"}], {"undo": True}, "state", []),
     ([{"order": "j1", "engine": {"swarm": "n1"}}], {"undo": True}, "state", ["swarm", "ucp", "dtr"]),
     ([{"controller": "c1"}], {"existing": "refuse"}, "state", []),
     ([{"controller": "c2"}], {"existing": "refuse"}, "state", ["base", "swarm"]),
@@ -171,3 +172,15 @@ def test_a_cleanup_that_nobody_asked_for_removes_only_what_its_job_made(folder, 
     params = {"order": "j1", "controller": "c1", "undo": False, "existing": "", "level": "state", "services": ["base", "swarm"], "recorded": "", **given}
     found = clusterctl_tenure.Tenure(types.SimpleNamespace(params=params)).begin_cleanup()
     assert (found["level"], found["spared"]) == (level, spared)
+
+
+def test_a_wipe_by_hand_happens_only_once(folder):
+    commissioned({"order": ""})
+    assert not clusterctl_tenure.Tenure(types.SimpleNamespace(params={"existing": "wipe", "order": ""})).needs_entry()
+
+
+def test_a_file_that_the_operator_added_after_the_commission_is_not_ours(folder):
+    commissioned({})
+    (folder / "ca.crt").write_text("theirs")
+    write(folder / "etcd.yml", "ours")
+    assert [record.Before().may_be_ours(str(folder / name)) for name in ("ca.crt", "etcd.yml")] == [False, True]

@@ -143,6 +143,10 @@ class Before:
         saved = self.originals().get(path)
         return path in self.first.get("present", []) and (saved is None or self.is_back(path, saved))
 
+    def may_be_ours(self, path: str) -> bool:
+        """With a complete record, a file is clusterctl's only if clusterctl has written it, even if the operator added it later."""
+        return not self.is_operators(path) and ("files" not in self.first or is_own_name(path) or path in self.originals())
+
     def is_back(self, path: str, saved: Entry) -> bool:
         if "link" in saved:
             return os.path.islink(path) and os.readlink(path) == saved["link"]

@@ -34,7 +34,7 @@ class Tenure:
     def needs_entry(self) -> bool:
         """A commission gets an entry. Other runs write one only on a machine that clusterctl does not have in use."""
         last = self.before.last
-        if self.params["existing"]:
+        if self.params["existing"] and self.params["order"]:  # By hand, the variable may well stay in the inventory.
             return not self.is_of_this_job()
         return bool(last.get("ended")) if last else not has_traces()
 
@@ -85,7 +85,7 @@ class Tenure:
             self.visit()
         swarm = self.before.engine.get("swarm")
         if self.undoes_second_commission():
-            return {"level": "membership", "spared": everything if swarm else []}
+            return {"level": "membership", "spared": everything if swarm else [], "etcd_is_new": not last.get("etcd")}
         foreign = swarm and swarm != self.params["recorded"] and (self.params["undo"] or self.before.last.get("visit"))
         return {"level": level, "spared": SWARM_SERVICES if foreign else [], "had_swarm": bool(swarm)}
 
@@ -98,7 +98,10 @@ class Tenure:
 
     def undoes_second_commission(self) -> bool:
         """Such a node returns to what the earlier commission has left, without its memberships."""
-        return bool(self.params["undo"]) and len(self.before.commissions) > 1 and not self.before.last.get("wiped")
+        commissions, engine = self.before.commissions, self.before.engine
+        if not self.params["undo"] or len(commissions) < 2 or commissions[-1].get("wiped"):
+            return False
+        return bool(commissions[-2].get("ended") or commissions[-1].get("etcd") or any(engine.get(kind) for kind in ("containers", "volumes", "swarm")))
 
     def packages(self) -> Dict[str, Any]:
         """Returns whether the packages have to stay, and whether their removal has to spare the data folders."""

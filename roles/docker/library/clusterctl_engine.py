@@ -238,11 +238,11 @@ def is_docker_rule(line):
     return any(BRIDGE.match(word) or CHAIN.match(word) for word in shlex.split(line))
 
 
-def stopped_root() -> str:
-    """Returns the data folder of an engine that is set up and does not answer, if the operator has data there."""
+def stopped_root(ours: bool) -> str:
+    """Returns the data folder of an engine that is set up and does not answer, if it holds data or the operator has chosen it."""
     root = configured_root()
     held = contents(root)
-    return root if held["containers"] or held["volumes"] or held["swarm"] or root != os.path.realpath(DEFAULT_ROOT) else ""
+    return root if held["containers"] or held["volumes"] or held["swarm"] or (not ours and root != os.path.realpath(DEFAULT_ROOT)) else ""
 
 
 def is_in(root: str, data_root: str) -> bool:
@@ -332,7 +332,7 @@ def main():
             except Problem as problem:
                 if module.params["images"]:
                     module.fail_json(msg=str(problem), changes=changes)
-        root = stopped_root() if module.params["data_root"] else ""
+        root = stopped_root(ours) if module.params["data_root"] else ""
         root = "" if root and is_in(root, module.params["data_root"]) else root
         module.exit_json(changed=bool(changes), answers=False, ours=ours, message=str(error), changes=changes, root=root,
                          images=image_space(module), others=others)

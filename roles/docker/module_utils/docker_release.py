@@ -69,8 +69,11 @@ class Release:
 
     def remove_data(self) -> None:
         """Only the engine can tell which files belong to images, so without its answer they go too, unless they were there before."""
-        root = os.path.realpath(self.params["data_root"])
-        had = (self.before.engine.get("entries") or {}).get(root, [])
+        root = dockerd.configured_root()  # docker_data_root may have been changed to a folder that the engine has never used.
+        recorded = self.before.engine.get("entries") or {}
+        if root not in recorded and not dockerd.own_entries(root):
+            return
+        had = recorded.get(root, [])
         everything = self.params["level"] == "images" or not self.params["answers"]
         if set(had) & set(dockerd.own_entries(root)):
             self.remove_from_used_folder(root)

@@ -5,6 +5,7 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 from ansible.module_utils.clusterctl_disks import DataDisk
+from ansible.module_utils.clusterctl_before import has_traces
 from ansible.module_utils.clusterctl_machine import free_mb
 from ansible.module_utils.clusterctl_network import listening
 from ansible.module_utils.clusterctl_offered import version_to_be
@@ -26,7 +27,7 @@ def check(node):
     except Problem as problem:
         node.address = ""
         add("etcd_address", to_native(problem), "set etcd_address of this node to an address of its own that the other managers reach")
-    # In a commission, the role base reports what the machine holds.
+    # On a new node, the role base reports what the machine holds.
     existing = node.module.params.get("existing")
     try:
         data = None if existing == "wipe" else node.data()
@@ -38,7 +39,7 @@ def check(node):
         add("etcd_copied_disk", "the machine is a copy of %s: it holds the data of its member of etcd" % original,
             "install it anew, or remove %s and %s from it, and only there" % (node.s["data_dir"], node.s["config_dir"]))
     active = node.runs()
-    if active and not existing and not node.managed() and holds_foreign_keys(node):
+    if active and not existing and has_traces() and not node.managed() and holds_foreign_keys(node):
         add("etcd_unmanaged", "an etcd that clusterctl does not manage runs here and holds data",
             "move its data elsewhere and remove it, or give the cluster another machine")
     if not active:

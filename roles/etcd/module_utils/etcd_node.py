@@ -101,8 +101,9 @@ class Node(object):
 
     def managed(self):
         """Is the etcd on this node ours? Any of its parts says so: the others may be lost."""
-        paths = [self.s[name] for name in ("unit_file", "config", "crt")] + [self.member_folder]
-        return any(os.path.exists(path) and not self.files.before.is_operators(path) for path in paths)
+        if any(os.path.exists(self.s[name]) and self.files.before.may_be_ours(self.s[name]) for name in ("unit_file", "config", "crt")):
+            return True
+        return os.path.exists(self.member_folder) and not self.has_foreign_data()
 
     @property
     def member_folder(self) -> str:
@@ -110,7 +111,10 @@ class Node(object):
         return os.path.join(os.path.realpath(self.s["data_dir"]), "member")
 
     def has_foreign_data(self) -> bool:
-        return os.path.exists(self.member_folder) and self.files.before.is_operators(self.member_folder)
+        """Data is foreign if it was there before the commission, or if clusterctl has never set up a member on this node."""
+        before = self.files.before
+        set_up = before.may_be_ours(self.member_folder) or before.may_be_ours(self.s["config"]) or self.s["config"] in before.originals()
+        return os.path.exists(self.member_folder) and (before.is_operators(self.member_folder) or not set_up)
 
     def remove_data(self) -> bool:
         """Removes the member's data and no other file of the data directory. Returns whether there was any."""

@@ -39,7 +39,7 @@ def wipe(node):
     made = not os.path.islink(data_dir) and os.path.realpath(data_dir) not in before.first.get("folders", {})
     if made and os.path.isdir(data_dir) and not os.listdir(data_dir) and not os.path.ismount(data_dir):
         os.rmdir(data_dir)
-    mine = [node.s[name] for name in ("key", "crt", "ca", "revoked", "config", "environment", "unit_file") if not before.is_operators(node.s[name])]
+    mine = [node.s[name] for name in ("key", "crt", "ca", "revoked", "config", "environment", "unit_file") if before.may_be_ours(node.s[name])]
     for path in mine + glob.glob(os.path.join(node.s["config_dir"], ".clusterctl-*")):
         node.files.absent(path)
     mine = [path for path in mine if not before.originals().get(path)] + ([] if node.has_foreign_data() else [node.member_folder])
@@ -50,7 +50,7 @@ def wipe(node):
         node.must("systemctl", "daemon-reload")
         node.run("systemctl", "reset-failed", "--", node.s["unit"])
     left = [path for path in mine if os.path.exists(path)]
-    if running(node) and not before.is_operators(node.s["config"]):
+    if running(node) and before.may_be_ours(node.s["config"]):
         left.append("a running etcd")
     if left:
         raise Problem("still there after the cleanup: %s" % ", ".join(left))

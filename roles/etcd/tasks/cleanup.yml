@@ -21,11 +21,11 @@
     operation: wipe
     settings: "{{ etcd_settings }}"
     others: "{{ etcd_others }}"
-    level: "{{ clusterctl_cleanup_level | default('state') }}"
+    level: "{{ etcd_level }}"
     dissolving: "{{ etcd_dissolving }}"
 
 - name: Revoke the certificate that stays on the node
   ansible.builtin.include_tasks: revoke.yml
   vars:
     etcd_gone: ["{{ inventory_hostname }}"]
-  when: clusterctl_cleanup_level | default('state') == 'membership'
+  when: etcd_level == 'membership'

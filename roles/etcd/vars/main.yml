@@ -29,7 +29,9 @@ etcd_settings:
 
 etcd_others: "{{ hostvars | clusterctl_recorded_elsewhere(inventory_hostname, 'etcd') }}"
 etcd_other_managers: "{{ hostvars | etcd_peers(inventory_hostname, clusterctl_managers | default([]) + [clusterctl_peer | default('')], etcd_client_port) }}"
+# An undo removes the data that its job has made, even if it leaves the rest of the node at the level membership.
+etcd_level: "{{ 'state' if clusterctl_cleanup.etcd_is_new | default(false) else clusterctl_cleanup_level | default('state') }}"
 # When all managers lose their data, the member list need not be kept right. After an unfinished founding it may lack the majority for that.
 etcd_dissolving: >-
-  {{ not clusterctl_peer | default('') and clusterctl_cleanup_level | default('state') != 'membership'
+  {{ not clusterctl_peer | default('') and etcd_level != 'membership'
   and clusterctl_managers | default([]) | difference(ansible_play_hosts_all) == [] }}

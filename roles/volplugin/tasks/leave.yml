@@ -20,4 +20,4 @@
     operation: wipe
     settings: "{{ volplugin_member_settings }}"
     others: "{{ volplugin_others }}"
-    level: "{{ clusterctl_cleanup_level | default('state') }}"
+    level: "{{ 'state' if clusterctl_cleanup.etcd_is_new | default(false) else clusterctl_cleanup_level | default('state') }}"
