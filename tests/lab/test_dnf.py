@@ -55,7 +55,7 @@ def test_conflicts_obsoletes_and_exclusions_are_named(lab, run):
 
 
 def test_a_broken_source_and_an_optional_conflict_stop_nothing(lab, run):
-    lab.sh("node1", "printf '[gone]\\nname=gone\\nbaseurl=file:///gone\\nskip_if_unavailable=False\\n' >/etc/yum.repos.d/gone.repo")
+    lab.sh("node1", "printf '[gone]\\nname=gone\\nbaseurl=file:///gone\\ngpgcheck=0\\nskip_if_unavailable=False\\n' >/etc/yum.repos.d/gone.repo")
     result = run("present", "engine,client?")
     lab.sh("node1", "rm /etc/yum.repos.d/gone.repo")
     assert result["installed"] == ["engine", RUNTIME] and "client is not installed" in result["msg"], result

@@ -60,7 +60,7 @@ def test_an_optional_package_that_conflicts_does_not_block_a_repair(lab, c):
 
 def test_a_reboot_behind_a_rate_limit_restores_the_hosts_file(lab, c):
     lab.sh("node1", INSTALL + "ufw && ufw default allow incoming && ufw limit ssh && ufw --force enable")
-    c.do("reboot", ["node1"], allow_outage=True)
+    c.do("reboot", ["node1"], allow_outage=True, force=True)
     assert "clusterctl-endpoint" in lab.sh("node1", "cat /etc/hosts")
     for _ in range(6):
         c.do("observe", ["node1"])

@@ -41,7 +41,7 @@ class Node:
     def run_command(self, command, environ_update=None):
         if command[0] == "systemctl":
             return 0, "", ""
-        if command[0] == "apt-get" and "--simulate" not in command:
+        if command[0] == "apt-get" and not {"--simulate", "--print-uris"} & set(command):
             self.commands.append(command[5] + (" offline" if "SYSTEMD_OFFLINE" in environ_update else ""))
         done = subprocess.run(command, env={**os.environ, **(environ_update or {})}, capture_output=True, text=True, check=False)
         return done.returncode, done.stdout, done.stderr

@@ -1,5 +1,6 @@
 """The packages module never takes a package of the operator. A real apt and dpkg work on a private root folder."""
 
+import fcntl
 import json
 import os
 import re
@@ -95,6 +96,13 @@ def private_root(plugin, repository, tmp_path, monkeypatch):
     node = Node(plugin("modules", "clusterctl_packages"), tmp_path)
     node.operator("apt-get update")
     return node
+
+
+def test_the_check_neither_waits_for_the_lock_nor_installs(node):
+    with open(node.root / "var/lib/dpkg/lock-frontend", "w", encoding="ascii") as lock:
+        fcntl.lockf(lock, fcntl.LOCK_EX)
+        assert node.run("offered", "engine", "store=1") == {"missing": [], "obstacles": []}
+    assert not node.states()
 
 
 def test_a_conflict_is_named_and_nothing_is_removed(node):

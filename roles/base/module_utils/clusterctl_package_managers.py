@@ -10,8 +10,8 @@ from ansible.module_utils import clusterctl_apt_lists
 from ansible.module_utils.clusterctl_locks import LOCKED, run_when_free
 from ansible.module_utils.clusterctl_offered import first_match
 from ansible.module_utils.clusterctl_problem import Problem
-from ansible.module_utils.clusterctl_simulation import (APT_OPTIONS, BROKEN_SOURCE, Simulation, apt_errors, held_by_apt, held_by_dnf, simulate_apt,
-                                                        simulate_dnf)
+from ansible.module_utils.clusterctl_simulation import (APT_OPTIONS, BROKEN_SOURCE, Simulation, apt_can_install, apt_errors, held_by_apt, held_by_dnf,
+                                                        simulate_apt, simulate_dnf)
 
 POLICY = "/usr/sbin/policy-rc.d"
 POLICY_HEAD = "#!/bin/sh\n# clusterctl: packages being installed do not start their services\n"
@@ -134,15 +134,19 @@ class Apt:
 
     def obstacles(self, wanted: Wanted) -> Optional[Findings]:
         """Returns what on the node prevents the installation, or None if it fails for another reason."""
+        try:
+            specs = [self.resolve(*pair) for pair in wanted]
+        except Problem:
+            specs = []
+        if specs and apt_can_install(self.module, specs):
+            return []
         simulation = self.simulate_install(wanted)
         if not simulation.error:
             return conflicts(wanted, simulation.removes, [], "")
         if BROKEN_SOURCE.search(simulation.error):
             return [{"code": "package_source_broken", "message": "apt cannot read its sources: " + simulation.error,
                      "hint": "correct that entry, or comment it out"}]
-        with contextlib.suppress(Problem):
-            return conflicts(wanted, set(), held_by_apt(self.module, [self.resolve(*pair) for pair in wanted]), "apt-mark unhold") or None
-        return None
+        return conflicts(wanted, set(), held_by_apt(self.module, specs) if specs else [], "apt-mark unhold") or None
 
     def install(self, wanted: Wanted, arrivals: str) -> None:
         """Appends the names of new packages to the file `arrivals` just before dpkg unpacks them."""

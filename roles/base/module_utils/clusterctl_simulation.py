@@ -30,6 +30,12 @@ def simulate_apt(module: Any, *arguments: str) -> Simulation:
     return Simulation(set(re.findall(r"^Inst ([^\s:]+)", out, re.M)), set(re.findall(r"^(?:Remv|Purg) (\S+)", out, re.M)), "")
 
 
+def apt_can_install(module: Any, specs: List[str]) -> bool:
+    """Returns whether an installation needs no removal and meets no hold. This takes half as long as a simulation."""
+    options = ["--print-uris", "--no-remove", "--no-install-recommends", "--allow-downgrades", *APT_OPTIONS]
+    return bool(module.run_command(["apt-get", "-qq", "-y", *options, "install", *specs])[0] == 0)
+
+
 def held_by_apt(module: Any, specs: List[str]) -> List[str]:
     """Returns the packages on hold that an installation has to change."""
     held = set(module.run_command(["apt-mark", "showhold"])[1].split())
@@ -53,8 +59,11 @@ def simulate_dnf(module: Any, *arguments: str) -> Simulation:
             removes.add(replaced.group(1))
         elif re.match(r" \S", line) and section not in ("", "Skipping"):
             (removes if section == "Removing" else installs).add(line.split()[0])
-    failed = code != 0 and not installs | removes
-    return Simulation(installs, removes - installs, " ".join((out + error).split())[-500:] if failed else "")
+    if code == 0 or installs | removes:
+        return Simulation(installs, removes - installs, "")
+    # Errors about skipped repositories come before the last one.
+    reason = [line for line in out.splitlines() if "filtered out" in line] + [error.rpartition("Error:")[2]]
+    return Simulation(set(), set(), " ".join(" ".join(reason).split())[:500] or "exit code %d" % code)
 
 
 def held_by_dnf(simulation: Simulation) -> List[str]:
