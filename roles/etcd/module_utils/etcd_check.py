@@ -33,11 +33,13 @@ def check(node):
         data = None if existing == "wipe" else node.data()
     except Problem as problem:
         data = {}
-        add("etcd_data_damaged", to_native(problem), "decommission the node, which removes %s, and commission it again" % node.s["data_dir"])
+        add("etcd_data_damaged", to_native(problem),
+            "decommission the node, which deletes %s and its containers and volumes, and commission it again" % node.s["data_dir"])
     original = node.recorded_for(data["member"]) if data else ""
     if original:
         add("etcd_copied_disk", "the machine is a copy of %s: it holds the data of its member of etcd" % original,
-            "install it anew, or remove %s and %s from it, and only there" % (node.s["data_dir"], node.s["config_dir"]))
+            "on this copy only, delete %s and %s (its copy of etcd's data and keys), or reinstall it, which erases everything"
+            % (node.s["data_dir"], node.s["config_dir"]))
     active = node.runs()
     if active and not existing and has_traces() and not node.managed() and holds_foreign_keys(node):
         add("etcd_unmanaged", "an etcd that clusterctl does not manage runs here and holds data",

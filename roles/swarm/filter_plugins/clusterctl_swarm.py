@@ -104,7 +104,8 @@ def swarm_problems(here, hostvars, host, ports):
         found.append({
             "service": "swarm", "code": "copied_disk",
             "message": "the machine is a copy of %s: it has the same member id in the swarm" % (owner or "another one, which has the address " + here["addr"]),
-            "hint": "install it anew, or run `docker swarm leave --force` on it, and only there",
+            "hint": "on this copy only, run `docker swarm leave --force`, which ends its tasks and deletes its copy of the swarm's state, "
+                    "or reinstall it, which erases everything",
         })
     elif not existing and stranger and theirs and not set(theirs) & set(managers):
         found.append({
