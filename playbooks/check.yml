@@ -32,12 +32,17 @@
           + [clusterctl_machine_role] | clusterctl_door('compare_packages', may_fail=true, optional=true)
           + clusterctl_selected | clusterctl_door('compare', may_fail=true, optional=true) }}
         clusterctl_wanted_doors: >-
-          {{ clusterctl_selected | clusterctl_door('check') + (clusterctl_comparing_doors if clusterctl_compare | default(false) | bool else []) }}
+          {{ clusterctl_selected | clusterctl_door('check') + clusterctl_services | clusterctl_door('before_restart', optional=true)
+          + (clusterctl_comparing_doors if clusterctl_compare | default(false) | bool else []) }}
 
     - name: End if there is nothing more to check or to report
       ansible.builtin.meta: end_play
-      when: not hostvars | clusterctl_any(ansible_play_hosts, 'clusterctl_doors_left', 'clusterctl_problems', 'clusterctl_warnings', 'clusterctl_compare')
+      when: >-
+        not hostvars | clusterctl_any(ansible_play_hosts, 'clusterctl_doors_left', 'clusterctl_problems', 'clusterctl_warnings', 'clusterctl_compare',
+        'clusterctl_restart_problem')
 
     - name: Check the other services and report
       ansible.builtin.include_tasks: tasks/finish_check.yml
-      when: (clusterctl_doors_left + clusterctl_problems + clusterctl_warnings) | length > 0 or clusterctl_compare | default(false) | bool is true
+      when: >-
+        (clusterctl_doors_left + clusterctl_problems + clusterctl_warnings) | length > 0 or clusterctl_compare | default(false) | bool is true
+        or clusterctl_restart_problem is defined

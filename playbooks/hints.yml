@@ -318,6 +318,12 @@ causes:
       ["unhealthy cluster", "etcd is not healthy", "etcdserver: no leader", "etcdserver: request timed out", "is unhealthy: failed to commit",
        "etcdserver: re-configuration failed due to not enough started members"]
     hint: "an etcd member is unhealthy: clusterctl status shows which; repair it first"
+  - code: cannot_move
+    text: ["stops tasks that cannot move"]
+    hint: "nothing was stopped on {target}: let these tasks run on another node, or pass --accept-downtime"
+  - code: autolock
+    text: ["swarm_unlock_key is not", "swarm_unlock_key does not unlock", "is locked (autolock)", "swarm is encrypted and needs to be unlocked"]
+    hint: "set swarm_unlock_key to what `docker swarm unlock-key -q` prints on an unlocked manager; `clusterctl node unlock` unlocks the locked ones"
   - code: not_in_swarm
     text: ["the cluster does not list"]
     hint: "{target} was removed from the swarm: `clusterctl node update {target} --no-drain` lets it join again"

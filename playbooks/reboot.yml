@@ -18,7 +18,22 @@
       ansible.builtin.set_fact:
       args: "{{ clusterctl_begun.facts }}"
 
+    - name: Ask whether the node would come back
+      ansible.builtin.include_role:
+        name: "{{ clusterctl_service }}"
+        tasks_from: before_restart
+      loop: "{{ clusterctl_services | clusterctl_schedulers if clusterctl_role == 'manager' else [] }}"
+      loop_control: {loop_var: clusterctl_service}
+
+    - name: Refuse the reboot
+      ansible.builtin.fail:
+        msg: "{{ clusterctl_restart_problem.message }}"
+      when: clusterctl_restart_problem is defined
+
     - name: Reboot
       ansible.builtin.include_role:
         name: "{{ clusterctl_machine_role }}"
         tasks_from: reboot
+
+    - name: Unlock
+      ansible.builtin.import_tasks: tasks/unlock.yml

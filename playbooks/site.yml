@@ -22,7 +22,9 @@
 
     - name: Install packages and converge the bundled services that need no cluster
       clusterctl_doors:
-        doors: "{{ [clusterctl_machine_role] | clusterctl_door('packages') + clusterctl_standalone | clusterctl_door('main') }}"
+        doors: >-
+          {{ [clusterctl_machine_role] | clusterctl_door('packages') + clusterctl_standalone | clusterctl_door('main')
+          + clusterctl_services | clusterctl_schedulers | clusterctl_door('unlock') }}
         in_order: true
         last: true
       register: clusterctl_bundled

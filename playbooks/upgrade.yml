@@ -29,3 +29,6 @@
         tasks_from: upgrade
       loop: "{{ clusterctl_services | clusterctl_select(clusterctl_only_services | default([])) }}"
       loop_control: {loop_var: clusterctl_service}
+
+    - name: Unlock
+      ansible.builtin.import_tasks: tasks/unlock.yml

@@ -150,6 +150,7 @@ Json all_vars(const RunInput& input) {
   if (!input.order.empty()) out["clusterctl_order"] = input.order;
   if (!input.members.empty()) out["clusterctl_members"] = unsafe_text(input.members);
   if (input.vars.drain_deadline) out["clusterctl_drain_deadline"] = *input.vars.drain_deadline;
+  out.update(unsafe_value(input.stage_vars));
   Json lost = Json::array();
   for (const fleet::LostMember& member : input.vars.lost) {
     lost.push_back(

@@ -40,8 +40,9 @@ struct RunInput {
   std::string controller_id;
   std::vector<Host> hosts;  // targets in the order of work, then peers
   fleet::RunVars vars;
-  bool also_verify = false;  // site.yml ends by verifying its targets.
-  bool undo = false;         // cleanup.yml removes only what the job `order` has made.
+  bool also_verify = false;          // site.yml ends by verifying its targets.
+  bool undo = false;                 // cleanup.yml removes only what the job `order` has made.
+  Json stage_vars = Json::object();  // further variables of `all` that only this stage needs
   std::vector<std::string> fence_runs;
   std::string members;  // member_lines() of the fleet
   std::string order;    // an id shared by a job and the jobs that continue it

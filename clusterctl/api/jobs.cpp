@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "api/fields.h"
+#include "api/read_only.h"
 #include "api/resources.h"
 #include "base/strings.h"
 #include "controller/core.h"
@@ -88,6 +89,7 @@ Result<Response> create_job(Controller& c, const Request& request) {
   if (!key) return fail(key.error());
   const auto versions = http::if_match(request);
   if (!versions) return fail(versions.error());
+  drop_look_of_reader(request, *body);
   auto accepted = c.jobs().create(*body, request.identity.name, key->value_or(""), *versions);
   if (!accepted) return fail(accepted.error());
   if (!accepted->job) return Response::json({{"plan", accepted->plan}});

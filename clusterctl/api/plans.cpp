@@ -1,6 +1,7 @@
 #include "controller/plans.h"
 
 #include "api/fields.h"
+#include "api/read_only.h"
 #include "api/resources.h"
 #include "base/time.h"
 #include "controller/core.h"
@@ -33,6 +34,7 @@ Result<Response> create_plan(Controller& c, const Request& request) {
   if (!body) return fail(body.error());
   const auto key = http::idempotency_key(request);
   if (!key) return fail(key.error());
+  drop_look_of_reader(request, *body);
   controller::Idempotency idempotency{key->value_or("")};
   auto plan = c.plans().create(*body, request.identity.name, &idempotency);
   if (!plan) return fail(plan.error());

@@ -76,4 +76,10 @@ Status check_read_only(const Request& request, const std::string& token_name) {
               std::string(route ? route->hint : ""));
 }
 
+void drop_look_of_reader(const Request& request, Json& body) {
+  if (!request.identity.read_only || !body.is_object()) return;
+  body.erase("look");
+  if (const auto job = body.find("job"); job != body.end() && job->is_object()) job->erase("look");
+}
+
 }  // namespace clusterctl::api

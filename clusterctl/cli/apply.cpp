@@ -6,6 +6,7 @@
 #include "cli/attach.h"
 #include "cli/difference_view.h"
 #include "cli/inventory_source.h"
+#include "cli/loss_view.h"
 #include "cli/session.h"
 #include "cli/text.h"
 
@@ -31,7 +32,15 @@ class FleetPlan : public Command {
         .choices = {"auto", "own", "ansible"};
     o.number("--to-revision", "N", revision_,
              "return to the desired state of this revision; see clusterctl revision ls");
-    o.flag("--prune", prune_, "decommission and remove nodes that are not in the inventory");
+    o.flag("--prune", prune_,
+           "decommission and remove nodes that are not in the inventory; this deletes their "
+           "containers and volumes, unless you pass --level membership");
+    o.value("--level", "LEVEL", level_,
+            "for decommissions: membership keeps containers and volumes; state (default), packages "
+            "and images delete them")
+        .choices = {"membership", "state", "packages", "images"};
+    o.flag("--accept-downtime", downtime_,
+           "drain even if that stops tasks that cannot move to another node");
     o.flag("--records-only", records_, "update the records without starting any jobs");
     o.value("--max-unavailable", "N|N%", max_unavailable_,
             "for updates: how many workers may be down at once");
@@ -79,7 +88,10 @@ class FleetPlan : public Command {
     }
     if (prune_) body["prune"] = true;
     if (records_) body["work"] = false;
+    if (!records_) body["look"] = true;
     Json options = Json::object();
+    if (!level_.empty()) options["level"] = level_;
+    if (downtime_) options["accept_downtime"] = true;
     if (!max_unavailable_.empty()) options["max_unavailable"] = max_unavailable_;
     if (max_failures_) options["max_failures"] = *max_failures_;
     if (outage_) options["allow_outage"] = true;
@@ -114,7 +126,8 @@ class FleetPlan : public Command {
                : "plan: " + clean(text(plan, "title")) + rest;
   }
 
-  std::string file_, reader_ = "auto", max_unavailable_, timeout_, silence_;
+  std::string file_, reader_ = "auto", max_unavailable_, timeout_, silence_, level_;
+  bool downtime_ = false;
   std::optional<int64_t> revision_, max_failures_;
   bool prune_ = false, records_ = false, outage_ = false, force_ = false, own_machine_ = false;
   bool keep_existing_ = false;
@@ -218,7 +231,7 @@ class Apply final : public FleetPlan {
       (plan_ || nothing) ? session.line(summary(*plan)) : session.note(summary(*plan));
     }
     if (plan_ || nothing) return kExitOk;
-    if (!yes_ && !session.terminal.confirm("Apply this?")) {
+    if (!yes_ && !confirm(session, *plan)) {
       session.note("nothing was done");
       return kExitRefused;
     }
@@ -227,6 +240,12 @@ class Apply final : public FleetPlan {
 
  private:
   static constexpr int kTries = 5;
+
+  static bool confirm(Session& session, const Json& plan) {
+    for (const Json& step : field(plan, "steps"))
+      session.terminal.err(folded(deletion_text(step), session.terminal.table_width()));
+    return session.terminal.confirm("Apply this?");
+  }
 
   // An error in the file is a refusal, not a usage error.
   static tl::unexpected<Error> refused(Error error) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cli/job_request.h"
+#include "cli/loss_view.h"
 #include "cli/plan_view.h"
 #include "cli/session.h"
 #include "cli/text.h"
@@ -38,6 +39,7 @@ Result<int> JobCommand::run(Session& session) {
       session.note("nothing was done");
       return kExitRefused;
     }
+    body->erase("look");  // The plan has shown what it found.
   }
   return start_job(session, *body, detach_);
 }
@@ -66,6 +68,8 @@ Result<Json> JobCommand::request() const {
     if (given) body[field] = true;
   }
   if (auto done = complete(body); !done) return fail(done.error());
+  if (looks()) body["look"] = true;
+  if (skip_drain_) body["drain"] = "never";
   if (refuse_busy_) body["if_busy"] = "refuse";
   auto vars = parse_extra_vars(extra_vars_);
   if (!vars) return vars;
@@ -79,7 +83,8 @@ Result<Json> JobCommand::request() const {
 Result<bool> JobCommand::confirm(Session& session, const Json& body) const {
   auto plan = fetch_plan(session, body);
   if (!plan) return fail(plan.error());
-  session.terminal.err(plan_text(*plan));
+  session.terminal.err(
+      folded(plan_text(*plan) + deletion_text(*plan), session.terminal.table_width()));
   return session.terminal.confirm(question(plan_nodes(*plan)));
 }
 
@@ -129,10 +134,13 @@ bool JobCommand::wipes() const {
 
 void JobCommand::removal(Options& o) {
   value(o, "level", "--level", "LEVEL",
-        "how much to remove: membership, state (default), packages or images")
+        "how much to remove: membership keeps containers and volumes; state (default), packages "
+        "and images delete them")
       .choices = {"membership", "state", "packages", "images"};
   flag(o, "powered_off", "--i-have-powered-it-off",
        "confirm that the machine is off for good; a surviving member removes it from the cluster");
+  o.flag("--no-drain", skip_drain_, "do not drain first; the tasks stop when their node leaves");
+  deadline(o);
 }
 
 void JobCommand::max_unavailable(Options& o) {
@@ -144,6 +152,8 @@ void JobCommand::max_unavailable(Options& o) {
 void JobCommand::deadline(Options& o) {
   value(o, "deadline", "--deadline", "TIME",
         "time limit for draining, e.g. 90s, 10m, 2h; default: swarm_drain_wait (10 minutes)");
+  flag(o, "accept_downtime", "--accept-downtime",
+       "drain even if that stops tasks that cannot move to another node");
 }
 
 void JobCommand::force(Options& o) {

@@ -31,6 +31,8 @@ class JobCommand : public Command {
   // If asks() is true, the user must confirm question(), which receives the plan's nodes.
   virtual bool asks() const { return false; }
   virtual std::string question(const std::vector<std::string>&) const { return ""; }
+  // Returns true if the job may drain, clean or restart nodes. The daemon then looks at them first.
+  virtual bool looks() const { return flags_.count("accept_downtime") != 0; }
   // Adds request fields that are not plain copies of an option.
   virtual Status complete(Json&) const { return {}; }
 
@@ -51,7 +53,7 @@ class JobCommand : public Command {
   void keep_on_failure(Options& o, std::string help);
   void removal(Options& o);
   void max_unavailable(Options& o);
-  void deadline(Options& o);
+  void deadline(Options& o);  // also --accept-downtime
   void force(Options& o);
   void allow_outage(Options& o);
   void vars(Options& o);
@@ -79,6 +81,7 @@ class JobCommand : public Command {
   std::map<std::string, std::vector<std::string>> lists_;
   std::map<std::string, bool> flags_;
   std::vector<std::string> extra_vars_, vars_;
+  bool skip_drain_ = false;  // the --no-drain of removal()
   bool plan_ = false, detach_ = false, refuse_busy_ = false, yes_ = false;
 };
 

@@ -99,6 +99,11 @@ constexpr std::array kJobKinds{
     JobKind{.name = "maintenance-enter", .verb = "maintenance", .make = make_node_maintenance},
     JobKind{.name = "maintenance-exit", .verb = "maintenance"},
     JobKind{.name = "reboot", .make = make_node_reboot},
+    JobKind{.name = "unlock",
+            .summary = "Unlock managers that autolock has locked, and verify them",
+            .details =
+                "Needs the variable swarm_unlock_key. Without names, unlocks every manager.\n"
+                "It needs no quorum, so it also works after all managers have restarted."},
     JobKind{.name = "service-upgrade",
             .noun = "service",
             .verb = "upgrade",

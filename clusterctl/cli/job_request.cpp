@@ -4,6 +4,7 @@
 
 #include "base/ids.h"
 #include "cli/attach.h"
+#include "cli/loss_view.h"
 #include "cli/plan_view.h"
 #include "cli/text.h"
 
@@ -29,7 +30,7 @@ Result<int> show_plan(Session& session, Json body) {
   } else if (session.names_only()) {
     for (const std::string& node : plan_nodes(*plan)) session.line(node);
   } else {
-    session.terminal.out(plan_text(*plan));
+    session.terminal.out(folded(plan_text(*plan), session.terminal.table_width()));
     session.next("nothing was done; run it again without --plan to proceed");
   }
   return kExitOk;

@@ -46,6 +46,8 @@ class Drain final : public Scheduling {
         "The drain runs through a manager. It ends when the scheduler runs nothing on the nodes\n"
         "and every moved replica is running elsewhere. Containers that the scheduler does not\n"
         "manage stay where they are.\n\n"
+        "If a task cannot move, for example because a constraint pins it, the drain is\n"
+        "refused before anything stops. --accept-downtime accepts that the task stops.\n\n"
         "If the deadline passes first, the job reports what blocks the drain and restores the\n"
         "previous availability, unless you pass --keep-on-failure.");
   }

@@ -74,6 +74,7 @@ class Commission final : public JobCommand {
         "name the nodes, or give a host group to commission all of its uncommissioned nodes",
         "clusterctl node commission NAME…, or --host-group=GROUP");
   }
+  bool looks() const override { return true; }  // It cleans the nodes that a job left uncleaned.
   bool asks() const override { return nodes().empty() || wipes(); }
   std::string question(const std::vector<std::string>& nodes) const override {
     if (wipes()) return fmt::format("Wipe and commission {}?", listed(nodes));
@@ -86,6 +87,9 @@ class Decommission final : public JobCommand {
   explicit Decommission(const JobKind& kind)
       : JobCommand(kind, "Take nodes out of the cluster and remove their services") {
     details = job_help(
+        "Drains the nodes and cleans them. The default level, state, DELETES their\n"
+        "containers and volumes, except those from before the commission.\n"
+        "--level membership keeps them. The plan and the question name what goes.\n\n"
         "Asks for confirmation unless you pass --yes. If a machine is permanently unreachable,\n"
         "power it off and pass --force --i-have-powered-it-off.");
   }
@@ -115,7 +119,8 @@ class Replace final : public JobCommand {
     details = job_help(
         "The new node inherits the old node's host group, capabilities, availability and\n"
         "labels; its own labels take precedence. The old node leaves once the new one is\n"
-        "verified.\n\n"
+        "verified. The default level, state, DELETES the old node's containers and\n"
+        "volumes, and nothing is copied. --level membership keeps them.\n\n"
         "If the old node is permanently unreachable, power it off and pass --force\n"
         "--i-have-powered-it-off; it is then removed first. If the job fails partway, continue\n"
         "with clusterctl job resume or run the same command again.\n\n"

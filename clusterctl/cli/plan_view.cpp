@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "cli/loss_view.h"
 #include "cli/text.h"
 
 namespace clusterctl::cli {
@@ -101,7 +102,7 @@ std::string plan_text(const Json& plan) {
                        text(stage, "parallel") == "one-by-one" ? ", managers one by one" : "");
     out += services_of(stage);
   }
-  out += order_text(plan);
+  out += order_text(plan) + cleanup_text(plan);
   Table quorum({"QUORUM", "BEFORE", "AFTER", "TOLERATES"});
   const Json& services = field(plan, "quorum");
   std::string meanwhile;

@@ -16,6 +16,7 @@
 #include "controller/presence.h"
 #include "controller/scheduler.h"
 #include "controller/steppers.h"
+#include "controller/surveys.h"
 #include "controller/tokens.h"
 #include "fleet/snapshot.h"
 #include "job/job.h"
@@ -87,6 +88,7 @@ Status Controller::start() {
     parts_->steppers.take_over_running(edit);
     core().wakeup().set(edit);
   }
+  remove_old_surveys(core());
   parts_->scheduler.start();
   return {};
 }

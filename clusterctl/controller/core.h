@@ -6,6 +6,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <semaphore>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -56,6 +57,7 @@ class Core {
   const EventLog& events() const { return events_; }
   const Counters& counters() const { return counters_; }
   Wakeup& wakeup() { return wakeup_; }
+  std::counting_semaphore<>& survey_slots() { return survey_slots_; }
 
   const catalog::Catalog& catalog() const { return deps_.catalog; }
   const Settings& settings() const { return deps_.settings; }
@@ -86,6 +88,7 @@ class Core {
   Writer writer_;
   Guarded<DerivedConditions> derived_;
   Wakeup wakeup_;
+  std::counting_semaphore<> survey_slots_{4};  // Each survey holds one of the API's eight threads.
 };
 
 }  // namespace clusterctl::controller

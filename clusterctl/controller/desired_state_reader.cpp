@@ -35,10 +35,10 @@ Json resolve_known(const Json& vars, const std::map<std::string, Json>& values) 
 }
 
 Result<PlanRequest> read_plan_request(const Json& body) {
-  if (auto ok = check_keys(
-          body,
-          {"document", "changes", "to_revision", "job", "prune", "work", "options", "dry_run"},
-          "a plan request");
+  if (auto ok = check_keys(body,
+                           {"document", "changes", "to_revision", "job", "prune", "work", "options",
+                            "dry_run", "look"},
+                           "a plan request");
       !ok)
     return fail(ok.error());
   PlanRequest out;
@@ -65,8 +65,8 @@ Result<PlanRequest> read_plan_request(const Json& body) {
                 "give exactly one of them");
   }
   const auto prune = get_bool(body, "prune"), work = get_bool(body, "work", true),
-             dry_run = get_bool(body, "dry_run");
-  for (const auto* flag : {&prune, &work, &dry_run}) {
+             dry_run = get_bool(body, "dry_run"), look = get_bool(body, "look");
+  for (const auto* flag : {&prune, &work, &dry_run, &look}) {
     if (!*flag) return fail(flag->error());
   }
   auto options = get_object(body, "options");
@@ -76,6 +76,8 @@ Result<PlanRequest> read_plan_request(const Json& body) {
   out.work = *work;
   out.dry_run = *dry_run;
   if (out.dry_run && out.job.is_object()) out.job["dry_run"] = true;
+  out.look = *look;
+  if (out.look && out.job.is_object()) out.job["look"] = true;
   out.options = std::move(*options);
   return out;
 }

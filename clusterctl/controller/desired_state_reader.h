@@ -18,7 +18,7 @@ namespace clusterctl::controller {
 struct PlanRequest {
   Json document, changes, job;  // null: not given
   std::optional<uint64_t> revision;
-  bool prune = false, work = true, dry_run = false;
+  bool prune = false, work = true, dry_run = false, look = false;
   Json options = Json::object();
 };
 // Requires exactly one of "document", "changes", "to_revision" and "job".

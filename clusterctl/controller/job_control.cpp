@@ -170,8 +170,10 @@ Result<Accepted> JobControl::continue_job(std::string_view ref, const job::Selec
   const auto now = edit.state();
   const auto request = continuation_request(*now, old, what);
   if (!request) return fail(request.error());
-  const auto plan = plan::make_plan(*now->fleet, core_.catalog(), *request);
+  auto plan = plan::make_plan(*now->fleet, core_.catalog(), *request);
   if (!plan) return fail(plan::limit_overrides(plan.error(), {}));
+  // Without a survey this only names the level of a cleanup, and refuses nothing.
+  (void)plan::foresee(*now->fleet, core_.catalog(), *request, nullptr, *plan);
   origin.continues = &old;
   origin.what = what;
   if (dry_run)

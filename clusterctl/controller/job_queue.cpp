@@ -78,9 +78,12 @@ Status check_busy(const State& now, const plan::Request& request) {
   return {};
 }
 
-Result<plan::Plan> plan_request(const Core& core, const State& now, const plan::Request& request) {
+Result<plan::Plan> plan_request(const Core& core, const State& now, const plan::Request& request,
+                                const plan::Survey* survey) {
   auto plan = plan::make_plan(*now.fleet, core.catalog(), request);
   if (!plan) return fail(name_blocking_jobs(plan.error(), now));
+  if (auto ok = plan::foresee(*now.fleet, core.catalog(), request, survey, *plan); !ok)
+    return fail(ok.error());
   for (Problem& warning : unknown_variables(request.vars, core.variables().known))
     plan->warnings.push_back(std::move(warning));
   return plan;

@@ -10,6 +10,7 @@
 #include "controller/edit.h"
 #include "job/continue.h"
 #include "job/job.h"
+#include "plan/losses.h"
 #include "plan/plan.h"
 
 namespace clusterctl::controller {
@@ -31,7 +32,8 @@ Status check_request_values(const Core& core, const plan::Request& request);
 Status check_busy(const State& now, const plan::Request& request);
 
 // Plans the request and adds warnings about its variables. A refusal names the jobs that cause it.
-Result<plan::Plan> plan_request(const Core& core, const State& now, const plan::Request& request);
+Result<plan::Plan> plan_request(const Core& core, const State& now, const plan::Request& request,
+                                const plan::Survey* survey = nullptr);
 
 // Adds a queued job to the edit, together with its secrets and the spec values that it sets.
 Result<job::Job> put_new_job(Edit& edit, const plan::Request& request, const plan::Plan& plan,

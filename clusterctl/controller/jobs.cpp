@@ -9,6 +9,7 @@
 #include "controller/edit.h"
 #include "controller/idempotency.h"
 #include "controller/job_queue.h"
+#include "controller/surveys.h"
 #include "fleet/snapshot.h"
 #include "plan/plan.h"
 
@@ -56,6 +57,7 @@ Result<Accepted> Jobs::create(const Json& body, const std::string& initiator,
   if (auto ok = check_request_values(core_, *request); !ok) return fail(ok.error());
 
   const std::string digest = request_digest("POST /v1/jobs", body);
+  const auto survey = survey_for(core_, *request);
   Edit edit(core_);
   const auto made = edit.find_key(key, digest);
   if (!made) return fail(made.error());
@@ -70,7 +72,7 @@ Result<Accepted> Jobs::create(const Json& body, const std::string& initiator,
   if (!request->dry_run) {
     if (auto ok = check_busy(*now, *request); !ok) return fail(ok.error());
   }
-  auto plan = plan_request(core_, *now, *request);
+  auto plan = plan_request(core_, *now, *request, survey ? &*survey : nullptr);
   if (!plan) return fail(plan.error());
   if (request->dry_run) return Accepted{std::nullopt, plan::to_json(*plan, *now->fleet), {}, false};
   // The job keeps the nodes that are selected now, even if it starts later.

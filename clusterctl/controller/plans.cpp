@@ -15,6 +15,7 @@
 #include "controller/plan_pins.h"
 #include "controller/revert.h"
 #include "controller/secrets.h"
+#include "controller/surveys.h"
 #include "controller/unknown_words.h"
 #include "fleet/node.h"
 #include "plan/difference.h"
@@ -64,15 +65,17 @@ Result<std::shared_ptr<const StoredPlan>> plan_of_key(const Edit& edit, const st
 }
 
 // Plans a single job request. Fills in `stored`, its secret `values` and the answer `shown`.
-Status plan_job(const Core& core, const State& now, const Json& body, StoredPlan& stored,
+Status plan_job(Core& core, const State& now, const Json& body, StoredPlan& stored,
                 std::map<std::string, Json>& values, Json& shown) {
   auto request = plan::parse_request(body);
   if (!request) return fail(request.error());
   if (auto ok = check_request_values(core, *request); !ok) return ok;
-  auto plan = plan_request(core, now, *request);
+  const auto survey = survey_for(core, *request);
+  auto plan = plan_request(core, now, *request, survey ? &*survey : nullptr);
   if (!plan) return fail(plan.error());
   Json kept = body;
   kept.erase("dry_run");
+  kept.erase("look");
   auto vars = hide_secrets(request->vars, {}, core.secret_names(), "plan", now, values);
   if (!vars) return fail(vars.error());
   if (!request->vars.empty()) kept["vars"] = std::move(*vars);
@@ -124,6 +127,7 @@ Result<Json> Plans::create(const Json& body, const std::string& initiator,
     values = reader.take_values();
     auto d = difference_to(core_, *now, *wanted, stored.new_ids);
     if (!d) return fail(d.error());
+    if (auto ok = foresee_steps(core_, request->look, *d); !ok) return fail(ok.error());
     warn_of_unknown_variables(*d, core_.variables().known);
     stored.title = title_of(*d);
     shown = plan::to_json(*d);

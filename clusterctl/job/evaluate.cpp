@@ -80,6 +80,7 @@ class Evaluation {
         explain(cause.evidence, there ? cause.delegate : cause.host, cause.service, cause.host);
     std::string message = why.line.empty() ? cause.message : why.line;
     if (message.empty()) message = "failed without a message";
+    if (message == "censored") message = "its output is hidden because it handles secrets";
     if (there) message = fmt::format("on {}: {}", cause.delegate, message);
     return {id,       cause.service, cause.task, truncate_utf8(one_line(message), 4000),
             why.hint, why.code};

@@ -9,6 +9,7 @@
 #include "job/causes.h"
 #include "job/maintenance.h"
 #include "job/rolling.h"
+#include "job/survey.h"
 #include "job/undo.h"
 #include "plan/drift.h"
 #include "plan/kinds.h"
@@ -139,7 +140,7 @@ class Finish {
       change.event = n.touched ? kind.events->failure : kind.events->untouched;
     const bool clean = !n.touched || n.cleanup == "cleaned";
     // A node has not failed if the job never got to it, or cleaned it after a cancel.
-    if (n.state == OutcomeState::kFailed || !clean)
+    if ((n.state == OutcomeState::kFailed && !was_refused(n)) || !clean)
       change.set_condition(fleet::condition::kFailed, n.message, job_.id, now_);
     if (!clean) change.set_condition(kind.events->mark, mark_reason(n), job_.id, now_);
     if (job_.reason == "interrupted" && (!is_rolling(job_) || n.begun))
@@ -157,7 +158,7 @@ class Finish {
     NodeChange change = unchanged(n);
     if (n.begun)
       change.event = n.touched || n.was_out ? kind.events->failure : kind.events->untouched;
-    const bool bad = n.state == OutcomeState::kFailed || n.touched;
+    const bool bad = (n.state == OutcomeState::kFailed && !was_refused(n)) || n.touched;
     if (bad) change.set_condition(fleet::condition::kFailed, n.message, job_.id, now_);
     if (bad && job_.reason == "interrupted")
       change.set_condition(fleet::condition::kInterrupted, job_.error, job_.id, now_);

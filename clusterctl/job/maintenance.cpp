@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "fleet/conditions.h"
+#include "job/survey.h"
 #include "plan/kinds.h"
 
 namespace clusterctl::job {
@@ -131,7 +132,7 @@ NodeChange maintenance_change(const Job& job, const NodeOutcome& n, const fleet:
   } else if (done) {
     returned(node, change);
   }
-  if (!done) add_marks(job, n, change, now);
+  if (!done && !was_refused(n)) add_marks(job, n, change, now);
   return change;
 }
 

@@ -11,6 +11,7 @@
 #include "job/causes.h"
 #include "job/finish.h"
 #include "job/maintenance.h"
+#include "job/survey.h"
 #include "plan/kinds.h"
 
 namespace clusterctl::job {
@@ -67,7 +68,7 @@ void split(Job& job, int batch, const std::set<std::string>& first,
 }
 
 std::string hint_to_continue(const Job& job, const NodeOutcome& first) {
-  if (is_maintenance(job) && !first.hint.empty()) return first.hint;
+  if ((is_maintenance(job) || was_refused(first)) && !first.hint.empty()) return first.hint;
   if (!job.request.version.empty())  // No `node` command upgrades a service.
     return fmt::format("`clusterctl job resume {}` continues once the cause is fixed", job.id);
   return fmt::format("`clusterctl node {}` with the same nodes continues once the cause is fixed",

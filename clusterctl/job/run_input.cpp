@@ -9,6 +9,7 @@
 #include "job/undo.h"
 #include "plan/drift.h"
 #include "plan/kinds.h"
+#include "plan/losses.h"
 #include "plan/plan.h"
 
 namespace clusterctl::job {
@@ -58,6 +59,20 @@ bool was_decommissioned(const fleet::NodeStatus& status) {
   return (started ? status.previous : status.lifecycle) == fleet::Lifecycle::kDecommissioned;
 }
 
+// Returns the variables that tell a drain what it may stop.
+Json drain_vars(const Job& job, const plan::Stage& stage) {
+  Json out = Json::object();
+  if (stage.availability.empty()) return out;
+  // Any other stage only returns to an earlier drain, which must not fail.
+  if (job.request.accept_downtime || stage.name != plan::stage_name::kDrain)
+    out["clusterctl_accept_downtime"] = true;
+  if (stage.name != plan::stage_name::kDrain) return out;
+  if (plan::accepts_no_place(job.request)) out["clusterctl_accept_no_place"] = true;
+  if (plan::kind_of(job.kind).maintenance == plan::MaintenanceAction::kReboot)
+    out["clusterctl_restart_follows"] = true;
+  return out;
+}
+
 class InputBuilder {
  public:
   InputBuilder(const Context& context, const Job& job, const StageStatus& stage)
@@ -67,6 +82,7 @@ class InputBuilder {
     ansible::RunInput in;
     in.vars = stage_.def.vars;
     in.also_verify = verify_within(job_, stage_).has_value();
+    in.stage_vars = drain_vars(job_, stage_.def);
     in.run_id = run_id;
     in.cluster_name = fleet_->cluster.name;
     in.controller_id = fleet_->cluster.id;

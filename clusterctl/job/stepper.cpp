@@ -21,6 +21,7 @@
 #include "job/quorum_guard.h"
 #include "job/rolling.h"
 #include "job/run_input.h"
+#include "job/survey.h"
 #include "job/undo.h"
 #include "job/version_check.h"
 #include "plan/kinds.h"
@@ -278,6 +279,7 @@ bool Stepper::conclude(StageStatus& stage, const run::RunState& state,
   }
   record_outcome(job_, stage, outcome, touched);
   record_comparison(job_, stage, *fleet, c_.catalog, result, outcome);
+  record_drain_warnings(job_, stage, result);
   note_fences(stage, result.complete(), outcome);
   settle_changes(job_, stage, outcome);
   if (auto known_hosts = c_.runs.read_known_hosts(stage.run)) {

@@ -24,6 +24,7 @@ UndoEntry* open_entry(Job& job, const std::string& node, std::string_view what) 
 bool missed_its_aim(const Job& job, const std::string& node) {
   const NodeOutcome* n = job.outcome(node);
   if (!n || n->state == OutcomeState::kSucceeded || stays_in_maintenance(job, *n)) return false;
+  if (n->touched && plan::kind_of(job.part_of(node)).leaves) return false;  // It is partly gone.
   return has_failed(*n) || !job.reason.empty();
 }
 
@@ -31,7 +32,8 @@ bool missed_its_aim(const Job& job, const std::string& node) {
 bool is_aim(const Job& job, const std::string& node) {
   const NodeOutcome* n = job.outcome(node);
   const plan::Kind& kind = plan::kind_of(job.kind);
-  return kind.sets || kind.maintenance == plan::MaintenanceAction::kEnter ||
+  return kind.sets || plan::kind_of(job.part_of(node)).leaves ||
+         kind.maintenance == plan::MaintenanceAction::kEnter ||
          kind.maintenance == plan::MaintenanceAction::kExit || (n && stays_in_maintenance(job, *n));
 }
 

@@ -87,6 +87,9 @@ std::string into_service_hint(const Node& node);
 // Returns a shortened list of names, such as "n1, n2, n3, n4, n5 and 4 more".
 std::string some_names(const NodeList& nodes);
 
+// Returns true if the variable with the unlock key of the node's scheduler is set.
+bool has_unlock_key(const Context& context, const Node& node);
+
 // Several planners report these problems.
 Problem nothing_verified(const Node& node);
 Problem does_not_answer(const Node& node);
@@ -150,6 +153,7 @@ fleet::Snapshot fleet_after(const fleet::Snapshot& now, const catalog::Catalog& 
 // Other planners build on these. They expect a request that has passed parse_request.
 // Converges nodes batch by batch: the common part of update and service-upgrade.
 Result<Plan> plan_rolling(const Context& context);
+Result<Plan> plan_one_playbook(const Context& context);
 Result<Plan> plan_reassign(const Context& context);  // promote, demote, update of the group
 
 // These are the quorum checks for Kind::recheck, which kinds.h describes.

@@ -1,5 +1,5 @@
-// decommission: [observe] → cleanup → [observe]; of nodes that are powered off for good: [observe]
-// → forget on a survivor → [observe].
+// decommission: [observe] → [drain] → cleanup → [observe]; of nodes that are powered off for good:
+// [observe] → forget on a survivor → [observe].
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -43,6 +43,8 @@ class Decommission {
   void check_state();
   void check_managers();
   void fill();
+  bool should_drain(const Node& node) const;
+  void add_drain();
   void add_live_stages(const RunVars& vars);
   void add_dead_stages(const RunVars& vars);
   fleet::LostMember lost(const Node& node) const;
@@ -191,6 +193,31 @@ void Decommission::fill() {
   dead_ ? add_dead_stages(run) : add_live_stages(run);
 }
 
+// A broken node runs no tasks, and a drain could block its removal.
+bool Decommission::should_drain(const Node& node) const {
+  if (!serves(node) || !context_.is_scheduled(node)) return false;
+  if (request_.drain == "always") return true;
+  return last_availability(node) != fleet::Availability::kDrain &&
+         std::ranges::none_of(node.status.services, [&](const auto& entry) {
+           const catalog::Service* service = context_.catalog().service(entry.first);
+           return service && service->schedules && !entry.second.healthy;
+         });
+}
+
+void Decommission::add_drain() {
+  const auto leaving = ids_of(targets_);
+  if (request_.drain == "never" || !peer_) return;
+  std::map<std::string, fleet::Availability> drained;
+  for (const Node* node : targets_) {
+    if (should_drain(*node)) drained[node->id] = fleet::Availability::kDrain;
+  }
+  if (drained.empty()) return;
+  Stage drain = availability_stage(context_.snapshot(), context_.catalog(), stage_name::kDrain,
+                                   drained, leaving);
+  drain.vars.drain_deadline = request_.deadline;
+  plan_.stages.push_back(std::move(drain));
+}
+
 void Decommission::add_live_stages(const RunVars& vars) {
   RunVars leaving = vars;
   leaving.leaving = names_of(targets_);
@@ -201,6 +228,7 @@ void Decommission::add_live_stages(const RunVars& vars) {
     sort_by_name(all);
     plan_.stages.push_back(context_.stage(stage_name::kObserve, all, vars));
   }
+  add_drain();
   Stage cleanup = context_.stage(stage_name::kCleanup, targets_, leaving);
   for (const Node* node : targets_) {
     // A node that was never verified, or that has failed since, may have any service on it.

@@ -40,9 +40,9 @@ struct DesiredFleet {
 
 // The request fields that a fleet plan passes on to its jobs, subject to Kind::from_apply.
 inline const std::vector<std::string> kStepOptions{
-    "keep_existing", "max_unavailable", "max_failures", "drain",
-    "allow_outage",  "force",           "level",        "keep_on_failure",
-    "timeout",       "silence_timeout", "deadline",     "controller_host"};
+    "keep_existing", "max_unavailable", "max_failures",    "drain",   "allow_outage",
+    "force",         "level",           "keep_on_failure", "timeout", "silence_timeout",
+    "deadline",      "controller_host", "accept_downtime"};
 
 // A field that differs: "addr", "ssh.port", "labels.rack", "vars.mtu". Values of secrets are
 // references.

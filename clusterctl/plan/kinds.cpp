@@ -12,7 +12,7 @@ namespace clusterctl::plan {
 Result<Plan> plan_commission(const Context& context);
 Result<Plan> plan_decommission(const Context& context);
 Result<Plan> plan_check(const Context& context);
-Result<Plan> plan_one_playbook(const Context& context);
+Result<Plan> plan_unlock(const Context& context);
 Result<Plan> plan_observe(const Context& context);
 Result<Plan> plan_availability(const Context& context);  // drain, pause, activate
 Result<Plan> plan_update(const Context& context);
@@ -29,13 +29,15 @@ using fleet::Event;
 
 // Fields that most kinds take.
 constexpr Fields kUsual{Field::kHostGroup, Field::kVars, Field::kKeepOnFailure};
-constexpr Fields kLeaving{Field::kVars, Field::kKeepOnFailure, Field::kLevel, Field::kPoweredOff};
-constexpr Fields kOutOfService{Field::kHostGroup, Field::kMaxUnavailable, Field::kDeadline,
-                               Field::kOwner};
+constexpr Fields kDraining{Field::kDeadline, Field::kAcceptDowntime};
+constexpr Fields kLeaving = kDraining | Fields{Field::kVars, Field::kKeepOnFailure, Field::kLevel,
+                                               Field::kPoweredOff, Field::kDrain};
+constexpr Fields kOutOfService =
+    kDraining | Fields{Field::kHostGroup, Field::kMaxUnavailable, Field::kOwner};
 constexpr Fields kInUse{Field::kKeepExisting, Field::kWipe};
 constexpr Fields kScheduling{Field::kHostGroup, Field::kKeepOnFailure};
-constexpr Fields kRolling{Field::kMaxUnavailable, Field::kMaxFailures, Field::kDrain,
-                          Field::kDeadline};
+constexpr Fields kRolling =
+    kDraining | Fields{Field::kMaxUnavailable, Field::kMaxFailures, Field::kDrain};
 
 // Nodes stay members, and are in Maintenance while their batch is worked on.
 constexpr NodeEvents kMaintained{Event::kMaintain,
@@ -59,7 +61,7 @@ constexpr std::array kTable{
     Kind{.name = kind_name::kDecommission,
          .make = plan_decommission,
          .takes = kLeaving,
-         .from_apply = {Field::kAllowOutage, Field::kLevel},
+         .from_apply = kDraining | Fields{Field::kAllowOutage, Field::kLevel, Field::kDrain},
          .events =
              NodeEvents{Event::kDecommission, Event::kDecommissioned, Event::kDecommissionFailed,
                         Event::kDecommissionUntouched, fleet::condition::kNotCleaned},
@@ -87,8 +89,8 @@ constexpr std::array kTable{
          .in_maintenance = true},
     Kind{.name = kind_name::kDrain,
          .make = plan_availability,
-         .takes = kScheduling | Fields{Field::kMaxUnavailable, Field::kDeadline},
-         .from_apply = {Field::kMaxUnavailable, Field::kDeadline, Field::kKeepOnFailure},
+         .takes = kScheduling | kDraining | Fields{Field::kMaxUnavailable},
+         .from_apply = kDraining | Fields{Field::kMaxUnavailable, Field::kKeepOnFailure},
          .sets = Availability::kDrain,
          .group_selects = true,
          .done = "drained"},
@@ -174,33 +176,21 @@ constexpr std::array kTable{
          .group_selects = true,
          .asks_budget = BudgetCheck::kAlways,
          .done = "upgraded"},
+    Kind{.name = "unlock",
+         .make = plan_unlock,
+         .takes = {Field::kHostGroup, Field::kVars},
+         .verifies_health = true,
+         .in_maintenance = true,
+         .group_selects = true,
+         .done = "unlocked"},
 };
 
 constexpr std::string_view kFieldNames[] = {
-    "capabilities",
-    "with",
-    "take_vars",
-    "availability",
-    "host_group",
-    "level",
-    "powered_off",
-    "controller_host",
-    "keep_existing",
-    "wipe",
-    "max_unavailable",
-    "max_failures",
-    "drain",
-    "services",
-    "deadline",
-    "vars",
-    "owner",
-    "until",
-    "for",
-    "keep_on_failure",
-    "version",
-    "always",
-    "force",
-    "allow_outage",
+    "capabilities",    "with",         "take_vars",       "availability",  "host_group",
+    "level",           "powered_off",  "controller_host", "keep_existing", "wipe",
+    "max_unavailable", "max_failures", "drain",           "services",      "deadline",
+    "accept_downtime", "vars",         "owner",           "until",         "for",
+    "keep_on_failure", "version",      "always",          "force",         "allow_outage",
 };
 static_assert(std::size(kFieldNames) == static_cast<size_t>(Field::kAllowOutage) + 1);
 

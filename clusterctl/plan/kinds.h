@@ -53,6 +53,7 @@ enum class Field : uint8_t {
   kDrain,
   kServices,
   kDeadline,
+  kAcceptDowntime,
   kVars,
   kOwner,
   kUntil,

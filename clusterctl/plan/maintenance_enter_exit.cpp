@@ -1,5 +1,5 @@
 // maintenance-enter: [observe] → [pause all] → batches of drain → [handover → observe].
-// maintenance-exit: verify → [takeback] → return, which gives the availability back.
+// maintenance-exit: [unlock] → verify → [takeback] → return, which gives the availability back.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -100,9 +100,13 @@ Result<Plan> plan_maintenance_exit(const Context& context) {
                         ? Json::object()
                         : effective_vars(context.snapshot(), context.catalog(), *managers[0],
                                          managers[0]->status.applied->host_group);
-  plan.stages.push_back(
-      context.stage(stage_name::kVerify, targets,
-                    context.run_vars(managers, context.peer(ids_of(targets)), vars)));
+  const RunVars run = context.run_vars(managers, context.peer(ids_of(targets)), vars);
+  NodeList lockable = targets;
+  std::erase_if(lockable, [&](const Node* node) {
+    return plan.work.roles[node->id] != fleet::Role::kManager || !has_unlock_key(context, *node);
+  });
+  if (!lockable.empty()) plan.stages.push_back(context.stage("unlock", lockable, run));
+  plan.stages.push_back(context.stage(stage_name::kVerify, targets, run));
   std::set<std::string> back;
   std::map<std::string, Availability> before;
   for (const Node* node : targets) {

@@ -9,6 +9,7 @@
 #include "plan/context.h"
 #include "plan/host_names.h"
 #include "plan/kinds.h"
+#include "plan/losses.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -47,6 +48,21 @@ Json quorum_json(const QuorumView& q) {
   return out;
 }
 
+Json cleanup_json(const Cleanup& cleanup) {
+  Json nodes = Json::array();
+  for (const auto& [name, contents] : cleanup.nodes) {
+    Json node{{"name", name}, {"known", contents.has_value()}};
+    if (contents) {
+      node.update(Json{{"containers", contents->containers},
+                       {"container_count", contents->container_count},
+                       {"volumes", contents->volumes},
+                       {"volume_count", contents->volume_count}});
+    }
+    nodes.push_back(std::move(node));
+  }
+  return {{"level", cleanup.level}, {"nodes", std::move(nodes)}};
+}
+
 }  // namespace
 
 Json to_json(const Plan& plan, const fleet::Snapshot& snapshot) {
@@ -63,6 +79,7 @@ Json to_json(const Plan& plan, const fleet::Snapshot& snapshot) {
            {"quorum", std::move(quorum)},
            {"warnings", std::move(warnings)}};
   if (!plan.work.later.empty()) out["later"] = plan.work.later.size();
+  if (plan.cleanup) out["cleanup"] = cleanup_json(*plan.cleanup);
   return out;
 }
 
@@ -104,6 +121,7 @@ Result<Plan> make_plan(const fleet::Snapshot& snapshot, const catalog::Catalog& 
   if (auto ok = check_identity(snapshot, request, *plan); !ok) return fail(ok.error());
   if (auto warning = warn_of_renames(snapshot, catalog, request, *plan))
     plan->warnings.push_back(std::move(*warning));
+  warn_of_last_worker(snapshot, catalog, *plan);
   return plan;
 }
 

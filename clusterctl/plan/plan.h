@@ -47,10 +47,12 @@ struct Request {
   bool dry_run = false;
   // The job is stopped after `timeout`, or when its run has been silent for `silence_timeout`.
   std::optional<std::chrono::seconds> timeout, silence_timeout;
-  std::string max_unavailable;  // update, drain: "2" or "10%" of the workers; empty: the cluster's
-  int max_failures = 1;         // update: no further batch starts after this many failures
-  std::string drain = "auto";   // update: "auto", "always", "never"
-  std::optional<int> deadline;  // drain, update: seconds a drain may take; else the role's default
+  std::string max_unavailable;   // update, drain: "2" or "10%" of the workers; empty: the cluster's
+  int max_failures = 1;          // update: no further batch starts after this many failures
+  std::string drain = "auto";    // update: "auto", "always", "never"
+  bool accept_downtime = false;  // a drain may stop tasks that cannot move
+  bool look = false;             // the nodes are surveyed first (losses.h); it is not stored
+  std::optional<int> deadline;   // drain, update: seconds a drain may take; else the role's default
   std::vector<std::string> services;  // update: only these; empty: all of them
   bool always = false;                // update: converge also the nodes that do not differ
   std::string version;                // service-upgrade: the new version
@@ -168,6 +170,16 @@ struct NodeWork {
   std::map<std::string, std::vector<Stage>> undo_stages;
 };
 
+// The containers and volumes that a cleanup deletes on one node. The lists may be shortened.
+struct Contents {
+  std::vector<std::string> containers, volumes;
+  size_t container_count = 0, volume_count = 0;
+};
+struct Cleanup {
+  std::string level;
+  std::map<std::string, std::optional<Contents>> nodes;  // by name; nullopt: not known
+};
+
 struct Plan {
   std::string kind;
   std::string title;
@@ -179,6 +191,7 @@ struct Plan {
   // they end as Decommissioned with the condition NotCleaned.
   bool powered_off = false;
   std::vector<Problem> warnings;
+  std::optional<Cleanup> cleanup;  // set by foresee (losses.h)
 };
 Json to_json(const Plan& plan, const fleet::Snapshot& snapshot);
 

@@ -49,7 +49,9 @@ const std::vector<std::string> kKeys{"keep_existing",
                                      "for",
                                      "services",
                                      "version",
-                                     "always"};
+                                     "always",
+                                     "accept_downtime",
+                                     "look"};
 const std::vector<std::string> kLevels{"membership", "state", "packages", "images"};
 
 void one_of(fleet::Problems& problems, const std::string& value,
@@ -113,6 +115,7 @@ void read_rolling(fleet::Problems& problems, const Json& body, Request& r) {
     if (fits) r.max_failures = given->get<int>();
     if (!fits) bad("max_failures", "a number of at least 1");
   }
+  r.accept_downtime = problems.take(get_bool(body, "accept_downtime"));
   r.always = problems.take(get_bool(body, "always"));
   r.drain = problems.take(get_string(body, "drain", "auto"));
   one_of(problems, r.drain, {"auto", "always", "never"}, "unknown_word", "value of drain");
@@ -250,6 +253,7 @@ Result<Request> parse_request(const Json& body) {
   r.controller_host = problems.take(get_bool(body, "controller_host"));
   r.keep_on_failure = problems.take(get_bool(body, "keep_on_failure"));
   r.dry_run = problems.take(get_bool(body, "dry_run"));
+  r.look = problems.take(get_bool(body, "look"));
   r.timeout = read_duration(problems, body, "timeout");
   r.silence_timeout = read_duration(problems, body, "silence_timeout");
   read_rolling(problems, body, r);
@@ -284,6 +288,7 @@ Json to_json(const Request& r) {
   if (!r.max_unavailable.empty()) out["max_unavailable"] = r.max_unavailable;
   if (r.max_failures != 1) out["max_failures"] = r.max_failures;
   if (r.drain != "auto") out["drain"] = r.drain;
+  if (r.accept_downtime) out["accept_downtime"] = true;
   if (r.always) out["always"] = true;
   if (r.deadline) out["deadline"] = *r.deadline;
   if (!r.services.empty()) out["services"] = r.services;

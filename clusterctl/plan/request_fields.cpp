@@ -61,6 +61,7 @@ void check_rolling(fleet::Problems& problems, const Request& r) {
   }
   check_field(problems, r, r.deadline.has_value(), Field::kDeadline,
               "it limits how long a drain may take");
+  check_field(problems, r, r.accept_downtime, Field::kAcceptDowntime);
   if (kind.group_selects && !kind.regroups && !r.host_group.empty() && !r.nodes.empty()) {
     refuse_field(
         problems, r, "host_group",

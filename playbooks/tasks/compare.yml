@@ -6,7 +6,7 @@
       ansible.builtin.include_role:
         name: "{{ clusterctl_left_door.service }}"
         tasks_from: "{{ clusterctl_left_door.door }}"
-      loop: "{{ clusterctl_doors_left | rejectattr('door', 'eq', 'check') | list }}"
+      loop: "{{ clusterctl_doors_left | rejectattr('door', 'in', ['check', 'before_restart']) | list }}"
       loop_control: {loop_var: clusterctl_left_door}
       vars:
         clusterctl_service: "{{ clusterctl_left_door.service }}"

@@ -1,10 +1,16 @@
 ---
 - name: Check
   ansible.builtin.include_role:
-    name: "{{ clusterctl_service }}"
-    tasks_from: check
-  loop: "{{ clusterctl_doors_left | selectattr('door', 'eq', 'check') | map(attribute='service') | list }}"
-  loop_control: {loop_var: clusterctl_service}
+    name: "{{ clusterctl_left_door.service }}"
+    tasks_from: "{{ clusterctl_left_door.door }}"
+  loop: "{{ clusterctl_doors_left | selectattr('door', 'in', ['check', 'before_restart']) | list }}"
+  loop_control: {loop_var: clusterctl_left_door}
+  vars:
+    clusterctl_service: "{{ clusterctl_left_door.service }}"
+
+- name: Refuse a restart that the node would not come back from
+  ansible.builtin.include_tasks: refuse_restart.yml
+  when: clusterctl_restart_problem is defined and clusterctl_problems | length == 0
 
 - name: Show warnings
   ansible.builtin.debug:

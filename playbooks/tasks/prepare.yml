@@ -11,3 +11,6 @@
   loop_control: {loop_var: clusterctl_service}
   vars:
     clusterctl_due: "{{ clusterctl_doors_left | map(attribute='service') | list }}"
+
+- name: Unlock
+  ansible.builtin.import_tasks: unlock.yml

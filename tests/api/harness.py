@@ -92,7 +92,9 @@ class Double:
                 call = json.loads((path / "call.json").read_text())
                 call["dir"] = path
                 found.append(call)
-        return [c for c in found if playbook is None or pathlib.Path(c["playbook"]).stem == playbook]
+        if playbook is None:  # A survey is no part of a job.
+            return [c for c in found if pathlib.Path(c["playbook"]).stem != "survey"]
+        return [c for c in found if pathlib.Path(c["playbook"]).stem == playbook]
 
     def variables(self, playbook):
         """{target: its variables} of the newest call, as Ansible reads them"""

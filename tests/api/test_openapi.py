@@ -108,6 +108,9 @@ def tour_of_jobs(daemon):
     assert daemon.get("/v1/jobs?limit=1").ok()["next"]
     daemon.send("POST", "/v1/jobs", {"kind": "commission", "nodes": ["m1", "w1"]}).problem(409)
     daemon.send("POST", "/v1/jobs", {"kind": "decommission", "nodes": ["m1", "m2", "m3"]}).problem(409)
+    daemon.double.orders(survey=["volume:m3:pgdata", "container:m3:db"])
+    daemon.send("POST", "/v1/jobs", {"kind": "decommission", "nodes": ["m3"], "dry_run": True, "look": True}).ok()
+    daemon.double.orders()
     daemon.send("POST", "/v1/jobs", {"kind": "dance"}).problem(400)
 
 

@@ -372,12 +372,12 @@ def test_a_cancelled_replacement(spare):
 
 def test_what_a_decommission_costs_is_said_before(cluster):
     plan = cluster.send("POST", "/v1/jobs", {"kind": "decommission", "nodes": ["m2"], "dry_run": True}).ok()["plan"]
-    assert {w["code"] for w in plan["warnings"]} == {"less_tolerance"} and len(plan["warnings"]) == 2
+    assert {w["code"] for w in plan["warnings"]} == {"less_tolerance", "data_unknown"} and len(plan["warnings"]) == 3
     everything = ["m1", "m2", "m3", "w1"]
     plan = cluster.send("POST", "/v1/jobs", {"kind": "decommission", "nodes": everything, "dry_run": True}).ok()["plan"]
-    assert {w["code"] for w in plan["warnings"]} == {"ends_cluster"}
+    assert {w["code"] for w in plan["warnings"]} == {"ends_cluster", "data_unknown"}
     plan = cluster.send("POST", "/v1/jobs", {"kind": "decommission", "nodes": ["w1"], "dry_run": True}).ok()["plan"]
-    assert plan["warnings"] == []
+    assert [w["code"] for w in plan["warnings"]] == ["last_worker", "data_unknown"]
 
 
 def test_a_removed_node_that_was_not_cleaned_is_known_when_it_comes_back(cluster):

@@ -10,7 +10,8 @@ from ansible_double import QUORUM_SERVICES, Cancelled, Cluster, Events, Given, O
 
 VERSION = "2.14.18"
 DOORS = {"check": "check", "observe": "verify", "site": "main", "verify": "verify", "cleanup": "cleanup", "forget": "forget",
-         "show": "verify", "availability": "availability", "handover": "handover", "reboot": "reboot", "upgrade": "upgrade"}
+         "show": "verify", "availability": "availability", "handover": "handover", "reboot": "reboot", "upgrade": "upgrade",
+         "survey": "survey", "unlock": "unlock"}
 
 
 class Playbook:
@@ -254,6 +255,38 @@ class Playbook:
                                    msg="did not come back within 15 minutes of its reboot: ssh: connect to host port 22: Connection timed out")
                 self.failed.add(host)
 
+    def findings(self, host):
+        """What a drain of the host would do, as in the fact clusterctl_drain_findings."""
+        kinds = (("pinned", "cannot_move", "a drain of %s stops tasks that cannot move: %s"),
+                 ("local-data", "data_stays", "tasks will start elsewhere without their data on %s: %s"))
+        return [{"node": host, "code": code, "message": text % (host, words[1]), "firm": "firm" in words[2:], "alone": "alone" in words[2:]}
+                for order, code, text in kinds for words in self.orders.all(order) if words[0] == host]
+
+    def survey(self):
+        self.events.play("Survey", self.targets)
+        for host in self.begin(self.targets):
+            containers, volumes = ([words[1] for words in self.orders.all(kind) if words[0] == host] for kind in ("container", "volume"))
+            self.events.fact(host, "clusterctl_contents", {"v": 1, "containers": containers, "volumes": volumes})
+            if host == self.given.vars.get("clusterctl_peer"):
+                found = [one for group in self.given.vars["clusterctl_drains"] for member in group for one in self.findings(member["name"])]
+                self.events.fact(host, "clusterctl_drain_findings", {"v": 1, "findings": found})
+            if self.orders.has("autolock") and self.var(host, "clusterctl_role") == "manager" and not self.var(host, "swarm_unlock_key"):
+                self.events.fact(host, "clusterctl_restart_problem", {
+                    "service": "swarm", "code": "autolock", "message": host + " would come back locked", "hint": "set swarm_unlock_key"})
+
+    def unlock(self):
+        self.events.play("Unlock", self.targets)
+        self.service_task(self.begin(self.targets), "swarm", "unlock", lambda host: False)
+
+    def refuse_drains(self, hosts, peer):
+        self.events.task("Look for what speaks against the drain", service="swarm", door="availability", action="clusterctl_swarm")
+        for host in hosts:
+            stuck = [one for one in self.findings(host) if one["code"] == "cannot_move" and not self.given.vars.get("clusterctl_accept_downtime")
+                     and not (one["alone"] and self.given.vars.get("clusterctl_accept_no_place"))]
+            if stuck:
+                self.events.result(host, "failed", delegate=peer, msg=stuck[0]["message"])
+                self.failed.add(host)
+
     def availability(self):
         """Through the peer: nothing is asked of the targets themselves."""
         self.events.play("Availability", self.targets)
@@ -267,6 +300,8 @@ class Playbook:
             else:
                 self.events.result(host, delegate=peer)
         wanted = {host: self.var(host, "clusterctl_availability", "active") for host in self.targets}
+        if self.orders.has("pinned"):
+            self.refuse_drains([host for host in self.alive(self.targets) if wanted[host] == "drain"], peer)
         self.events.task("Set the availability", service="swarm", door="availability", action="clusterctl_swarm")
         for host in self.alive(self.targets):
             changed = self.cluster.set_availability(host, wanted[host])
@@ -291,7 +326,8 @@ class Playbook:
         for host in self.alive(self.targets):
             self.events.result(host, module=False)
             if not self.orders.has("nofacts"):
-                self.events.fact(host, "clusterctl_scheduling", {"v": 1, "availability": wanted[host]})
+                self.events.fact(host, "clusterctl_scheduling", {"v": 1, "availability": wanted[host],
+                                                                 "warnings": self.findings(host) if wanted[host] == "drain" else []})
 
     def cleanup(self):
         self.events.play("Clean up", self.targets)

@@ -52,8 +52,9 @@ def test_ask_tells_the_entries_that_look_like_the_node(swarm):
 def test_ask_stranger(swarm):
     answers = {("GET", "/nodes"): [node("m", "manager", manager=LEADER)],
                ("GET", "/swarm"): {"ID": "c1", "JoinTokens": {"Worker": "secret", "Manager": "top"}}}
-    asked = swarm(Manager, answers, node_id="id-w", name="w")[0].ask()
-    assert not asked["known"] and not asked["settled"] and asked["token"] == "secret"
+    manager = swarm(Manager, answers, node_id="id-w", name="w")[0]
+    asked = manager.ask()
+    assert not asked["known"] and not asked["settled"] and "token" not in asked and manager.token() == {"token": "secret"}
 
 
 def test_a_swarm_is_made_with_the_size_of_its_subnets(swarm):

@@ -25,7 +25,7 @@ ELSEWHERE = {
     "node_failed": (REASON, '"node_failed"'), "check_failed": (REASON, '"check_failed"'),
     "interrupted": (REASON, '"interrupted"'), "timeout": (REASON, '"timeout"'), "silence_timeout": (REASON, '"silence_timeout"'),
     "observe_failed": (REASON, '"observe_failed"'), "quorum": (REASON, '"quorum"'), "budget": (REASON, '"budget"'), "own_host": (REASON, '"own_host"'),
-    "nodes_gone": (REASON, '"nodes_gone"'),
+    "nodes_gone": (REASON, '"nodes_gone"'), "cannot_move": ("409", '"cannot_move"'), "data_stays": (WARNING, "move it to shared storage"),
 }
 
 

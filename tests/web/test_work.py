@@ -58,6 +58,16 @@ def test_a_refusal_has_every_reason_a_remedy_and_no_start(page, cluster):
     assert cluster.job("last")["request"]["force"] is True
 
 
+def test_a_decommission_names_its_losses_and_offers_to_accept_a_downtime(page, cluster):
+    cluster.double.orders(**{"*": ["volume:w1:<b>pgdata</b>", "container:w1:db", "pinned:w1:pin.1"]})
+    page.open(cluster, "/nodes?do=decommission&nodes=w1").shows("pin.1", ".refusal")
+    page.click("Accept the downtime of tasks that cannot move")
+    page.find(START)
+    assert page.texts(".losses tbody tr > *") == ["w1", "<b>pgdata</b>", "db"]
+    page.start()
+    page.job_is("succeeded")
+
+
 def test_pause_cancel_and_resume(page, cluster):
     cluster.double.orders(check="gate:checked", site="gate:installed")
     page.open(cluster, "/nodes/spare").act("Commission", reason="new blade")
@@ -173,6 +183,7 @@ LINKS = {
     "replace": "nodes=w1&with=spare", "decommission": "nodes=w1&level=packages", "service-upgrade": "services=etcd&version=3.5", "observe": "",
     "add": "name=x&addr=192.0.2.77&ssh_port=2222&labels=a=b", "label": "nodes=w1,w2&labels=a=b+unit-", "allocate": "nodes=spare&allocation=retired",
     "move": "nodes=spare&addr=192.0.2.78", "rename": "nodes=spare&name=x", "forget-hostkey": "nodes=w1", "rm": "nodes=spare", "reject": "nodes=spare",
+    "unlock": "nodes=m1",
 }
 
 
@@ -180,6 +191,7 @@ def test_every_kind_of_work_has_a_plan_and_a_working_command(page, cluster):
     assert set(cluster.get("/openapi.json").ok()["components"]["schemas"]["JobKind"]["enum"]) <= set(LINKS)
     cluster.send("PATCH", "/v1/cluster", {"max_unavailable": 2}).ok()
     cluster.wait(cluster.submit("maintenance-enter", nodes=["w2"])["id"], "succeeded")
+    cluster.send("PATCH", "/v1/globals", {"vars": {"swarm_unlock_key": "SWMKEY-1-x"}}).ok()
     page.open(cluster)
     for kind, values in LINKS.items():
         page.go(f"/?do={kind}&{values}")

@@ -200,7 +200,16 @@ interface Quorum {
   tolerates_meanwhile?: number;
 }
 
+interface CleanedNode {
+  name: string;
+  containers?: string[];
+  container_count?: number;
+  volumes?: string[];
+  volume_count?: number;
+}
+
 interface Plan {
+  cleanup?: { level: string; nodes: CleanedNode[] };
   stages: PlanStage[];
   later?: number;
   quorum?: Record<string, Quorum>;

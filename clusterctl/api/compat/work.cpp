@@ -136,6 +136,8 @@ Result<Json> job_request(const Controller& c, std::string kind, Body body) {
   if (!body.extra_vars.empty()) out["vars"] = std::move(body.extra_vars);
   // In contiv an update stops the nodes' services, no matter how many managers it affects.
   if (kind == "update") out["allow_outage"] = true;
+  // Its clients could not accept the downtime of a task, so a drain might block them for good.
+  if (kind == "decommission") out["drain"] = "never";
   return out;
 }
 

@@ -204,6 +204,11 @@ def clusterctl_schedulers(services, catalog=None):
     return [name for name in services if entries.get(name, {}).get("schedules")]
 
 
+def clusterctl_engines(services: list) -> list:
+    """Returns the services whose restart stops the workloads of their node."""
+    return [name for name in services if read_catalog()["services"].get(name, {}).get("disrupts") == "node"]
+
+
 def clusterctl_handing_over(services, catalog=None):
     """The services that move to another node on request."""
     entries = (catalog or read_catalog())["services"]
@@ -380,7 +385,7 @@ class FilterModule(object):
             "clusterctl_clustered": clusterctl_clustered,
             "clusterctl_in_turn": clusterctl_in_turn,
             "clusterctl_worker_turns": clusterctl_worker_turns,
-            "clusterctl_schedulers": clusterctl_schedulers,
+            "clusterctl_schedulers": clusterctl_schedulers, "clusterctl_engines": clusterctl_engines,
             "clusterctl_handing_over": clusterctl_handing_over,
             "clusterctl_select": clusterctl_select,
             "clusterctl_forgetting": clusterctl_forgetting,

@@ -59,6 +59,13 @@ def clusterctl_verify_warnings(variables: Mapping[str, Any]) -> List[Dict[str, s
     return found + list(variables.get("clusterctl_warnings", []))
 
 
+def clusterctl_restarts(variables: Mapping[str, Any], services: List[str]) -> List[str]:
+    """Returns those of the compared services that a converge would restart, or whose packages it would change."""
+    packages = {change["service"] for change in variables.get("clusterctl_package_changes", [])}
+    restarted = {one["service"] for one in clusterctl_differences(variables, services) if "restart" in one["message"]}
+    return [service for service in services if service in packages | restarted]
+
+
 def clusterctl_unfounded(services: List[str], variables: Mapping[str, Any]) -> List[str]:
     """Returns the services that the door `found` has not completed on a host."""
     return [service for service in services if not variables.get("clusterctl_founded_" + service)]
@@ -72,4 +79,5 @@ def clusterctl_any(hostvars: Mapping[str, Any], hosts: List[str], *names: str) -
 class FilterModule:
     def filters(self) -> Dict[str, Callable[..., Any]]:
         return {"clusterctl_door": clusterctl_door, "clusterctl_differences": clusterctl_differences, "clusterctl_unfounded": clusterctl_unfounded,
-                "clusterctl_any": clusterctl_any, "clusterctl_verify_warnings": clusterctl_verify_warnings, "clusterctl_with_drift": clusterctl_with_drift}
+                "clusterctl_any": clusterctl_any, "clusterctl_verify_warnings": clusterctl_verify_warnings, "clusterctl_with_drift": clusterctl_with_drift,
+                "clusterctl_restarts": clusterctl_restarts}

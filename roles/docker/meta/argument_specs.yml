@@ -100,3 +100,6 @@ argument_specs:
   compare:
     short_description: "Read-only: list what main would change"
     options: *options
+  survey:
+    short_description: "Read-only: list the containers and volumes that a cleanup would delete"
+    options: *options

@@ -10,3 +10,4 @@ swarm_subnet_size: 24
 swarm_wait: 90
 swarm_verify_wait: 30
 swarm_drain_wait: 600
+swarm_unlock_key: ""

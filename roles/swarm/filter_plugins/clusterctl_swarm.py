@@ -80,6 +80,11 @@ def swarm_scheduled(hostvars, host):
     return [{"name": host, "addr": mine.get("ansible_host", host), "ids": [recorded] if recorded else []}]
 
 
+def swarm_drained(hostvars: dict, hosts: list) -> list:
+    """Returns those of the hosts that this run drains, as C(members) of the module."""
+    return [swarm_scheduled(hostvars, name)[0] for name in hosts if hostvars[name].get("clusterctl_availability") == "drain"]
+
+
 def swarm_lost(lost):
     return [
         {"name": item.get("name", ""), "addr": item.get("addr", ""), "ids": [i for i in [(item.get("ids") or {}).get("swarm")] if i]}
@@ -167,6 +172,9 @@ def verdict(seen, members, wanted_role, availability, moved=False, ingress_subne
         fact["members"] = [{key: m[key] for key in ("id", "name", "addr", "role", "reachable", "leader")} for m in reported_members(seen["members"])]
     if not seen.get("answers", True):
         fact["message"] = seen.get("message") or "the engine does not answer"
+    elif seen.get("state") == "locked":
+        fact["inactive"] = True
+        fact["message"] = "the manager is locked (autolock): set swarm_unlock_key and run `clusterctl node unlock`, or run `docker swarm unlock` on it"
     elif seen.get("state") != "active":
         fact["message"] = "the node is not in a swarm" if seen.get("state") == "inactive" else "the node's swarm state is %s%s" % (
             seen.get("state"), ": " + seen["message"] if seen.get("message") else "")
@@ -210,8 +218,8 @@ def swarm_stale_entries(hostvars: dict, host: str) -> list:
     """Returns the ids of the node's former entries that a converge would remove, by the views of the door verify."""
     mine = hostvars[host]
     seen, recorded = mine["swarm_seen"], (mine.get("clusterctl_recorded") or {}).get("swarm")
-    if not seen["answers"]:
-        return []  # Without the engine, the node's current entry cannot be told from a former one.
+    if not seen["answers"] or seen.get("state") == "locked":
+        return []  # The node does not tell its id, so its current entry cannot be told from a former one.
     views = [mine.get("swarm_witness"), seen] + [hostvars[name].get("swarm_seen") for name in mine["clusterctl_managers"] if name in hostvars]
     members = next((view["members"] for view in views if view and view.get("members")), [])
     addresses = (mine["clusterctl_node"]["address"], "", "0.0.0.0")
@@ -238,5 +246,6 @@ class FilterModule(object):
             "swarm_peer": swarm_peer, "swarm_witness": swarm_witness, "swarm_entry": swarm_entry, "swarm_lost": swarm_lost,
             "swarm_scheduled": swarm_scheduled, "swarm_moved": swarm_moved, "swarm_copy_of": swarm_copy_of, "swarm_own": swarm_own,
             "swarm_problems": swarm_problems, "swarm_pool_problems": swarm_pool_problems, "swarm_verdict": swarm_verdict,
+            "swarm_drained": swarm_drained,
             "swarm_stale_entries": swarm_stale_entries, "swarm_possible_members": swarm_possible_members, "swarm_newcomers": swarm_newcomers,
         }

@@ -9,15 +9,15 @@ DOCUMENTATION = r"""
 module: clusterctl_swarm
 short_description: One step of joining, leaving or looking at a swarm
 description:
-  - On the node itself C(status), C(init), C(join) and C(leave). On a manager C(ask), C(admit), C(demote), C(remove), C(schedule) and
-    C(vacate).
+  - On the node itself C(status), C(init), C(join), C(leave), C(before_restart) and C(unlock). On a manager C(ask), C(token), C(admit), C(demote),
+    C(remove), C(predict), C(before_drain), C(schedule) and C(vacate).
   - C(admit_all) admits O(members), given as C({name, node_id, role, availability}), one after another.
-  - The result of C(ask) may hold a join token, so that task needs C(no_log).
+  - The result of C(token) holds a join token, so that task needs C(no_log).
 options:
   op:
     description: The step.
     type: str
-    choices: [status, init, join, leave, ask, admit, admit_all, demote, remove, schedule, vacate]
+    choices: [status, init, join, leave, before_restart, unlock, ask, token, admit, admit_all, demote, remove, predict, before_drain, schedule, vacate]
     default: status
   wait:
     description: Seconds to wait for the state the step is about.
@@ -97,6 +97,32 @@ options:
     type: list
     elements: str
     default: []
+  stranded:
+    description: Ids of the services whose tasks cannot move, as C(before_drain) reported them. They are not waited for (vacate).
+    type: list
+    elements: str
+    default: []
+  drains:
+    description: Lists like O(members). The members of each are drained at the same time (predict, before_drain).
+    type: list
+    elements: list
+    default: []
+  accept_downtime:
+    description: Tasks that cannot move are no error (before_drain).
+    type: bool
+    default: false
+  accept_no_place:
+    description: They are no error if no other node is active (before_drain).
+    type: bool
+    default: false
+  restarts:
+    description: The member is a manager that is restarted after the drain (before_drain).
+    type: bool
+    default: false
+  unlock_key:
+    description: The key of a swarm with autolock (before_drain, before_restart, unlock).
+    type: str
+    default: ""
   optional:
     description: If this is no manager, there is nothing to demote or remove; otherwise that is an error.
     type: bool
@@ -123,6 +149,10 @@ ingress_subnets: {description: "subnets of the ingress network; null without suc
 admitted: {description: names of the members that have their role, type: list, elements: str, returned: by admit_all}
 known: {description: whether the cluster knows the node, type: bool, returned: by ask}
 slots: {description: places of services that the member holds, type: list, elements: str, returned: by schedule}
+findings: {description: tasks of the member that cannot move or that leave data behind, type: list, elements: dict, returned: by before_drain}
+stranded: {description: ids of the services whose tasks cannot move, type: list, elements: str, returned: by before_drain}
+prediction: {description: the fact clusterctl_drain_findings, type: dict, returned: by predict}
+problem: {description: "the fact clusterctl_restart_problem, or empty", type: dict, returned: by before_restart}
 settled: {description: whether its entry is as wanted, type: bool, returned: by ask}
 older: {description: ids of other entries that look like the node, type: list, elements: str, returned: by ask}
 alike: {description: ids of members with the name and address of one that has no id in the list, type: list, elements: str, returned: by remove}
@@ -132,15 +162,16 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_engine import Engine, EngineError
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import Swarm
+from ansible.module_utils.clusterctl_swarm_lock import Lock
 from ansible.module_utils.clusterctl_swarm_manager import Manager
 from ansible.module_utils.clusterctl_swarm_node import Node
 from ansible.module_utils.clusterctl_swarm_scheduler import Scheduler
 
 # Who takes which step.
 STEPS = {
-    "status": Swarm, "init": Node, "join": Node, "leave": Node,
-    "ask": Manager, "admit": Manager, "admit_all": Manager, "demote": Manager, "remove": Manager,
-    "schedule": Scheduler, "vacate": Scheduler,
+    "status": Swarm, "init": Node, "join": Node, "leave": Node, "before_restart": Lock, "unlock": Lock,
+    "ask": Manager, "token": Manager, "admit": Manager, "admit_all": Manager, "demote": Manager, "remove": Manager,
+    "predict": Scheduler, "before_drain": Scheduler, "schedule": Scheduler, "vacate": Scheduler,
 }
 
 
@@ -163,6 +194,12 @@ def main():
             members=dict(type="list", elements="dict", default=[]),
             renew_tokens=dict(type="bool", default=False),
             slots=dict(type="list", elements="str", default=[]),
+            stranded=dict(type="list", elements="str", default=[]),
+            drains=dict(type="list", elements="list", default=[]),
+            accept_downtime=dict(type="bool", default=False),
+            accept_no_place=dict(type="bool", default=False),
+            restarts=dict(type="bool", default=False),
+            unlock_key=dict(type="str", default="", no_log=True),
             optional=dict(type="bool", default=False),
             socket=dict(type="path", default="/var/run/docker.sock"),
         ),

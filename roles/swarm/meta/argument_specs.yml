@@ -47,6 +47,13 @@ argument_specs:
         type: int
         default: 600
         description: Seconds a drain may take to empty the node and get its replicas running elsewhere. A job's deadline overrides it.
+      swarm_unlock_key:
+        type: str
+        default: ""
+        no_log: true
+        description: >-
+          The key that C(docker swarm unlock-key -q) prints if autolock is on. With it, managers are unlocked after their engine has restarted.
+          Without it, work that would restart one is refused.
   upgrade:
     short_description: Like main, but may restart services
     options: *options
@@ -70,4 +77,13 @@ argument_specs:
     options: *options
   found:
     short_description: Create a new swarm on all nodes at once
+    options: *options
+  survey:
+    short_description: "Read-only: predict which tasks the planned drains would stop"
+    options: *options
+  before_restart:
+    short_description: "Read-only: report a manager that would come back locked"
+    options: *options
+  unlock:
+    short_description: Unlock a manager after a restart of its engine
     options: *options

@@ -51,8 +51,8 @@ class Swarm(object):
             found["ingress_subnets"] = self.ingress_subnets() if found["control"] else None
             own = next((m for m in found["members"] if m["id"] == found["node_id"]), None)
             fine = found["state"] == "active" and (own["reachable"] if own else not found["control"]) and found["ingress_subnets"] != []
-            # A node that is in no swarm does not come into one by being waited for.
-            gone = found["answers"] and found["state"] == "inactive"
+            # Waiting does not help a node that is in no swarm, or one that is locked.
+            gone = found["answers"] and found["state"] in ("inactive", "locked")
             if fine or gone or time.time() >= until:
                 return found
             time.sleep(pause)

@@ -11,6 +11,15 @@ from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import Swarm
 
 
+def entries_of(wanted: dict, members: list) -> list:
+    """Entries of a member: by any of its ids; by name and address when no id is listed."""
+    ids = [i for i in wanted.get("ids") or [] if i]
+    found = [m for m in members if m["id"] in ids]
+    if found:
+        return found
+    return [m for m in members if wanted.get("name") and m["name"] == wanted["name"] and wanted.get("addr") in (m["addr"], "", None)]
+
+
 class Manager(Swarm):
     def own_entry(self, members):
         return next((m for m in members if self.params["node_id"] and m["id"] == self.params["node_id"]), None)
@@ -29,16 +38,16 @@ class Manager(Swarm):
         own = self.own_entry(members)
         swarm = self.engine.get("/swarm")
         port = self.params["port"]
-        answer = {
+        return {
             "known": own is not None,
             "settled": own is not None and self.as_wanted(own),
             "older": [m["id"] for m in self.older_entries(members)],
             "cluster_id": swarm["ID"],
             "managers": ["%s:%d" % (m["addr"], port) for m in members if m["role"] != "worker" and m["reachable"] and m["addr"]],
         }
-        if own is None:
-            answer["token"] = swarm["JoinTokens"]["Worker"]
-        return answer
+
+    def token(self) -> dict:
+        return {"token": self.engine.get("/swarm")["JoinTokens"]["Worker"]}
 
     def admit(self):
         p = self.params
@@ -103,13 +112,7 @@ class Manager(Swarm):
             time.sleep(0.3)
 
     def find(self, wanted):
-        """Entries of a member: by any of its ids; by name and address when no id is listed."""
-        members = self.members()
-        ids = [i for i in wanted.get("ids") or [] if i]
-        found = [m for m in members if m["id"] in ids]
-        if found:
-            return found
-        return [m for m in members if wanted.get("name") and m["name"] == wanted["name"] and wanted.get("addr") in (m["addr"], "", None)]
+        return entries_of(wanted, self.members())
 
     def demote_entry(self, entry):
         if entry["role"] == "worker" and not entry["voter"]:

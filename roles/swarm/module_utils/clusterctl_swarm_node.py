@@ -36,6 +36,8 @@ class Node(Swarm):
         now = self.status_now()
         if not now["answers"]:
             raise Problem(now["message"])
+        if now["state"] == "locked":
+            raise Problem("this manager is locked (autolock); it is still a member and does not join anew")
         self.refuse_foreign(now)
         if now["state"] != "inactive":
             self.leave()

@@ -8,8 +8,11 @@ import json
 import time
 
 from ansible.module_utils.clusterctl_engine import EngineError
+from ansible.module_utils.clusterctl_placement import Drain
 from ansible.module_utils.clusterctl_problem import Problem
-from ansible.module_utils.clusterctl_swarm_manager import Manager
+from ansible.module_utils.clusterctl_swarm import member
+from ansible.module_utils.clusterctl_swarm_lock import restart_problem
+from ansible.module_utils.clusterctl_swarm_manager import Manager, entries_of
 from ansible.module_utils.clusterctl_tasks import blockers, held_slots, in_one_line
 
 
@@ -24,6 +27,37 @@ class Scheduler(Manager):
 
     def tasks(self, **filters):
         return self.engine.get("/tasks", {"filters": json.dumps(filters)}, timeout=60)
+
+    def foresee(self) -> dict:
+        """Predicts each of the drains by itself. A node that is down has no findings, because its tasks are lost already."""
+        nodes, services, tasks = self.nodes(), self.engine.get("/services", timeout=60), self.tasks(**{"desired-state": ["running"]})
+        members = [member(node) for node in nodes]
+        findings, stranded = [], set()
+        for group in self.params["drains"]:
+            entries = [(wanted["name"], entry) for wanted in group for entry in entries_of(wanted, members)]
+            drain = Drain(nodes, services, tasks, {entry["id"] for _name, entry in entries})
+            findings += [found for name, entry in entries if entry["state"] == "ready" for found in drain.findings(entry["id"], name)]
+            stranded |= {stuck.task["ServiceID"] for stuck in drain.stuck}
+        return {"findings": findings, "stranded": sorted(stranded)}
+
+    def predict(self) -> dict:
+        try:
+            return {"prediction": {"v": 1, "findings": self.foresee()["findings"]}}
+        except EngineError as error:
+            return {"prediction": {"v": 1, "error": str(error)}}
+
+    def before_drain(self) -> dict:
+        """Fails if the drain would stop tasks whose downtime is not accepted, or if the restart after it would lock the manager."""
+        p, name = self.params, self.params["members"][0]["name"]
+        problem = restart_problem(self.engine, p["unlock_key"].strip(), name) if p["restarts"] else {}
+        if problem:
+            raise Problem(problem["message"])
+        foreseen = self.wait_for("the list of tasks", self.foresee)
+        findings = [found for found in foreseen["findings"] if found["node"] == name]
+        for found in findings:
+            if found["code"] == "cannot_move" and not p["accept_downtime"] and not (found["alone"] and p["accept_no_place"]):
+                raise Problem(found["message"])
+        return {"findings": findings, "stranded": foreseen["stranded"]}
 
     def schedule(self):
         entry = self.wait_for("the list of members", self.listed)
@@ -43,7 +77,7 @@ class Scheduler(Manager):
         known = set(t["ID"] for t in tasks)
         # What runs on of a service that was removed meanwhile.
         tasks += [t for t in here if t["ID"] not in known]
-        return blockers(entry, tasks, services, self.params["slots"])
+        return blockers(entry, tasks, services, self.params["slots"], self.params.get("stranded", []))
 
     def vacate(self):
         until = time.time() + self.params["wait"]

@@ -63,11 +63,16 @@ def taken_from(slot, node_id):
     return bool(before) and before.get("NodeID") == node_id and state_of(before) in ("shutdown",) + LIVE and state_of(slot[-1]) != "running"
 
 
-def blockers(node, tasks, services, slots):
+def has_no_place(task: dict, stranded: list) -> bool:
+    """Returns whether this is a task whose downtime was accepted. If room is short, the scheduler may strand another service than predicted."""
+    return bool(stranded) and state_of(task) == "pending" and (task["ServiceID"] in stranded or "no suitable node" in reason_of(task))
+
+
+def blockers(node, tasks, services, slots, stranded=()):
     """One line for each task that still runs on the node, and for each replica that left it and does not run elsewhere.
 
     `node`: {id, name, state}. `tasks`: those of the services concerned. `slots`: places the node held before. Global services have no
-    place elsewhere; a service that was removed or scaled down wants nothing back.
+    place elsewhere; a service that was removed or scaled down wants nothing back. `stranded`: ids of services that cannot move.
     """
     lines = []
     for task in tasks:
@@ -95,6 +100,8 @@ def blockers(node, tasks, services, slots):
         last = wanted[-1]
         if last.get("NodeID") == node["id"]:
             continue  # told above
+        if has_no_place(last, stranded):
+            continue
         name = name_of(services, service_id)
         reason = reason_of(last)
         lines.append("service %s: task %s.%s is %s%s" % (name, name, last["Slot"], state_of(last), ": " + reason if reason else ""))

@@ -26,10 +26,16 @@
 
 - name: Fetch the join token
   clusterctl_swarm:
-    op: ask
+    op: token
   when: swarm_made is not skipped
   register: swarm_invitation
   no_log: true
+  failed_when: false
+
+- name: Report why there is no token
+  ansible.builtin.fail:
+    msg: "the new swarm gave no join token: {{ swarm_invitation.msg | default('no reason is known') }}"
+  when: swarm_made is not skipped and swarm_invitation.token is not defined
 
 - name: Wait for the swarm
   ansible.builtin.meta: noop

@@ -15,8 +15,23 @@
     availability: "{{ clusterctl_availability }}"
     port: "{{ swarm_port }}"
   delegate_to: "{{ swarm_peer or inventory_hostname }}"
-  no_log: true
   register: swarm_asked
+
+# `no_log` would hide an error as well, so the next task reports it.
+- name: Fetch the join token
+  clusterctl_swarm:
+    op: token
+  delegate_to: "{{ swarm_peer or inventory_hostname }}"
+  when: not swarm_asked.known
+  register: swarm_invitation
+  no_log: true
+  failed_when: false
+  ignore_unreachable: true
+
+- name: Report why there is no token
+  ansible.builtin.fail:
+    msg: "{{ swarm_peer }} gave no join token: {{ swarm_invitation.msg | default('no reason is known') }}"
+  when: not swarm_asked.known and swarm_invitation.token is not defined
 
 - name: Take the place in the cluster
   when: not swarm_asked.settled or swarm_older | length > 0
@@ -31,7 +46,7 @@
         data_address: "{{ swarm_data_address }}"
         port: "{{ swarm_port }}"
         managers: "{{ swarm_asked.managers }}"
-        token: "{{ swarm_asked.token }}"
+        token: "{{ swarm_invitation.token }}"
         availability: "{{ clusterctl_availability }}"
         wait: "{{ swarm_wait }}"
       when: not swarm_asked.known

@@ -4,6 +4,12 @@
   clusterctl_swarm:
   register: swarm_here
 
+# A locked manager reports no member id, but it must not join anew. With the key, the door unlock has unlocked it by now.
+- name: Refuse a locked manager
+  ansible.builtin.fail:
+    msg: this manager is locked (autolock), and swarm_unlock_key is not set
+  when: swarm_here.state == 'locked' and not ansible_check_mode
+
 - name: Refuse a copy of another node
   ansible.builtin.fail:
     msg: "this machine is a copy of {{ swarm_original }}: it has the same member id in the swarm"
@@ -34,6 +40,7 @@
     - clusterctl_initiator | default('') == inventory_hostname
     - swarm_here.state == 'inactive'
     - swarm_elsewhere.results | default([]) | selectattr('control', 'defined') | selectattr('control') | length == 0
+    - "'locked' not in swarm_elsewhere.results | default([]) | map(attribute='state', default='') | list"
   register: swarm_made
 
 - name: Join

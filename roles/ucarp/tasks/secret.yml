@@ -15,3 +15,10 @@
     files: "{{ ucarp_secret_files }}"
   register: ucarp_secret_written
   no_log: true
+  failed_when: false
+
+# `no_log` hides the secret above, and would hide the error with it.
+- name: Report why the secret could not be written
+  ansible.builtin.fail:
+    msg: "{{ ucarp_secret_written.msg }}"
+  when: ucarp_secret_written.msg is defined

@@ -98,6 +98,10 @@ node reboot:
   json: ["node reboot w1 --plan"]
   refuse: ["node reboot", "node reboot n1"]
   complete: ["node reboot w"]
+node unlock:
+  show: ["node unlock --var swarm_unlock_key=SWMKEY-1-x --plan"]
+  refuse: ["node unlock m1"]
+  complete: ["node unlock m"]
 node history:
   show: ["node history n1"]
   json: ["node history n1"]

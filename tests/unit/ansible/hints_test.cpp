@@ -214,7 +214,8 @@ std::vector<Row> hardened() {
        "podman-docker"},
       {"package_source_failed", t,
        "apt-get install: E: Unable to locate package docker.io; the package lists may be "
-       "incomplete: apt-get update: E: The repository 'cdrom://Debian 12 DVD bookworm Release' does not have a "
+       "incomplete: apt-get update: E: The repository 'cdrom://Debian 12 DVD bookworm Release' "
+       "does not have a "
        "Release file.",
        "", kNone, "cdrom:"},
       {"package_source_broken", t,
@@ -382,6 +383,9 @@ std::vector<Row> services() {
        "", kNone, "incompatible with current running cluster"},
       {"etcd_unhealthy", t, "adding a learner through 10.0.0.1: etcdserver: unhealthy cluster", "",
        kNone, "unhealthy cluster"},
+      {"cannot_move", t, "a drain of n1 stops tasks that cannot move: db.1 (at most 1 per node)",
+       "", kNone, "db.1"},
+      {"autolock", t, "n1 is locked, and swarm_unlock_key is not set", "", kNone, "is locked"},
       {"not_in_swarm", t, "the cluster does not list n1 (nl0yq)", "", kNone, "does not list n1"},
       {"vip_taken", t, "service_vip 10.0.0.100 is taken: 52:54:00:aa:bb:cc answers for it", "",
        kNone, "10.0.0.100 is taken"},

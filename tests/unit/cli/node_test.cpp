@@ -222,7 +222,7 @@ TEST_F(CliTest, CommissionSendsWhatWasSaid) {
   EXPECT_EQ(rest.body("POST", "/v1/jobs"),
             Json::parse(R"({"kind":"commission","nodes":["n1","n2"],"host_group":"service-worker",
       "capabilities":["dtr-replica","storage"],"availability":"drain","vars":{"a":1,"b":"x"},"force":true,"allow_outage":true,
-      "keep_on_failure":true})"));
+      "keep_on_failure":true,"look":true})"));
   EXPECT_EQ(rest.requests.back().headers.at("Idempotency-Key").size(), 32u);
   EXPECT_EQ(out(), "job 01job: commission 2 nodes\nnext: clusterctl job wait 01job\n");
   EXPECT_EQ(run({"node", "decommission", "n1", "--level=images", "--force",
@@ -231,7 +231,7 @@ TEST_F(CliTest, CommissionSendsWhatWasSaid) {
   EXPECT_EQ(
       rest.body("POST", "/v1/jobs"),
       Json::parse(
-          R"({"kind":"decommission","nodes":["n1"],"level":"images","force":true,"powered_off":true})"));
+          R"({"kind":"decommission","nodes":["n1"],"level":"images","force":true,"powered_off":true,"look":true})"));
   EXPECT_EQ(out(), "01job\n");
 }
 
@@ -253,8 +253,10 @@ const char* const kPlan = R"({"plan":{"kind":"commission","title":"commission 3 
 TEST_F(CliTest, PlanIsPrintedAndNothingDone) {
   rest.on("POST /v1/jobs", Json::parse(kPlan));
   EXPECT_EQ(run({"node", "commission", "-g", "service-master", "--plan"}), 0);
-  EXPECT_EQ(rest.body("POST", "/v1/jobs"),
-            Json::parse(R"({"kind":"commission","host_group":"service-master","dry_run":true})"));
+  EXPECT_EQ(
+      rest.body("POST", "/v1/jobs"),
+      Json::parse(
+          R"({"kind":"commission","host_group":"service-master","dry_run":true,"look":true})"));
   EXPECT_EQ(out(), R"(plan: commission 3 nodes
   1. check (3 nodes)
      n1, n2, n3

@@ -51,8 +51,9 @@ TEST_F(PlanTest, ManagersThatAreAllTargetsAreAskedThroughThoseThatAnswer) {
 TEST_F(PlanTest, NobodyIsLeftToTakeTheWork) {
   three_managers_one_worker();
   const Plan p = accepted(drain({"m1", "m2", "m3", "w1"}));
-  ASSERT_EQ(p.warnings.size(), 1U);
+  ASSERT_EQ(p.warnings.size(), 2U);
   EXPECT_EQ(p.warnings[0].code, "no_place");
+  EXPECT_EQ(p.warnings[1].code, "last_worker");
   fleet_["w1"].status.applied->availability = Availability::kDrain;
   EXPECT_EQ(accepted(drain({"m1", "m2", "m3"})).warnings[0].code, "no_place")
       << "a drained node takes nothing";

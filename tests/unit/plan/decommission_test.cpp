@@ -28,8 +28,8 @@ TEST_F(PlanTest, AWorkerLeaves) {
   body["level"] = "packages";
   const Plan p = accepted(body);
   EXPECT_EQ(p.title, "decommission w1");
-  EXPECT_EQ(stages(p), "cleanup w1");
-  const Stage& s = p.stages[0];
+  EXPECT_EQ(stages(p), "drain w1; cleanup w1");
+  const Stage& s = p.stages[1];
   EXPECT_EQ(s.vars.leaving, Names{"w1"});
   EXPECT_EQ(s.vars.peer, "m1");
   EXPECT_EQ(s.vars.managers, (Names{"m1", "m2", "m3"}));
@@ -39,13 +39,22 @@ TEST_F(PlanTest, AWorkerLeaves) {
   EXPECT_FALSE(p.work.undo_cleanup);
 }
 
+TEST_F(PlanTest, ABrokenOrDrainedWorkerLeavesWithoutADrain) {
+  three_managers_one_worker();
+  fleet_["w1"].status.services["swarm"].healthy = false;
+  EXPECT_EQ(stages(accepted(decommission({"w1"}))), "cleanup w1");
+  fleet_["w1"].status.services["swarm"].healthy = true;
+  fleet_["w1"].status.applied->availability = fleet::Availability::kDrain;
+  EXPECT_EQ(stages(accepted(decommission({"w1"}))), "cleanup w1");
+}
+
 TEST_F(PlanTest, AManagerLeaves) {
   three_managers_one_worker();
   const Plan p = accepted(decommission({"m1"}));
-  EXPECT_EQ(stages(p), "observe m1,m2,m3; cleanup m1; observe m2,m3");
-  EXPECT_EQ(p.stages[1].vars.peer, "m2");
-  EXPECT_EQ(p.stages[1].vars.managers, (Names{"m2", "m3"}));
-  EXPECT_EQ(names(p.stages[1].peers), (Names{"m2", "m3"}));
+  EXPECT_EQ(stages(p), "observe m1,m2,m3; drain m1; cleanup m1; observe m2,m3");
+  EXPECT_EQ(p.stages[2].vars.peer, "m2");
+  EXPECT_EQ(p.stages[2].vars.managers, (Names{"m2", "m3"}));
+  EXPECT_EQ(names(p.stages[2].peers), (Names{"m2", "m3"}));
   EXPECT_EQ(p.quorum.at("swarm").total_after, 2);
   EXPECT_EQ(p.quorum.at("swarm").tolerates_after, 0);
 }
@@ -55,8 +64,10 @@ TEST_F(PlanTest, WorkersGoBeforeManagersAndManagersOneByOne) {
   for (const char* name : {"m4", "m5"}) fleet_.manager(name);
   fleet_.report();
   const Plan p = accepted(decommission({"m2", "w1", "m1"}));
-  EXPECT_EQ(stages(p), "observe m1,m2,m3,m4,m5; cleanup w1,m2,m1; observe m3,m4,m5");
-  EXPECT_TRUE(p.stages[1].one_by_one);
+  EXPECT_EQ(stages(p),
+            "observe m1,m2,m3,m4,m5; drain m1,m2,w1; cleanup w1,m2,m1; observe m3,m4,m5");
+  EXPECT_EQ(p.stages[1].vars.peer, "m3") << "a manager that stays";
+  EXPECT_TRUE(p.stages[2].one_by_one);
   EXPECT_EQ(p.quorum.at("etcd").total_after, 3);
 }
 

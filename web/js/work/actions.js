@@ -18,9 +18,10 @@ const hasRole = role => node => inService(node) && node.role === role;
 const always = () => true;
 
 const USUAL = ["timeout", "vars", "keep_on_failure"];
-const DRAINING = ["max_unavailable", "deadline"];
+const DRAINING = ["max_unavailable", "deadline", "accept_downtime"];
 const ROLLING = [...DRAINING, "max_failures", "drain", ...USUAL];
 const IN_USE = ["keep_existing", "wipe"];
+const LEAVING = ["deadline", "accept_downtime", "no_drain", "force", "powered_off"];
 const PLACEMENT = ["host_group", "capabilities"];
 
 /**
@@ -70,6 +71,11 @@ export const ACTIONS = {
   },
   reboot: { label: "Reboot", more: ["owner", ...DRAINING], offered: inUse },
   verify: { label: "Verify", offered: inUse },
+  unlock: {
+    label: "Unlock",
+    more: ["vars"],
+    offered: node => Object.values(node.status.services).some(one => /autolock/.test(one.message)),
+  },
   pause: { label: "Pause", offered: isNot("pause"), rare: true },
   promote: {
     label: "Promote",
@@ -86,7 +92,8 @@ export const ACTIONS = {
   replace: {
     label: "Replace",
     required: ["with"],
-    more: ["level", ...USUAL, "take_vars", "force", "powered_off"],
+    fields: ["level"],
+    more: [...USUAL, "take_vars", ...LEAVING],
     offered: inUse,
     single: true,
     rare: true,
@@ -94,7 +101,8 @@ export const ACTIONS = {
   },
   decommission: {
     label: "Decommission",
-    more: ["level", "timeout", "vars", "force", "powered_off"],
+    fields: ["level"],
+    more: ["timeout", "vars", ...LEAVING],
     offered: inUse,
     rare: true,
     danger: true,

@@ -49,6 +49,8 @@ export const FIELDS = {
   always: { label: "Update nodes even if nothing differs", type: "flag" },
   keep_on_failure: { label: "Leave a failed node as it is", type: "flag" },
   take_vars: { label: "Copy the old node's variables", type: "flag" },
+  accept_downtime: { label: "Accept the downtime of tasks that cannot move", type: "flag" },
+  no_drain: { label: "Do not drain first", type: "flag" },
   force: { label: "Force it", type: "flag" },
   allow_outage: { label: "Allow an outage", type: "flag" },
   keep_existing: { label: "Keep the containers and volumes of a machine in use", type: "flag" },

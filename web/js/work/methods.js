@@ -4,10 +4,19 @@ import { state } from "../state.js";
 import { someNames } from "../text.js";
 import { badInput } from "./fields.js";
 
+/** @param {string} kind @param {Values} values */
+const jobRequest = (kind, { no_drain: skips, ...values }) => ({
+  ...values,
+  kind,
+  ...(skips && { drain: "never" }),
+});
+
 /** @type {Method} */
 export const job = {
-  preview: (kind, values) => send("POST", "jobs", { ...values, kind, dry_run: true }),
-  start: (kind, values, form) => send("POST", "jobs", { ...values, kind }, form.idempotencyKey),
+  preview: (kind, values) =>
+    send("POST", "jobs", { ...jobRequest(kind, values), dry_run: true, look: true }),
+  start: (kind, values, form) =>
+    send("POST", "jobs", jobRequest(kind, values), form.idempotencyKey),
 };
 
 /** @type {Method} */

@@ -21,6 +21,7 @@ const STAGES = {
   cleanup: "leave the cluster and clean up",
   forget: "remove it from the member lists",
   reboot: "reboot and wait",
+  unlock: "unlock it if autolock has locked it",
   "step-down": "give up its vote",
 };
 const MOST_CHANGES = 100;
@@ -79,6 +80,28 @@ function majorities({ quorum }) {
   );
 }
 
+/** @param {string[]} [names] */
+function deleted(names, total = 0) {
+  if (!names) return "not known";
+  const more = total > names.length ? ` and ${total - names.length} more` : "";
+  return names.length ? names.join(", ") + more : "none";
+}
+
+/** @param {Plan} plan */
+function losses({ cleanup }) {
+  if (!cleanup) return null;
+  if (!cleanup.nodes.length) return h("p.dim", "Level membership keeps containers and volumes.");
+  const rows = cleanup.nodes.map(node => [
+    node.name,
+    deleted(node.volumes, node.volume_count),
+    deleted(node.containers, node.container_count),
+  ]);
+  return [
+    h("h3", `What level ${cleanup.level} deletes`),
+    table("losses", ["Node", "Volumes", "Containers"], rows),
+  ];
+}
+
 /** @param {FieldChange} change */
 function changeLine({ field, from, to }) {
   const [before, after] = [from, to].map(value => (value ?? "") !== "" && JSON.stringify(value));
@@ -128,6 +151,7 @@ export function previewView({ plan, changes, applicants, note }, form) {
   return [
     applicants && hostKeys(applicants, form),
     warnings((plan ?? changes)?.warnings ?? []),
+    plan && losses(plan),
     h("h3", "What will happen"),
     plan && [steps(plan), majorities(plan)],
     changes && changeTable(changes),

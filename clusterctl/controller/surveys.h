@@ -1,0 +1,25 @@
+// Looks at nodes while a request is planned, so that its plan can name what would be lost.
+// A survey is one read-only run of survey.yml. It is no job: it waits for no lock, stores nothing
+// and leaves no files. Any thread may call, but not with an Edit, since a survey takes seconds.
+#pragma once
+
+#include <optional>
+
+#include "base/error.h"
+#include "plan/difference.h"
+#include "plan/losses.h"
+
+namespace clusterctl::controller {
+
+class Core;
+
+// Returns nullopt unless the request has `look` set and can be planned.
+std::optional<plan::Survey> survey_for(Core& core, const plan::Request& request);
+
+// Applies plan::foresee to all steps, after one survey for all of them if `look` is set.
+Status foresee_steps(Core& core, bool look, plan::Difference& difference);
+
+// Stops and removes the surveys of a daemon that was killed. Their inventories hold secrets.
+void remove_old_surveys(Core& core);
+
+}  // namespace clusterctl::controller

@@ -1,0 +1,94 @@
+#include "job/survey.h"
+
+#include <algorithm>
+
+#include "base/strings.h"
+
+namespace clusterctl::job {
+namespace {
+
+constexpr size_t kMaxFindingBytes = 2000;
+constexpr size_t kMaxJobWarnings = 60;  // A job's record is written at every step.
+
+std::string line_in(const Json& fact, const char* key) {
+  return truncate_utf8(one_line(get_string(fact, key).value_or("")), kMaxFindingBytes);
+}
+
+std::vector<plan::DrainFinding> findings_in(const Json& list) {
+  std::vector<plan::DrainFinding> out;
+  for (const Json& one : list) {
+    if (!one.is_object()) continue;
+    out.push_back({line_in(one, "node"), line_in(one, "code"), line_in(one, "message"),
+                   get_bool(one, "firm").value_or(false), get_bool(one, "alone").value_or(false)});
+  }
+  return out;
+}
+
+const Json* object_fact(const ansible::RunResult& result, const std::string& host,
+                        const std::string& name) {
+  const Json* fact = result.fact(host, name);
+  return fact && fact->is_object() ? fact : nullptr;
+}
+
+// A fact that lacks a list says nothing, so it must not count as an empty node.
+std::optional<plan::Contents> contents_in(const Json& fact) {
+  auto containers = get_strings(fact, "containers"), volumes = get_strings(fact, "volumes");
+  if (!containers || !volumes || !fact.contains("containers") || !fact.contains("volumes"))
+    return std::nullopt;
+  const auto total = [&](const char* key, std::vector<std::string>& names) {
+    constexpr size_t kMaxNameBytes = 255;
+    for (std::string& name : names) name = truncate_utf8(one_line(name), kMaxNameBytes);
+    const auto listed = static_cast<int64_t>(names.size());
+    return static_cast<size_t>(std::max(listed, get_int(fact, key).value_or(0)));
+  };
+  const size_t container_count = total("container_count", *containers);
+  const size_t volume_count = total("volume_count", *volumes);
+  return plan::Contents{std::move(*containers), std::move(*volumes), container_count, volume_count};
+}
+
+}  // namespace
+
+plan::Survey read_survey(const ansible::RunResult& result, const std::vector<std::string>& hosts,
+                         const std::string& peer) {
+  plan::Survey out;
+  for (const std::string& host : hosts) {
+    if (const auto cause = result.cause(host)) {
+      out.failures[host] = cause->unreachable
+                               ? host + " does not answer"
+                               : truncate_utf8(one_line(cause->message), kMaxFindingBytes);
+    }
+    if (const Json* fact = object_fact(result, host, "clusterctl_contents")) {
+      if (auto contents = contents_in(*fact)) out.contents[host] = std::move(*contents);
+      if (fact->contains("error")) out.failures[host] = line_in(*fact, "error");
+    }
+    if (const Json* fact = object_fact(result, host, "clusterctl_restart_problem")) {
+      out.restart_problems[host] = {line_in(*fact, "code"), line_in(*fact, "message"),
+                                    line_in(*fact, "hint"), host};
+    }
+  }
+  const Json* drains = object_fact(result, peer, "clusterctl_drain_findings");
+  if (drains && drains->contains("findings") && drains->at("findings").is_array())
+    out.drains = findings_in(drains->at("findings"));
+  return out;
+}
+
+void record_drain_warnings(Job& job, const StageStatus& stage, const ansible::RunResult& result) {
+  if (stage.def.name != plan::stage_name::kDrain) return;
+  for (const std::string& id : stage.nodes) {
+    const NodeOutcome* node = job.outcome(id);
+    const Json* fact = node ? object_fact(result, node->name, "clusterctl_scheduling") : nullptr;
+    if (!fact || !fact->contains("warnings")) continue;
+    for (const plan::DrainFinding& finding : findings_in(fact->at("warnings"))) {
+      const Problem warning = plan::drain_warning(finding);
+      if (job.warnings.size() < kMaxJobWarnings &&
+          std::ranges::find(job.warnings, warning) == job.warnings.end())
+        job.warnings.push_back(warning);
+    }
+  }
+}
+
+bool was_refused(const NodeOutcome& node) {
+  return !node.touched && (node.code == "cannot_move" || node.code == "autolock");
+}
+
+}  // namespace clusterctl::job

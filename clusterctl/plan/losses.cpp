@@ -1,0 +1,265 @@
+#include "plan/losses.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/strings.h"
+#include "plan/context.h"
+#include "plan/kinds.h"
+
+namespace clusterctl::plan {
+namespace {
+
+constexpr size_t kNamesInWarning = 20;
+constexpr size_t kMostWarnings = 50;  // They are stored with the job.
+constexpr std::string_view kCannotMove = "cannot_move";
+
+bool has_engine(const catalog::Catalog& catalog, const std::vector<std::string>& services) {
+  return std::ranges::any_of(services, [&](const std::string& name) {
+    const catalog::Service* service = catalog.service(name);
+    return service && service->disrupts == "node";
+  });
+}
+
+bool cleans_engine(const catalog::Catalog& catalog, const Stage& stage, const std::string& id) {
+  return stage.name == stage_name::kCleanup && has_engine(catalog, stage.services.at(id));
+}
+
+enum class Restart { kNo, kMaybe, kYes };
+
+Restart restart_in(const catalog::Catalog& catalog, const Request& request, const Stage& stage) {
+  const MaintenanceAction action = kind_of(request.kind).maintenance;
+  if (stage.playbook == "reboot.yml") return Restart::kYes;
+  if (stage.name == stage_name::kDrain && action == MaintenanceAction::kEnter)
+    return Restart::kMaybe;
+  const auto& only = stage.vars.only_services;
+  if (!converges(stage) || !(only.empty() || has_engine(catalog, only))) return Restart::kNo;
+  if (stage.name == stage_name::kUpgrade) return Restart::kYes;
+  // The job's own check finds out whether an update restarts the engine, so only a preview asks.
+  return request.dry_run && !kind_of(request.kind).makes ? Restart::kMaybe : Restart::kNo;
+}
+
+// Returns the groups of nodes that are out of service together.
+std::vector<std::vector<std::string>> drain_groups(const Plan& plan) {
+  const bool together = kind_of(plan.kind).maintenance == MaintenanceAction::kEnter;
+  std::vector<std::vector<std::string>> out;
+  for (const Stage& stage : plan.stages) {
+    if (stage.name != stage_name::kDrain) continue;
+    if (out.empty() || !together) out.emplace_back();
+    out.back().insert(out.back().end(), stage.nodes.begin(), stage.nodes.end());
+  }
+  return out;
+}
+
+// Returns a text such as "2 volumes (a, b)".
+std::string counted_names(const std::vector<std::string>& names, size_t total,
+                          std::string_view noun) {
+  if (total == 0) return fmt::format("no {}s", noun);
+  std::vector<std::string> shown = names;
+  shown.resize(std::min(names.size(), kNamesInWarning));
+  const std::string more =
+      total > shown.size() ? fmt::format(" and {} more", total - shown.size()) : "";
+  return fmt::format("{} {}{} ({}{})", total, noun, total == 1 ? "" : "s", join(shown, ", "), more);
+}
+
+class Foresight {
+ public:
+  Foresight(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
+            const Request& request, const Survey* survey, Plan& plan)
+      : snapshot_(snapshot), catalog_(catalog), request_(request), survey_(survey), plan_(plan) {}
+
+  Status check(bool more_room) {
+    for (const Stage& stage : plan_.stages) {
+      for (const std::string& id : stage.nodes) {
+        if (cleans_engine(catalog_, stage, id)) note_cleanup(stage.vars.cleanup_level, name(id));
+        note_restart(restart_in(catalog_, request_, stage), name(id));
+      }
+    }
+    // The drains of an update that compares first, or of a replacement, may turn out differently.
+    const bool compares = !plan_.stages.empty() && plan_.stages[0].vars.compare;
+    if (survey_) note_drains(compares, more_room || !plan_.work.parts.empty());
+    if (!problems_.empty()) return problems_.refuse("nothing is done");
+    if (warnings_ > kMostWarnings) {
+      plan_.warnings.push_back(
+          {"more_losses",
+           fmt::format("{} more warnings of this kind are left out", warnings_ - kMostWarnings),
+           "plan for fewer nodes to see them", ""});
+    }
+    return {};
+  }
+
+ private:
+  const std::string& name(const std::string& id) const { return snapshot_.nodes.at(id).name; }
+
+  void warn(Problem warning) {
+    if (++warnings_ <= kMostWarnings) plan_.warnings.push_back(std::move(warning));
+  }
+
+  std::string why_unknown(const std::string& node) const {
+    if (!survey_) return "nobody has looked; that needs \"look\": true and write access";
+    if (const auto it = survey_->failures.find(node); it != survey_->failures.end())
+      return it->second;
+    return survey_->trouble.empty() ? "it gave no answer" : survey_->trouble;
+  }
+
+  void note_cleanup(const std::string& level, const std::string& node) {
+    if (!plan_.cleanup) plan_.cleanup = Cleanup{level, {}};
+    if (level == "membership") return;
+    const std::string hint =
+        kind_of(plan_.kind).takes.has(Field::kLevel)
+            ? "`--level membership` takes the node out of the cluster and keeps them"
+            : "an earlier job left the node uncleaned; first copy the data that you need";
+    std::optional<Contents>& contents = plan_.cleanup->nodes[node];
+    if (survey_ && survey_->contents.count(node)) contents = survey_->contents.at(node);
+    if (!contents && (survey_ || request_.dry_run)) {
+      warn({"data_unknown",
+            fmt::format("the cleanup (level {}) deletes the containers and volumes of {}, and "
+                        "their names are not known: {}",
+                        level, node, why_unknown(node)),
+            hint, node});
+    } else if (contents && contents->container_count + contents->volume_count > 0) {
+      warn(
+          {"data_loss",
+           fmt::format("the cleanup (level {}) of {} deletes {} and {}", level, node,
+                       counted_names(contents->volumes, contents->volume_count, "volume"),
+                       counted_names(contents->containers, contents->container_count, "container")),
+           hint, node});
+    }
+  }
+
+  void note_restart(Restart restart, const std::string& node) {
+    if (restart == Restart::kNo || !survey_ || !survey_->restart_problems.count(node)) return;
+    const Problem& problem = survey_->restart_problems.at(node);
+    restart == Restart::kYes ? problems_.add(Code::kConflict, problem) : warn(problem);
+  }
+
+  void note_drains(bool compares, bool more_room) {
+    std::set<std::string> drained;
+    for (const auto& group : drain_groups(plan_)) {
+      for (const std::string& id : group) drained.insert(name(id));
+    }
+    if (drained.empty()) return;
+    if (!survey_->drains) {
+      return warn({"tasks_unknown",
+                   fmt::format("it is not known whether all tasks can move: {}",
+                               survey_->trouble.empty() ? "no manager told" : survey_->trouble),
+                   "the drain checks this before it stops anything", ""});
+    }
+    std::set<std::pair<std::string, std::string>> told;
+    for (const DrainFinding& found : *survey_->drains) {
+      if (!drained.count(found.node) || !told.emplace(found.node, found.code).second) continue;
+      const bool accepted = request_.accept_downtime || (found.alone && accepts_no_place(request_));
+      if (found.code != kCannotMove || accepted) {
+        warn(drain_warning(found));
+      } else if (compares || (more_room && !found.firm)) {
+        warn({found.code, found.message,
+              "the job fails before it stops them, unless you pass --accept-downtime", found.node});
+      } else {
+        problems_.add(Code::kConflict,
+                      Problem{found.code,
+                              found.message,
+                              "let them run on another node, or pass --accept-downtime",
+                              found.node,
+                              {"accept_downtime"}});
+      }
+    }
+  }
+
+  const fleet::Snapshot& snapshot_;
+  const catalog::Catalog& catalog_;
+  const Request& request_;
+  const Survey* survey_;
+  Plan& plan_;
+  fleet::Problems problems_;
+  size_t warnings_ = 0;
+};
+
+}  // namespace
+
+void add_questions(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
+                   const Request& request, const Plan& plan, Questions& questions) {
+  for (const Stage& stage : plan.stages) {
+    const bool restarts = restart_in(catalog, request, stage) != Restart::kNo;
+    for (const std::string& id : stage.nodes) {
+      if (cleans_engine(catalog, stage, id) && stage.vars.cleanup_level != "membership")
+        questions.cleaned.insert(id);
+      const Node& node = snapshot.nodes.at(id);
+      if (restarts && serves(node) && role_of(catalog, node) == fleet::Role::kManager)
+        questions.restarted.insert(id);
+    }
+  }
+  for (auto& group : drain_groups(plan)) questions.drains.push_back(std::move(group));
+}
+
+Stage survey_stage(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
+                   const Questions& questions) {
+  const Request none;
+  const Context context(snapshot, catalog, none);
+  std::set<std::string> ids = questions.cleaned;
+  ids.insert(questions.restarted.begin(), questions.restarted.end());
+  const Node* peer = questions.drains.empty() ? nullptr : context.peer({});
+  if (peer) ids.insert(peer->id);
+  NodeList nodes;
+  for (const std::string& id : ids) {
+    const auto it = snapshot.nodes.find(id);
+    if (it != snapshot.nodes.end() && it->second.status.presence != fleet::Presence::kDisappeared)
+      nodes.push_back(&it->second);
+  }
+  Stage out =
+      context.stage("survey", nodes, context.run_vars(context.managers(), peer, Json::object()));
+  for (const Node* node : nodes) {
+    if (!node->status.applied) out.services[node->id] = context.services_of_any_group(*node);
+  }
+  return out;
+}
+
+Status foresee(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
+               const Request& request, const Survey* survey, Plan& plan, bool more_room) {
+  return Foresight(snapshot, catalog, request, survey, plan).check(more_room);
+}
+
+Problem drain_warning(const DrainFinding& finding) {
+  return {finding.code, finding.message,
+          finding.code == kCannotMove
+              ? "they stay down until a node can run them again"
+              : "if they need this data, pin them to the node or move it to shared storage",
+          finding.node};
+}
+
+bool accepts_no_place(const Request& request) {
+  return request.force && kind_of(request.kind).asks_budget == BudgetCheck::kUnlessForced;
+}
+
+void warn_of_last_worker(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
+                         Plan& plan) {
+  const Kind& kind = kind_of(plan.kind);
+  if (kind.targets == Targets::kPair) return;  // Each half was planned by itself.
+  const auto groups =
+      kind.leaves ? std::vector<std::vector<std::string>>(1, plan.targets) : drain_groups(plan);
+  if (groups.empty()) return;
+  NodeList active;
+  size_t commissioned = 0;
+  for (const auto& [id, node] : snapshot.nodes) {
+    commissioned += is_commissioned(node);
+    if (serves(node) && role_of(catalog, node) == fleet::Role::kWorker &&
+        node.status.presence != fleet::Presence::kDisappeared &&
+        last_availability(node) == fleet::Availability::kActive)
+      active.push_back(&node);
+  }
+  if (active.empty() || (kind.leaves && plan.targets.size() >= commissioned)) return;
+  const auto takes_all = [&](const std::vector<std::string>& group) {
+    const std::set<std::string> ids(group.begin(), group.end());
+    return std::ranges::all_of(active, [&](const Node* node) { return ids.count(node->id) != 0; });
+  };
+  if (std::ranges::none_of(groups, takes_all)) return;
+  sort_by_name(active);
+  plan.warnings.push_back(
+      {"last_worker",
+       fmt::format("{} {}, so only active managers can run tasks {}", some_names(active),
+                   active.size() == 1 ? "is the last active worker" : "are the last active workers",
+                   kind.leaves ? "afterwards" : "during the drain"),
+       "commission or activate another worker first", ""});
+}
+
+}  // namespace clusterctl::plan

@@ -1,0 +1,61 @@
+// Says what a plan would destroy or stop: containers, volumes, tasks and locked managers.
+// Pure; any thread. The knowledge comes from a Survey, which is taken for one request and never
+// stored, so it cannot be out of date.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "plan/plan.h"
+
+namespace clusterctl::plan {
+
+// What has to be found out on the nodes. All values are node ids.
+struct Questions {
+  std::set<std::string> cleaned;                 // their containers and volumes are deleted
+  std::set<std::string> restarted;               // managers whose engine may restart
+  std::vector<std::vector<std::string>> drains;  // nodes that are drained at the same time
+  bool empty() const { return cleaned.empty() && restarted.empty() && drains.empty(); }
+};
+void add_questions(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
+                   const Request& request, const Plan& plan, Questions& questions);
+
+// Builds the stage that answers the questions. It leaves out the nodes that do not answer.
+Stage survey_stage(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
+                   const Questions& questions);
+
+// An entry of the fact clusterctl_drain_findings (docs/run-contract.md).
+struct DrainFinding {
+  std::string node, code, message;
+  bool firm = false;   // a node that joins later would not help
+  bool alone = false;  // no other node is active
+};
+
+// The answers to the questions. The maps are keyed by node name.
+struct Survey {
+  std::map<std::string, Contents> contents;
+  std::optional<std::vector<DrainFinding>> drains;  // absent if no manager could tell
+  std::map<std::string, Problem> restart_problems;
+  std::map<std::string, std::string> failures;  // why a node gave no answer
+  std::string trouble;                          // why the survey as a whole gave none
+};
+
+// Fills Plan::cleanup and adds warnings, or refuses the plan. `survey` is null if nobody has
+// looked. `more_room` says that an earlier job may give tasks further nodes to go to.
+Status foresee(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
+               const Request& request, const Survey* survey, Plan& plan, bool more_room = false);
+
+// Returns the finding as a warning for a drain that goes ahead.
+Problem drain_warning(const DrainFinding& finding);
+
+// Returns true if the request accepts the downtime of tasks when no other node is active.
+bool accepts_no_place(const Request& request);
+
+// Warns if the plan drains or removes the last active worker.
+void warn_of_last_worker(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
+                         Plan& plan);
+
+}  // namespace clusterctl::plan

@@ -1,0 +1,37 @@
+---
+# Read-only: what would a cleanup delete, which tasks would a drain stop, and would a manager come back from a restart?
+- name: Survey
+  hosts: clusterctl_targets
+  strategy: linear
+  gather_facts: false
+  become: true
+  any_errors_fatal: false
+  environment: {CLUSTERCTL_RUN_ID: "{{ clusterctl_run_id | default('') }}"}
+  tasks:
+    - name: Begin
+      clusterctl_node:
+        fence: "{{ clusterctl_fence_runs | default([]) }}"
+      register: clusterctl_begun
+
+    - name: Know this node
+      ansible.builtin.set_fact:
+      args: "{{ clusterctl_begun.facts }}"
+
+    - name: Survey the bundled services
+      clusterctl_doors:
+        doors: >-
+          {{ clusterctl_services | clusterctl_door('survey', optional=true, may_fail=true)
+          + clusterctl_services | clusterctl_door('before_restart', optional=true, may_fail=true) }}
+        last: true
+      register: clusterctl_bundled
+
+    - name: Keep the findings
+      ansible.builtin.set_fact:
+      args: "{{ clusterctl_bundled.facts }}"
+
+    - name: Survey the other services
+      ansible.builtin.include_role:
+        name: "{{ clusterctl_left_door.service }}"
+        tasks_from: "{{ clusterctl_left_door.door }}"
+      loop: "{{ clusterctl_doors_left }}"
+      loop_control: {loop_var: clusterctl_left_door}

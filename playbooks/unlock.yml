@@ -1,0 +1,21 @@
+---
+# Unlocks all targets at once. It needs no quorum, so it also brings back a swarm whose managers have all restarted.
+- name: Unlock
+  hosts: clusterctl_targets
+  strategy: linear
+  gather_facts: false
+  become: true
+  any_errors_fatal: false
+  environment: {CLUSTERCTL_RUN_ID: "{{ clusterctl_run_id | default('') }}"}
+  tasks:
+    - name: Begin
+      clusterctl_node:
+        fence: "{{ clusterctl_fence_runs | default([]) }}"
+      register: clusterctl_begun
+
+    - name: Know this node
+      ansible.builtin.set_fact:
+      args: "{{ clusterctl_begun.facts }}"
+
+    - name: Unlock
+      ansible.builtin.import_tasks: tasks/unlock.yml

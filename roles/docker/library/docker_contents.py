@@ -1,0 +1,93 @@
+#!/usr/bin/python
+"""Lists the containers and volumes that a cleanup would delete."""
+
+DOCUMENTATION = r"""
+module: docker_contents
+short_description: List the containers and local volumes that a cleanup would delete
+description:
+  - It changes nothing. If the engine does not answer, the names are read from its data folder.
+options:
+  data_root:
+    description: The engine's data folder.
+    type: path
+    default: /var/lib/docker
+  socket:
+    description: The engine's socket.
+    type: path
+    default: /var/run/docker.sock
+author: [clusterctl]
+"""
+
+EXAMPLES = r"""
+- name: List what a cleanup would delete
+  docker_contents:
+  register: docker_listed
+"""
+
+RETURN = r"""
+contents: {description: the fact clusterctl_contents, type: dict, returned: always}
+"""
+
+import glob
+import json
+import os
+import re
+
+from typing import Any, Dict, List, Tuple
+
+from ansible.module_utils.basic import AnsibleModule
+from ansible.module_utils.clusterctl_before import spared
+from ansible.module_utils.clusterctl_engine import Engine, EngineError
+from ansible.module_utils.clusterctl_machine import read_text
+
+MOST_NAMES = 1000  # The size of a fact is limited.
+# The engine makes up the names of anonymous volumes and of the containers of tasks.
+GENERATED = re.compile(r"[0-9a-f]{64}$|.*\.[0-9a-z]{25}$")
+
+
+def from_engine(engine: Any) -> Tuple[Dict[str, str], List[str]]:
+    """Returns the names of the containers by id, and the names of the local volumes."""
+    containers = {one["Id"]: (one.get("Names") or [one["Id"]])[0] for one in engine.get("/containers/json", {"all": "true"})}
+    return containers, [one["Name"] for one in (engine.get("/volumes") or {}).get("Volumes") or [] if one.get("Driver") == "local"]
+
+
+def from_disk(root: str) -> Tuple[Dict[str, str], List[str]]:
+    containers = {}
+    for folder in glob.glob(os.path.join(glob.escape(root), "containers", "*")):
+        try:
+            name = json.loads(read_text(os.path.join(folder, "config.v2.json")))["Name"]
+        except (ValueError, KeyError):
+            name = os.path.basename(folder)
+        containers[os.path.basename(folder)] = name
+    return containers, [os.path.basename(path) for path in glob.glob(os.path.join(glob.escape(root), "volumes", "*")) if os.path.isdir(path)]
+
+
+def chosen_names_first(names: List[str]) -> List[str]:
+    return sorted(names, key=lambda name: (GENERATED.match(name) is not None, name))[:MOST_NAMES]
+
+
+def contents(engine: Any, root: str) -> Dict[str, Any]:
+    try:
+        by_id, all_volumes = from_engine(engine)
+    except EngineError:
+        if not os.path.isdir(os.path.join(root, "volumes")) and os.path.isdir(root) and os.listdir(root):
+            raise  # The data is laid out in another way, for example for user namespaces.
+        by_id, all_volumes = from_disk(root)
+    kept_containers, kept_volumes = spared("containers"), spared("volumes")
+    containers = [name.lstrip("/") for container_id, name in by_id.items() if not kept_containers & {container_id, name.lstrip("/")}]
+    volumes = [name for name in all_volumes if name not in kept_volumes]
+    return {"v": 1, "containers": chosen_names_first(containers), "container_count": len(containers),
+            "volumes": chosen_names_first(volumes), "volume_count": len(volumes)}
+
+
+def main() -> None:
+    module = AnsibleModule(argument_spec={"data_root": {"type": "path", "default": "/var/lib/docker"},
+                                          "socket": {"type": "path", "default": "/var/run/docker.sock"}}, supports_check_mode=True)
+    try:
+        module.exit_json(changed=False, contents=contents(Engine(module.params["socket"], timeout=8), module.params["data_root"]))
+    except EngineError as error:
+        module.exit_json(changed=False, contents={"v": 1, "error": str(error)})
+
+
+if __name__ == "__main__":
+    main()

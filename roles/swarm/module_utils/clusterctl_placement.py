@@ -1,0 +1,206 @@
+"""Predicts what a drain does to the tasks of a swarm, by the rules of its scheduler. The input is as the engine lists it."""
+
+import collections
+import ipaddress
+import re
+
+from typing import Any, Callable, Counter, Dict, List, NamedTuple, Optional, Set, Tuple
+
+from ansible.module_utils.clusterctl_tasks import WANTED, is_live, is_replicated
+
+Item = Dict[str, Any]
+
+NO_OTHER_NODE = "no other node is active"
+CONSTRAINT = re.compile(r"\s*(.*?)\s*(==|!=)\s*(.*?)\s*$")
+NODE_FIELDS = {"node.id": "ID", "node.hostname": "Description.Hostname", "node.role": "Spec.Role",
+               "node.platform.os": "Description.Platform.OS", "node.platform.arch": "Description.Platform.Architecture"}
+LABEL_FIELDS = {"node.labels.": "Spec.Labels", "engine.labels.": "Description.Engine.Labels"}
+ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
+# Every node has these paths, and they hold no data of a service.
+SYSTEM_PATH = re.compile(r"/(proc|sys|dev|run|var/run|etc/localtime|etc/timezone)(/|$)")
+MOST_NAMES = 20
+
+
+class Stuck(NamedTuple):
+    task: Item
+    reason: str
+    firm: bool  # A node that joins later could not take the task either.
+
+
+def at(item: Optional[Item], path: str) -> Any:
+    """Returns the value at a dotted path, or None."""
+    for key in path.split("."):
+        item = (item or {}).get(key)
+    return item
+
+
+def has_address(node: Item, network: str) -> bool:
+    try:
+        return ipaddress.ip_address(at(node, "Status.Addr") or "") in ipaddress.ip_network(network, strict=False)
+    except ValueError:
+        return False
+
+
+def satisfies(node: Item, constraint: str) -> bool:
+    parts = CONSTRAINT.match(constraint)
+    if not parts:
+        return True
+    key, operator, wanted = parts.groups()
+    prefix = next((one for one in LABEL_FIELDS if key.lower().startswith(one)), "")
+    if key.lower() == "node.ip":
+        return has_address(node, wanted) == (operator == "==")
+    if prefix:
+        value = (at(node, LABEL_FIELDS[prefix]) or {}).get(key[len(prefix):])
+    elif key.lower() in NODE_FIELDS:
+        value = at(node, NODE_FIELDS[key.lower()])
+    else:
+        return False
+    return (str(value or "").lower() == wanted.lower()) == (operator == "==")
+
+
+def names_one_node(constraint: str) -> bool:
+    return re.match(r"\s*node\.(id|hostname)\s*==", constraint, re.IGNORECASE) is not None
+
+
+def runs_on(platform: Item, node: Item) -> bool:
+    wanted, actual = platform.get("Architecture", ""), at(node, "Description.Platform.Architecture")
+    return (platform.get("OS", "") in ("", at(node, "Description.Platform.OS"))
+            and ARCHITECTURES.get(wanted, wanted) in ("", ARCHITECTURES.get(actual, actual)))
+
+
+def amounts(resources: Optional[Item]) -> Counter[str]:
+    """Returns reservations, or the capacity of a node, by the name of each resource."""
+    resources = resources or {}
+    found = collections.Counter({"CPU": resources.get("NanoCPUs") or 0, "memory": resources.get("MemoryBytes") or 0})
+    for generic in resources.get("GenericResources") or []:
+        counted = generic.get("DiscreteResourceSpec")
+        found[(counted or generic["NamedResourceSpec"])["Kind"]] += counted.get("Value", 0) if counted else 1
+    return found
+
+
+def host_ports(service: Optional[Item]) -> Set[str]:
+    return {"%d/%s" % (port["PublishedPort"], port.get("Protocol", "tcp")) for port in at(service, "Spec.EndpointSpec.Ports") or []
+            if port.get("PublishMode") == "host" and port.get("PublishedPort")}
+
+
+def driver_of(mount: Item) -> str:
+    return str(at(mount, "VolumeOptions.DriverConfig.Name") or "local")
+
+
+def local_data(task: Item) -> List[str]:
+    """Returns the task's mounts whose data is on its node."""
+    found = []
+    for mount in at(task, "Spec.ContainerSpec.Mounts") or []:
+        options = at(mount, "VolumeOptions.DriverConfig.Options") or {}
+        remote = options.get("type", "").startswith(("nfs", "cifs", "ceph", "glusterfs"))
+        if mount.get("Type") == "bind" and not SYSTEM_PATH.match(mount["Source"]):
+            found.append("bind mount " + mount["Source"])
+        elif mount.get("Type") == "volume" and driver_of(mount) == "local" and not remote:
+            found.append("volume " + (mount.get("Source") or "at " + mount["Target"]))
+    return found
+
+
+class Room:
+    """A node that may take tasks, and what the tasks on it use."""
+
+    def __init__(self, node: Item) -> None:
+        self.node = node
+        self.free = amounts(at(node, "Description.Resources"))
+        self.ports: Set[str] = set()
+        self.replicas: Counter[str] = collections.Counter()
+
+    def take(self, service_id: str, template: Optional[Item], ports: Set[str]) -> None:
+        self.free.subtract(amounts(at(template, "Resources.Reservations")))
+        self.ports |= ports
+        self.replicas[service_id] += 1
+
+    def has_volume_driver(self, name: str) -> bool:
+        return any(plugin["Type"] == "Volume" and plugin["Name"] in (name, name + ":latest") for plugin in at(self.node, "Description.Engine.Plugins") or [])
+
+
+def rules(service: Item) -> List[Tuple[str, Callable[..., bool]]]:
+    """Returns the tests that a room must pass to take a task of the service, each with its name for a message."""
+    template = service["Spec"]["TaskTemplate"]
+    placement = template.get("Placement") or {}
+    found: List[Tuple[str, Callable[..., bool]]] = []
+    for constraint in placement.get("Constraints") or []:
+        found.append(("constraint " + constraint, lambda room, one=constraint: satisfies(room.node, one)))
+    if placement.get("Platforms"):
+        found.append(("no other node has its platform", lambda room: any(runs_on(one, room.node) for one in placement["Platforms"])))
+    for driver in sorted({driver_of(mount) for mount in at(template, "ContainerSpec.Mounts") or []} - {"local"}):
+        found.append(("no other node has the volume driver " + driver, lambda room, one=driver: room.has_volume_driver(one)))
+    if placement.get("MaxReplicas"):
+        found.append(("at most %d per node" % placement["MaxReplicas"], lambda room: room.replicas[service["ID"]] < placement["MaxReplicas"]))
+    for port in sorted(host_ports(service)):
+        found.append(("host port %s is taken elsewhere" % port, lambda room, one=port: one not in room.ports))
+    for name, amount in sorted((+amounts(at(template, "Resources.Reservations"))).items()):
+        found.append(("no other node has the %s that it reserves" % name, lambda room, one=name, least=amount: room.free[one] >= least))
+    return found
+
+
+def rooms_for(service: Item, rooms: List[Room]) -> Tuple[List[Room], str]:
+    """Returns the rooms that can take a task of the service, or else the rule that has excluded the last of them."""
+    if not rooms:
+        return [], NO_OTHER_NODE
+    for name, passes in rules(service):
+        rooms = [room for room in rooms if passes(room)]
+        if not rooms:
+            return [], name
+    return rooms, ""
+
+
+def listing(texts: List[str]) -> str:
+    more = len(texts) - MOST_NAMES
+    return ", ".join(texts[:MOST_NAMES]) + (" and %d more" % more if more > 0 else "")
+
+
+class Drain:
+    """The drain of the nodes with the ids in `leaving`, all at once. Global services stay out of it, since they need no other node."""
+
+    def __init__(self, nodes: List[Item], services: List[Item], tasks: List[Item], leaving: Set[str]) -> None:
+        self._services = {service["ID"]: service for service in services}
+        self._rooms = {node["ID"]: Room(node) for node in nodes
+                       if node["ID"] not in leaving and at(node, "Status.State") == "ready" and at(node, "Spec.Availability") == "active"}
+        self._moving = []
+        for task in (one for one in tasks if is_live(one) and one.get("DesiredState") in WANTED):
+            service = self._services.get(task.get("ServiceID"))
+            if task.get("NodeID") in self._rooms:
+                self._rooms[task["NodeID"]].take(task.get("ServiceID", ""), task.get("Spec"), host_ports(service))
+            elif task.get("NodeID") in leaving and service and is_replicated(service):
+                self._moving.append(task)
+        self.stuck = [stuck for stuck in map(self._place, sorted(self._moving, key=self._hardest_first)) if stuck]
+
+    def _hardest_first(self, task: Item) -> Tuple[int, int, int, str]:
+        service = self._services[task["ServiceID"]]
+        reserved = amounts(at(service, "Spec.TaskTemplate.Resources.Reservations"))
+        return len(rooms_for(service, list(self._rooms.values()))[0]), -reserved["memory"], -reserved["CPU"], self._name(task)
+
+    def _place(self, task: Item) -> Optional[Stuck]:
+        service = self._services[task["ServiceID"]]
+        template = service["Spec"]["TaskTemplate"]
+        if at(task, "Spec.RestartPolicy.Condition") == "none":
+            return Stuck(task, "its restart condition is none", True)
+        rooms, reason = rooms_for(service, list(self._rooms.values()))
+        if not rooms:
+            return Stuck(task, reason, any(map(names_one_node, at(template, "Placement.Constraints") or [])))
+        best = min(rooms, key=lambda room: (room.replicas[service["ID"]], -room.free["memory"], -room.free["CPU"]))
+        best.take(service["ID"], template, host_ports(service))
+        return None
+
+    def _name(self, task: Item) -> str:
+        return "%s.%s" % (self._services[task["ServiceID"]]["Spec"]["Name"], task.get("Slot", 0))
+
+    def findings(self, node_id: str, name: str) -> List[Item]:
+        """Returns what an operator should know about one of the nodes, in the format of the fact clusterctl_drain_findings."""
+        stuck = [one for one in self.stuck if one.task["NodeID"] == node_id]
+        staying = {one.task["ID"] for one in stuck}
+        leave_data = [task for task in self._moving if task["NodeID"] == node_id and task["ID"] not in staying and local_data(task)]
+        found = []
+        if stuck:
+            tasks = listing(sorted("%s (%s)" % (self._name(one.task), one.reason) for one in stuck))
+            found.append({"node": name, "code": "cannot_move", "firm": any(one.firm for one in stuck), "alone": not self._rooms,
+                          "message": "a drain of %s stops tasks that cannot move: %s" % (name, tasks)})
+        if leave_data:
+            tasks = listing(sorted("%s (%s)" % (self._name(task), ", ".join(local_data(task))) for task in leave_data))
+            found.append({"node": name, "code": "data_stays", "message": "tasks will start elsewhere without their data on %s: %s" % (name, tasks)})
+        return found

@@ -1,0 +1,60 @@
+"""What will be lost is said before, on real nodes with real services. In order: every test builds on the one before."""
+
+import pytest
+
+import product
+from real_cluster import create, give_image, swarm, tasks
+
+pytestmark = pytest.mark.full
+
+lab = product.running_lab("losses", nodes=2)
+
+
+@pytest.fixture(scope="module", name="c")
+def manager_and_worker(lab, tmp_path_factory):
+    controller = product.Product(lab, tmp_path_factory.mktemp("c"))
+    controller.start()
+    for name, group in (("node1", "service-master"), ("node2", "service-worker")):
+        controller.cli("node", "add", name, "--addr", lab.address(name), "--host-group", group)
+    controller.do("commission", ["node1", "node2"])
+    give_image(lab, "node1", "node2")
+    yield controller
+    controller.stop()
+
+
+def task_ids(lab):
+    return lab.sh("node1", "docker service ps -q $(docker service ls -q)")
+
+
+def test_tasks_that_cannot_move_are_found_before_they_stop(lab, c):
+    lab.sh("node1", "docker node update --availability pause node1")
+    create(lab, "db", "--mount type=volume,src=pgdata,dst=/data")
+    create(lab, "once", "--restart-condition none")
+    c.until(lambda: tasks(lab, "db") + tasks(lab, "once") == ["node2", "node2"])
+    lab.sh("node1", "docker node update --availability active node1")
+    create(lab, "pin", "--constraint node.hostname==node2")
+    create(lab, "each", "--replicas 2 --replicas-max-per-node 1")
+    create(lab, "agent", "--mode global")
+    c.until(lambda: len(tasks(lab, "pin") + tasks(lab, "each") + tasks(lab, "agent")) == 5)
+    before = task_ids(lab)
+    said = c.cli("node", "reboot", "node2", "--force", code=65).stderr
+    assert "pin.1 (constraint node.hostname==node2)" in said and "at most 1 per node" in said and "once.1" in said and "agent" not in said
+    job = c.do("maintenance-enter", ["node2"], state="failed")
+    assert "pin.1" in job["error"] and "--accept-downtime" in job["hint"]
+    assert task_ids(lab) == before and c.lifecycle("node2") == "Allocated" and c.conditions("node2") == set()
+
+
+def test_their_downtime_can_be_accepted(lab, c):
+    said = c.cli("node", "maintenance", "enter", "node2", "--accept-downtime", "--deadline", "60s").stderr
+    assert "db.1 (volume pgdata)" in said and "last active worker" in said
+    assert (tasks(lab, "db"), tasks(lab, "pin"), tasks(lab, "each"), tasks(lab, "once")) == (["node1"], [], ["node1"], [])
+    c.cli("node", "maintenance", "exit", "node2")
+    c.until(lambda: tasks(lab, "pin") == ["node2"])
+
+
+def test_a_decommission_names_a_volume_that_was_just_made(lab, c):
+    lab.sh("node2", "docker volume create fresh && docker create --name mine box:1 /busybox true")
+    said = c.cli("node", "decommission", "node2", "--plan", "--accept-downtime").stdout
+    assert "2 volumes (fresh, pgdata)" in said and "(mine, " in said and "--level membership" in said and "1. drain" in said
+    c.cli("node", "decommission", "node2", "--yes", "--accept-downtime", "--level", "membership")
+    assert list(swarm(lab, "node1")) == ["node1"] and lab.sh("node2", "docker volume ls -q").split() == ["fresh", "pgdata"]
