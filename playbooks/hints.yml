@@ -326,7 +326,7 @@ causes:
     hint: "set swarm_unlock_key to what `docker swarm unlock-key -q` prints on an unlocked manager; `clusterctl node unlock` unlocks the locked ones"
   - code: not_in_swarm
     text: ["the cluster does not list"]
-    hint: "{target} was removed from the swarm: `clusterctl node update {target} --no-drain` lets it join again"
+    hint: "{target} was removed from the swarm: `clusterctl node update {target}` lets it join again"
   - code: vip_taken
     text: ["service_vip * is taken", "is taken: * answers for it", "duplicate address", "address already assigned", "rtnetlink answers: file exists"]
     hint: "another machine has this address: choose another service_vip, or find that machine with arping"

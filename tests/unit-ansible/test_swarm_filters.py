@@ -43,12 +43,26 @@ def test_an_address_that_the_swarm_knows_and_the_node_has_no_more(plugin, here, 
     assert plugin("filter", "clusterctl_swarm").swarm_moved(here, {"interfaces": interfaces}) is moved
 
 
-@pytest.mark.parametrize("role, text", [("worker", "an update lets it join anew"), ("manager", "decommission it and commission it again")])
-def test_a_node_that_moved_is_not_healthy_although_the_swarm_sees_it(plugin, role, text):
+def test_only_nodes_with_a_manager_status_are_reported_as_voters(plugin):
+    members = [member("a", "leader"), member("dead", voter=False, reachable=False), member("demoted", "worker", voter=True), member("w", "worker")]
+    fact = plugin("filter", "clusterctl_swarm").verdict(dict(SEEN, members=members), members, "manager", "active")
+    assert [m["role"] for m in fact["members"]] == ["leader", "learner", "manager", "worker"]
+
+
+@pytest.mark.parametrize("seen, members, inactive", [
+    ({"answers": False}, None, True), ({"state": "inactive"}, None, True), ({}, [member("b", "leader")], True),
+    ({}, None, False), ({}, [member("a", reachable=False), member("b", "leader")], False),
+])
+def test_a_node_is_inactive_if_its_engine_is_silent_or_it_is_no_member(plugin, seen, members, inactive):
+    assert plugin("filter", "clusterctl_swarm").verdict(dict(SEEN, **seen), members, "manager", "active").get("inactive", False) is inactive
+
+
+@pytest.mark.parametrize("role", ["worker", "manager"])
+def test_a_node_that_moved_is_not_healthy_although_the_swarm_sees_it(plugin, role):
     known = hosts(m1={"swarm_seen": dict(SEEN, members=[member("a", role), member("b", "leader")], addr="10.0.0.1"), "clusterctl_role": role,
                       "clusterctl_node": {"interfaces": {"eth0": [{"address": "10.0.0.9", "prefix": 24}]}}})
     fact = plugin("filter", "clusterctl_swarm").swarm_verdict(known, "m1")
-    assert not fact["healthy"] and "joined the swarm as 10.0.0.1" in fact["message"] and text in fact["message"]
+    assert not fact["healthy"] and "joined the swarm as 10.0.0.1" in fact["message"] and "an update lets it join anew" in fact["message"]
     known["m1"]["clusterctl_node"]["interfaces"]["eth0"][0]["address"] = "10.0.0.1"
     assert plugin("filter", "clusterctl_swarm").swarm_verdict(known, "m1")["healthy"]
 

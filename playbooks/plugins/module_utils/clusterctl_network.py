@@ -30,6 +30,11 @@ def host_of(place):
     return rest[1:].split("]")[0] if rest.startswith("[") else rest.rsplit(":", 1)[0]
 
 
+def with_port(host, port):
+    """10.0.0.1:2377, or [fd00::1]:2377"""
+    return ("[%s]:%d" if ":" in host else "%s:%d") % (host, port)
+
+
 def interfaces(module):
     """{name: [what `ip` says of each address]} of all interfaces, also those without an address."""
     code, out, error = module.run_command(["ip", "-j", "address", "show"])

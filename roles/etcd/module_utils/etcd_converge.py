@@ -61,16 +61,20 @@ def converge(node):
         time.sleep(node.s["retry_delay"])
 
 
+def update_peer_url(node, endpoint, entry):
+    if entry["peer_urls"] != [node.peer_url]:
+        answer, reason = node.client.call(endpoint, ["member", "update", hexadecimal(entry["id"]), "--peer-urls=" + node.peer_url])
+        if answer is None:
+            raise Problem("changing the peer address in the member list: %s" % reason)
+        node.changes.append("changed the peer address in the member list")
+
+
 def keep(node, data, view):
     """The data directory belongs to a member: run it."""
     if view:
         entry = view.by_id(data["member"])
         refuse_copy(original_of(node, entry), node)
-        if entry["peer_urls"] != [node.peer_url]:
-            answer, reason = node.client.call(view.endpoint, ["member", "update", hexadecimal(data["member"]), "--peer-urls=" + node.peer_url])
-            if answer is None:
-                raise Problem("changing the peer address in the member list: %s" % reason)
-            node.changes.append("changed the peer address in the member list")
+        update_peer_url(node, view.endpoint, entry)
     if not node.runs():
         start(node)
     elif outdated(node):
@@ -84,6 +88,10 @@ def keep(node, data, view):
         # The others that make up the majority have their turn later in this run. Whether it has come, verify says.
         remember(node)
         return dict(node.result(data["member"], data["cluster"]), msg="%s; waiting for %s" % (problem, ", ".join(node.module.params["pending"])))
+    if not node.peers:  # The only member has nobody else to tell that it has moved.
+        for entry in node.client.members(node.endpoint):
+            if entry["id"] == data["member"]:
+                update_peer_url(node, node.endpoint, entry)
     if status["learner"]:
         promote(node, data["member"], time.time() + node.s["join_wait"])
     remember(node)

@@ -34,6 +34,9 @@ def examine(node, fact):
     fact["endpoint"] = node.endpoint
     fact.pop("members", None)
     state = node.unit()
+    fact.pop("inactive", None)
+    if state.get("ActiveState") != "active":
+        fact["inactive"] = True
     if not os.path.exists(node.s["unit_file"]) or not os.path.exists(node.s["config"]):
         return "etcd is not installed by clusterctl on this node"
     wrong = certificate_problem(node) if node.s["secure"] else []

@@ -98,7 +98,7 @@ def swarm_problems(here, hostvars, host, ports):
     recorded = (mine.get("clusterctl_recorded") or {}).get("swarm")
     managers = [hostvars[n].get("ansible_host", "") for n in mine.get("clusterctl_managers") or [] if n in hostvars]
     managers += [(hostvars[n].get("clusterctl_node") or {}).get("address", "") for n in mine.get("clusterctl_managers") or [] if n in hostvars]
-    theirs = [address.rsplit(":", 1)[0] for address in here.get("managers") or []]
+    theirs = [address.rsplit(":", 1)[0].strip("[]") for address in here.get("managers") or []]
     stranger = here.get("state") == "active" and here.get("node_id") != recorded
     owner = swarm_copy_of(hostvars, host, here)
     # In a commission, the role base reports a swarm that the controller does not know, and deletes the membership if it is told to.
@@ -162,6 +162,14 @@ def reported_members(members: list) -> list:
     return sorted(members, key=lambda m: (m["role"] == "worker", m["reachable"]))[:MAX_REPORTED_MEMBERS]
 
 
+def reported_member(member: dict) -> dict:
+    """Returns a member as the fact lists it. Only a node with a ManagerStatus votes, whatever role it is meant to have."""
+    role = member["role"]
+    if member["voter"] == (role == "worker"):
+        role = "manager" if member["voter"] else "learner"
+    return dict({key: member[key] for key in ("id", "name", "addr", "reachable", "leader")}, role=role)
+
+
 def verdict(seen, members, wanted_role, availability, moved=False, ingress_subnets=None):
     """The verify fact from what the node says (`seen`) and what a manager says (`members`, None when nobody could be asked)."""
     fact = {"v": 1, "version": seen.get("version", ""), "healthy": False, "message": "", "member_id": seen.get("node_id", "")}
@@ -169,7 +177,11 @@ def verdict(seen, members, wanted_role, availability, moved=False, ingress_subne
     if own:
         fact["role"] = own["role"]
     if seen.get("members"):
-        fact["members"] = [{key: m[key] for key in ("id", "name", "addr", "role", "reachable", "leader")} for m in reported_members(seen["members"])]
+        fact["members"] = [reported_member(m) for m in reported_members(seen["members"])]
+    elif seen.get("probed"):
+        fact["members"] = seen["probed"]
+    if not seen.get("answers", True) or seen.get("state") == "inactive" or (members and own is None):
+        fact["inactive"] = True
     if not seen.get("answers", True):
         fact["message"] = seen.get("message") or "the engine does not answer"
     elif seen.get("state") == "locked":
@@ -185,9 +197,7 @@ def verdict(seen, members, wanted_role, availability, moved=False, ingress_subne
     elif (own["role"] != "worker") != (wanted_role == "manager"):
         fact["message"] = "the node is a %s, a %s is wanted" % ("manager" if own["role"] != "worker" else "worker", wanted_role)
     elif moved:
-        fact["message"] = "the node joined the swarm as %s, an address that it has no more: %s" % (
-            seen.get("addr"), "an update lets it join anew" if wanted_role == "worker"
-            else "decommission it and commission it again, which deletes its containers and volumes unless you pass --level membership")
+        fact["message"] = "the node joined the swarm as %s, an address that it has no more: an update lets it join anew" % seen.get("addr")
     elif own["state"] != "ready" or not own["reachable"]:
         fact["message"] = "the cluster sees the node as %s" % (own["state"] if own["state"] != "ready" else "unreachable")
     elif own["availability"] != availability:

@@ -75,7 +75,7 @@ options:
     type: str
     default: ""
   older:
-    description: Ids of older entries of the node, which go when they are down (admit).
+    description: Ids of older entries of the node, which pass on their labels and go when they are down (admit).
     type: list
     elements: str
     default: []
@@ -97,6 +97,10 @@ options:
     type: list
     elements: str
     default: []
+  if_listed:
+    description: A node that is no member has no availability to set; otherwise that is an error (schedule).
+    type: bool
+    default: false
   stranded:
     description: Ids of the services whose tasks cannot move, as C(before_drain) reported them. They are not waited for (vacate).
     type: list
@@ -147,6 +151,8 @@ addr: {description: the address that the node told the swarm when it joined, typ
 members: {description: the members as this manager sees them, type: list, elements: dict, returned: by status on a manager}
 ingress_subnets: {description: "subnets of the ingress network; null without such a network", type: list, elements: str, returned: by status on a manager}
 admitted: {description: names of the members that have their role, type: list, elements: str, returned: by admit_all}
+probed: {description: the managers and whether their ports answer, type: list, elements: dict, returned: by status on a manager without a leader}
+listed: {description: false, type: bool, returned: by schedule if the node is no member}
 known: {description: whether the cluster knows the node, type: bool, returned: by ask}
 slots: {description: places of services that the member holds, type: list, elements: str, returned: by schedule}
 findings: {description: tasks of the member that cannot move or that leave data behind, type: list, elements: dict, returned: by before_drain}
@@ -194,6 +200,7 @@ def main():
             members=dict(type="list", elements="dict", default=[]),
             renew_tokens=dict(type="bool", default=False),
             slots=dict(type="list", elements="str", default=[]),
+            if_listed=dict(type="bool", default=False),
             stranded=dict(type="list", elements="str", default=[]),
             drains=dict(type="list", elements="list", default=[]),
             accept_downtime=dict(type="bool", default=False),

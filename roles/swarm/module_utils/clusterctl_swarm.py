@@ -4,6 +4,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import socket
 import time
 
 from ansible.module_utils.clusterctl_engine import EngineError
@@ -19,7 +20,7 @@ def member(node):
     return {
         "id": node["ID"],
         "name": (node.get("Description") or {}).get("Hostname", ""),
-        "addr": host_of(manager.get("Addr", "")) if manager.get("Addr") and not manager["Addr"].startswith("0.0.0.0") else status.get("Addr", ""),
+        "addr": host_of(manager.get("Addr", "")) if manager.get("Addr") and host_of(manager["Addr"]) not in ("0.0.0.0", "::") else status.get("Addr", ""),
         "role": "leader" if manager.get("Leader") else "manager" if is_manager else "worker",
         "reachable": ready and (not is_manager or manager.get("Reachability") == "reachable"),
         "leader": bool(manager.get("Leader")),
@@ -27,6 +28,17 @@ def member(node):
         "availability": (node.get("Spec") or {}).get("Availability", ""),
         "voter": bool(manager),
     }
+
+
+def probed_manager(remote):
+    """A manager that the engine remembers. Without a leader nobody lists the members, so its port has to tell whether it runs."""
+    host, port = host_of(remote["Addr"]), remote["Addr"].rsplit(":", 1)[-1]
+    try:
+        socket.create_connection((host, port), timeout=2).close()
+        reachable = True
+    except OSError:
+        reachable = False
+    return {"id": remote["NodeID"], "name": "", "addr": host, "role": "manager", "reachable": reachable, "leader": False}
 
 
 class Swarm(object):
@@ -54,6 +66,8 @@ class Swarm(object):
             # Waiting does not help a node that is in no swarm, or one that is locked.
             gone = found["answers"] and found["state"] in ("inactive", "locked")
             if fine or gone or time.time() >= until:
+                if found["state"] in ("active", "pending") and not found["members"] and found["control"]:
+                    found["probed"] = self.probed_managers(found["node_id"])
                 return found
             time.sleep(pause)
             pause = min(pause * 1.5, 1)
@@ -84,6 +98,15 @@ class Swarm(object):
             except EngineError as error:
                 found["message"] = str(error)
         return found
+
+    def probed_managers(self, own_id):
+        """The managers as this one remembers them, or nothing if it does not remember itself."""
+        try:
+            remotes = (self.engine.info().get("Swarm") or {}).get("RemoteManagers") or []
+        except EngineError:
+            return []
+        known = dict((remote["NodeID"], remote) for remote in remotes if remote.get("NodeID"))
+        return [probed_manager(known[node_id]) for node_id in sorted(known)] if own_id in known else []
 
     def ingress_subnets(self):
         """The subnets of the network behind published ports; None when there is no such network or the engine cannot say."""

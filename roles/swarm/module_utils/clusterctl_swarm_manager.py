@@ -7,6 +7,7 @@ __metaclass__ = type
 import time
 
 from ansible.module_utils.clusterctl_engine import EngineError, segment
+from ansible.module_utils.clusterctl_network import with_port
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import Swarm
 
@@ -34,7 +35,7 @@ class Manager(Swarm):
         return own["reachable"] and own["availability"] == self.params["availability"] and (own["role"] != "worker") == (self.params["role"] == "manager")
 
     def ask(self):
-        members = self.members()
+        members = self.wait_for("a leader of the swarm", self.members)  # Managers that were just started have to elect one.
         own = self.own_entry(members)
         swarm = self.engine.get("/swarm")
         port = self.params["port"]
@@ -43,7 +44,7 @@ class Manager(Swarm):
             "settled": own is not None and self.as_wanted(own),
             "older": [m["id"] for m in self.older_entries(members)],
             "cluster_id": swarm["ID"],
-            "managers": ["%s:%d" % (m["addr"], port) for m in members if m["role"] != "worker" and m["reachable"] and m["addr"]],
+            "managers": [with_port(m["addr"], port) for m in members if m["role"] != "worker" and m["reachable"] and m["addr"]],
         }
 
     def token(self) -> dict:
@@ -57,6 +58,8 @@ class Manager(Swarm):
             return own if own and own["state"] == "ready" else None
 
         own = self.wait_for("%s (%s) to be ready" % (p["name"], p["node_id"]), ready)
+        if p["older"]:
+            self.inherit_labels(own["id"])
         for old in self.members():
             if old["id"] in p["older"] and old["id"] != own["id"] and old["state"] != "ready":
                 self.drop(old)
@@ -70,6 +73,15 @@ class Manager(Swarm):
             return now if now and self.as_wanted(now) and now["voter"] == (p["role"] == "manager") else None
 
         return {"member": self.wait_for("%s to be a reachable %s" % (p["name"], p["role"]), settled)}
+
+    def inherit_labels(self, node_id):
+        """Gives a new entry the labels of the node's older ones, before those are removed. Its own labels win."""
+        labels = dict((node["ID"], node["Spec"].get("Labels") or {}) for node in self.nodes())
+        merged = {}
+        for entry in self.params["older"] + [node_id]:
+            merged.update(labels.get(entry, {}))
+        if merged != labels.get(node_id, {}):
+            self.set_spec(node_id, Labels=merged)
 
     def admit_all(self) -> dict:
         """Promotes a manager only when the previous one is reachable: of two quick promotions one may stay unreachable (swarmkit #2196).
@@ -118,7 +130,11 @@ class Manager(Swarm):
         if entry["role"] == "worker" and not entry["voter"]:
             return
         if entry["role"] != "worker":
-            self.set_spec(entry["id"], Role="worker")
+            try:
+                self.set_spec(entry["id"], Role="worker")
+            except EngineError as error:
+                if "raft memberlist" not in str(error):  # After `--force-new-cluster` the other managers have no vote to give up.
+                    raise
         if not self.check:
             self.wait_for(
                 "%s to be no manager any more" % entry["name"],

@@ -6,18 +6,24 @@ __metaclass__ = type
 
 from ansible.module_utils.clusterctl_before import Before, spared
 from ansible.module_utils.clusterctl_engine import EngineError
-from ansible.module_utils.clusterctl_network import host_of
+from ansible.module_utils.clusterctl_network import host_of, with_port
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import Swarm
 
 
 class Node(Swarm):
+    def addresses(self):
+        address, port = self.params["address"], self.params["port"]
+        found = {"ListenAddr": with_port("::" if ":" in address else "0.0.0.0", port), "AdvertiseAddr": with_port(address, port)}
+        if self.params["data_address"]:
+            found["DataPathAddr"] = self.params["data_address"]
+        return found
+
     def init(self):
         if self.status_now()["state"] == "active":
             return {}
         body = {
-            "ListenAddr": "0.0.0.0:%d" % self.params["port"],
-            "AdvertiseAddr": "%s:%d" % (self.params["address"], self.params["port"]),
+            **self.addresses(),
             "DataPathPort": self.params["data_port"],
             "Availability": self.params["availability"],
             "DefaultAddrPool": self.params["pools"],
@@ -25,8 +31,6 @@ class Node(Swarm):
             "SubnetSize": self.params["subnet_size"],
             "Spec": {},
         }
-        if self.params["data_address"]:
-            body["DataPathAddr"] = self.params["data_address"]
         self.changes.append("made a swarm")
         if not self.check:
             self.engine.post("/swarm/init", body, timeout=120)
@@ -42,14 +46,11 @@ class Node(Swarm):
         if now["state"] != "inactive":
             self.leave()
         body = {
-            "ListenAddr": "0.0.0.0:%d" % self.params["port"],
-            "AdvertiseAddr": "%s:%d" % (self.params["address"], self.params["port"]),
+            **self.addresses(),
             "RemoteAddrs": self.params["managers"],
             "JoinToken": self.params["token"],
             "Availability": self.params["availability"],
         }
-        if self.params["data_address"]:
-            body["DataPathAddr"] = self.params["data_address"]
         self.changes.append("joined")
         if self.check:
             return {}

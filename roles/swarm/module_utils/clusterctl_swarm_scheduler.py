@@ -25,6 +25,12 @@ class Scheduler(Manager):
             raise Problem("the cluster does not list %s (%s)" % (wanted.get("name"), ", ".join(wanted.get("ids") or []) or wanted.get("addr")))
         return sorted(found, key=lambda m: m["state"] != "ready")[0]
 
+    def is_no_member(self):
+        """Whether no entry has the node's id, name or address. One that has any of them may be the node, and run its tasks."""
+        wanted = self.params["members"][0]
+        members = self.wait_for("the list of members", self.members)
+        return not any(m["id"] in (wanted.get("ids") or []) or m["name"] == wanted.get("name") or m["addr"] == wanted.get("addr") for m in members)
+
     def tasks(self, **filters):
         return self.engine.get("/tasks", {"filters": json.dumps(filters)}, timeout=60)
 
@@ -60,6 +66,8 @@ class Scheduler(Manager):
         return {"findings": findings, "stranded": foreseen["stranded"]}
 
     def schedule(self):
+        if self.params.get("if_listed") and self.is_no_member():
+            return {"listed": False, "availability": self.params["availability"], "slots": []}
         entry = self.wait_for("the list of members", self.listed)
         slots = held_slots(self.tasks(node=[entry["id"]]), entry["id"])
         if entry["availability"] != self.params["availability"]:

@@ -19,6 +19,8 @@
     op: schedule
     members: "{{ hostvars | swarm_scheduled(inventory_hostname) }}"
     availability: "{{ clusterctl_availability }}"
+    # A node that is no member runs no tasks, and gets its availability when it joins. Stages that undo a drain have the deadline 0.
+    if_listed: "{{ clusterctl_availability != 'active' or clusterctl_drain_deadline | default(1) | int == 0 }}"
     wait: "{{ swarm_wait }}"
   delegate_to: "{{ hostvars | clusterctl_peer_for(inventory_hostname, anyone=true) or inventory_hostname }}"
   register: swarm_set
@@ -31,7 +33,7 @@
     stranded: "{{ swarm_foreseen.stranded }}"
     wait: "{{ clusterctl_drain_deadline | default(swarm_drain_wait) }}"
   delegate_to: "{{ hostvars | clusterctl_peer_for(inventory_hostname, anyone=true) or inventory_hostname }}"
-  when: clusterctl_availability == 'drain' and clusterctl_drain_deadline | default(swarm_drain_wait) | int > 0
+  when: swarm_set.listed | default(true) and clusterctl_availability == 'drain' and clusterctl_drain_deadline | default(swarm_drain_wait) | int > 0
 
 - name: Report
   ansible.builtin.set_fact:

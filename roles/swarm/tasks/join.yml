@@ -4,6 +4,13 @@
     msg: no manager of the cluster can be asked; commission or repair one first
   when: swarm_peer == ''
 
+- name: Another manager has to admit a node that moved
+  ansible.builtin.fail:
+    msg: >-
+      Docker cannot change the address of a manager without another manager that works: give this machine {{ swarm_here.addr }} back,
+      at least as a second address, and update it again
+  when: swarm_anew and swarm_peer == inventory_hostname
+
 - name: Ask the cluster about this node
   clusterctl_swarm:
     op: ask
@@ -14,6 +21,7 @@
     role: "{{ clusterctl_role }}"
     availability: "{{ clusterctl_availability }}"
     port: "{{ swarm_port }}"
+    wait: "{{ swarm_wait }}"
   delegate_to: "{{ swarm_peer or inventory_hostname }}"
   register: swarm_asked
 
@@ -33,10 +41,21 @@
     msg: "{{ swarm_peer }} gave no join token: {{ swarm_invitation.msg | default('no reason is known') }}"
   when: not swarm_asked.known and swarm_invitation.token is not defined
 
+# This is outside the block, whose rescue would leave the swarm although the node still has its vote.
+- name: Give up the vote at the old address
+  clusterctl_swarm:
+    op: demote
+    members:
+      - {ids: ["{{ swarm_here.node_id }}"]}
+    wait: "{{ swarm_wait }}"
+  delegate_to: "{{ swarm_peer or inventory_hostname }}"
+  when: swarm_anew
+
 - name: Take the place in the cluster
   when: not swarm_asked.settled or swarm_older | length > 0
   vars:
-    swarm_older: "{{ swarm_asked.older | swarm_own(hostvars, inventory_hostname) }}"
+    swarm_replaced: "{{ [swarm_here.node_id] if swarm_anew else [] }}"
+    swarm_older: "{{ (swarm_asked.older + swarm_replaced) | unique | swarm_own(hostvars, inventory_hostname) }}"
   block:
     # As a worker first: a manager that cannot be reached would count in the majority at once.
     - name: Join as a worker
@@ -52,15 +71,6 @@
       when: not swarm_asked.known
       register: swarm_joined
 
-    - name: Take the entry with the old address away
-      clusterctl_swarm:
-        op: remove
-        members:
-          - {name: "{{ swarm_here.name }}", addr: "{{ swarm_here.addr }}", ids: ["{{ swarm_here.node_id }}"]}
-        wait: "{{ swarm_wait }}"
-      delegate_to: "{{ swarm_peer or inventory_hostname }}"
-      when: swarm_anew
-
     - name: Admit the node and give it its role
       clusterctl_swarm:
         op: admit
@@ -72,6 +82,15 @@
         availability: "{{ clusterctl_availability }}"
         wait: "{{ swarm_wait }}"
       delegate_to: "{{ swarm_peer or inventory_hostname }}"
+
+    - name: Take the entry with the old address away
+      clusterctl_swarm:
+        op: remove
+        members:
+          - {name: "{{ swarm_here.name }}", addr: "{{ swarm_here.addr }}", ids: ["{{ swarm_here.node_id }}"]}
+        wait: "{{ swarm_wait }}"
+      delegate_to: "{{ swarm_peer or inventory_hostname }}"
+      when: swarm_anew
   rescue:
     - name: Leave what was not joined completely
       clusterctl_swarm:

@@ -10,6 +10,17 @@
     msg: this manager is locked (autolock), and swarm_unlock_key is not set
   when: swarm_here.state == 'locked' and not ansible_check_mode
 
+- name: Wait until the engine has rejoined its swarm
+  clusterctl_swarm:
+    wait: "{{ swarm_wait }}"
+  when: swarm_here.state == 'pending' and clusterctl_role == 'manager' and hostvars | clusterctl_peer_for(inventory_hostname) == ''
+  register: swarm_resumed
+
+- name: Keep the newer answer
+  ansible.builtin.set_fact:
+    swarm_here: "{{ swarm_resumed }}"
+  when: swarm_resumed is not skipped
+
 - name: Refuse a copy of another node
   ansible.builtin.fail:
     msg: "this machine is a copy of {{ swarm_original }}: it has the same member id in the swarm"
@@ -47,7 +58,6 @@
   ansible.builtin.include_tasks: join.yml
   vars:
     swarm_peer: "{{ hostvars | swarm_peer(inventory_hostname, swarm_here, swarm_elsewhere.results | default([])) }}"
-    # A worker joins anew with its new address. A manager that moved cannot be given another part
-    # in place: the others do not reach it. It is decommissioned and commissioned again.
-    swarm_anew: "{{ clusterctl_role == 'worker' and not swarm_here.control and swarm_here | swarm_moved(clusterctl_node) }}"
+    # The swarm keeps the address with which a node joined, so a node that moved joins anew. Its volumes and labels stay.
+    swarm_anew: "{{ swarm_here | swarm_moved(clusterctl_node) }}"
   when: swarm_made is skipped

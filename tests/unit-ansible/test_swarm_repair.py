@@ -1,0 +1,74 @@
+"""The steps of clusterctl_swarm for nodes that have moved, left or lost their majority."""
+
+import socket
+
+import pytest
+
+from ansible.module_utils import clusterctl_engine
+from ansible.module_utils.clusterctl_swarm import Swarm
+from ansible.module_utils.clusterctl_swarm_manager import Manager
+from ansible.module_utils.clusterctl_swarm_node import Node
+from ansible.module_utils.clusterctl_swarm_scheduler import Scheduler
+from stand_in import Engine
+from test_swarm import LEADER, node
+
+DEFAULTS = {"wait": 0, "address": "10.0.0.9", "data_address": "", "node_id": "", "recorded": "", "older": [], "name": "", "port": 2377, "data_port": 4789,
+            "pools": [], "subnet_size": 24, "availability": "active", "renew_tokens": False, "role": "worker", "managers": [], "members": []}
+SWARM = {"ID": "c1", "Spec": {"Name": "default"}, "JoinTokens": {"Worker": "secret"}}
+M = node("m", "manager", manager=LEADER, addr="10.0.0.1")
+
+
+@pytest.fixture(name="step")
+def make_step(tmp_path):
+    def make(who, answers, **params):
+        path = str(tmp_path / "engine.sock")
+        engine = Engine(path, answers)
+        return who(clusterctl_engine.Engine(path), dict(DEFAULTS, **params)), engine
+
+    return make
+
+
+def posted(engine, path):
+    return [body for method, where, body in engine.calls if method == "POST" and where.split("?")[0] == path]
+
+
+def test_an_ipv6_address_is_advertised_in_brackets(step):
+    made, engine = step(Node, {("GET", "/info"): {"Swarm": {"LocalNodeState": "inactive"}}, ("POST", "/swarm/init"): "id"}, address="fd00::11")
+    made.init()
+    body = posted(engine, "/swarm/init")[0]
+    assert (body["ListenAddr"], body["AdvertiseAddr"]) == ("[::]:2377", "[fd00::11]:2377")
+
+
+def test_nodes_join_through_an_ipv6_address_in_brackets(step):
+    answers = {("GET", "/nodes"): [node("m", "manager", manager=dict(LEADER, Addr="[fd00::11]:2377"))], ("GET", "/swarm"): SWARM}
+    assert step(Manager, answers)[0].ask()["managers"] == ["[fd00::11]:2377"]
+
+
+def test_a_node_that_is_no_member_needs_no_drain(step):
+    made, engine = step(Scheduler, {("GET", "/nodes"): [M]}, members=[{"name": "w", "addr": "10.0.0.9", "ids": ["id-w"]}], availability="drain", if_listed=True)
+    assert made.schedule()["listed"] is False and not made.changes
+    assert {method for method, _, _ in engine.calls} == {"GET"}
+
+
+def test_an_entry_at_the_address_of_the_node_is_not_taken_for_no_member(step):
+    made, _ = step(Scheduler, {("GET", "/nodes"): [M, node("other")]}, members=[{"name": "w", "addr": "10.0.0.9", "ids": ["id-w"]}], if_listed=True)
+    assert not made.is_no_member()
+
+
+def test_a_new_entry_inherits_the_labels_of_the_old_one(step):
+    old, new = node("w-old", state="down"), node("w")
+    old["Spec"]["Labels"], new["Spec"]["Labels"] = {"tier": "db", "zone": "a"}, {"zone": "b"}
+    answers = {("GET", "/nodes"): [M, old, new], ("GET", "/nodes/id-w"): new, ("POST", "/nodes/id-w/update"): {}, ("DELETE", "/nodes/id-w-old"): {}}
+    made, engine = step(Manager, answers, node_id="id-w", name="w", older=["id-w-old"])
+    made.admit()
+    assert posted(engine, "/nodes/id-w/update")[0]["Labels"] == {"tier": "db", "zone": "b"}
+    assert [method for method, _, _ in engine.calls if method != "GET"] == ["POST", "DELETE"]
+
+
+def test_a_manager_without_a_leader_tells_which_managers_run(step):
+    with socket.create_server(("127.0.0.1", 0)) as running, socket.socket() as stopped:
+        stopped.bind(("127.0.0.1", 0))
+        remotes = [{"NodeID": name, "Addr": f"127.0.0.1:{port.getsockname()[1]}"} for name, port in (("a", running), ("b", stopped))]
+        info = {"Swarm": {"LocalNodeState": "active", "NodeID": "a", "ControlAvailable": True, "RemoteManagers": remotes}}
+        found = step(Swarm, {("GET", "/info"): info})[0].status()
+    assert [(m["id"], m["reachable"]) for m in found["probed"]] == [("a", True), ("b", False)]
