@@ -296,7 +296,7 @@ causes:
     text:
       ["the swarm does not have a leader", "does not have a leader", "has lost its quorum", "lost quorum", "raft: no leader",
        "no elected primary", "has no majority", "would lose the majority"]
-    hint: "the managers have no majority: bring the missing managers back first; clusterctl status shows which are down"
+    hint: "the managers have no majority: clusterctl status shows which are down; bring them back, or start their services with clusterctl node update"
   - code: swarm_token
     text: ["invalid join token", "a valid join token is necessary", "remote ca does not match fingerprint"]
     hint: "the join tokens have just changed (a machine was removed by force, or the managers were recreated): commission {node} again"

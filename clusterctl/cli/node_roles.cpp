@@ -15,7 +15,7 @@ class ChangeRole : public JobCommand {
     details = job_help(
         "Changes one node at a time, checking quorum before each. By default a node gets the\n"
         "catalog's first host group with the new role, and that group's capabilities. It stays\n"
-        "in the cluster and keeps its workloads.\n\n" +
+        "in the cluster and keeps its workloads and its additional capabilities.\n\n" +
         when_it_fails + "\n\nExample:\n  clusterctl node " + name + " n4 --plan");
   }
   void options(Options& o) final {

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "controller/event_log.h"
+#include "controller/moved_managers.h"
 #include "fleet/conditions.h"
 #include "fleet/node.h"
 #include "fleet/operation.h"
@@ -95,6 +96,7 @@ std::optional<std::string> DerivedConditions::derive(const State& before,
                                                      const catalog::Catalog& catalog, Time now,
                                                      Change& change) const {
   if (!derive_all_ && !changes_inputs(before, change)) return std::nullopt;
+  note_moved_managers(*before.fleet, catalog, change);
   const State after = apply(before, change);
   const fleet::Snapshot& fleet = *after.fleet;
   std::string managers = plan::pending_key(fleet, catalog);

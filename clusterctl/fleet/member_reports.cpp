@@ -15,22 +15,23 @@ MemberReports::MemberReports(const Snapshot& snapshot) {
   }
 }
 
-const MemberReports::Report* MemberReports::find(std::string_view service,
-                                                 std::string_view member_id) const {
-  const auto entry = reports_.find({service, member_id});
-  return member_id.empty() || entry == reports_.end() ? nullptr : &entry->second;
-}
-
-bool MemberReports::is_unreachable(std::string_view service, std::string_view member_id) const {
-  const Report* entry = find(service, member_id);
-  return entry && !entry->reachable;
+const MemberReports::Report* MemberReports::newer_report(const Node& node,
+                                                         const std::string& service) const {
+  const auto own = node.status.services.find(service);
+  if (own == node.status.services.end() || own->second.member_id.empty()) return nullptr;
+  const auto entry = reports_.find({service, own->second.member_id});
+  const bool newer = entry != reports_.end() && entry->second.observed > own->second.observed;
+  return newer ? &entry->second : nullptr;
 }
 
 bool MemberReports::is_newly_unreachable(const Node& node, const std::string& service) const {
-  const auto own = node.status.services.find(service);
-  if (own == node.status.services.end()) return false;
-  const Report* entry = find(service, own->second.member_id);
-  return entry && !entry->reachable && entry->observed > own->second.observed;
+  const Report* entry = newer_report(node, service);
+  return entry && !entry->reachable;
+}
+
+bool MemberReports::is_newly_reachable(const Node& node, const std::string& service) const {
+  const Report* entry = newer_report(node, service);
+  return entry && entry->reachable;
 }
 
 }  // namespace clusterctl::fleet

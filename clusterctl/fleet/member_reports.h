@@ -15,17 +15,17 @@ class MemberReports {
   // The snapshot must outlive it.
   explicit MemberReports(const Snapshot& snapshot);
 
-  // Returns true if the newest healthy report that lists this member calls it unreachable.
-  bool is_unreachable(std::string_view service, std::string_view member_id) const;
-  // Returns true if, in addition, that report is newer than the node's own.
+  // These return true if a healthy report that is newer than the node's own lists the node, and the
+  // newest of them calls it unreachable or reachable.
   bool is_newly_unreachable(const Node& node, const std::string& service) const;
+  bool is_newly_reachable(const Node& node, const std::string& service) const;
 
  private:
   struct Report {
     bool reachable = true;
     Time observed{};
   };
-  const Report* find(std::string_view service, std::string_view member_id) const;
+  const Report* newer_report(const Node& node, const std::string& service) const;
 
   std::map<std::pair<std::string_view, std::string_view>, Report> reports_;
 };

@@ -63,6 +63,8 @@ struct Applied {
   // Drift detection compares these digests (plan/drift.h). They are stored but never shown.
   std::map<std::string, std::string> vars;     // variable -> digest of its value
   std::map<std::string, std::string> catalog;  // service -> digest of its entry
+  // Names of the managers that have moved since the node's hosts file was written. Never shown.
+  std::vector<std::string> moved_managers;
   bool operator==(const Applied&) const = default;
 };
 

@@ -129,6 +129,7 @@ Applied read_applied(Reader& r, const Json& o) {
   const Json digests = r.object(o, "digests");  // older records have none
   a.vars = r.text_map(digests, "vars");
   a.catalog = r.text_map(digests, "catalog");
+  a.moved_managers = r.texts(o, "moved_managers");
   return a;
 }
 
@@ -358,6 +359,8 @@ Json to_store(const Node& node) {
   out["v"] = kNodeVersion;
   if (const auto& applied = node.status.applied)
     out["status"]["applied"]["digests"] = {{"vars", applied->vars}, {"catalog", applied->catalog}};
+  if (node.status.applied && !node.status.applied->moved_managers.empty())
+    out["status"]["applied"]["moved_managers"] = node.status.applied->moved_managers;
   if (!node.status.successor.empty()) out["status"]["successor"] = node.status.successor;
   if (!node.status.interpreter.empty()) out["status"]["interpreter"] = node.status.interpreter;
   if (const auto& requested = node.status.requested)

@@ -35,11 +35,13 @@ std::string repair(const StepCase& c) {
   const auto known = std::find_if(c.missing.begin(), c.missing.end(), is_name);
   if (known == c.missing.end())
     return "`clusterctl node verify` checks again, `clusterctl status` shows the members";
-  return with_forced_removal_loss(fmt::format(
-      "bring {0} back and run `clusterctl node verify {0}`, or take it out: `clusterctl node "
-      "decommission {0} "
-      "--force --i-have-powered-it-off`",
-      *known));
+  const std::string back =
+      c.stopped.empty() ? fmt::format("bring {0} back and run `clusterctl node verify {0}`", *known)
+                        : start_hint(c.stopped);
+  return with_forced_removal_loss(
+      fmt::format("{}; if {} is gone for good: `clusterctl node decommission {} --force "
+                  "--i-have-powered-it-off`",
+                  back, *known, *known));
 }
 
 Problem problem(const StepCase& c, std::string what, std::string hint,
@@ -53,7 +55,8 @@ std::optional<Problem> lost_already(const StepCase& c, std::string_view verb) {
   return problem(c,
                  fmt::format("{} cannot be {}: {} has lost its majority, {} must answer", c.node,
                              verb, c.service, majority(c.count.total)),
-                 "bring members back first, then run `clusterctl node verify`");
+                 c.stopped.empty() ? "bring members back first, then run `clusterctl node verify`"
+                                   : start_hint(c.stopped));
 }
 
 std::optional<Problem> check_add(const StepCase& c) {
@@ -102,6 +105,11 @@ std::optional<Problem> check_disrupt(const StepCase& c) {
 }
 
 }  // namespace
+
+std::string start_hint(const std::vector<std::string>& stopped) {
+  return fmt::format("`clusterctl node update {}` starts what has stopped there",
+                     join(stopped, " "));
+}
 
 std::optional<Problem> check_step(const StepCase& c) {
   switch (c.step) {

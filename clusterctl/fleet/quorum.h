@@ -55,14 +55,15 @@ struct View {
 // Builds the view from the best reported member list. In this order, it prefers nodes in service to
 // other commissioned ones, then reachable nodes, healthy reports and newer reports. Without any
 // list, the members are the commissioned nodes that run the service and satisfy `is_manager`.
+// A newer list of the same voters replaces the best one if it shows that their majority is lost.
 // A member is unreachable if its node has disappeared, or if its own report is unhealthy and either
 // newer, or from the same run and without a member list.
 // Learners and workers do not vote.
 View observe(const Snapshot& snapshot, const std::string& service,
              const std::function<bool(const Node&)>& is_manager);
 
-// Returns true if the node's last report of any service lists it as a voting member.
-bool has_vote(const Node& node);
+// Returns true if the node's last report of some service lists it as the only voting member.
+bool is_only_voter(const Node& node);
 
 // A node's service report with a corrected member list.
 struct CorrectedReport {
@@ -93,6 +94,8 @@ struct StepCase {
   bool allow_outage = false;
   bool others_stay = false;          // commissioned nodes remain that are not in the request
   std::vector<std::string> missing;  // names of members that do not answer, for the message
+  // Names of members whose machines are up while this or another quorum service on them is not.
+  std::vector<std::string> stopped;
   // Names of other reachable members that may stop at any moment: those in maintenance, and those
   // that this request stops too. A step must be safe without them.
   std::vector<std::string> in_maintenance, along;
@@ -100,6 +103,9 @@ struct StepCase {
     return count.reachable - static_cast<int>(in_maintenance.size() + along.size());
   }
 };
+
+// Returns the hint for members whose machines are up while their services are not.
+std::string start_hint(const std::vector<std::string>& stopped);
 
 // Returns nullopt if the step is safe, or else a problem "quorum" with the counts and a hint.
 std::optional<Problem> check_step(const StepCase& c);

@@ -226,16 +226,18 @@ Status confirm_hardware(Snapshot& fleet, const std::string& id, Time now,
 void note_move(Node& node, const std::string& from, Time now) {
   node.status.elsewhere.reset();
   if (!is_commissioned(node)) return;
-  std::string mend = fmt::format("`clusterctl node update {}`", node.name);
-  if (has_vote(node)) {  // an update does not make a quorum member rejoin
-    mend = fmt::format("`clusterctl node decommission {0}`, `clusterctl node commission {0}`",
-                       node.name);
-  }
+  const std::string mend = is_only_voter(node)
+                               ? fmt::format(
+                                     "the only manager has to keep the old one as a second "
+                                     "address; then run `clusterctl node update {}`",
+                                     node.name)
+                               : fmt::format(
+                                     "`clusterctl node update {}` tells the other members, and "
+                                     "keeps its volumes and labels",
+                                     node.name);
   set_condition(node, condition::kNeedsVerification,
-                fmt::format("its address was {} and is {}; members may have recorded the old one: "
-                            "`clusterctl node verify {}`, then {}",
-                            from, node.spec.addr, node.name, mend),
-                "", now);
+                fmt::format("its address was {} and is {}: {}", from, node.spec.addr, mend), "",
+                now);
 }
 
 Status rename_node(Snapshot& fleet, const std::string& id, const std::string& name,
@@ -275,6 +277,39 @@ std::string conflict_hint(const Node& node) {
       node.name);
 }
 
+namespace {
+
+// Returns true if the manager's last reports show that its services run and only lack a majority.
+bool waits_for_others(const Node& manager) {
+  bool waits = false;
+  for (const auto& [name, report] : manager.status.services) {
+    if (report.healthy || report.member_id.empty()) continue;
+    if (report.members.empty()) return false;
+    waits = true;
+  }
+  return waits;
+}
+
+// Names the managers that are down, and not those that wait for them.
+std::string hint_for_silent(const std::vector<const Node*>& managers) {
+  std::vector<std::string> away, stopped, hints;
+  for (const Node* node : managers) {
+    if (node->status.presence == Presence::kDisappeared) {
+      away.push_back(node->name);
+    } else if (!waits_for_others(*node)) {
+      stopped.push_back(node->name);
+    }
+  }
+  if (!stopped.empty()) hints.push_back(start_hint(stopped));
+  if (!away.empty()) {
+    hints.push_back(fmt::format("bring {} back, then `clusterctl node verify {}`", join(away, ", "),
+                                join(away, " ")));
+  }
+  return hints.empty() ? "`clusterctl status` shows which members are down" : join(hints, "; ");
+}
+
+}  // namespace
+
 Problem no_manager_to_ask(const std::vector<const Node*>& managers, std::string silent) {
   std::vector<std::string> doubtful;
   const Node* first = nullptr;
@@ -292,11 +327,7 @@ Problem no_manager_to_ask(const std::vector<const Node*>& managers, std::string 
                         join(doubtful, ", ")),
             conflict_hint(*first), ""};
   }
-  return {"no_reachable_manager", std::move(silent),
-          managers.empty() ? "`clusterctl status` shows the members"
-                           : fmt::format("bring {0} back, then `clusterctl node verify {0}`",
-                                         managers.front()->name),
-          ""};
+  return {"no_reachable_manager", std::move(silent), hint_for_silent(managers), ""};
 }
 
 std::optional<Problem> identity_block(const Node& node, bool leaves) {

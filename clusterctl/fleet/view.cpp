@@ -1,6 +1,7 @@
 // Derives the voting members of a service from the last observation.
 #include <algorithm>
 #include <map>
+#include <set>
 #include <tuple>
 
 #include "base/strings.h"
@@ -92,6 +93,33 @@ const ServiceStatus* freshest(const Snapshot& snapshot, const std::string& servi
   return best;
 }
 
+std::set<std::string> voter_ids(const ServiceStatus& report) {
+  std::set<std::string> out;
+  for (const Member& m : report.members) {
+    if (votes(m)) out.insert(m.id);
+  }
+  return out;
+}
+
+bool lacks_majority(const ServiceStatus& report) {
+  const auto up = std::ranges::count_if(report.members,
+                                        [](const Member& m) { return votes(m) && m.reachable; });
+  return up < majority(static_cast<int>(std::ranges::count_if(report.members, votes)));
+}
+
+// Returns the newest report in which the voters of `best` have lost their majority, or else `best`.
+// No member is healthy then, but those that run can tell which others are down.
+const ServiceStatus* or_newer_loss(const Snapshot& snapshot, const std::string& service,
+                                   const ServiceStatus* best) {
+  const auto ids = voter_ids(*best);
+  for (const auto& [id, node] : snapshot.nodes) {
+    const ServiceStatus* s = report(node, service);
+    if (!s || s->observed <= best->observed || rank(node) < 2 || !lacks_majority(*s)) continue;
+    if (node.status.presence != Presence::kDisappeared && voter_ids(*s) == ids) best = s;
+  }
+  return best;
+}
+
 bool answers(const Node& node, const std::string& service, Time seen) {
   if (node.status.presence == Presence::kDisappeared) return false;
   const ServiceStatus* own = report(node, service);
@@ -103,12 +131,10 @@ bool answers(const Node& node, const std::string& service, Time seen) {
 
 }  // namespace
 
-bool has_vote(const Node& node) {
-  const auto& services = node.status.services;
-  return std::any_of(services.begin(), services.end(), [](const auto& entry) {
-    const ServiceStatus& s = entry.second;
-    return std::any_of(s.members.begin(), s.members.end(),
-                       [&](const Member& m) { return m.id == s.member_id && votes(m); });
+bool is_only_voter(const Node& node) {
+  return std::ranges::any_of(node.status.services, [](const auto& entry) {
+    const std::set<std::string> ids = voter_ids(entry.second);
+    return ids.size() == 1 && ids.contains(entry.second.member_id);
   });
 }
 
@@ -167,6 +193,7 @@ View observe(const Snapshot& snapshot, const std::string& service,
   View view;
   view.service = service;
   if (const ServiceStatus* seen = freshest(snapshot, service)) {
+    seen = or_newer_loss(snapshot, service, seen);
     view.observed = seen->observed;
     const Voters voters(snapshot, service, *seen);
     for (const Member& m : seen->members) {

@@ -64,6 +64,17 @@ bool stops_workloads(const Comparison& comparison, const NodeChange& seen,
   return differs && runs;
 }
 
+std::set<std::string> inactive_services(const ansible::RunResult& result, const std::string& host,
+                                        const NodeChange& seen) {
+  std::set<std::string> out;
+  for (const auto& [name, status] : seen.services) {
+    const Json* fact = result.fact(host, "clusterctl_service_" + name);
+    if (!status.healthy && fact && fact->contains("inactive") && fact->at("inactive") == true)
+      out.insert(name);
+  }
+  return out;
+}
+
 // Returns the node if the job still has to deal with it.
 const fleet::Node* unfinished_node(const NodeOutcome& n, const fleet::Snapshot& fleet) {
   if (has_failed(n) || is_up_to_date(n)) return nullptr;
@@ -88,6 +99,7 @@ void record_comparison(Job& job, const StageStatus& stage, const fleet::Snapshot
     }
     Comparison found = read_differences(job, stage.def.services.at(seen.id), *fact, seen);
     found.disrupts = stops_workloads(found, seen, catalog);
+    found.inactive = inactive_services(result, node->name, seen);
     shorten(found, stored);
     std::erase_if(seen.services, [&](const auto& entry) {
       return !found.differences.empty() || !is_updated(job, entry.first);
@@ -150,8 +162,14 @@ bool plan_differing(Job& job, const fleet::Snapshot& fleet, const catalog::Catal
 
 plan::Request request_after_comparison(const Job& job) {
   plan::Request out = job.request;
+  out.compared = std::map<std::string, plan::Compared>();
   for (const NodeOutcome& n : job.nodes) {
-    if (n.comparison && n.comparison->disrupts) out.disrupted.insert(n.node);
+    // What was found on a node no longer holds once the job has changed it.
+    if (!n.comparison || n.touched) continue;
+    if (n.comparison->disrupts) out.disrupted.insert(n.node);
+    plan::Compared& found = (*out.compared)[n.node];
+    for (const auto& [service, line] : n.comparison->differences) found.differing.insert(service);
+    found.inactive = n.comparison->inactive;
   }
   return out;
 }

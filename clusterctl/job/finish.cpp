@@ -12,6 +12,7 @@
 #include "job/survey.h"
 #include "job/undo.h"
 #include "plan/drift.h"
+#include "plan/installed_version.h"
 #include "plan/kinds.h"
 
 namespace clusterctl::job {
@@ -56,6 +57,7 @@ class Finish {
     if (is_maintenance(job_)) return maintenance_change(job_, n, fleet_.nodes.at(n.node), now_);
     if (!kind.events) return without_lifecycle(n);
     if (!is_rolling(job_)) return done ? success(n, kind) : failure(n, kind);
+    if (done && !n.begun && !job_.request.version.empty()) return already_upgraded(n);
     if (done && fleet_.nodes.at(n.node).status.lifecycle != plan::busy_state(kind))
       return unchanged(n);  // The end of its batch has recorded the success.
     if (done) return success(n, kind);
@@ -66,6 +68,15 @@ class Finish {
   static NodeChange unchanged(const NodeOutcome& n) {
     NodeChange change;
     change.id = n.node;
+    return change;
+  }
+
+  // The node had the version of the upgrade, so it was only verified.
+  NodeChange already_upgraded(const NodeOutcome& n) const {
+    NodeChange change = unchanged(n);
+    const fleet::Node& node = fleet_.nodes.at(n.node);
+    if (node.status.applied)
+      change.applied = plan::applied_with_version(fleet_, catalog_, job_.request, node);
     return change;
   }
 

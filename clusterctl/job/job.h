@@ -62,6 +62,7 @@ std::string_view to_word(OutcomeState s);
 struct Comparison {
   std::map<std::string, std::string> differences;  // service, or "" for the node -> one line
   bool disrupts = false;                           // Converging the node would stop its workloads.
+  std::set<std::string> inactive = {};  // services that do not run there, or lack it as a member
 };
 
 // The result of the job for one node.

@@ -197,7 +197,8 @@ Json outcome_json(const NodeOutcome& n) {
            {"cleanup", n.cleanup}};
   if (n.comparison)
     out["comparison"] = {{"differences", n.comparison->differences},
-                         {"disrupts", n.comparison->disrupts}};
+                         {"disrupts", n.comparison->disrupts},
+                         {"inactive", n.comparison->inactive}};
   return out;
 }
 
@@ -218,7 +219,8 @@ NodeOutcome outcome_from(const Json& j) {
   n.cleanup = j.at("cleanup");
   n.code = j.value("code", "");  // absent in records of the first version
   if (const auto found = j.find("comparison"); found != j.end())
-    n.comparison = Comparison{found->at("differences"), found->at("disrupts")};
+    n.comparison = Comparison{found->at("differences"), found->at("disrupts"),
+                              found->value("inactive", std::set<std::string>())};
   return n;
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "job/comparison.h"
 #include "plan/kinds.h"
 
 namespace clusterctl::job {
@@ -69,7 +70,7 @@ Status check_observed_quorum(const Job& job, const StageStatus& seen, const flee
     return seen.def.batch > 0 && n && n->state != OutcomeState::kPending &&
            n->state != OutcomeState::kRunning;
   });
-  return plan::recheck_quorum(fleet, catalog, job.request, plan);
+  return plan::recheck_quorum(fleet, catalog, request_after_comparison(job), plan);
 }
 
 }  // namespace clusterctl::job

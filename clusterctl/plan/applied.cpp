@@ -41,6 +41,7 @@ fleet::Applied partly_applied(const fleet::Snapshot& snapshot, const catalog::Ca
   const auto itself = [](const std::string& service) { return service; };
   out.versions = merged(before.versions, out.versions, only, itself);
   out.vars_fingerprint = before.vars_fingerprint;
+  if (!only.contains("base")) out.moved_managers = before.moved_managers;
   if (before.catalog.empty()) return out;  // older records have no digests per service
   std::map<std::string, std::string> entries;
   for (const std::string& name : out.services) {

@@ -11,18 +11,30 @@
 namespace clusterctl::plan {
 namespace {
 
+// Returns true if the report only says that the engine or the cluster did not answer. A manager
+// that reaches the node later disproves that, but no other finding.
+bool was_only_silent(const catalog::Service* service, const fleet::ServiceStatus& status) {
+  if (!service) return false;
+  return service->schedules ? status.role.empty()
+                            : service->disrupts == "node" && status.version.empty();
+}
+
 bool is_away(const fleet::MemberReports& managers, const catalog::Catalog& catalog,
              const fleet::Node& node) {
   if (node.status.presence == fleet::Presence::kDisappeared) return true;
   if (node.status.lifecycle == fleet::Lifecycle::kMaintenance) return true;
   if (last_availability(node) == fleet::Availability::kDrain) return true;
+  bool seen_since = false;  // A manager has reached it after its own last report.
   for (const auto& [name, status] : node.status.services) {
-    if (!status.healthy) return true;
     const catalog::Service* service = catalog.service(name);
-    if (service && service->schedules && managers.is_unreachable(name, status.member_id))
-      return true;
+    if (!service || !service->schedules) continue;
+    if (managers.is_newly_unreachable(node, name)) return true;
+    seen_since = seen_since || managers.is_newly_reachable(node, name);
   }
-  return false;
+  return std::ranges::any_of(node.status.services, [&](const auto& entry) {
+    const auto& [name, status] = entry;
+    return !status.healthy && !(seen_since && was_only_silent(catalog.service(name), status));
+  });
 }
 
 }  // namespace

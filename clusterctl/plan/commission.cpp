@@ -15,6 +15,7 @@
 #include "fleet/placement_registry.h"
 #include "fleet/words.h"
 #include "plan/candidates.h"
+#include "plan/capabilities.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
 #include "plan/pending.h"
@@ -137,17 +138,18 @@ void Commission::add_candidate(const Node& node) {
                 node.name});
     return;
   }
-  // Capabilities that were set for another group do not carry over.
-  const bool own = node.spec.host_group.empty() || node.spec.host_group == c.host_group;
   c.group_manages = catalog_.host_group(c.host_group)->manager;
   c.vars = effective_vars(context_.snapshot(), catalog_, node, c.host_group, request_.vars);
   Json own_vars = node.spec.vars;
   for (const auto& [name, value] : request_.vars.items()) own_vars[name] = value;
   const auto given = fleet::with_implied_capabilities(
-      node, !request_.capabilities.empty() || !own ? request_.capabilities : node.spec.capabilities,
+      node,
+      capabilities_in(catalog_, node, node.spec.host_group, c.host_group, request_.capabilities),
       catalog_.capabilities_for(c.host_group, {}), c.vars, own_vars, catalog_.registry());
   plan_.work.changes[node.id] = {c.host_group, given,
                                  request_.availability.value_or(node.spec.availability)};
+  if (auto lost = warn_of_lost_capabilities(catalog_, node, plan_.work.changes[node.id]))
+    plan_.warnings.push_back(std::move(*lost));
   if (!request_.availability && node.spec.availability != fleet::Availability::kActive)
     plan_.warnings.push_back(gets_no_work(node, node.spec.availability));
   c.capabilities = catalog_.capabilities_for(c.host_group, given);

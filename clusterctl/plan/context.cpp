@@ -24,6 +24,17 @@ bool serves(const Node& node) {
                                  node.status.lifecycle == Lifecycle::kMaintenance);
 }
 
+namespace {
+
+// Returns true if the manager runs, but could not even tell its own role for lack of a majority.
+bool lacks_leader(const Node& manager, const fleet::View& view) {
+  const auto own = manager.status.services.find(view.service);
+  return view.count().margin() < 0 && own != manager.status.services.end() &&
+         !own->second.healthy && own->second.role.empty();
+}
+
+}  // namespace
+
 Context::Context(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                  const Request& request)
     : snapshot_(snapshot),
@@ -56,7 +67,7 @@ bool Context::is_usable_peer(const Node& manager) const {
   if (has_condition(manager.status, fleet::condition::kIdentityConflict)) return false;
   return std::all_of(views_.begin(), views_.end(), [&](const fleet::View& view) {
     const fleet::SeenMember* member = view.of(manager.id);
-    return !member || member->reachable;
+    return !member || (member->reachable && !lacks_leader(manager, view));
   });
 }
 

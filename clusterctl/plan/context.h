@@ -32,7 +32,7 @@ class Context {
   // Returns the commissioned nodes, sorted by name.
   NodeList commissioned(const std::set<std::string>& except) const;
   // Returns false if the manager has disappeared, has an identity conflict, or was unreachable in
-  // the last observation of a quorum service.
+  // the last observation of a quorum service, or if it cannot answer without the majority.
   bool is_usable_peer(const Node& manager) const;
   // Returns a usable manager, or nullptr if there is none. The choice is deterministic.
   const Node* peer(const std::set<std::string>& except) const;
@@ -124,6 +124,11 @@ std::vector<Problem> check_disrupting(const Context& context, const NodeList& ma
                                       std::map<std::string, QuorumView>& views,
                                       bool together = false);
 
+// Checks the managers of an update, which repairs the members that are down before it stops others
+// (plan/repair.h).
+std::vector<Problem> check_updating(const Context& context, const NodeList& managers,
+                                    std::map<std::string, QuorumView>& views);
+
 // Reports each target that is in maintenance, unless the plan's kind may work on such nodes.
 std::vector<Problem> check_maintenance(const Context& context, const Plan& plan);
 
@@ -141,9 +146,14 @@ std::vector<Problem> check_reassigning(const Context& context, const std::vector
 // Adds a warning for each quorum service that loses fault tolerance or all of its members.
 void warn_about_loss(Plan& plan);
 
-// Refuses a plan that would change a node whose identity is in doubt (fleet/recognize.h). Adds a
-// warning if the controller is cut off from most of the fleet.
-Status check_identity(const fleet::Snapshot& snapshot, const Request& request, Plan& plan);
+// Reports the targets (ids) that the request would change although their identity is in doubt
+// (fleet/recognize.h).
+std::vector<Problem> check_identity(const Context& context,
+                                    const std::vector<std::string>& targets);
+// Adds those problems to the refusal of a planner, since no option would get the request past them.
+Error with_identity_problems(const Context& context, Error refusal);
+// Adds a warning if the controller is cut off from most of the fleet.
+void warn_of_isolation(const fleet::Snapshot& snapshot, Plan& plan);
 
 // Predicts the fleet after `plan` has succeeded, so that the next job can be planned on it. It
 // supports commission, decommission, update, and changes of role or availability.
@@ -162,6 +172,7 @@ std::vector<Problem> recheck_leaving(const Context& context, const Plan& plan);
 std::vector<Problem> recheck_stopping(const Context& context, const Plan& plan);
 std::vector<Problem> recheck_stopping_together(const Context& context, const Plan& plan);
 std::vector<Problem> recheck_moves(const Context& context, const Plan& plan);
+std::vector<Problem> recheck_rolling(const Context& context, const Plan& plan);
 std::vector<Problem> recheck_update(const Context& context, const Plan& plan);
 std::vector<Problem> recheck_pair(const Context& context, const Plan& plan);
 

@@ -74,6 +74,8 @@ class Comparison {
   std::vector<std::string> items() {
     services();
     variables();
+    for (const std::string& name : applied_.moved_managers)
+      items_.push_back(fmt::format("address of {} in /etc/hosts", name));
     return std::move(items_);
   }
 

@@ -172,7 +172,7 @@ constexpr std::array kTable{
          .make = plan_service_upgrade,
          .takes = kUsual | kRolling | Fields{Field::kServices, Field::kVersion},
          .events = kMaintained,
-         .recheck = recheck_stopping,
+         .recheck = recheck_rolling,
          .group_selects = true,
          .asks_budget = BudgetCheck::kAlways,
          .done = "upgraded"},

@@ -9,6 +9,7 @@
 #include "plan/context.h"
 #include "plan/host_names.h"
 #include "plan/kinds.h"
+#include "plan/last_holder.h"
 #include "plan/losses.h"
 
 namespace clusterctl::plan {
@@ -111,14 +112,18 @@ Result<Plan> make_plan(const fleet::Snapshot& snapshot, const catalog::Catalog& 
                        const Request& request) {
   const Context context(snapshot, catalog, request);
   auto plan = plan_kind(context);
-  if (!plan) return plan;
+  if (!plan) return fail(with_identity_problems(context, plan.error()));
   fleet::Problems problems;
   if (plan->targets.size() > kMaxNodes)
     problems.add(Code::kInvalid, too_many_nodes(plan->targets.size()));
   if (auto ok = check_size_of_vars(request, plan->targets.size()); !ok) return fail(ok.error());
   for (Problem& p : check_maintenance(context, *plan)) problems.add(Code::kConflict, std::move(p));
-  if (!problems.empty()) return problems.refuse("nothing is done");
-  if (auto ok = check_identity(snapshot, request, *plan); !ok) return fail(ok.error());
+  for (Problem& p : check_identity(context, plan->targets))
+    problems.add(Code::kConflict, std::move(p));
+  if (auto last = check_last_holder(context, *plan))
+    problems.add(Code::kConflict, std::move(*last));
+  if (!problems.empty()) return problems.refuse("nothing is changed");
+  warn_of_isolation(snapshot, *plan);
   if (auto warning = warn_of_renames(snapshot, catalog, request, *plan))
     plan->warnings.push_back(std::move(*warning));
   warn_of_last_worker(snapshot, catalog, *plan);

@@ -26,6 +26,12 @@ inline constexpr size_t kMaxNodes = 20000;
 // Rolling work plans at most this many batches ahead.
 inline constexpr size_t kBatchesAtOnce = 100;
 
+// The services of one node in which the check of an update has found something to do.
+struct Compared {
+  std::set<std::string> differing;
+  std::set<std::string> inactive;  // They do not run there, or the node is no member of them.
+};
+
 // A job request, parsed and checked without regard to the fleet (JobRequest in openapi.json).
 struct Request {
   std::string kind;
@@ -65,6 +71,9 @@ struct Request {
   // Ids of the nodes on which a comparison found a change that stops workloads. A running job sets
   // this to plan its batches; it is not part of the JSON.
   std::set<std::string> disrupted;
+  // A running job also sets what the comparison found, by node id. It has no value before the
+  // check.
+  std::optional<std::map<std::string, Compared>> compared;
 };
 Result<Request> parse_request(const Json& body);
 // The timeouts of a request. They can be replaced when a job is resumed or retried.
@@ -247,7 +256,8 @@ fleet::Availability last_availability(const fleet::Node& node);
 std::optional<int> budget(const std::string& max_unavailable, int workers);
 
 // The commissioned workers. A worker is unavailable if it has disappeared, is drained, is in
-// Maintenance, is being decommissioned, or is unhealthy by its own or a manager's last report.
+// Maintenance, is being decommissioned, or is unhealthy by the newer of its own and a
+// manager's last report.
 struct WorkerState {
   std::set<std::string> all, unavailable;  // ids
   std::set<std::string> pending_drain;     // still available, but an accepted job will drain them

@@ -7,6 +7,7 @@
 #include "fleet/vars.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
+#include "plan/repair.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -22,6 +23,7 @@ class QuorumSimulation {
         view_(view),
         count_(view.count()),
         missing_(view.missing()),
+        stopped_members_(stopped_members(context)),
         problems_(problems) {
     for (const auto& [id, node] : context.snapshot().nodes) {
       const fleet::SeenMember* member = view.of(id);
@@ -33,6 +35,7 @@ class QuorumSimulation {
   // Counts these members as unreachable, whatever the observation says.
   void mark_dead(const NodeList& nodes) {
     for (const Node* node : nodes) {
+      std::erase(stopped_members_, node->name);
       const fleet::SeenMember* member = view_.of(node->id);
       if (!member || !member->reachable) continue;
       --count_.reachable;
@@ -47,6 +50,16 @@ class QuorumSimulation {
     for (const Node* node : nodes) {
       if (node->status.maintenance && is_for_reboot(*node->status.maintenance))
         in_maintenance_.erase(node->name);
+    }
+  }
+  // Counts these members as reachable, because the job repairs them before its other steps.
+  void repair_first(const NodeList& nodes) {
+    for (const Node* node : nodes) {
+      const fleet::SeenMember* member = view_.of(node->id);
+      if (!member || member->reachable) continue;
+      ++count_.reachable;
+      std::erase(missing_, node->name);
+      if (node->status.maintenance) in_maintenance_.insert(node->name);
     }
   }
   // Records that these members stop at the same time.
@@ -66,6 +79,8 @@ class QuorumSimulation {
     c.allow_outage = request_.allow_outage;
     c.others_stay = others_stay_;
     c.missing = missing_;
+    if (std::ranges::find_first_of(missing_, stopped_members_) != missing_.end())
+      c.stopped = stopped_members_;
     for (const std::string& name : in_maintenance_) {
       if (name != node.name && !along_.count(name)) c.in_maintenance.push_back(name);
     }
@@ -99,7 +114,7 @@ class QuorumSimulation {
   const fleet::View& view_;
   Count count_;
   int lowest_margin_ = count_.margin();
-  std::vector<std::string> missing_;
+  std::vector<std::string> missing_, stopped_members_;
   std::set<std::string> in_maintenance_, along_;  // names
   bool others_stay_ = true;
   bool stopped_ = false;
@@ -111,6 +126,13 @@ bool carries(const std::map<std::string, std::vector<std::string>>& services, co
   const auto it = services.find(node.id);
   return it != services.end() &&
          std::find(it->second.begin(), it->second.end(), service) != it->second.end();
+}
+
+// Records in the plan's counts that a member stops for a while.
+void note_disruption(const fleet::View& view, const QuorumSimulation& walk, QuorumView& out) {
+  const Count now = view.count();
+  out = {now.total, now.reachable, now.total, now.tolerates(),
+         std::min(out.lowest_margin, walk.lowest_margin())};
 }
 
 }  // namespace
@@ -214,10 +236,28 @@ std::vector<Problem> check_disrupting(const Context& context, const NodeList& ma
       QuorumSimulation walk(context, view, problems);
       together ? walk.stop_along(managers) : walk.come_back(managers);
       walk.take(fleet::Step::kDisrupt, *node);
-      const Count now = view.count();
-      QuorumView& out = views[view.service];
-      out = {now.total, now.reachable, now.total, now.tolerates(),
-             std::min(out.lowest_margin, walk.lowest_margin())};
+      note_disruption(view, walk, views[view.service]);
+    }
+  }
+  return problems;
+}
+
+std::vector<Problem> check_updating(const Context& context, const NodeList& managers,
+                                    std::map<std::string, QuorumView>& views) {
+  NodeList repaired = managers;
+  std::erase_if(repaired, [&](const Node* node) { return !needs_repair(context, *node); });
+  std::vector<Problem> problems;
+  for (const fleet::View& view : context.views()) {
+    for (const Node* node : managers) {
+      const fleet::SeenMember* member = view.of(node->id);
+      const bool repair = needs_repair(context, *node);
+      if (!member || !member->reachable || (repair && !repair_may_stop(context, *node, view)))
+        continue;
+      QuorumSimulation walk(context, view, problems);
+      if (!repair) walk.repair_first(repaired);
+      walk.come_back(managers);
+      walk.take(fleet::Step::kDisrupt, *node);
+      note_disruption(view, walk, views[view.service]);
     }
   }
   return problems;

@@ -12,6 +12,7 @@
 #include "fleet/recognize.h"
 #include "fleet/words.h"
 #include "plan/candidates.h"
+#include "plan/capabilities.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
 #include "plan/moves.h"
@@ -161,11 +162,9 @@ Move Reassign::move_of(const Node& node) const {
   Move m;
   m.node = &node;
   m.desired = spec_values_of(node);
-  // Capabilities that were set for another group do not carry over.
-  const bool other = !group_.empty() && group_ != applied.host_group;
   m.desired.host_group = group_.empty() ? applied.host_group : group_;
-  m.desired.capabilities =
-      other || !request_.capabilities.empty() ? request_.capabilities : node.spec.capabilities;
+  m.desired.capabilities = capabilities_in(catalog_, node, applied.host_group, m.desired.host_group,
+                                           request_.capabilities);
   const Names capabilities =
       catalog_.capabilities_for(m.desired.host_group, m.desired.capabilities);
   m.from = role_of(catalog_, node).value_or(Role::kWorker);
@@ -244,6 +243,8 @@ void Reassign::fill() {
     const std::string& id = m.node->id;
     plan_.targets.push_back(id);
     plan_.work.changes[id] = m.desired;
+    if (auto lost = warn_of_lost_capabilities(catalog_, *m.node, m.desired))
+      plan_.warnings.push_back(std::move(*lost));
     const bool manager = m.from == Role::kManager || m.to == Role::kManager;
     plan_.work.roles[id] = manager ? Role::kManager : Role::kWorker;
   }

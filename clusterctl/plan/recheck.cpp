@@ -1,6 +1,10 @@
 // Repeats the quorum checks of a plan on a fresh observation of the managers.
+#include <algorithm>
+
+#include "base/strings.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
+#include "plan/repair.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -90,9 +94,29 @@ std::vector<Problem> recheck_moves(const Context& context, const Plan& plan) {
   return check_reassigning(context, moves_of(context, plan), views);
 }
 
+// A repair is checked by itself. The job observes again before it turns to the next manager.
+std::vector<Problem> recheck_rolling(const Context& context, const Plan& plan) {
+  NodeList targets = targets_of(context, plan);
+  std::erase_if(targets, [&](const Node* node) { return !context.is_member(*node); });
+  const auto is_repaired = [&](const Node* node) { return needs_repair(context, *node); };
+  std::map<std::string, QuorumView> views;
+  NodeList stopping;
+  for (const Stage& stage : plan.stages) {
+    if (!converges(stage)) continue;
+    const bool is_next = stopping.empty();
+    for (const Node* node : targets) {
+      if (contains(stage.nodes, node->id) || contains(stage.about, node->id))
+        stopping.push_back(node);
+    }
+    if (is_next && !stopping.empty() && std::ranges::all_of(stopping, is_repaired))
+      return check_updating(context, stopping, views);
+  }
+  return check_disrupting(context, stopping, views);
+}
+
 std::vector<Problem> recheck_update(const Context& context, const Plan& plan) {
   return reassigns(context.request()) ? recheck_moves(context, plan)
-                                      : recheck_stopping(context, plan);
+                                      : recheck_rolling(context, plan);
 }
 
 // The second half of a replacement depends on the first, so both are planned again.

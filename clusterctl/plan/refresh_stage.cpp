@@ -3,6 +3,7 @@
 
 #include "base/strings.h"
 #include "plan/context.h"
+#include "plan/repair.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -35,6 +36,13 @@ class StageRefresher {
                        [&](const Node* node) { return node->id == id; });
   }
 
+  // Members that are started without a majority ask themselves once they have one again.
+  bool repairs() const {
+    return converges(stage_) && std::ranges::any_of(managers_, [&](const Node* node) {
+             return contains(stage_.nodes, node->id) && needs_repair(context_, *node);
+           });
+  }
+
   void choose_peer() {
     std::string& peer = stage_.vars.peer;
     const Node* now = context_.snapshot().by_name(peer);
@@ -43,7 +51,7 @@ class StageRefresher {
     const std::set<std::string> except(concerned.begin(), concerned.end());
     const Node* other = context_.peer(except);
     if (!other) {  // an unreachable peer may still work, a removed one cannot
-      if (!now) peer.clear();
+      if (!now || repairs()) peer.clear();
       return;
     }
     peer = other->name;

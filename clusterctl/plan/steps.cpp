@@ -133,7 +133,7 @@ class Steps {
     body["host_group"] = spec.host_group;
     if (!spec.capabilities.empty()) {
       body["capabilities"] = spec.capabilities;
-    } else if (spec.host_group == node.spec.host_group) {  // back to the group's defaults
+    } else if (!node.spec.capabilities.empty()) {  // back to the group's defaults
       body["capabilities"] = around_.catalog.capabilities_for(spec.host_group, {});
     }
     add_to_step(from == to             ? kUpdate

@@ -1,6 +1,7 @@
 // Plans update and the batches of service-upgrade, which converge nodes that stay in the cluster.
-// Managers go one at a time, each after an observation. Workers follow in batches within the
-// budget. update_stages.h lists the stages, and job/rolling.h has the checks between batches.
+// Managers go one at a time, each after an observation, and those that are down first
+// (plan/repair.h). Workers follow in batches within the budget.
+// update_stages.h lists the stages, and job/rolling.h has the checks between batches.
 //
 // If the request names services, only those are checked, converged and verified, except that an
 // unhealthy node is verified in full. Nodes that a service's own tool upgrades (`upgrade` in the
@@ -17,7 +18,9 @@
 #include "fleet/words.h"
 #include "plan/compared.h"
 #include "plan/context.h"
+#include "plan/installed_version.h"
 #include "plan/kinds.h"
+#include "plan/repair.h"
 #include "plan/update_stages.h"
 #include "plan/updated_services.h"
 #include "plan/variable_rules.h"
@@ -42,6 +45,7 @@ class Update {
     if (problems_.empty()) find_targets();
     check_targets();
     if (problems_.empty()) {
+      set_aside_installed();
       sort_targets();
       check_rules();
       check_managers();
@@ -68,6 +72,7 @@ class Update {
   void find_targets();
   void check_targets();
   void check_narrowed(const Node& node);
+  void set_aside_installed();
   void sort_targets();
   void check_rules();
   void check_managers();
@@ -85,6 +90,7 @@ class Update {
   fleet::Problems problems_;
   NodeList targets_;            // in the order of work
   NodeList managers_, others_;  // the targets; all quorum members count as managers
+  NodeList installed_;          // further targets of an upgrade, which have its version already
   std::vector<NodeList> batches_;
   bool by_tool_ = false;   // the service's own tool upgrades the first batch
   bool accepted_ = false;  // the job is already running
@@ -202,12 +208,21 @@ void Update::check_narrowed(const Node& node) {
                                          "it carries: " + join(after, ", "), node.name});
 }
 
+// A service's own tool decides for itself which nodes it changes, unless none needs it.
+void Update::set_aside_installed() {
+  const auto has_it = [&](const Node* node) { return has_wanted_version(request_, *node); };
+  if (order() != "node" && !std::ranges::all_of(targets_, has_it)) return;
+  std::ranges::copy_if(targets_, std::back_inserter(installed_), has_it);
+  std::erase_if(targets_, has_it);
+}
+
 void Update::sort_targets() {
   if (request_.nodes.empty()) sort_by_name(targets_);
   for (const Node* node : targets_) {
     const bool votes = role_of(catalog_, *node) == Role::kManager || context_.is_member(*node);
     (votes ? managers_ : others_).push_back(node);
   }
+  put_repairs_first(context_, managers_);
   // Workers that are already unavailable go first, since they use none of the budget.
   std::stable_partition(others_.begin(), others_.end(),
                         [&](const Node* n) { return workers_.unavailable.count(n->id) != 0; });
@@ -223,8 +238,11 @@ void Update::check_rules() {
 }
 
 void Update::check_managers() {
-  for (Problem& p : check_disrupting(context_, managers_, plan_.quorum))
+  for (Problem& p : check_updating(context_, managers_, plan_.quorum))
     problems_.add(Code::kConflict, std::move(p));
+  for (Problem& p : warn_of_short_repair(context_, managers_))
+    plan_.warnings.push_back(std::move(p));
+  if (targets_.empty() || needs_repair(context_, *targets_[0])) return;
   const NodeList all = context_.managers();
   const bool alone = all.size() == 1 && targets_.size() == 1 && targets_[0] == all[0];
   if (alone || context_.peer({})) return;
@@ -252,8 +270,10 @@ void Update::cut_batches() {
                [&](const Node* node) { return is_for_tool(*node); });
   by_tool_ = !taken.empty();
   if (by_tool_) batches_.push_back(std::move(taken));
+  const NodeList together = starting_together(context_, managers_);
+  if (!together.empty()) batches_.push_back(together);
   for (const Node* node : managers_) {
-    if (!is_for_tool(*node)) batches_.push_back({node});
+    if (!is_for_tool(*node) && std::ranges::count(together, node) == 0) batches_.push_back({node});
   }
   if (order() != "cluster") cut_workers();
 }
@@ -304,13 +324,16 @@ void Update::fill() {
   const std::string what = request_.services.empty() ? "" : join(request_.services, ", ") + " on ";
   plan_.title = targets_.size() == 1 ? fmt::format("update {}{}", what, targets_[0]->name)
                                      : fmt::format("update {}{} nodes", what, targets_.size());
-  for (const Node* node : targets_) {
-    plan_.targets.push_back(node->id);
-    plan_.work.roles[node->id] = role_of(catalog_, *node).value_or(Role::kWorker);
+  for (const NodeList* part : {&targets_, &installed_}) {
+    for (const Node* node : *part) {
+      plan_.targets.push_back(node->id);
+      plan_.work.roles[node->id] = role_of(catalog_, *node).value_or(Role::kWorker);
+    }
   }
   leave_for_later(batches_, plan_);
   UpdateStages stages(context_, services_, plan_);
-  stages.begin(targets_);
+  if (!installed_.empty()) stages.confirm_version(installed_);
+  if (!targets_.empty()) stages.begin(targets_);
   bool seen = true;  // the first batch follows an observation
   for (const NodeList& batch : batches_) {
     const bool votes = std::find(managers_.begin(), managers_.end(), batch[0]) != managers_.end();

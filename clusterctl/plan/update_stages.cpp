@@ -8,6 +8,7 @@
 #include "fleet/conditions.h"
 #include "plan/drift.h"
 #include "plan/kinds.h"
+#include "plan/repair.h"
 
 namespace clusterctl::plan {
 
@@ -19,6 +20,16 @@ bool is_intact(const Node* node) {
          std::all_of(conditions.begin(), conditions.end(), [](const fleet::Condition& c) {
            return c.type == fleet::condition::kDrifted;
          });
+}
+
+void UpdateStages::confirm_version(const NodeList& nodes) {
+  plan_.stages.push_back(stage(stage_name::kVerify, nodes));
+  plan_.stages.back().vars.only_services = request_.services;
+  plan_.warnings.push_back(
+      {"installed",
+       fmt::format("nothing to do on {}: {} {} is installed, and is only verified",
+                   some_names(nodes), request_.services[0], request_.version),
+       "", ""});
 }
 
 void UpdateStages::begin(const NodeList& targets) {
@@ -33,16 +44,19 @@ void UpdateStages::begin(const NodeList& targets) {
 bool UpdateStages::should_drain(const Node& node) const {
   if (request_.drain == "never" || !context_.is_scheduled(node)) return false;
   if (last_availability(node) == Availability::kDrain) return false;
+  if (request_.drain != "always" && skips_drain(context_, node)) return false;
   if (request_.drain == "always" || request_.disrupted.count(node.id)) return true;
   const auto services = services_.after(node);
   const bool disrupts = std::any_of(services.begin(), services.end(), [&](const std::string& s) {
     return services_.covers(s) && context_.catalog().service(s)->disrupts == "node";
   });
   const fleet::Applied& applied = *node.status.applied;
-  const bool differs = !request_.vars.empty() || !node.status.conditions.empty() ||
-                       applied.versions != node.spec.versions || applied.services != services ||
-                       applied.vars_fingerprint.empty() ||
-                       !drift_of(context_.snapshot(), context_.catalog(), node).empty();
+  // The new address of a manager is only a line in the hosts file, and needs no drain.
+  const size_t moves = applied.moved_managers.size();
+  const bool marked = moves > 0 ? !is_intact(&node) : !node.status.conditions.empty();
+  const bool differs = !request_.vars.empty() || marked || applied.versions != node.spec.versions ||
+                       applied.services != services || applied.vars_fingerprint.empty() ||
+                       drift_of(context_.snapshot(), context_.catalog(), node).size() > moves;
   return disrupts && differs;
 }
 

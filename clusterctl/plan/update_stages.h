@@ -20,6 +20,8 @@ class UpdateStages {
   UpdateStages(const Context& context, const UpdatedServices& services, Plan& plan)
       : context_(context), request_(context.request()), services_(services), plan_(plan) {}
 
+  // Adds a stage that only verifies the nodes which have the version of an upgrade already.
+  void confirm_version(const NodeList& nodes);
   void begin(const NodeList& targets);
   // With `observe_first`, the batch starts with an observe stage of its own.
   void add_batch(const NodeList& batch, bool observe_first);

@@ -241,10 +241,10 @@ def test_the_virtual_address_is_no_machines_own(cluster):
 
 
 def test_who_has_moved_is_told_how_it_is_mended(cluster):
-    for name, addr, mends, not_so in (("m1", "192.0.2.201", "node decommission m1", "node update"), ("w1", "192.0.2.202", "node update w1", "decommission")):
+    for name, addr in (("m1", "192.0.2.201"), ("w1", "192.0.2.202")):
         assert cluster.cli("node", "move", name, addr).returncode == 0
         reason = conditions(cluster, name)["NeedsVerification"]
-        assert mends in reason and not_so not in reason, reason
+        assert "node update " + name in reason and "decommission" not in reason, reason
 
 
 def test_silence_does_not_confirm_other_hardware(daemon):

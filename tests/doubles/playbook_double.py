@@ -154,7 +154,7 @@ class Playbook:
                                  self.var(host, "clusterctl_role", ""))
         if (host, service) in self.orders.about("stopped"):
             fact.pop("members", None)
-            fact.update(healthy=False, message="%s is inactive" % service)
+            fact.update(healthy=False, inactive=True, message="%s is inactive" % service)
         if (host, service) in self.orders.about("certificate"):
             fact["certificate_ends"] = self.orders.about("certificate")[(host, service)]
         fact["warnings"] = [warning for warning in self.warnings("warning", host) if warning["service"] == service]

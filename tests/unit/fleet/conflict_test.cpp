@@ -112,7 +112,7 @@ TEST_F(Recognize, ManagersInConflictAreNotSaidToBeSilent) {
   Node& m2 = fleet_.worker("m2");
   const auto silent = no_manager_to_ask({&m1, &m2}, "nobody answers");
   EXPECT_EQ(silent.message, "nobody answers");
-  EXPECT_NE(silent.hint.find("bring m1 back"), std::string::npos);
+  EXPECT_NE(silent.hint.find("`clusterctl node update m1 m2`"), std::string::npos);
   set_condition(m2, condition::kIdentityConflict, "x", "", at(1));
   m2.status.elsewhere = Elsewhere{m2.spec.addr, "evil", at(1)};
   const auto doubtful = no_manager_to_ask({&m1, &m2}, "nobody answers");

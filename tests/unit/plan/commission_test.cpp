@@ -105,10 +105,11 @@ TEST_F(PlanTest, GroupsAndCapabilities) {
   Plan p = accepted(commission({"n"}, "service-worker"));
   EXPECT_EQ(p.work.changes.at(fleet_["n"].id).capabilities, Names{"storage"});
   EXPECT_EQ(p.work.changes.at(fleet_["n"].id).host_group, "service-worker");
-  // Of another group than asked for: they say nothing about this one.
+  // A node that changes its group gets that group's, and keeps its additional ones.
   fleet_["n"].spec.host_group = "service-master";
   p = accepted(commission({"n"}, "service-worker"));
-  EXPECT_EQ(p.work.changes.at(fleet_["n"].id).capabilities, Names{});
+  EXPECT_EQ(p.work.changes.at(fleet_["n"].id).capabilities,
+            (Names{"can-run-user-containers", "service-worker", "storage"}));
   fleet_.snapshot().globals["registry_address"] = "registry.example.com";
   Json body = commission({"n"}, "service-worker");
   body["capabilities"] = {"dtr-controller"};

@@ -54,9 +54,8 @@ bool passes_identity_check(const Kind& kind, std::string_view condition) {
   snapshot.nodes.put(node.id, node);
   Request request;
   request.kind = kind.name;
-  Plan plan;
-  plan.targets = {node.id};
-  return check_identity(snapshot, request, plan).has_value();
+  const catalog::Catalog catalog = test_catalog();
+  return check_identity(Context(snapshot, catalog, request), {node.id}).empty();
 }
 
 TEST(Kinds, OnlyLookingIsAllowedWhereTheIdentityIsInDoubt) {

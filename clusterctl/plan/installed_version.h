@@ -1,0 +1,18 @@
+// Recognises the nodes on which a service upgrade has nothing to do.
+// Pure; any thread.
+#pragma once
+
+#include "plan/plan.h"
+
+namespace clusterctl::plan {
+
+// Returns true if the request is an upgrade to the version that the node last reported, the service
+// was healthy then, and the request asks for nothing else.
+bool has_wanted_version(const Request& request, const fleet::Node& node);
+
+// Returns the `applied` state of such a node once it is verified. Only the version changes in it.
+fleet::Applied applied_with_version(const fleet::Snapshot& snapshot,
+                                    const catalog::Catalog& catalog, const Request& request,
+                                    const fleet::Node& node);
+
+}  // namespace clusterctl::plan
