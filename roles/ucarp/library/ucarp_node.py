@@ -185,6 +185,9 @@ class Node(object):
         if strangers:
             raise Finding("ucarp_vip_taken", "service_vip %s is taken: %s answers for it" % (vip, ", ".join(sorted(strangers))), hint)
         others = sorted(a for a in adverts if a not in managers)
+        if others:  # A manager that has moved announces from its old address until it is updated. No stranger answers there.
+            owners = ask(interface, others, self.p["listen"], self.p["vhid"])[0]
+            others = [a for a in others if owners[a] - friends]
         if others:
             raise Finding("ucarp_vhid_taken", "group id %d is used on this network by %s" % (self.p["vhid"], ", ".join(others)),
                           "set ucarp_vhid to another number from 1 to 255 on all managers")
