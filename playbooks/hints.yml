@@ -154,8 +154,12 @@ causes:
 
   # ---- machine resources ------------------------------------------------------------------------
   - code: no_space
-    text: ["no space left on device", "not enough free space", "don't have enough free space", "no space on device", "errno 28]", "disk is full"]
+    text: ["no space left on device", "not enough free space", "don't have enough free space", "no space on device", "errno 28]", "disk is full",
+           "the disk of * is full"]
     hint: "a file system is full: find it with df -h and df -i on {node} (or on the controller, if the message says so)"
+  - code: data_disk_missing
+    text: "is not mounted, but it held the data"
+    hint: "mount the disk on {node} and restart the service there; clusterctl node check {node} says what to do if the data has moved"
   - code: disk_quota
     text: ["disk quota exceeded", "errno 122]"]
     hint: "a disk quota is used up on {node}: raise it, or remove files of that user"
@@ -284,6 +288,9 @@ causes:
   - code: engine_not_running
     text: ["cannot connect to the docker daemon", "is the docker daemon running", "the engine does not answer", "docker.sock"]
     hint: "the Docker engine is not running on {node}: systemctl status docker and journalctl -u docker show why"
+  - code: containers_cut_off
+    text: ["forwarding is off (net.ipv4", "the engine's firewall rules are missing"]
+    hint: "clusterctl node update {node} repairs this; it restarts the engine only if firewall rules are missing"
   - code: vxlan_left_over
     text:
       ["vxlan interface * file exists", "could not create vxlan", "error creating vxlan interface", "subnet sandbox join failed",

@@ -101,6 +101,10 @@ std::string shown_health(const Json& node, Time now, const UnreachableMembers& m
     return age.empty() ? what : what + " (" + age + ")";
   };
   if (!bad.empty()) words.push_back(aged("unhealthy: " + join(bad, " "), newest));
+  for (const Json& warning : status(node, "warnings")) {
+    const std::string word = "fault: " + text(warning, "code");
+    if (field(warning, "fault") == true && !contains(words, word)) words.push_back(word);
+  }
   if (text(status(node, "presence")) == "Disappeared") words.push_back("disappeared");
   const std::string acceptance = text(spec(node, "acceptance"));
   if (acceptance == "pending") words.push_back("waits for acceptance");

@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "base/time.h"
+#include "fleet/node_json.h"
 
 namespace clusterctl::fleet {
 
@@ -117,6 +119,10 @@ bool set_condition(NodeStatus& status, std::string_view type, std::string_view r
 
 bool clear_condition(NodeStatus& status, std::string_view type) {
   return std::erase_if(status.conditions, [&](const Condition& c) { return c.type == type; }) > 0;
+}
+
+Json to_json(const Condition& c) {
+  return {{"type", c.type}, {"reason", c.reason}, {"job", c.job}, {"since", format_time(c.since)}};
 }
 
 }  // namespace clusterctl::fleet

@@ -308,10 +308,6 @@ Json to_json(const Maintenance& m) {
           {"availability_before", word(m.before)}};
 }
 
-Json to_json(const Condition& c) {
-  return {{"type", c.type}, {"reason", c.reason}, {"job", c.job}, {"since", format_time(c.since)}};
-}
-
 Json to_json(const NodeSpec& s) {
   Json out = Json::object();
   for (const SpecField& field : spec_fields()) {
@@ -323,8 +319,6 @@ Json to_json(const NodeSpec& s) {
 Json to_json(const NodeStatus& s) {
   Json services = Json::object();
   for (const auto& [name, status] : s.services) services[name] = to_json(status);
-  Json conditions = Json::array();
-  for (const Condition& c : s.conditions) conditions.push_back(to_json(c));
   Json out{{"lifecycle", word(s.lifecycle)},
            {"previous", s.previous ? Json(word(*s.previous)) : Json()},
            {"presence", word(s.presence)},
@@ -335,9 +329,10 @@ Json to_json(const NodeStatus& s) {
            {"identity", s.identity ? to_json(*s.identity) : Json()},
            {"elsewhere", s.elsewhere ? to_json(*s.elsewhere) : Json()},
            {"requested", s.requested ? to_json(*s.requested) : Json()},
-           {"conditions", std::move(conditions)},
+           {"conditions", Json::array()},
            {"maintenance", s.maintenance ? to_json(*s.maintenance) : Json()},
            {"fence_runs", s.fence_runs}};
+  for (const Condition& c : s.conditions) out["conditions"].push_back(to_json(c));
   for (const Warning& w : s.warnings) out["warnings"].push_back(to_json(w));
   return out;
 }

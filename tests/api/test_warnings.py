@@ -72,6 +72,7 @@ def test_a_fault_that_no_update_can_mend_fails_only_verify(daemon: Any) -> None:
     assert codes(daemon, "w1") == ["fault"]
     for kind in ("reboot", "update"):
         assert "swarm: port 4789/udp is closed" in [warning["message"] for warning in run(daemon, kind, "w1", force=True)["warnings"]]
+    assert daemon.cli("node", "ls").stdout.splitlines()[-1].endswith("fault: fault")
     run(daemon, "decommission", "w1")
 
 

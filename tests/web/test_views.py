@@ -37,6 +37,15 @@ def test_a_stopped_engine_is_one_cause(page, cluster):
     page.lists(".problems .what a", ["w1: docker: too old", "w1: swarm: not a member"])
 
 
+def test_warnings_are_shown_for_the_fleet_and_the_node(page, cluster):
+    cluster.double.orders(verify=[f"warning:{node}:docker:mtu:the MTU is <b>large</b>" for node in ("w1", "w2")])
+    cluster.wait(cluster.submit("verify", nodes=["w1", "w2"])["id"], "succeeded")
+    page.open(cluster).shows("w1 and w2: docker: the MTU is <b>large</b>", ".warnings")
+    page.go("/nodes/w1")
+    page.shows("w1", "h1")
+    page.shows("docker: the MTU is <b>large</b>", ".warnings")
+
+
 def test_the_filter_is_the_address_and_back_returns_to_the_same_row(page, large):
     page.open(large, "/nodes")
     entries = page.run("return history.length")

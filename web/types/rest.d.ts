@@ -76,7 +76,7 @@ interface FleetNode {
     services: Record<string, ServiceFact>;
     hardware: Record<string, string> | null;
     requested?: { host_group?: string; capabilities?: string[]; labels?: Record<string, string> };
-    warnings?: (Reason & { service: string })[];
+    warnings?: (Reason & { service: string; fault?: boolean })[];
     conditions: { type: string; reason: string }[];
     maintenance?: { kind: string; reason: string; owner: string; until: string | null } | null;
   };

@@ -346,6 +346,11 @@ std::vector<Row> services() {
       {"engine_not_running", t,
        "the engine does not answer at /run/docker.sock: [Errno 2] No such file or directory", "",
        kNone, "does not answer"},
+      {"containers_cut_off", t,
+       "forwarding is off (net.ipv4.ip_forward=0), so containers cannot reach other machines", "",
+       kNone, "forwarding is off"},
+      {"data_disk_missing", t, "/mnt/data is not mounted, but it held the data in /mnt/data/docker",
+       "", kNone, "is not mounted"},
       {"vxlan_left_over", t,
        "network sandbox join failed: subnet sandbox join failed for \"10.0.1.0/24\": error "
        "creating "

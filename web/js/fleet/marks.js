@@ -52,6 +52,9 @@ function* findings({ spec, status }) {
   for (const [name, service] of Object.entries(status.services)) {
     if (applied && !service.healthy) yield ["fault", `${name}: ${service.message}`];
   }
+  for (const { service, message, fault } of status.warnings ?? []) {
+    if (fault) yield ["ask", `${service}: ${message}`];
+  }
   if (status.presence === "Disappeared") {
     const since = status.last_seen ? ` since ${clock(status.last_seen)}` : "";
     yield [applied ? "away" : "free", `no answer${since}`];
