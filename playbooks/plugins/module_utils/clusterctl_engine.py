@@ -137,3 +137,8 @@ class Engine(object):
 def segment(text):
     """One segment of a path."""
     return quote(text, safe="")
+
+
+def is_probe(container: dict) -> bool:
+    """Returns whether this entry of /containers/json is the test container of verify."""
+    return PROBE_LABEL in (container.get("Labels") or {})

@@ -10,7 +10,7 @@ import socket
 from typing import Any, Dict, List
 
 from ansible.module_utils import clusterctl_dockerd as dockerd
-from ansible.module_utils.clusterctl_engine import Engine, EngineError
+from ansible.module_utils.clusterctl_engine import Engine, EngineError, is_probe
 from ansible.module_utils.clusterctl_machine import processes, read_text
 from ansible.module_utils.clusterctl_network import host_of
 from ansible.module_utils.clusterctl_systemd import show_all
@@ -50,11 +50,13 @@ def engine_contents(data_root: str, runs: bool) -> Dict[str, Any]:
 
 
 def ask_engine(engine: Engine, on_disk: Dict[str, Any]) -> Dict[str, Any]:
-    containers = engine.get("/containers/json", {"all": "true"})
+    listed = engine.get("/containers/json", {"all": "true"})
+    containers, probes = [item for item in listed if not is_probe(item)], [item["Id"] for item in listed if is_probe(item)]
+    stored = {key: name for key, name in on_disk["containers"].items() if key not in probes}
     swarm = engine.info().get("Swarm") or {}
     member = swarm.get("LocalNodeState", "inactive") != "inactive"
     return {
-        "containers": dict(on_disk["containers"], **{item["Id"]: (item.get("Names") or [item["Id"]])[0].lstrip("/") for item in containers}),
+        "containers": dict(stored, **{item["Id"]: (item.get("Names") or [item["Id"]])[0].lstrip("/") for item in containers}),
         "running": [item["Id"] for item in containers if item.get("State") == "running"],
         "networks": [item["Id"] for item in engine.get("/networks")] if not member else local_networks(engine),
         "images": [item["Id"] for item in engine.get("/images/json", {"all": "true"})],

@@ -37,7 +37,7 @@ from typing import Any, Dict, List, Tuple
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_before import spared
-from ansible.module_utils.clusterctl_engine import Engine, EngineError
+from ansible.module_utils.clusterctl_engine import Engine, EngineError, is_probe
 from ansible.module_utils.clusterctl_machine import read_text
 
 MOST_NAMES = 1000  # The size of a fact is limited.
@@ -47,7 +47,7 @@ GENERATED = re.compile(r"[0-9a-f]{64}$|.*\.[0-9a-z]{25}$")
 
 def from_engine(engine: Any) -> Tuple[Dict[str, str], List[str]]:
     """Returns the names of the containers by id, and the names of the local volumes."""
-    containers = {one["Id"]: (one.get("Names") or [one["Id"]])[0] for one in engine.get("/containers/json", {"all": "true"})}
+    containers = {one["Id"]: (one.get("Names") or [one["Id"]])[0] for one in engine.get("/containers/json", {"all": "true"}) if not is_probe(one)}
     return containers, [one["Name"] for one in (engine.get("/volumes") or {}).get("Volumes") or [] if one.get("Driver") == "local"]
 
 
