@@ -129,7 +129,7 @@ def test_pools_and_mtu_of_a_running_engine_are_only_warnings(monkeypatch: Any) -
     monkeypatch.setattr(docker_site_networks, "mtu_of", lambda _name: 1400)
     interfaces = {"bridge": "eth0", "overlay": "eth0"}
     fitting = {"Name": "ingress", "Driver": "overlay", "Options": {"com.docker.network.driver.mtu": "1400"}}
-    found = docker_site_networks.network_findings({"Swarm": {"Cluster": {"DefaultAddrPool": ["10.0.0.0/8"]}}}, [BRIDGE, fitting], interfaces)
+    found = docker_site_networks.network_findings({"Swarm": {"Cluster": {"ID": "a", "DefaultAddrPool": None}}}, [BRIDGE, fitting], interfaces)
     assert sorted(codes(found)) == ["address_pools", "mtu"]
     assert [one.get("refused") for one in docker_site_networks.planned_findings({"mtu": 1400, "bip": "10.0.1.1/24"}, interfaces)] == [True]
 

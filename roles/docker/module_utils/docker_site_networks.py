@@ -6,6 +6,7 @@ from ansible.module_utils.clusterctl_routes import hidden_route, mtu_of, site_ro
 
 USUAL_MTU = 1500
 USUAL_BRIDGE = "172.17.0.0/16"
+USUAL_SWARM_POOL = "10.0.0.0/8"
 MTU_OPTION = "com.docker.network.driver.mtu"
 POOL_HINTS = {"overlay": "give overlay networks a free --subnet; only a new swarm takes other swarm_address_pools",
               "bridge": "set bip and default-address-pools in docker_daemon_options; existing networks keep their subnets"}
@@ -45,7 +46,8 @@ def network_findings(info: Dict[str, Any], networks: List[Dict[str, Any]], inter
     own = {(network.get("Options") or {}).get("com.docker.network.bridge.name") for network in networks}
     routes = [route for route in site_routes() if route["interface"] not in own]
     found = []
-    for pool in ((info.get("Swarm") or {}).get("Cluster") or {}).get("DefaultAddrPool") or []:  # Only managers know these.
+    cluster = (info.get("Swarm") or {}).get("Cluster") or {}  # Only managers know it.
+    for pool in (cluster.get("DefaultAddrPool") or [USUAL_SWARM_POOL]) if cluster.get("ID") else []:
         found += overlap("the swarm's address pool", pool, routes, "overlay")
     for network in sorted(networks, key=lambda network: network["Name"]):
         driver, name = network.get("Driver", ""), "the network " + network["Name"]
