@@ -1,4 +1,4 @@
-// What a hint says about the data that is lost when it advises a decommission.
+// Says in a hint which data an advised decommission deletes.
 // Pure functions; any thread.
 #pragma once
 

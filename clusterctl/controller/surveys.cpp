@@ -73,6 +73,8 @@ Result<run::RunSpec> survey_run(Core& core, const State& now, const job::StageSt
       {frozen, core.runs(), core.catalog(), core.clock(), core.ids(), core.settings().run_defaults},
       job, stage, job.id);
   if (!input) return fail(input.error());
+  for (ansible::Host& host : input->hosts)
+    host.existing = questions.wiped.count(host.id) ? "wipe" : "";
   if (!questions.drains.empty())
     input->stage_vars["clusterctl_drains"] = drains_variable(*now.fleet, questions);
   auto files = ansible::render(*input);

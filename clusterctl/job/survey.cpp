@@ -24,6 +24,14 @@ std::vector<plan::DrainFinding> findings_in(const Json& list) {
   return out;
 }
 
+std::vector<std::string> wiped_in(const Json& warnings) {
+  std::vector<std::string> out;
+  for (const Json& one : warnings) {
+    if (one.is_object() && line_in(one, "code") == "wiped") out.push_back(line_in(one, "message"));
+  }
+  return out;
+}
+
 const Json* object_fact(const ansible::RunResult& result, const std::string& host,
                         const std::string& name) {
   const Json* fact = result.fact(host, name);
@@ -61,6 +69,8 @@ plan::Survey read_survey(const ansible::RunResult& result, const std::vector<std
       if (auto contents = contents_in(*fact)) out.contents[host] = std::move(*contents);
       if (fact->contains("error")) out.failures[host] = line_in(*fact, "error");
     }
+    if (const Json* fact = result.fact(host, "clusterctl_warnings"); fact && fact->is_array())
+      out.wiped[host] = wiped_in(*fact);
     if (const Json* fact = object_fact(result, host, "clusterctl_restart_problem")) {
       out.restart_problems[host] = {line_in(*fact, "code"), line_in(*fact, "message"),
                                     line_in(*fact, "hint"), host};

@@ -26,6 +26,11 @@ bool cleans_engine(const catalog::Catalog& catalog, const Stage& stage, const st
   return stage.name == stage_name::kCleanup && has_engine(catalog, stage.services.at(id));
 }
 
+bool is_wiped(const Request& request, const Plan& plan, const std::string& id) {
+  const auto part = plan.work.parts.find(id);
+  return request.wipe && kind_of(part == plan.work.parts.end() ? plan.kind : part->second).joins;
+}
+
 enum class Restart { kNo, kMaybe, kYes };
 
 Restart restart_in(const catalog::Catalog& catalog, const Request& request, const Stage& stage) {
@@ -76,6 +81,9 @@ class Foresight {
         note_restart(restart_in(catalog_, request_, stage), name(id));
       }
     }
+    for (const std::string& id : plan_.targets) {
+      if (is_wiped(request_, plan_, id)) note_wipe(name(id));
+    }
     // The drains of an update that compares first, or of a replacement, may turn out differently.
     const bool compares = !plan_.stages.empty() && plan_.stages[0].vars.compare;
     if (survey_) note_drains(compares, more_room || !plan_.work.parts.empty());
@@ -125,6 +133,19 @@ class Foresight {
                        counted_names(contents->volumes, contents->volume_count, "volume"),
                        counted_names(contents->containers, contents->container_count, "container")),
            hint, node});
+    }
+  }
+
+  void note_wipe(const std::string& node) {
+    if (survey_ && survey_->wiped.count(node)) {
+      for (const std::string& sentence : survey_->wiped.at(node))
+        warn({"wiped", node + ": " + sentence, "", node});
+    } else if (survey_ || request_.dry_run) {
+      warn({"data_unknown",
+            fmt::format("the commission deletes the containers, volumes, etcd data and swarm "
+                        "membership of {}, and it is not known what they are: {}",
+                        node, why_unknown(node)),
+            fmt::format("`clusterctl node check {}` lists them", node), node});
     }
   }
 
@@ -189,6 +210,9 @@ void add_questions(const fleet::Snapshot& snapshot, const catalog::Catalog& cata
         questions.restarted.insert(id);
     }
   }
+  for (const std::string& id : plan.targets) {
+    if (is_wiped(request, plan, id)) questions.wiped.insert(id);
+  }
   for (auto& group : drain_groups(plan)) questions.drains.push_back(std::move(group));
 }
 
@@ -197,6 +221,7 @@ Stage survey_stage(const fleet::Snapshot& snapshot, const catalog::Catalog& cata
   const Request none;
   const Context context(snapshot, catalog, none);
   std::set<std::string> ids = questions.cleaned;
+  ids.insert(questions.wiped.begin(), questions.wiped.end());
   ids.insert(questions.restarted.begin(), questions.restarted.end());
   const Node* peer = questions.drains.empty() ? nullptr : context.peer({});
   if (peer) ids.insert(peer->id);

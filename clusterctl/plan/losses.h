@@ -16,9 +16,12 @@ namespace clusterctl::plan {
 // What has to be found out on the nodes. All values are node ids.
 struct Questions {
   std::set<std::string> cleaned;                 // their containers and volumes are deleted
+  std::set<std::string> wiped;                   // a commission deletes what they hold
   std::set<std::string> restarted;               // managers whose engine may restart
   std::vector<std::vector<std::string>> drains;  // nodes that are drained at the same time
-  bool empty() const { return cleaned.empty() && restarted.empty() && drains.empty(); }
+  bool empty() const {
+    return cleaned.empty() && wiped.empty() && restarted.empty() && drains.empty();
+  }
 };
 void add_questions(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                    const Request& request, const Plan& plan, Questions& questions);
@@ -37,7 +40,8 @@ struct DrainFinding {
 // The answers to the questions. The maps are keyed by node name.
 struct Survey {
   std::map<std::string, Contents> contents;
-  std::optional<std::vector<DrainFinding>> drains;  // absent if no manager could tell
+  std::map<std::string, std::vector<std::string>> wiped;  // one sentence for each kind of thing
+  std::optional<std::vector<DrainFinding>> drains;        // absent if no manager could tell
   std::map<std::string, Problem> restart_problems;
   std::map<std::string, std::string> failures;  // why a node gave no answer
   std::string trouble;                          // why the survey as a whole gave none

@@ -52,3 +52,12 @@ def test_a_wipe_needs_a_confirmation(daemon):
     refused = daemon.cli("node", "commission", "m1", "--wipe")
     assert refused.returncode == 64 and "--yes" in refused.stderr
     assert daemon.double.calls() == []
+
+
+def test_the_plan_of_a_wipe_lists_what_goes(daemon):
+    daemon.add("m1", "service-master")
+    daemon.double.orders(survey="volume:m1:pgdata")
+    shown = daemon.cli("node", "commission", "m1", "--wipe", "--plan")
+    assert "m1: it holds pgdata" in shown.stdout + shown.stderr
+    unseen = daemon.send("POST", "/v1/jobs", {"kind": "commission", "nodes": ["m1"], "wipe": True, "dry_run": True}).ok()
+    assert "data_unknown" in [warning["code"] for warning in unseen["plan"]["warnings"]]

@@ -267,6 +267,8 @@ class Playbook:
         for host in self.begin(self.targets):
             containers, volumes = ([words[1] for words in self.orders.all(kind) if words[0] == host] for kind in ("container", "volume"))
             self.events.fact(host, "clusterctl_contents", {"v": 1, "containers": containers, "volumes": volumes})
+            if self.var(host, "clusterctl_existing") == "wipe":
+                self.events.fact(host, "clusterctl_warnings", [{"code": "wiped", "message": "it holds " + name} for name in containers + volumes])
             if host == self.given.vars.get("clusterctl_peer"):
                 found = [one for group in self.given.vars["clusterctl_drains"] for member in group for one in self.findings(member["name"])]
                 self.events.fact(host, "clusterctl_drain_findings", {"v": 1, "findings": found})

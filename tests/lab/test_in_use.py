@@ -83,6 +83,8 @@ def test_a_swarm_made_by_hand_is_refused_and_never_dissolved(lab, controllers):
 
 def test_a_controller_that_lost_its_state_leaves_its_cluster_alone(lab, controllers):
     first = controllers()
+    plan = first.cli("node", "commission", *BOTH, "--wipe", "--plan")
+    assert "pgdata" in plan.stdout + plan.stderr and "swarm" in plan.stdout + plan.stderr
     job = first.do("commission", BOTH, wipe=True)
     assert "pgdata" in said(job, "warnings") and lab.sh("node1", "docker secret ls -q; docker volume ls -q") == ""
     real_cluster.give_image(lab, "node2")

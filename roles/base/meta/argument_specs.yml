@@ -71,6 +71,9 @@ argument_specs:
   begin_cleanup:
     short_description: Find out which services a cleanup has to leave alone
     options: *options
+  survey:
+    short_description: "Read-only: list what a wipe would delete"
+    options: *options
   forget:
     short_description: "Through a manager: remove lost members"
     options: *options

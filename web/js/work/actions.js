@@ -93,7 +93,7 @@ export const ACTIONS = {
     label: "Replace",
     required: ["with"],
     fields: ["level"],
-    more: [...USUAL, "take_vars", ...LEAVING],
+    more: [...USUAL, "take_vars", ...IN_USE, ...LEAVING],
     offered: inUse,
     single: true,
     rare: true,

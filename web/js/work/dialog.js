@@ -101,7 +101,8 @@ function body(form, fleet) {
 function formView(form, fleet) {
   const { action, input, preview, phase } = form;
   const canStart = preview && !fleet.me.read_only;
-  const risky = action.danger || input.force || input.allow_outage || input.accept_downtime;
+  const risky =
+    action.danger || input.force || input.allow_outage || input.accept_downtime || input.wipe;
   /** @param {Event} event */
   const onsubmit = event => {
     event.preventDefault();

@@ -1,0 +1,16 @@
+---
+- name: List what a wipe would delete
+  clusterctl_ownership:
+    op: check
+    existing: wipe
+    controller: "{{ clusterctl_controller_id | default('') }}"
+    order: "{{ clusterctl_order | default('') }}"
+    docker_data_root: "{{ base_docker_data_root }}"
+    etcd_data_dir: "{{ base_etcd_data_dir }}"
+  register: base_held
+  when: clusterctl_existing | default('') == 'wipe'
+
+- name: Report the list
+  ansible.builtin.set_fact:
+    clusterctl_warnings: "{{ base_held.notes }}"
+  when: base_held is not skipped
