@@ -63,7 +63,7 @@ def test_a_stopped_engine_with_flags_keeps_its_volume(lab, controllers):
     before = lived.manifest(lab, "node1")
     job = c.do("commission", ["node1"], state="failed")
     assert "1 volume (pgdata)" in said(job) and "data-root, log-opts" in said(job, "warnings")
-    assert lived.manifest(lab, "node1") == before
+    assert lived.manifest(lab, "node1") ^ before == set()
     c.do("commission", ["node1"], keep_existing=True)
     c.do("decommission", ["node1"], level="images", force=True)
     assert lived.missing(lab, "node1", before) == []

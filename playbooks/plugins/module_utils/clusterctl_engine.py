@@ -45,9 +45,8 @@ class _UnixConnection(HTTPConnection):
 
 def would_be_started(path: str) -> bool:
     """Returns whether a connection would start the stopped engine of a machine that clusterctl has not configured, and its containers with it."""
-    active = "/run/systemd/units/invocation:docker."
-    return (path == SOCKET and os.path.lexists(active + "socket") and not os.path.lexists(active + "service")
-            and not os.path.exists("/var/lib/clusterctl-node/services/docker"))
+    signs = ("/run/docker.pid", "/run/systemd/units/invocation:docker.service", "/var/lib/clusterctl-node/services/docker")
+    return path == SOCKET and os.path.exists(path) and not any(os.path.lexists(sign) for sign in signs)
 
 
 def as_numbers(version):

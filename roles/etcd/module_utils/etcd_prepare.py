@@ -37,6 +37,7 @@ def prepare(node):
     DataDisk(node.s["unit"], node.s["data_dir"]).remember()
     user = node.s["user"]
     node.files.directory(config_directory(node))
+    open_home(node)
     key = node.s["key"]
     if not os.path.exists(key) or node.files.before.is_operators(key) or node.run("openssl", "pkey", "-in", key, "-noout")[0] != 0:
         descriptor, temporary = tempfile.mkstemp(prefix=".clusterctl-", dir=node.s["config_dir"])
@@ -53,6 +54,16 @@ def prepare(node):
     return {"address": node.address, "csr": csr, "certificate": certificate, "authority": authority,
             "has_data": node.data() is not None, "peer_url": node.peer_url, "nonce": os.urandom(8).hex(), "founding": founding,
             "serves": bool(founding) and not node.client.listening(node.endpoint) and not node.client.healthy(node.endpoint)}
+
+
+def open_home(node) -> None:
+    """Debian's package closes /var/lib/etcd, but gives it to etcd only if it has created the folder itself."""
+    home, user = pwd.getpwnam(node.s["user"]).pw_dir, node.s["user"]
+    if not node.member_folder.startswith(home.rstrip("/") + "/") or home == "/" or not os.path.isdir(home):
+        return
+    found = os.stat(home)
+    if found.st_uid == 0 and not found.st_mode & 0o011:
+        node.files.directory({"path": home, "mode": "0700", "owner": user, "group": user})
 
 
 def adopt(node):
