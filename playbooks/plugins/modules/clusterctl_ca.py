@@ -265,8 +265,8 @@ ARGUMENTS = {
 
 
 def main() -> None:
-    os.umask(INHERITED_UMASK)  # This module runs on the control host, where a strict umask does no harm.
     """Runs the module."""
+    os.umask(INHERITED_UMASK)  # This module runs on the control host, where a strict umask does no harm.
     module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
     authority = Authority(module)
     try:
