@@ -22,9 +22,20 @@
       args: "{{ clusterctl_begun.facts }}"
 
     - name: Find out what belongs to the operator
+      clusterctl_doors:
+        doors: "{{ [clusterctl_machine_role] | clusterctl_door('begin_cleanup', optional=true) }}"
+        last: true
+      register: clusterctl_bundled
+
+    - name: Keep the findings
+      ansible.builtin.set_fact:
+      args: "{{ clusterctl_bundled.facts }}"
+
+    - name: Find it out without a bundle
       ansible.builtin.include_role:
         name: "{{ clusterctl_machine_role }}"
         tasks_from: begin_cleanup
+      when: clusterctl_doors_left | length > 0
 
     - name: Sort hosts by role
       ansible.builtin.group_by:

@@ -1,5 +1,5 @@
-// Decides how an update treats quorum members that are down: it repairs them first, without a drain
-// and without a majority. Internal to this room; used only during the planning call.
+// Makes an update repair the quorum members that are down first, without a drain or a majority.
+// Internal to this room; used only during the planning call.
 #pragma once
 
 #include <string>

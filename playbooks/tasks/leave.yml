@@ -4,7 +4,9 @@
   ansible.builtin.include_role:
     name: "{{ clusterctl_service }}"
     tasks_from: cleanup
-  loop: "{{ clusterctl_given_up | clusterctl_select(clusterctl_only_services | default([])) | reject('in', clusterctl_cleanup.spared) | list | reverse | list }}"
+  loop: >-
+    {{ clusterctl_given_up | clusterctl_select(clusterctl_only_services | default([]))
+    | reject('in', clusterctl_cleanup.spared | default([])) | list | reverse | list }}
   loop_control: {loop_var: clusterctl_service}
 
 - name: This host is no member any more

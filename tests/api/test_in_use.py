@@ -43,7 +43,7 @@ def test_the_undo_names_its_job_and_a_decommission_is_no_undo(daemon):
 def test_options_that_do_not_fit_are_refused(daemon, request_fields, code):
     daemon.add("m1", "service-master")
     answer = daemon.send("POST", "/v1/jobs", dict(request_fields, nodes=["m1"]))
-    assert answer.status == 400 and code in answer.body.decode()
+    assert answer.status == 400 and code in answer.body
     assert daemon.double.calls() == []
 
 

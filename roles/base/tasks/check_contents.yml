@@ -9,10 +9,10 @@
     services: "{{ clusterctl_services }}"
     managers: "{{ clusterctl_managers | map('base_addresses', hostvars) | flatten }}"
     joins_through: "{{ base_founder | base_addresses(hostvars) }}"
-    availability: "{{ clusterctl_availability }}"
+    availability: "{{ clusterctl_availability | default('active') }}"
     docker_data_root: "{{ base_docker_data_root }}"
     etcd_data_dir: "{{ base_etcd_data_dir }}"
-    etcd_authority: "{{ (clusterctl_pki_dir ~ '/etcd/ca.crt') | base_certificate }}"
+    etcd_authority: "{{ (clusterctl_pki_dir | default('') ~ '/etcd/ca.crt') | base_certificate }}"
   register: base_held
   vars:
     base_founder: "{{ clusterctl_peer | default('') or clusterctl_initiator | default('') }}"

@@ -35,6 +35,7 @@ import re
 
 from typing import Any, Dict, List, Tuple
 
+from ansible.module_utils import clusterctl_process  # pylint: disable=unused-import
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_before import spared
 from ansible.module_utils.clusterctl_engine import Engine, EngineError, is_probe

@@ -32,7 +32,7 @@ Node full_node() {
   n.status.last_seen = at(5);
   n.status.applied = Applied{"service-master",      {"ucp-controller"}, Availability::kPause,
                              {{"docker", "20.10"}}, {"base", "docker"}, "abc",
-                             {{"x", "d1"}},         {{"docker", "d2"}}};
+                             {{"x", "d1"}},         {{"docker", "d2"}}, {}};
   n.status.services["etcd"] = {"3.4",
                                true,
                                "m",
