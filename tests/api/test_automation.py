@@ -4,6 +4,7 @@ import json
 import re
 import subprocess
 
+import pytest
 import yaml
 
 from harness import TOP
@@ -51,6 +52,7 @@ def test_the_shell_examples(daemon):
     assert len(daemon.get("/v1/jobs").ok()["jobs"]) == 1 and len(daemon.get("/v1/nodes").ok()["nodes"]) == 3
 
 
+@pytest.mark.full
 def test_the_playbook_twice(daemon):
     for i in (1, 2, 3):
         daemon.add("m%d" % i, "service-master")

@@ -130,7 +130,7 @@ def test_an_address_is_no_host_name_and_a_rename_is_said(daemon):
 # ---- texts that look like templates --------------------------------------------------------------
 
 
-@pytest.mark.parametrize("output", ["yaml", "json"])
+@pytest.mark.parametrize("output", ["yaml", pytest.param("json", marks=pytest.mark.full)])
 def test_ansible_evaluates_nothing_of_an_export(daemon, output):
     text = "{{ 6 * 7 }}"
     daemon.add("m1", "service-master", vars={"of_node": text})

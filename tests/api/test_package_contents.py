@@ -14,6 +14,7 @@ def output(*command):
 
 
 @pytest.mark.speed
+@pytest.mark.full
 def test_what_the_package_holds(tmp_path):
     package = output(TOP / "scripts/package", "--program", BINARY, "--output", tmp_path, "--version", "7.1")
     assert re.fullmatch(r"7\.1\+deb\w+", output("dpkg-deb", "-f", package, "Version"))

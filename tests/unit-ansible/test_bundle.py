@@ -222,7 +222,7 @@ def test_a_run_starts_python_once_on_a_node_unless_sudo_needs_a_password(play, b
     tasks = [ask("first"), WAIT, ask("second"), report("one", pids="{{ [first.pid, second.pid] | unique }}", run="{{ second.run }}")]
     run = play({"one/verify": tasks}, of_b={"ansible_become_password": "hunter22"}, **by_ssh)
     assert [(len(run.facts[host, "one"]["pids"]), run.facts[host, "one"]["run"]) for host in "ab"] == [(1, "r1"), (2, "r1")]
-    assert sorted((tmp_path / "connections").read_text().split()) == ["a", "b", "b", "b"]
+    assert sorted((tmp_path / "connections").read_text().split()) == ["a"] + ["b"] * 4  # facts, ports and the two tasks
 
 
 def test_a_host_that_is_down_is_tried_twice_and_is_unreachable(play, by_ssh, tmp_path):

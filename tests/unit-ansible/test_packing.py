@@ -26,6 +26,7 @@ def installed(top, tmp_path_factory):
     return share
 
 
+@pytest.mark.full
 def test_every_module_finds_what_it_imports(installed, tmp_path):
     modules = sorted(path.stem for folder in ("playbooks/plugins/modules", "roles/*/library") for path in installed.glob(folder + "/*.py"))
     roles = sorted(path.parent.name for path in installed.glob("roles/*/library"))
