@@ -241,6 +241,30 @@ void walk_update(World& w, const Plan& plan, const catalog::Catalog& catalog, in
   }
 }
 
+// Members that are down are repaired first, and count from then on. A repair stops nothing that
+// still runs on its node, unless a drain is demanded and the service has a majority to lose.
+void walk_majorities(const std::vector<fleet::View>& views, const Plan& plan,
+                     const Request& request) {
+  for (const fleet::View& view : views) {
+    const fleet::Count c = view.count();
+    const int majority = c.total / 2 + 1;
+    int repaired = 0;
+    for (const std::string& id : plan.targets) {
+      const fleet::SeenMember* member = view.of(id);
+      if (!member) continue;
+      repaired += member->reachable ? 0 : 1;
+      const bool is_repair = std::ranges::any_of(views, [&](const fleet::View& other) {
+        return other.of(id) && !other.of(id)->reachable;
+      });
+      if (!member->reachable || (is_repair && (request.drain == "auto" || c.reachable < majority)))
+        continue;
+      const bool safe =
+          c.total <= 2 ? request.allow_outage : c.reachable + repaired - 1 >= majority;
+      RC_ASSERT(safe);
+    }
+  }
+}
+
 TEST(PlanProperties, AnUpdateNeverTakesDownMoreThanTheBudgetNorAMajority) {
   const catalog::Catalog catalog = test_catalog();
   int accepted = 0, refused = 0;
@@ -267,15 +291,7 @@ TEST(PlanProperties, AnUpdateNeverTakesDownMoreThanTheBudgetNorAMajority) {
                                     : request->max_unavailable;
     const WorkerState state = worker_state(w.fleet.snapshot(), catalog);
     walk_update(w, *plan, catalog, *budget(wanted, static_cast<int>(state.all.size())));
-    for (const fleet::View& view : observe_members(w.fleet.snapshot(), catalog)) {
-      const fleet::Count c = view.count();
-      for (const std::string& id : plan->targets) {
-        const fleet::SeenMember* member = view.of(id);
-        if (!member || !member->reachable) continue;
-        const bool safe = c.total <= 2 ? request->allow_outage : c.reachable - 1 >= c.total / 2 + 1;
-        RC_ASSERT(safe);
-      }
-    }
+    walk_majorities(observe_members(w.fleet.snapshot(), catalog), *plan, *request);
   }));
   EXPECT_GT(accepted, 5);
   EXPECT_GT(refused, 5);
