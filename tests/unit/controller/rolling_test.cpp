@@ -450,7 +450,8 @@ TEST_F(RollingTest, WhatWasOutOfUseStaysSoWhenNothingWasChanged) {
   runs_.scripts["drain"].failing["w1"] = "swarm: stuck";
   run(update({"w1"}));
   EXPECT_EQ(lifecycle("w1"), "Maintenance") << "it is no better than before";
-  EXPECT_EQ(run({{"kind", "decommission"}, {"nodes", {"w1"}}}).state, job::State::kSucceeded);
+  EXPECT_EQ(run({{"kind", "decommission"}, {"nodes", {"w1"}}, {"drain", "never"}}).state,
+            job::State::kSucceeded);
 }
 
 const Json kDrain{{"kind", "drain"}, {"nodes", {"w1", "m1"}}};
