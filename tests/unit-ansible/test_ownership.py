@@ -184,3 +184,10 @@ def test_a_file_that_the_operator_added_after_the_commission_is_not_ours(folder)
     (folder / "ca.crt").write_text("theirs")
     write(folder / "etcd.yml", "ours")
     assert [record.Before().may_be_ours(str(folder / name)) for name in ("ca.crt", "etcd.yml")] == [False, True]
+
+
+def test_a_folder_is_recorded_once_however_its_path_is_written(folder):
+    (folder / "home").mkdir()
+    commissioned({"folders": {str(folder / "home"): {"mode": 0o755}}})
+    record.Before().save(str(folder / "home") + "/")
+    assert record.Before().first["folders"] == {str(folder / "home"): {"mode": 0o755}}

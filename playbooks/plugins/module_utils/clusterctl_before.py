@@ -105,7 +105,7 @@ class Before:
 
     def save(self, path: str, shared: bool = False) -> None:
         """Call this before a file or folder is changed. A `shared` file also gets the operator's later changes, so its role restores it."""
-        kind = "folders" if os.path.isdir(path) else "files"
+        kind, path = ("folders", os.path.realpath(path)) if os.path.isdir(path) else ("files", os.path.normpath(path))
         if not self._takes(kind, path):
             return
         with self._editing():
