@@ -97,7 +97,9 @@ def test_managers_that_a_new_cluster_left_behind_do_not_vote(lab, c):
     for node in ("node2", "node3"):
         lab.run("kill", node)
     lab.sh("node1", f"docker swarm init --force-new-cluster --advertise-addr {lab.address('node1')}")
-    lab.sh("node1", "echo 'force-new-cluster: true' >>/etc/etcd/etcd.yml; systemctl restart etcd; sed -i /^force-new-cluster/d /etc/etcd/etcd.yml")
+    lab.sh("node1", "echo 'force-new-cluster: true' >>/etc/etcd/etcd.yml; systemctl restart etcd")
+    c.until(lambda: "is healthy" in lab.sh("node1", "set -a; . /etc/etcd/etcdctl.env; etcdctl endpoint health 2>&1", check=False))
+    lab.sh("node1", "sed -i /^force-new-cluster/d /etc/etcd/etcd.yml")
     c.do("verify", ["node1"])
     services = c.rest("GET", "/v1/status")["services"]
     assert [(services[name]["members"], services[name]["reachable"]) for name in ("etcd", "swarm")] == [(1, 1), (1, 1)]
