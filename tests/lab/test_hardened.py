@@ -63,7 +63,7 @@ def test_a_reboot_behind_a_rate_limit_restores_the_hosts_file(lab, c):
     c.do("reboot", ["node1"], allow_outage=True, force=True)
     assert "clusterctl-endpoint" in lab.sh("node1", "cat /etc/hosts")
     for _ in range(6):
-        c.do("observe", ["node1"])
+        c.do("observe", [])
     assert int(lab.sh("node1", "iptables -vxnL ufw-user-limit | awk '/REJECT/ { print $1 }'")) > 0, "the limit was reached"
     lab.sh("node1", "ufw disable")
 
