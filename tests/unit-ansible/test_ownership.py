@@ -191,3 +191,20 @@ def test_a_folder_is_recorded_once_however_its_path_is_written(folder):
     commissioned({"folders": {str(folder / "home"): {"mode": 0o755}}})
     record.Before().save(str(folder / "home") + "/")
     assert record.Before().first["folders"] == {str(folder / "home"): {"mode": 0o755}}
+
+
+@pytest.mark.parametrize("op, existing, refused", [("begin_cleanup", "", True), ("begin", "keep", True), ("begin", "", False)])
+def test_a_damaged_record_stops_a_cleanup_but_not_an_update(folder, plugin, monkeypatch, op, existing, refused):
+    (folder / "node" / "before.json").write_text('{"v": 1, "commiss')
+    module, results = plugin("modules", "clusterctl_ownership"), []
+
+    def end(**result):
+        results.append(result)
+        raise SystemExit
+
+    given = types.SimpleNamespace(params={"op": op, "existing": existing, "order": "j1"}, check_mode=False, fail_json=end, exit_json=end)
+    monkeypatch.setattr(module, "AnsibleModule", lambda **_: given)
+    with pytest.raises(SystemExit):
+        module.main()
+    assert ("is damaged" in results[0].get("msg", "")) == refused
+    assert (folder / "node" / "before.json").read_text() == '{"v": 1, "commiss'

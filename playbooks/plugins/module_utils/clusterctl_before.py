@@ -67,6 +67,11 @@ class Before:
         return list(read_note(self.path).get("commissions") or [])
 
     @property
+    def is_damaged(self) -> bool:
+        """A record that cannot be read must not pass for a node without one, where a cleanup spares nothing."""
+        return os.path.lexists(self.path) and not self._read()
+
+    @property
     def first(self) -> Entry:
         """Describes the machine as the operator had it."""
         return self.commissions[0] if self.commissions else {}

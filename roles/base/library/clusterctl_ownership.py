@@ -68,6 +68,10 @@ def main() -> None:
     module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
     tenure, op = Tenure(module), module.params["op"]
     try:
+        # Other work goes on, so that such a node can still be repaired.
+        if tenure.before.is_damaged and (op == "begin_cleanup" or module.params["existing"]):
+            raise Problem("%s is damaged, so it is not known what was there before the commission: restore it, or delete it to let a cleanup "
+                          "remove all containers and volumes" % tenure.before.path)
         if op == "check":
             result = check(module, tenure)
         else:

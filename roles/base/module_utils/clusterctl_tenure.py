@@ -36,7 +36,7 @@ class Tenure:
         last = self.before.last
         if self.params["existing"] and self.params["order"]:  # By hand, the variable may well stay in the inventory.
             return not self.is_of_this_job()
-        return bool(last.get("ended")) if last else not has_traces()
+        return bool(last.get("ended")) if last else not has_traces() and not self.before.is_damaged
 
     def begin(self) -> Dict[str, Any]:
         if not self.needs_entry():
