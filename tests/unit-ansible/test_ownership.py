@@ -208,3 +208,9 @@ def test_a_damaged_record_stops_a_cleanup_but_not_an_update(folder, plugin, monk
         module.main()
     assert ("is damaged" in results[0].get("msg", "")) == refused
     assert (folder / "node" / "before.json").read_text() == '{"v": 1, "commiss'
+
+
+def test_a_folder_that_is_only_named_like_a_user_namespace_is_not_the_engines(tmp_path):
+    engine_folder(tmp_path)
+    (tmp_path / "2024.10" / "tmp").mkdir(parents=True)
+    assert dockerd.work_folders(str(tmp_path)) == [str(tmp_path)] and "2024.10" not in dockerd.own_entries(str(tmp_path))

@@ -103,15 +103,24 @@ def entries(folder: str) -> List[str]:
     return sorted(os.listdir(folder)) if os.path.isdir(folder) else []
 
 
+def is_engine_folder(folder: str) -> bool:
+    proofs = ("image/*/imagedb", "engine-id", "volumes/metadata.db", "network/files", "containers/*/config.v2.json", "overlay2/l", "buildkit/cache.db")
+    return any(glob.glob(os.path.join(glob.escape(folder), proof)) for proof in proofs)
+
+
+def remapped_entries(root: str) -> List[str]:
+    """The name alone proves nothing, because a folder of the operator may be called 2024.10."""
+    return [name for name in entries(root) if REMAPPED.match(name) and is_engine_folder(os.path.join(root, name))]
+
+
 def own_entries(root: str) -> List[str]:
     """Returns the entries that an engine has made. A folder of the operator may well have a `tmp` or `volumes` of its own."""
-    names = [name for name in entries(root) if name in STATE_ENTRIES + IMAGE_ENTRIES or REMAPPED.match(name)]
-    proofs = ("image/*/imagedb", "engine-id", "volumes/metadata.db", "network/files", "containers/*/config.v2.json", "overlay2/l", "buildkit/cache.db")
-    return names if any(glob.glob(os.path.join(glob.escape(folder), proof)) for folder in work_folders(root) for proof in proofs) else []
+    remapped = remapped_entries(root)
+    return remapped + [name for name in entries(root) if name in STATE_ENTRIES + IMAGE_ENTRIES] if remapped or is_engine_folder(root) else []
 
 
 def work_folders(root: str) -> List[str]:
-    return [root] + [os.path.join(root, name) for name in entries(root) if REMAPPED.match(name)]
+    return [root] + [os.path.join(root, name) for name in remapped_entries(root)]
 
 
 def common_name(certificate: str) -> str:
