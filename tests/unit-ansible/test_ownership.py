@@ -214,3 +214,12 @@ def test_a_folder_that_is_only_named_like_a_user_namespace_is_not_the_engines(tm
     engine_folder(tmp_path)
     (tmp_path / "2024.10" / "tmp").mkdir(parents=True)
     assert dockerd.work_folders(str(tmp_path)) == [str(tmp_path)] and "2024.10" not in dockerd.own_entries(str(tmp_path))
+
+
+@pytest.mark.parametrize("undo, volumes", [(True, {"pgdata"}), (False, set())])
+def test_an_undo_spares_what_the_operator_added_during_the_job(folder, undo, volumes):
+    commissioned({"order": "j1", "units": {"docker.service": {"active": True}}, "engine": {"root": str(folder / "data"), "containers": {}, "volumes": []}})
+    engine_folder(folder / "data")
+    params = {"order": "j1", "controller": "c1", "undo": undo, "existing": "", "level": "state", "services": ["docker"], "recorded": ""}
+    clusterctl_tenure.Tenure(types.SimpleNamespace(params=params)).begin_cleanup()
+    assert record.spared("volumes") == volumes

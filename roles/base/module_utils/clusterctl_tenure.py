@@ -83,11 +83,23 @@ class Tenure:
             return {"level": level, "spared": everything}
         if not last and not has_traces():
             self.visit()
+        if self.params["undo"] and "ucp" not in everything:  # Only UCP and DTR make containers and volumes in a commission.
+            self.spare_newcomers()
         swarm = self.before.engine.get("swarm")
         if self.undoes_second_commission():
             return {"level": "membership", "spared": everything if swarm else [], "etcd_is_new": not last.get("etcd")}
         foreign = swarm and swarm != self.params["recorded"] and (self.params["undo"] or self.before.last.get("visit"))
         return {"level": level, "spared": SWARM_SERVICES if foreign else [], "had_swarm": bool(swarm)}
+
+    def spare_newcomers(self) -> None:
+        """The operator goes on using a kept engine while its commission runs, and the undo must not remove what they have added."""
+        engine = self.before.engine
+        if not self.before.keeps_engine():
+            return
+        held = dockerd.contents(engine["root"])
+        engine["containers"].update(held["containers"])
+        engine["volumes"] = sorted({*engine["volumes"], *held["volumes"]})
+        self.before.store()
 
     def visit(self) -> None:
         """All that is on a machine that clusterctl has not changed belongs to the operator. The entry says so until the cleanup ends."""
