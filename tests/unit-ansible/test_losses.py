@@ -142,4 +142,5 @@ def test_the_contents_leave_out_what_a_cleanup_spares_and_need_no_engine(engine,
                                     ("GET", "/volumes"): {"Volumes": volumes}}), "")
     assert (found["containers"], found["volumes"]) == (["db"], ["pgdata", "0" * 64])
     (tmp_path / "volumes/pgdata").mkdir(parents=True)
+    (tmp_path / "volumes/metadata.db").touch()
     assert module.contents(clusterctl_engine.Engine(str(tmp_path / "none")), str(tmp_path))["volumes"] == ["pgdata"]

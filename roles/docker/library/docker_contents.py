@@ -7,10 +7,6 @@ short_description: List the containers and local volumes that a cleanup would de
 description:
   - It changes nothing. If the engine does not answer, the names are read from its data folder.
 options:
-  data_root:
-    description: The engine's data folder.
-    type: path
-    default: /var/lib/docker
   socket:
     description: The engine's socket.
     type: path
@@ -28,18 +24,15 @@ RETURN = r"""
 contents: {description: the fact clusterctl_contents, type: dict, returned: always}
 """
 
-import glob
-import json
-import os
 import re
 
 from typing import Any, Dict, List, Tuple
 
+from ansible.module_utils import clusterctl_dockerd as dockerd
 from ansible.module_utils import clusterctl_process  # pylint: disable=unused-import
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_before import spared
 from ansible.module_utils.clusterctl_engine import Engine, EngineError, is_probe
-from ansible.module_utils.clusterctl_machine import read_text
 
 MOST_NAMES = 1000  # The size of a fact is limited.
 # The engine makes up the names of anonymous volumes and of the containers of tasks.
@@ -52,17 +45,6 @@ def from_engine(engine: Any) -> Tuple[Dict[str, str], List[str]]:
     return containers, [one["Name"] for one in (engine.get("/volumes") or {}).get("Volumes") or [] if one.get("Driver") == "local"]
 
 
-def from_disk(root: str) -> Tuple[Dict[str, str], List[str]]:
-    containers = {}
-    for folder in glob.glob(os.path.join(glob.escape(root), "containers", "*")):
-        try:
-            name = json.loads(read_text(os.path.join(folder, "config.v2.json")))["Name"]
-        except (ValueError, KeyError):
-            name = os.path.basename(folder)
-        containers[os.path.basename(folder)] = name
-    return containers, [os.path.basename(path) for path in glob.glob(os.path.join(glob.escape(root), "volumes", "*")) if os.path.isdir(path)]
-
-
 def chosen_names_first(names: List[str]) -> List[str]:
     return sorted(names, key=lambda name: (GENERATED.match(name) is not None, name))[:MOST_NAMES]
 
@@ -71,9 +53,8 @@ def contents(engine: Any, root: str) -> Dict[str, Any]:
     try:
         by_id, all_volumes = from_engine(engine)
     except EngineError:
-        if not os.path.isdir(os.path.join(root, "volumes")) and os.path.isdir(root) and os.listdir(root):
-            raise  # The data is laid out in another way, for example for user namespaces.
-        by_id, all_volumes = from_disk(root)
+        held = dockerd.contents(root)
+        by_id, all_volumes = held["containers"], held["volumes"]
     kept_containers, kept_volumes = spared("containers"), spared("volumes")
     containers = [name.lstrip("/") for container_id, name in by_id.items() if not kept_containers & {container_id, name.lstrip("/")}]
     volumes = [name for name in all_volumes if name not in kept_volumes]
@@ -82,12 +63,8 @@ def contents(engine: Any, root: str) -> Dict[str, Any]:
 
 
 def main() -> None:
-    module = AnsibleModule(argument_spec={"data_root": {"type": "path", "default": "/var/lib/docker"},
-                                          "socket": {"type": "path", "default": "/var/run/docker.sock"}}, supports_check_mode=True)
-    try:
-        module.exit_json(changed=False, contents=contents(Engine(module.params["socket"], timeout=8), module.params["data_root"]))
-    except EngineError as error:
-        module.exit_json(changed=False, contents={"v": 1, "error": str(error)})
+    module = AnsibleModule(argument_spec={"socket": {"type": "path", "default": "/var/run/docker.sock"}}, supports_check_mode=True)
+    module.exit_json(changed=False, contents=contents(Engine(module.params["socket"], timeout=8), dockerd.configured_root()))
 
 
 if __name__ == "__main__":
