@@ -24,7 +24,7 @@ struct Host {
   fleet::Role role = fleet::Role::kWorker;
   fleet::Availability availability = fleet::Availability::kActive;
   std::optional<bool> in_service;  // in a handover: whether movable services may come here
-  // What a commission does with a machine that is in use: "refuse", "keep" or "wipe". It is empty
+  // A commission treats a machine in use as this word says: "refuse", "keep" or "wipe". It is empty
   // for a node that is not about to be commissioned.
   std::string existing;
   bool returning = false;  // It was decommissioned, so it may hold what that has left.

@@ -164,7 +164,7 @@ plan::Request request_after_comparison(const Job& job) {
   plan::Request out = job.request;
   out.compared = std::map<std::string, plan::Compared>();
   for (const NodeOutcome& n : job.nodes) {
-    // What was found on a node no longer holds once the job has changed it.
+    // A node's comparison is outdated once the job has changed the node.
     if (!n.comparison || n.touched) continue;
     if (n.comparison->disrupts) out.disrupted.insert(n.node);
     plan::Compared& found = (*out.compared)[n.node];

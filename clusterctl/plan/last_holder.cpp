@@ -11,7 +11,7 @@
 namespace clusterctl::plan {
 namespace {
 
-// What a plan does to the service that holds the address. The sets hold node ids.
+// Describes a plan's effect on the service that holds the address. The sets hold node ids.
 struct HolderChanges {
   std::set<std::string> removed;  // They lose the service.
   std::set<std::string> stopped;  // They are out of service for a while.

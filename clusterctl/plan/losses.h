@@ -13,7 +13,7 @@
 
 namespace clusterctl::plan {
 
-// What has to be found out on the nodes. All values are node ids.
+// Names the nodes that a survey has to look at. All values are node ids.
 struct Questions {
   std::set<std::string> cleaned;                 // their containers and volumes are deleted
   std::set<std::string> wiped;                   // a commission deletes what they hold

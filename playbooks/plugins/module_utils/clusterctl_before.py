@@ -135,7 +135,7 @@ class Before:
         found: Dict[str, Optional[Entry]] = {}
         for commission in reversed(self.commissions):
             found.update(commission.get(kind) or {})
-        # What an earlier release has left cannot be told from the operator's files.
+        # The files of an earlier release cannot be told from the operator's, so none is restored.
         return {path: None for path in found} if self.first.get("earlier_release") else found
 
     def content(self, saved: Optional[Entry]) -> bytes:

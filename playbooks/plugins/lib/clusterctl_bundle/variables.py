@@ -12,7 +12,7 @@ class Variables:
         self.assigned: Dict[str, Any] = {}  # by `register` and `set_fact`
         self.secret_names: List[str] = []
         self._task_vars, self._extra_vars, self._templar = task_vars, manager.extra_vars, templar
-        # What earlier tasks have set by `set_fact`, `register` and `include_vars` beats the variables of a role and of a task.
+        # Variables from an earlier `set_fact`, `register` or `include_vars` beat those of a role and of a task.
         self._set_earlier = {*manager._nonpersistent_fact_cache.get(self.host, ()), *manager._vars_cache.get(self.host, ())}
         # Each `hostvars[name]` would collect that host's variables anew.
         self._collected: Dict[str, Any] = {}
