@@ -35,7 +35,7 @@ def running_daemon(lab, tmp_path_factory):
         HOSTS.write_text(f"{hosts}\n{address.rsplit('.', 1)[0]}.3 {WORKER}\n{address} {WORKER}\n")
         daemon.start()
         daemon.cli("inventory", "import", str(inventory))
-        daemon.rest("PATCH", "/v1/globals", {"vars": {"env": {"http_proxy": "http://192.0.2.1:3128"}}}, status=200)
+        daemon.rest("PATCH", "/v1/globals", {"vars": {"env": {"http_proxy": "http://127.0.0.1:3128"}}}, status=200)
         yield daemon
     finally:
         daemon.stop()

@@ -147,13 +147,13 @@ def test_a_proxy_reaches_the_engine_and_goes_again(cluster):
     def site(env):
         return cluster.play("site", cluster.inventory(["node4"], ["node1", "node2", "node3"], node_vars={"node4": {"env": env}} if env else None)).must()
 
-    assert site({"http_proxy": "http://192.0.2.1:3128", "no_proxy": "intranet"}).changed_services() == {"node4": {"docker"}}
+    assert site({"http_proxy": "http://127.0.0.1:3128", "no_proxy": "intranet"}).changed_services() == {"node4": {"docker"}}
     proxy, excluded = environment().split("|")
-    assert proxy == "http://192.0.2.1:3128"
+    assert proxy == "http://127.0.0.1:3128"
     assert {"intranet", "localhost", cluster.settings["LAB_SUBNET"], "node4"} <= set(excluded.split(","))
     assert "node1" not in excluded.split(","), "a change of managers must not restart this engine"
-    site({"http_proxy": "http://192.0.2.2:3128"})
-    assert environment().startswith("http://192.0.2.2:3128|")
+    site({"http_proxy": "http://127.0.0.2:3128"})
+    assert environment().startswith("http://127.0.0.2:3128|")
     assert site(None).changed_services() == {"node4": {"docker"}}
     assert environment() == "|"
 

@@ -364,7 +364,7 @@ def test_a_dead_member_is_forgotten(etcd):
 
 
 def test_forget_spares_who_has_the_name_but_not_the_address(etcd):
-    lost = [{"name": "node3", "addr": "192.0.2.1", "ids": {"etcd": "123"}}]
+    lost = [{"name": "node3", "addr": "127.0.0.9", "ids": {"etcd": "123"}}]
     run = etcd.play("forget", inventory(etcd, ["node2"], ["node1"], clusterctl_managers=["node1", "node2"], clusterctl_lost=lost)).must()
     assert run.changed() == {} and set(ids(etcd)) == set(MANAGERS)
 
