@@ -123,6 +123,9 @@ Result<Response> continued(Controller& c, const Request& request, const Json& bo
   const auto limits = plan::parse_limits(body);
   if (!limits) return fail(limits.error());
   what.limits = *limits;
+  const auto look = get_bool(body, "look");
+  if (!look) return fail(look.error());
+  what.look = *look && !request.identity.read_only;
   const auto key = http::idempotency_key(request);
   if (!key) return fail(key.error());
   auto accepted = c.job_control().continue_job(request.param("id"), what, *dry_run,
@@ -136,7 +139,8 @@ Result<Response> continued(Controller& c, const Request& request, const Json& bo
 Result<Response> resume(Controller& c, const Request& request) {
   auto body = http::json_body(request, true);
   if (!body) return fail(body.error());
-  if (auto ok = check_keys(*body, {"dry_run", "timeout", "silence_timeout"}, "a resume request");
+  if (auto ok =
+          check_keys(*body, {"dry_run", "look", "timeout", "silence_timeout"}, "a resume request");
       !ok)
     return fail(ok.error());
   job::Selection what;
@@ -147,7 +151,8 @@ Result<Response> resume(Controller& c, const Request& request) {
 Result<Response> retry(Controller& c, const Request& request) {
   auto body = http::json_body(request, true);
   if (!body) return fail(body.error());
-  if (auto ok = check_keys(*body, {"failed", "untouched", "dry_run", "timeout", "silence_timeout"},
+  if (auto ok = check_keys(*body,
+                           {"failed", "untouched", "dry_run", "look", "timeout", "silence_timeout"},
                            "a retry request");
       !ok)
     return fail(ok.error());

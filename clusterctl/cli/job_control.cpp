@@ -6,6 +6,8 @@
 #include "base/time.h"
 #include "cli/attach.h"
 #include "cli/job_kinds.h"
+#include "cli/loss_view.h"
+#include "cli/plan_view.h"
 #include "cli/session.h"
 #include "cli/text.h"
 
@@ -122,10 +124,12 @@ class Continue : public Command {
     o.value("--timeout", "DUR", timeout_, "override the original job's timeout, e.g. 90s, 10m, 2h");
     o.value("--silence-timeout", "DUR", silence_,
             "override the original job's limit on how long Ansible may be silent");
+    o.flag("-y,--yes", yes_, "do not ask for confirmation");
   }
 
   Result<Json> ask(Session& session, std::string_view action, Json body, bool dry_run) {
     if (dry_run) body["dry_run"] = true;
+    if (dry_run && (plan_ || !yes_)) body["look"] = true;  // Somebody reads what it finds.
     if (!timeout_.empty()) body["timeout"] = timeout_;
     if (!silence_.empty()) body["silence_timeout"] = silence_;
     return session.call("POST", path_of(id_, action), std::move(body));
@@ -151,8 +155,20 @@ class Continue : public Command {
       session.line(
           fmt::format("  {}: {}", text(stage, "name"), join(texts(field(stage, "nodes")), ", ")));
     }
+    const Json& plan = field(answer, "plan");
+    session.terminal.out(
+        folded(cleanup_text(plan) + warnings_text(plan), session.terminal.table_width()));
     session.next("nothing was done; run it again without --plan to proceed");
     return kExitOk;
+  }
+
+  // Names what would be lost, and asks the question.
+  static bool confirm(Session& session, const Json& plan, const std::string& question) {
+    session.terminal.err(
+        folded(warnings_text(plan) + deletion_text(plan), session.terminal.table_width()));
+    if (session.terminal.confirm(question)) return true;
+    session.note("nothing was done");
+    return false;
   }
 
   Result<int> started(Session& session, const Json& job) {
@@ -163,7 +179,7 @@ class Continue : public Command {
   }
 
   std::string id_, timeout_, silence_;
-  bool plan_ = false, detach_ = false;
+  bool plan_ = false, detach_ = false, yes_ = false;
 };
 
 class JobResume final : public Continue {
@@ -173,12 +189,19 @@ class JobResume final : public Continue {
         "A paused job simply continues. A job that has ended is continued by a new job with the\n"
         "same variables. Each unfinished node resumes at the stage it had reached, and a node\n"
         "that was cleaned up starts over. Anything that the old job left running on the nodes\n"
-        "is stopped first.\n\n"
+        "is stopped first. On a terminal, the command asks before it deletes data.\n\n"
         "A job's secret variables are kept for 7 days after it ends so that it can be resumed;\n"
         "clusterctl job inspect shows the deadline.";
   }
   void options(Options& o) override { add_options(o); }
   Result<int> run(Session& session) override {
+    if (!plan_ && !yes_ && session.terminal.can_ask()) {
+      const auto preview = ask(session, "resume", Json::object(), true);
+      if (!preview) return fail(preview.error());
+      const Json& plan = field(*preview, "plan");
+      if (deletes_data(plan) && !confirm(session, plan, text(plan, "title") + ": resume it?"))
+        return kExitRefused;
+    }
     auto answer = ask(session, "resume", Json::object(), plan_);
     if (!answer) return fail(answer.error());
     if (field(*answer, "plan").is_object()) return show(session, *answer);
@@ -197,7 +220,6 @@ class JobRetry final : public Continue {
     add_options(o);
     o.flag("--failed", failed_, "select the nodes on which the job failed or was stopped");
     o.flag("--untouched", untouched_, "select the nodes that the job never reached");
-    o.flag("-y,--yes", yes_, "do not ask for confirmation");
   }
   Result<int> run(Session& session) override {
     if (!plan_ && !yes_ && !session.terminal.can_ask()) {
@@ -210,18 +232,15 @@ class JobRetry final : public Continue {
     if (!preview) return fail(preview.error());
     if (plan_) return show(session, *preview);
     session.note(matching(*preview));
-    if (!yes_ && !session.terminal.confirm(
-                     fmt::format("{} again?", text(field(*preview, "plan"), "title")))) {
-      session.note("nothing was done");
-      return kExitRefused;
-    }
+    const Json& plan = field(*preview, "plan");
+    if (!yes_ && !confirm(session, plan, text(plan, "title") + " again?")) return kExitRefused;
     auto job = ask(session, "retry", std::move(body), false);
     if (!job) return fail(job.error());
     return started(session, *job);
   }
 
  private:
-  bool failed_ = false, untouched_ = false, yes_ = false;
+  bool failed_ = false, untouched_ = false;
 };
 
 }  // namespace

@@ -61,6 +61,14 @@ std::string deletion_text(const Json& plan) {
                      advice.empty() ? "" : "; " + advice);
 }
 
+bool deletes_data(const Json& plan) {
+  const Json& warnings = field(plan, "warnings");
+  return std::any_of(warnings.begin(), warnings.end(), [](const Json& warning) {
+    const std::string code = text(warning, "code");
+    return code == "data_loss" || code == "data_unknown" || code == "wiped";
+  });
+}
+
 std::string folded(const std::string& text, int width) {
   if (width <= 0) return text;
   std::vector<std::string> lines;

@@ -113,6 +113,11 @@ std::string plan_text(const Json& plan) {
     }
   }
   if (!quorum.empty()) out += quorum.render() + meanwhile;
+  return out + warnings_text(plan);
+}
+
+std::string warnings_text(const Json& plan) {
+  std::string out;
   for (const Json& w : field(plan, "warnings")) {
     const std::string node = text(w, "node");
     out += fmt::format("warning: {}{}\n", node.empty() ? "" : node + ": ", text(w, "message"));

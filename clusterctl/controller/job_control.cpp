@@ -11,10 +11,13 @@
 #include "controller/idempotency.h"
 #include "controller/job_queue.h"
 #include "controller/job_stop.h"
+#include "controller/secrets.h"
 #include "controller/steppers.h"
+#include "controller/surveys.h"
 #include "fleet/snapshot.h"
 #include "job/rolling.h"
 #include "plan/kinds.h"
+#include "plan/losses.h"
 #include "plan/plan.h"
 
 namespace clusterctl::controller {
@@ -36,24 +39,56 @@ bool has_gate(const job::Job& job) {
          });
 }
 
-// Returns the answer to a dry run: the stages and nodes of `plan` that `job` has not finished.
-Accepted remaining_work(const fleet::Snapshot& fleet, const job::Job& job, plan::Plan plan) {
-  const auto is_done = [&](const std::string& node) {
-    const job::NodeOutcome* n = job.outcome(node);
-    return n && n->state >= job::OutcomeState::kSucceeded;
-  };
+bool is_done(const job::Job& job, const std::string& node) {
+  const job::NodeOutcome* n = job.outcome(node);
+  return n && n->state >= job::OutcomeState::kSucceeded;
+}
+
+// Returns `plan` with only the stages and nodes that `job` has not finished.
+plan::Plan remaining_plan(const job::Job& job, plan::Plan plan) {
   plan.stages.clear();
   for (const job::StageStatus& stage : job.stages) {
     if (is_final(stage.state)) continue;
     plan::Stage left = stage.def;
-    std::erase_if(left.nodes, is_done);
+    std::erase_if(left.nodes, [&](const std::string& node) { return is_done(job, node); });
     if (!left.nodes.empty() || stage.def.nodes.empty()) plan.stages.push_back(std::move(left));
   }
+  return plan;
+}
+
+Accepted dry_run_answer(const fleet::Snapshot& fleet, const job::Job& job, const plan::Plan& plan) {
   Accepted out{std::nullopt, plan::to_json(plan, fleet), {}, false};
   for (const job::NodeOutcome& n : job.nodes) {
-    if (!is_done(n.node)) out.nodes.push_back(n.name);
+    if (!is_done(job, n.node)) out.nodes.push_back(n.name);
   }
   return out;
+}
+
+// Returns nullopt if the job cannot be continued. The caller must not hold an Edit.
+std::optional<plan::Survey> survey_for_continuation(Core& core, const job::Job& old,
+                                                    const job::Selection& what) {
+  const auto now = core.state();
+  auto request = continuation_request(*now, old, what);
+  if (!request) return std::nullopt;
+  auto resolved = resolve_secrets(request->vars, now->secrets);
+  if (!resolved) return std::nullopt;
+  request->vars = std::move(resolved->vars);
+  request->look = true;
+  return survey_for(core, *request);
+}
+
+// Adds what the remaining work of `draft` would delete or stop. An obstacle becomes a warning,
+// because a continuation has no option that could lift it, and the job checks it again anyway.
+void name_losses(const Core& core, const fleet::Snapshot& fleet, const plan::Request& request,
+                 const job::Job& draft, const plan::Survey* survey, plan::Plan& plan) {
+  // A resume builds on a node that the commission has changed, and does not wipe it again.
+  const std::vector<std::string> targets = plan.targets;
+  std::erase_if(plan.targets, [&](const std::string& id) { return draft.outcome(id)->touched; });
+  if (auto ok = plan::foresee(fleet, core.catalog(), request, survey, plan); !ok) {
+    for (const Problem& problem : ok.error().problems)
+      plan.warnings.push_back({problem.code, problem.message, problem.hint, problem.node});
+  }
+  plan.targets = targets;
 }
 
 // The scheduler resumes the job as soon as the limit of parallel runs allows it.
@@ -63,7 +98,7 @@ Result<Accepted> withdraw_pause(Edit& edit, job::Job job, bool dry_run, const Or
     return fail(Code::kConflict, "not_paused",
                 fmt::format("job {} is not paused: it is {}", job.id, to_word(job.state)));
   }
-  if (dry_run) return remaining_work(*edit.fleet(), job, job.as_plan());
+  if (dry_run) return dry_run_answer(*edit.fleet(), job, remaining_plan(job, job.as_plan()));
   if (!waits) {
     job.pause.requested = false;
     ++job.resource_version;
@@ -152,6 +187,9 @@ Result<Accepted> JobControl::continue_job(std::string_view ref, const job::Selec
        {"dry_run", dry_run},
        {"timeout", what.limits.timeout.value_or(seconds(0)).count()},
        {"silence_timeout", what.limits.silence_timeout.value_or(seconds(0)).count()}});
+  std::optional<plan::Survey> survey;
+  if (const auto old = jobs_.find(ref); old && dry_run && what.look)
+    survey = survey_for_continuation(core_, **old, what);
   Edit edit(core_);
   const auto made = edit.find_key(key, digest);
   if (!made) return fail(made.error());
@@ -172,12 +210,14 @@ Result<Accepted> JobControl::continue_job(std::string_view ref, const job::Selec
   if (!request) return fail(request.error());
   auto plan = plan::make_plan(*now->fleet, core_.catalog(), *request);
   if (!plan) return fail(plan::limit_overrides(plan.error(), {}));
-  // Without a survey this only names the level of a cleanup, and refuses nothing.
-  (void)plan::foresee(*now->fleet, core_.catalog(), *request, nullptr, *plan);
+  if (dry_run) {
+    const job::Job draft = preview_continuation(*now, old, what, *plan);
+    plan::Plan left = remaining_plan(draft, std::move(*plan));
+    name_losses(core_, *now->fleet, *request, draft, survey ? &*survey : nullptr, left);
+    return dry_run_answer(*now->fleet, draft, left);
+  }
   origin.continues = &old;
   origin.what = what;
-  if (dry_run)
-    return remaining_work(*now->fleet, preview_continuation(*now, old, what, *plan), *plan);
   auto job = commit_new_job(edit, plan::pinned(*request, *plan, *now->fleet), *plan, origin);
   if (!job) return fail(job.error());
   return Accepted{std::move(*job), {}, {}, false};

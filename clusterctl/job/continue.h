@@ -22,6 +22,7 @@ struct Selection {
   bool failed = false;  // retry: nodes that failed, or on which the job was stopped
   bool untouched = false;
   plan::Limits limits = {};  // These replace the limits of the old job.
+  bool look = false;         // A dry run looks at the nodes and names what would be lost.
 };
 
 // Fails with kConflict: not_ended, succeeded, continued or secrets_gone.

@@ -42,6 +42,45 @@ def test_the_question_names_what_goes_within_the_width_of_the_terminal(cluster):
     assert max(map(len, said.splitlines())) <= 80
 
 
+def declined(daemon, *words):
+    """Runs a command on a terminal, answers its question with no, and returns what it has said as one line."""
+    terminal = InTerminal([str(BINARY), *words], {**daemon.environment(), "CLUSTERCTL_SERVER": f"unix:{daemon.socket}"}, columns=80)
+    said = terminal.wait_for(lambda text: "[y/N]" in text, "the question")
+    terminal.press("n\n")
+    assert terminal.end() == 65
+    terminal.close()
+    return " ".join(said.split())
+
+
+@pytest.mark.parametrize("verb", ["retry", "resume"])
+def test_a_continued_decommission_looks_again_and_asks(cluster, verb):
+    cluster.double.orders(availability="blocked:w1")
+    failed = cluster.wait(cluster.submit("decommission", nodes=["w1"])["id"], "failed")
+    cluster.double.orders(survey=CONTENTS)
+    assert "1 volume (pgdata)" in cluster.cli("job", verb, "last", "--plan").stdout
+    assert "Level state deletes 1 volume (pgdata)" in declined(cluster, "job", verb, "last")
+    assert cluster.get("/v1/jobs/last").ok()["id"] == failed["id"]
+    assert cluster.cli("job", verb, "last", "--yes").returncode == 0
+
+
+def test_a_repeated_wipe_lists_what_goes_now(daemon):
+    daemon.add("m1", "service-master")
+    daemon.double.orders(site="fail-host:m1:docker")
+    daemon.wait(daemon.submit("commission", nodes=["m1"], wipe=True, vars={"registry_password": "kept secret"})["id"], "failed")
+    daemon.double.orders(survey="volume:m1:since")
+    assert "it holds since" in declined(daemon, "job", "retry", "last")
+    assert "it holds since" in declined(daemon, "job", "resume", "last")
+
+
+def test_a_resume_that_builds_on_a_wiped_node_lists_nothing(daemon):
+    daemon.add("m1", "service-master")
+    daemon.double.orders(site="fail-host:m1:swarm")
+    daemon.wait(daemon.submit("commission", nodes=["m1"], wipe=True, keep_on_failure=True)["id"], "failed")
+    daemon.double.orders(survey="volume:m1:since")
+    assert "since" not in daemon.cli("job", "resume", "last", "--plan").stdout
+    assert "since" in daemon.cli("job", "retry", "last", "--plan").stdout
+
+
 @pytest.mark.parametrize("orders, look, why", [({}, False, "nobody has looked"), ({"down": ["w1"]}, True, "w1 does not answer"),
                                                ({"survey": "broken:1"}, True, "broke off")])
 def test_a_node_that_was_not_seen_is_not_called_empty(cluster, orders, look, why):
@@ -55,6 +94,9 @@ def test_a_token_for_reading_starts_no_run(cluster):
     job = {"kind": "decommission", "nodes": ["w1"], "dry_run": True, "look": True}
     for path, body in (("/v1/jobs", job), ("/v1/plans", {"job": job, "dry_run": True, "look": True})):
         assert "data_unknown" in cluster.send("POST", path, body, {"Authorization": "Bearer " + token}, via="tcp").body
+    cluster.double.orders(availability="blocked:w1")
+    cluster.wait(cluster.submit("decommission", nodes=["w1"])["id"], "failed")
+    cluster.send("POST", "/v1/jobs/last/retry", {"dry_run": True, "look": True}, {"Authorization": "Bearer " + token}, via="tcp").ok()
     assert cluster.double.calls("survey") == []
 
 

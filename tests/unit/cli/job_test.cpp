@@ -326,7 +326,7 @@ TEST_F(CliTest, RetrySaysHowManyMatchAndAsks) {
   EXPECT_EQ(run({"job", "retry", "01old", "--failed", "--untouched"}), 65);
   EXPECT_THAT(err(), HasSubstr("2 nodes match: n1, n2\n"));
   EXPECT_EQ(rest.body("POST", "/v1/jobs/01old/retry"),
-            (Json{{"failed", true}, {"untouched", true}, {"dry_run", true}}));
+            (Json{{"failed", true}, {"untouched", true}, {"dry_run", true}, {"look", true}}));
   EXPECT_EQ(rest.requests.size(), 1U) << "nothing was done";
   rest.answers["POST /v1/jobs/01old/retry"].clear();
   rest.on("POST /v1/jobs/01old/retry", preview);

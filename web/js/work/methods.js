@@ -22,7 +22,7 @@ export const job = {
 /** @type {Method} */
 export const continuation = {
   preview: (kind, { job: id, ...body }) =>
-    send("POST", `${jobPath(id)}/${kind}`, { ...body, dry_run: true }),
+    send("POST", `${jobPath(id)}/${kind}`, { ...body, dry_run: true, look: true }),
   start: (kind, { job: id, ...body }, form) =>
     send("POST", `${jobPath(id)}/${kind}`, body, form.idempotencyKey),
 };
