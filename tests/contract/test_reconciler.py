@@ -5,6 +5,10 @@ import pathlib
 import runpy
 import subprocess
 
+import pytest
+
+pytestmark = pytest.mark.full  # Compiling takes over a minute.
+
 TOP = pathlib.Path(__file__).resolve().parents[2]
 
 
