@@ -39,6 +39,6 @@ def test_plain_ansible_finds_healthy_nodes_healthy(lab, c):
     assert done.returncode == 0, done.stdout[-3000:] + done.stderr
 
 
-def test_a_decommission_leaves_the_names_as_they_are(lab, c):
+def test_a_decommission_restores_the_host_name(lab, c):
     c.cli("node", "decommission", "w9", lab.address("node1"), "--yes", "--allow-outage")
-    assert host_names(lab) == [["node1"] * 2, ["w9"] * 2]
+    assert host_names(lab) == [["node1"] * 2, ["node2"] * 2]
