@@ -1,5 +1,6 @@
 """The record of what was there before a commission, and the findings of the check about a machine that is in use."""
 
+import errno
 import os
 import types
 
@@ -8,6 +9,7 @@ import pytest
 from ansible.module_utils import clusterctl_before as record
 from ansible.module_utils import clusterctl_dockerd as dockerd
 from ansible.module_utils import clusterctl_findings as findings
+from ansible.module_utils import clusterctl_in_use as in_use
 from ansible.module_utils import clusterctl_tenure
 from ansible.module_utils.clusterctl_files import Files
 
@@ -163,13 +165,18 @@ def test_only_the_controller_that_left_a_machine_knows_its_volumes(folder, entry
     ([record.EARLIER_RELEASE, {"order": "j1", "engine": {"swarm": "n1"}}], {"undo": True}, "membership", ["base", "swarm"]),
     ([{"order": "j0"}, {"order": "j1"}], {"undo": True}, "state", []),
     ([{"order": "j1", "engine": {"swarm": "n1"}}], {"undo": True}, "state", ["swarm", "ucp", "dtr"]),
+    ([{"order": "j1", "engine": {"swarm": "n1"}}], {"undo": True, "recorded": "n1"}, "state", ["swarm", "ucp", "dtr"]),
+    ([{"order": "j0", "engine": {"swarm": "n1"}}], {"existing": "keep"}, "state", ["swarm", "ucp", "dtr"]),
+    ([{"order": "j0", "engine": {"swarm": "n1"}}], {"existing": "refuse", "returning": True}, "state", []),
+    ([{"order": "j0", "engine": {"swarm": "n1"}}], {}, "state", []),
     ([{"controller": "c1"}], {"existing": "refuse"}, "state", []),
     ([{"controller": "c2"}], {"existing": "refuse"}, "state", ["base", "swarm"]),
     ([{"controller": "c1", "ended": True}], {"existing": "refuse"}, "state", ["base", "swarm"]),
 ])
 def test_a_cleanup_that_nobody_asked_for_removes_only_what_its_job_made(folder, entries, given, level, spared):
     commissioned(*entries)
-    params = {"order": "j1", "controller": "c1", "undo": False, "existing": "", "level": "state", "services": ["base", "swarm"], "recorded": "", **given}
+    params = {"order": "j1", "controller": "c1", "undo": False, "existing": "", "level": "state", "services": ["base", "swarm"], "recorded": "",
+              "returning": False, **given}
     found = clusterctl_tenure.Tenure(types.SimpleNamespace(params=params)).begin_cleanup()
     assert (found["level"], found["spared"]) == (level, spared)
 
@@ -216,10 +223,83 @@ def test_a_folder_that_is_only_named_like_a_user_namespace_is_not_the_engines(tm
     assert dockerd.work_folders(str(tmp_path)) == [str(tmp_path)] and "2024.10" not in dockerd.own_entries(str(tmp_path))
 
 
-@pytest.mark.parametrize("undo, volumes", [(True, {"pgdata"}), (False, set())])
-def test_an_undo_spares_what_the_operator_added_during_the_job(folder, undo, volumes):
+@pytest.mark.parametrize("given, volumes", [
+    ({"undo": True}, {"pgdata", "ucp-kv"}), ({"undo": True, "services": ["ucp"]}, {"pgdata"}), ({}, set()),
+    ({"existing": "keep", "order": "j2"}, {"pgdata", "ucp-kv"}), ({"existing": "refuse", "order": "j2", "returning": True}, set()),
+    ({"existing": "keep", "order": ""}, set())])
+def test_an_undo_spares_what_the_operator_added_during_the_job(folder, given, volumes):
     commissioned({"order": "j1", "units": {"docker.service": {"active": True}}, "engine": {"root": str(folder / "data"), "containers": {}, "volumes": []}})
     engine_folder(folder / "data")
-    params = {"order": "j1", "controller": "c1", "undo": undo, "existing": "", "level": "state", "services": ["docker"], "recorded": ""}
+    (folder / "data/volumes/ucp-kv").mkdir()
+    (folder / "data/network/files").mkdir(parents=True)
+    (folder / "data/network/files/local-kv.db").write_text("docker/network/v1.0/network/%s/" % ID)
+    params = {"order": "j1", "controller": "c1", "undo": False, "existing": "", "level": "state", "services": ["docker"], "recorded": "", **given}
     clusterctl_tenure.Tenure(types.SimpleNamespace(params=params)).begin_cleanup()
     assert record.spared("volumes") == volumes
+    assert (record.spared("containers"), record.spared("later_networks")) == (({ID, "db"}, {ID}) if volumes else (set(), set()))
+
+
+@pytest.mark.parametrize("services, engine, refused", [
+    (["ucp"], {"volumes": ["ucp-kv"]}, True), (["ucp"], {"volumes": ["ucp-controller-server-certs"]}, False), ([], {"volumes": ["ucp-kv"]}, False),
+    (["ucp"], {"volumes": ["ucp-kv"], "swarm": "n1", "swarm_managers": ["10.0.0.1"]}, False)])
+def test_the_remains_of_another_ucp_cannot_be_kept_under_a_new_one(folder, services, engine, refused):
+    assert ("UCP would take over ucp-kv" in judged(folder, "keep", engine, services=services)[2]) == refused
+
+
+def test_an_engine_outside_its_unit_is_refused(folder, monkeypatch):
+    own, gone = os.getpid(), 2 ** 23
+    monkeypatch.setattr(in_use, "processes", lambda: [(own, ["dockerd", "--version"]), (own, ["dockerd", "--config-file", "/tmp/clusterctl-x.json"]),
+                                                      (gone, ["dockerd"]), (own, ["/snap/docker/1/bin/dockerd", "--group", "docker"])])
+    assert in_use.engine_processes() == [own]
+    found = findings.Examination({}, {"engine": {}, "other_engines": [own]}).other_engine()
+    assert [findings.judge(found, existing, False)[0][0]["code"] for existing in ("refuse", "keep", "wipe")] == ["engine_unmanaged"] * 3
+
+
+@pytest.mark.parametrize("more, commands", [({}, [["mask", "--quiet", "--", "docker.service"]]), ({"swarm_stays_in": "/var/lib/docker"}, [])])
+def test_a_masked_unit_is_masked_again(folder, monkeypatch, more, commands):
+    commissioned({"units": {"docker.service": {"masked": True}}, **more})
+    monkeypatch.setattr(in_use, "unit_states", lambda _module: {"docker.service": {"active": False, "enabled": False, "masked": False}})
+    ran = []
+    module = types.SimpleNamespace(params={"undo": False, "level": "packages"}, run_command=lambda words, **_: ran.append(words[1:]))
+    clusterctl_tenure.Tenure(module).give_back()
+    assert ran == commands
+
+
+def test_a_file_behind_a_link_returns_after_a_change_in_place(folder):
+    (folder / "target").write_text("theirs")
+    (folder / "hostname").symlink_to("target")
+    commissioned({})
+    files().file({"path": str(folder / "hostname"), "content": "ours", "mode": "0644", "in_place": True, "restart": False, **OWNER})
+    clusterctl_tenure.Tenure(types.SimpleNamespace(params={"undo": False, "level": "state"})).restore_files(record.Before().originals())
+    assert (folder / "hostname").is_symlink() and (folder / "target").read_text() == "theirs"
+
+
+def test_a_lost_copy_does_not_empty_the_file(folder):
+    (folder / "daemon.json").write_text("theirs")
+    commissioned({})
+    write(folder / "daemon.json", "theirs and ours")
+    next((folder / "node/before").iterdir()).unlink()
+    with pytest.raises(FileNotFoundError):
+        files().absent(str(folder / "daemon.json"))
+    assert (folder / "daemon.json").read_text() == "theirs and ours"
+
+
+def test_a_full_disk_leaves_the_record_and_the_hosts_file_as_they_were(folder, monkeypatch):
+    def no_space(_descriptor):
+        raise OSError(errno.ENOSPC, "No space left on device")
+
+    commissioned({})
+    (folder / "hosts").write_text("10.0.0.7 db\n")
+    monkeypatch.setattr(os, "fsync", no_space)
+    with pytest.raises(OSError, match="before.json'"):
+        record.Before().note(operators_swarm=True)
+    with pytest.raises(OSError, match="hosts'"):
+        files().block({"path": str(folder / "hosts"), "name": "hosts", "content": "10.0.0.1 node1"})
+    assert os.listdir(folder / "node") == ["before.json"] and record.Before().last == {"files": {}, "folders": {}}
+    assert (folder / "hosts").read_text() == "10.0.0.7 db\n"
+
+
+def test_the_data_folder_is_found_in_settings_with_a_byte_order_mark(tmp_path, monkeypatch):
+    (tmp_path / "daemon.json").write_text('{"data-root": "/srv/engine"}', encoding="utf-8-sig")
+    monkeypatch.setattr(dockerd, "unit_flags", lambda: {"config-file": str(tmp_path / "daemon.json")})
+    assert dockerd.configured_root() == "/srv/engine"

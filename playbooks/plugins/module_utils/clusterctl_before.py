@@ -105,6 +105,12 @@ class Before:
         finally:
             os.close(lock)
 
+    def note(self, **values: Any) -> None:
+        """Sets fields of the latest entry. A field that is missing counts as false."""
+        if self.last and any((self.last.get(name) or False) != (value or False) for name, value in values.items()):
+            with self._editing():
+                self.last.update(values)
+
     def _takes(self, kind: str, path: str) -> bool:
         return kind in self.last and not self.last.get("ended") and path not in self.last[kind] and not is_own_name(path)
 
@@ -160,6 +166,8 @@ class Before:
 
     def restore(self, path: str, saved: Entry) -> None:
         """Writes in place, because /etc/hostname can be a mount point. The copy stays, so an interrupted call can be repeated."""
+        with open(os.path.join(self.copies, saved["copy"]), "rb") as copy:  # A lost copy must not pass for an empty file.
+            content = copy.read()
         os.makedirs(os.path.dirname(path), 0o755, exist_ok=True)
         if os.path.islink(path) or ("link" in saved and os.path.exists(path)):
             os.unlink(path)
@@ -167,24 +175,33 @@ class Before:
             os.symlink(saved["link"], path)
             return
         with open(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "wb") as handle:
-            handle.write(self.content(saved))
+            handle.write(content)
             handle.flush()
             os.fsync(handle.fileno())
         set_attributes(path, saved)
         os.utime(path, (saved["mtime"], saved["mtime"]))
 
     def unit(self, name: str) -> Entry:
-        """Returns {active, enabled} as the operator had the unit."""
+        """Returns {active, enabled, masked} as the operator had the unit."""
         return (self.first.get("units") or {}).get(name) or {}
 
+    def has_operators_swarm(self) -> bool:
+        """Returns whether the node's swarm is older than the cluster: the node was one of its managers, or was told so when it joined."""
+        return bool(self.last.get("operators_swarm") or (self.engine.get("swarm") and self.engine.get("swarm_control", True)))
+
+    def keeps_swarm(self) -> bool:
+        """Returns whether the cleanup has found this node to be the last manager of the operator's swarm."""
+        return bool(self.last.get("swarm_stays_in"))
+
     def keeps_engine(self) -> bool:
-        """Returns whether the engine goes on running after a cleanup: the operator had it running, or has containers on it."""
-        return bool(self.unit("docker.service").get("active") or self.engine.get("running"))
+        """Returns whether the engine goes on running after a cleanup: the operator had it running, or has containers or a swarm on it."""
+        return bool(self.unit("docker.service").get("active") or self.engine.get("running") or self.engine.get("swarm_control") or self.keeps_swarm())
 
     def keeps_engine_settings(self) -> bool:
-        """Returns whether the engine needs clusterctl's daemon.json to find the containers and volumes that stay."""
-        holds_data = self.engine.get("containers") or self.engine.get("volumes")
-        return bool(holds_data) and self.engine["root"] != (self.first.get("engine") or {}).get("root")
+        """Returns whether the engine needs clusterctl's daemon.json to find the containers, volumes and swarm that stay."""
+        holds_data = self.engine.get("containers") or self.engine.get("volumes") or self.engine.get("swarm_control")
+        root = self.last.get("swarm_stays_in") or (self.engine["root"] if holds_data else "")
+        return bool(root) and root != (self.first.get("engine") or {}).get("root")
 
 
 def spared(kind: str) -> Set[str]:

@@ -95,7 +95,10 @@ def parse_settings(data: bytes) -> Dict[str, Any]:
 def configured_root() -> str:
     """Returns the data folder that the engine uses when it starts now."""
     flags = unit_flags()
-    given = dict(read_note(settings_path(flags)), **flags)
+    try:
+        given = dict(parse_settings(read_bytes(settings_path(flags))), **flags)
+    except ValueError:
+        given = flags
     return os.path.realpath(str(given.get("data-root") or given.get("graph") or DEFAULT_ROOT))
 
 

@@ -62,6 +62,11 @@ class Files(object):
             raise Problem("there is no group %s" % group)
         return uid, gid
 
+    def save_target(self, path: str) -> None:
+        """A change in place reaches the file to which a link leads."""
+        if os.path.islink(path):
+            self.before.save(os.path.realpath(path))
+
     def attributes(self, path, mode, owner, group):
         """Mode and owner of an existing path; true when something had to change."""
         if self.check and not os.path.exists(path):
@@ -71,6 +76,7 @@ class Files(object):
         changed = False
         if not self.check and (stat.S_IMODE(info.st_mode), info.st_uid, info.st_gid) != (mode, uid, gid):
             self.before.save(path)
+            self.save_target(path)
         if stat.S_IMODE(info.st_mode) != mode:
             changed = True
             if not self.check:
@@ -124,6 +130,7 @@ class Files(object):
                 return
             self.before.save(path, item.get("shared", False))
             if item["in_place"] and os.path.exists(path):
+                self.save_target(path)
                 self.write_in_place(path, data)
             else:
                 self.replace(path, data, mode, item["owner"], item["group"])
@@ -145,18 +152,23 @@ class Files(object):
                 os.fchown(handle.fileno(), uid, gid)
                 os.fsync(handle.fileno())
             os.rename(temporary, path)
-        except Exception:
+        except Exception as error:
             if os.path.exists(temporary):
                 os.unlink(temporary)
+            if isinstance(error, OSError):
+                error.filename = path  # The rename onto an immutable file would name the temporary one.
             raise
 
     @staticmethod
     def write_in_place(path, data):
-        with naming(path), open(path, "r+b") as handle:
-            handle.write(data)
-            handle.truncate()
-            handle.flush()
-            os.fsync(handle.fileno())
+        """On a full disk the old text returns. It fits, because its blocks are freed only after the new text is written."""
+        old = Files.read(path)
+        try:
+            overwrite(path, data)
+        except OSError:
+            with contextlib.suppress(OSError):
+                overwrite(path, old)
+            raise
 
     def block(self, item):
         path, name = item["path"], item["name"]
@@ -220,6 +232,14 @@ class Files(object):
                 code, _out, error = self.module.run_command(["umount", "-l", point])
             if code != 0:
                 raise Problem("cannot unmount %s: %s" % (point, error.strip()))
+
+
+def overwrite(path: str, data: bytes) -> None:
+    with naming(path), open(path, "r+b") as handle:
+        handle.write(data)
+        handle.truncate()
+        handle.flush()
+        os.fsync(handle.fileno())
 
 
 def remove(path):

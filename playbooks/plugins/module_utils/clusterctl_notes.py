@@ -23,12 +23,18 @@ def write_note(path, value, durable=False):
     folder = os.path.dirname(path)
     if not os.path.isdir(folder):
         os.makedirs(folder, 0o755)
-    with open(path + ".new", "w") as handle:
-        json.dump(value, handle, indent=1, sort_keys=True)
-        handle.write("\n")
-        if durable:
-            handle.flush()
-            os.fsync(handle.fileno())
+    try:
+        with open(path + ".new", "w") as handle:
+            json.dump(value, handle, indent=1, sort_keys=True)
+            handle.write("\n")
+            if durable:
+                handle.flush()
+                os.fsync(handle.fileno())
+    except OSError as error:  # The error of a full disk names no file.
+        if os.path.exists(path + ".new"):
+            os.unlink(path + ".new")
+        error.filename = path
+        raise
     os.rename(path + ".new", path)
     if durable:
         place = os.open(folder, os.O_RDONLY)

@@ -11,6 +11,7 @@ from ansible.module_utils.clusterctl_engine import Engine, EngineError, segment
 from ansible.module_utils.clusterctl_machine import read_text
 
 MOST_NAMES = 10
+UCP_CERTIFICATE = "ucp-controller-server-certs"
 RESTORE = "if clusterctl built this cluster, restore that controller's backup with `clusterctl restore`"
 
 
@@ -39,7 +40,7 @@ class Examination:
         """After `--level membership` this controller knows the machine's contents, except for a swarm that it has joined since."""
         if self.was_left_by_us() and self.params["existing"] != "wipe":
             return self.swarm()
-        return self.swarm() + self.etcd() + self.workloads() + self.foreign_files()
+        return self.swarm() + self.etcd() + self.workloads() + self.other_engine() + self.foreign_files()
 
     def was_left_by_us(self) -> bool:
         last = Before().last
@@ -91,7 +92,20 @@ class Examination:
     def workloads(self) -> List[Finding]:
         named = (("container", self.engine["containers"].values()), ("volume", self.engine["volumes"]))
         parts = [counted(noun, names) for noun, names in named if names]
-        return [Finding("docker", "engine_in_use", " and ".join(parts))] if parts else []
+        return [Finding("docker", "engine_in_use", " and ".join(parts), self.ucp_obstacle())] if parts else []
+
+    def ucp_obstacle(self) -> str:
+        """Without a swarm these are the remains of another UCP. The volume for the operator's own certificate is meant to be there first."""
+        names = sorted(name for name in {*self.engine["containers"].values(), *self.engine["volumes"]} - {UCP_CERTIFICATE} if name.startswith("ucp-"))
+        if "ucp" not in self.params["services"] or self.engine["swarm"] or not names:
+            return ""
+        return "UCP would take over %s" % ", ".join(names[:MOST_NAMES])
+
+    def other_engine(self) -> List[Finding]:
+        """Its contents are not in the record, and a second engine would take its socket, bridge and firewall rules."""
+        return [Finding("docker", "engine_unmanaged", "a Docker engine outside docker.service (process %d), such as that of a snap" % pid,
+                        "two engines cannot share a machine", "stop and disable that engine", wipeable=False)
+                for pid in self.held.get("other_engines", [])[:1]]
 
     def foreign_files(self) -> List[Finding]:
         """The engine and etcd restrict access to their folders, and the engine empties `tmp` in its own at each start."""

@@ -24,8 +24,21 @@ PACKAGED_ETCD = ETCD_HOME + "/default"
 
 def unit_states(module: Any) -> Dict[str, Dict[str, bool]]:
     states = show_all(module, UNITS)[0] if os.path.isdir("/run/systemd/system") else {}
-    return {name: {"active": state.get("ActiveState") in ("active", "activating", "reloading"), "enabled": state.get("UnitFileState") == "enabled"}
-            for name, state in states.items()}
+    return {name: {"active": state.get("ActiveState") in ("active", "activating", "reloading"), "enabled": state.get("UnitFileState") == "enabled",
+                   "masked": state.get("UnitFileState") == "masked"} for name, state in states.items()}
+
+
+def engine_processes() -> List[int]:
+    """Returns the dockerd processes that work on the machine's own network. Rootless engines and those in containers have their own."""
+    def network_of(process: Any) -> str:
+        try:
+            return os.readlink("/proc/%s/ns/net" % process)
+        except OSError:
+            return ""
+
+    # The check of the role docker runs dockerd at the same time, for its version and to validate settings.
+    found = [pid for pid, words in processes() if os.path.basename(words[0]) == "dockerd" and not re.search("--version|/clusterctl-", " ".join(words))]
+    return sorted(pid for pid in found if network_of(pid) == network_of("self"))
 
 
 def engine_contents(data_root: str, runs: bool) -> Dict[str, Any]:
@@ -107,10 +120,12 @@ def look(module: Any) -> Dict[str, Any]:
     """Returns the machine's part of an entry of the record."""
     units = unit_states(module)
     etcd = etcd_folders(module.params["etcd_data_dir"])
+    runs = units.get("docker.service", {}).get("active", False)
     return {
         "host_name": socket.gethostname(),
         "units": units,
-        "engine": engine_contents(module.params["docker_data_root"], units.get("docker.service", {}).get("active", False)),
+        "engine": engine_contents(module.params["docker_data_root"], runs),
+        "other_engines": [] if runs else engine_processes(),
         "etcd": etcd,
         "present": sorted(glob.glob(ETCD_CONFIG + "/*") + [folder + "/member" for folder in etcd]),
     }

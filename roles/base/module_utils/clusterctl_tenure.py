@@ -17,6 +17,8 @@ from ansible.module_utils.clusterctl_wipe import wipe
 ENGINE_PACKAGES = ("docker.io", "docker-ce", "docker-ee", "docker-engine")
 # These services live in the node's swarm.
 SWARM_SERVICES = ["swarm", "ucp", "dtr"]
+# Only UCP and DTR make containers and volumes in a commission. Their names begin like this.
+VENDOR_PREFIXES = ("ucp-", "k8s_", "dtr-")
 
 
 class Tenure:
@@ -83,23 +85,34 @@ class Tenure:
             return {"level": level, "spared": everything}
         if not last and not has_traces():
             self.visit()
-        if self.params["undo"] and "ucp" not in everything:  # Only UCP and DTR make containers and volumes in a commission.
+        elif self.takes_back_commission():
             self.spare_newcomers()
         swarm = self.before.engine.get("swarm")
+        had_swarm = bool(swarm) or self.before.has_operators_swarm()
         if self.undoes_second_commission():
-            return {"level": "membership", "spared": everything if swarm else [], "etcd_is_new": not last.get("etcd")}
-        foreign = swarm and swarm != self.params["recorded"] and (self.params["undo"] or self.before.last.get("visit"))
-        return {"level": level, "spared": SWARM_SERVICES if foreign else [], "had_swarm": bool(swarm)}
+            return {"level": "membership", "spared": everything if swarm else [], "etcd_is_new": not last.get("etcd"), "had_swarm": had_swarm,
+                    "stays_in_swarm": bool(swarm)}
+        stays = bool(swarm) and (swarm != self.params["recorded"] if self.before.last.get("visit") else self.takes_back_commission())
+        return {"level": level, "spared": SWARM_SERVICES if stays else [], "had_swarm": had_swarm, "stays_in_swarm": stays}
+
+    def takes_back_commission(self) -> bool:
+        """A commission that is repeated cleans up first, which is a late undo. On a returning node that cleanup ends a decommission instead."""
+        existing = self.params["existing"] if self.params["order"] else ""
+        return bool(self.params["undo"] or existing == "keep" or (existing and not self.params["returning"]))
 
     def spare_newcomers(self) -> None:
         """The operator goes on using a kept engine while its commission runs, and the undo must not remove what they have added."""
         engine = self.before.engine
-        if not self.before.keeps_engine():
+        if not engine.get("root") or not (self.before.keeps_engine() or engine["containers"] or engine["volumes"]):
             return
         held = dockerd.contents(engine["root"])
-        engine["containers"].update(held["containers"])
-        engine["volumes"] = sorted({*engine["volumes"], *held["volumes"]})
-        self.before.store()
+        ours = VENDOR_PREFIXES if "ucp" in self.params["services"] else ()
+        containers = {key: name for key, name in held["containers"].items() if not name.startswith(ours)}
+        volumes = [name for name in held["volumes"] if not name.startswith(ours) and name not in engine["volumes"]]
+        now = dict(engine, containers={**engine["containers"], **containers}, volumes=engine["volumes"] + volumes)
+        # These are listed apart, because docker_gwbridge may be among them, which goes with our swarm.
+        networks = sorted(set(held["networks"]) - set(engine.get("networks", [])))
+        self.before.note(engine=dict(now, later_networks=networks) if networks else now)
 
     def visit(self) -> None:
         """All that is on a machine that clusterctl has not changed belongs to the operator. The entry says so until the cleanup ends."""
@@ -124,7 +137,7 @@ class Tenure:
         return {"stay": stay, "keep_data": bool(foreign or self.had_engine_data() or self.before.first.get("containerd"))}
 
     def had_engine_data(self) -> bool:
-        return any((self.before.engine.get("entries") or {}).values())
+        return self.before.keeps_swarm() or any((self.before.engine.get("entries") or {}).values())
 
     def end_cleanup(self) -> Dict[str, Any]:
         """The record goes last, so a cleanup that is interrupted and repeated spares the same things."""
@@ -146,8 +159,9 @@ class Tenure:
 
     def give_back(self) -> None:
         self.restore(self.before.first, self.before.originals())
+        steps = [("enabled", "enable"), ("active", "start")] + ([] if self.before.keeps_swarm() else [("masked", "mask")])
         for name, now in in_use.unit_states(self.module).items():
-            for state, verb in (("enabled", "enable"), ("active", "start")):
+            for state, verb in steps:
                 if self.before.unit(name).get(state) and not now[state]:
                     self.module.run_command(["systemctl", verb, "--quiet", "--", name], check_rc=True)
                     self.changes.append("%s is %s again" % (name, state))

@@ -3,6 +3,7 @@
   clusterctl_ownership:
     op: begin_cleanup
     existing: "{{ clusterctl_existing | default('') }}"
+    returning: "{{ clusterctl_returning | default(false) }}"
     controller: "{{ clusterctl_controller_id | default('') }}"
     order: "{{ clusterctl_order | default('') }}"
     undo: "{{ clusterctl_undo | default(false) }}"

@@ -10,6 +10,10 @@ import os
 from importlib import util
 
 MAX_REPORTED_MEMBERS = 1000  # The controller refuses a fact with more.
+NO_UNLOCK_KEY = {
+    "code": "autolock", "message": "the swarm has autolock on and swarm_unlock_key is not set, so this manager stays locked after a restart of its engine",
+    "hint": "set the variable swarm_unlock_key to the key that `docker swarm unlock-key -q` prints",
+}
 
 
 @functools.lru_cache(maxsize=None)
@@ -211,7 +215,7 @@ def verdict(seen, members, wanted_role, availability, moved=False, ingress_subne
     return fact
 
 
-def swarm_verdict(hostvars, host):
+def swarm_verdict(hostvars, host, has_unlock_key=False):
     mine = hostvars[host]
     seen = mine.get("swarm_seen") or {}
     # A manager is judged by another one where there is one: a node in a swarm of its own finds itself in good order.
@@ -220,8 +224,9 @@ def swarm_verdict(hostvars, host):
     witness = (mine.get("swarm_witness") or {}).get("members")
     ingress = [view["ingress_subnets"] for view in [mine.get("swarm_witness") or {}, seen] + others if view.get("ingress_subnets") is not None]
     members = witness or (views[0] if views else None) or seen.get("members") or None
-    return verdict(seen, members, mine.get("clusterctl_role"), mine.get("clusterctl_availability") or "active",
+    fact = verdict(seen, members, mine.get("clusterctl_role"), mine.get("clusterctl_availability") or "active",
                    swarm_moved(seen, mine.get("clusterctl_node")), ingress[0] if ingress else None)
+    return dict(fact, warnings=[NO_UNLOCK_KEY]) if seen.get("autolock") and not has_unlock_key else fact
 
 
 def swarm_stale_entries(hostvars: dict, host: str) -> list:

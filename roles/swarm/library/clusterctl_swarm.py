@@ -9,15 +9,16 @@ DOCUMENTATION = r"""
 module: clusterctl_swarm
 short_description: One step of joining, leaving or looking at a swarm
 description:
-  - On the node itself C(status), C(init), C(join), C(leave), C(before_restart) and C(unlock). On a manager C(ask), C(token), C(admit), C(demote),
-    C(remove), C(predict), C(before_drain), C(schedule) and C(vacate).
+  - On the node itself C(status), C(init), C(join), C(inherit), C(leave), C(before_restart) and C(unlock). On a manager C(ask), C(token), C(admit),
+    C(demote), C(remove), C(predict), C(before_drain), C(schedule) and C(vacate).
+  - C(inherit) notes in the node's record that its swarm was there before the cluster. The last manager of such a swarm does not C(leave) it.
   - C(admit_all) admits O(members), given as C({name, node_id, role, availability}), one after another.
   - The result of C(token) holds a join token, so that task needs C(no_log).
 options:
   op:
     description: The step.
     type: str
-    choices: [status, init, join, leave, before_restart, unlock, ask, token, admit, admit_all, demote, remove, predict, before_drain, schedule, vacate]
+    choices: [status, init, join, inherit, leave, before_restart, unlock, ask, token, admit, admit_all, demote, remove, predict, before_drain, schedule, vacate]
     default: status
   wait:
     description: Seconds to wait for the state the step is about.
@@ -127,6 +128,14 @@ options:
     description: The key of a swarm with autolock (before_drain, before_restart, unlock).
     type: str
     default: ""
+  demoted:
+    description: Another manager has just taken the vote of this node (leave).
+    type: bool
+    default: false
+  last:
+    description: This node is a manager, and the cluster keeps no other one (leave).
+    type: bool
+    default: false
   optional:
     description: If this is no manager, there is nothing to demote or remove; otherwise that is an error.
     type: bool
@@ -153,6 +162,10 @@ ingress_subnets: {description: "subnets of the ingress network; null without suc
 admitted: {description: names of the members that have their role, type: list, elements: str, returned: by admit_all}
 probed: {description: the managers and whether their ports answer, type: list, elements: dict, returned: by status on a manager without a leader}
 listed: {description: false, type: bool, returned: by schedule if the node is no member}
+autolock: {description: whether the swarm has autolock on, type: bool, returned: by status on a manager}
+demoted: {description: ids of the given members that are listed and have no vote now, type: list, elements: str, returned: by demote}
+stays: {description: true, type: bool, returned: by leave if the node stays in the operator's swarm}
+operators: {description: whether the swarm was there before the cluster, type: bool, returned: by ask}
 known: {description: whether the cluster knows the node, type: bool, returned: by ask}
 slots: {description: places of services that the member holds, type: list, elements: str, returned: by schedule}
 findings: {description: tasks of the member that cannot move or that leave data behind, type: list, elements: dict, returned: by before_drain}
@@ -166,7 +179,7 @@ alike: {description: ids of members with the name and address of one that has no
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_engine import Engine, EngineError
-from ansible.module_utils.clusterctl_problem import Problem
+from ansible.module_utils.clusterctl_problem import Problem, in_words
 from ansible.module_utils.clusterctl_swarm import Swarm
 from ansible.module_utils.clusterctl_swarm_lock import Lock
 from ansible.module_utils.clusterctl_swarm_manager import Manager
@@ -175,7 +188,7 @@ from ansible.module_utils.clusterctl_swarm_scheduler import Scheduler
 
 # Who takes which step.
 STEPS = {
-    "status": Swarm, "init": Node, "join": Node, "leave": Node, "before_restart": Lock, "unlock": Lock,
+    "status": Swarm, "init": Node, "join": Node, "inherit": Node, "leave": Node, "before_restart": Lock, "unlock": Lock,
     "ask": Manager, "token": Manager, "admit": Manager, "admit_all": Manager, "demote": Manager, "remove": Manager,
     "predict": Scheduler, "before_drain": Scheduler, "schedule": Scheduler, "vacate": Scheduler,
 }
@@ -207,6 +220,8 @@ def main():
             accept_no_place=dict(type="bool", default=False),
             restarts=dict(type="bool", default=False),
             unlock_key=dict(type="str", default="", no_log=True),
+            demoted=dict(type="bool", default=False),
+            last=dict(type="bool", default=False),
             optional=dict(type="bool", default=False),
             socket=dict(type="path", default="/var/run/docker.sock"),
         ),
@@ -217,8 +232,8 @@ def main():
         if module.params["optional"] and not swarm.status_now()["control"]:
             module.exit_json(changed=False, changes=[])
         answer = getattr(swarm, module.params["op"])()
-    except (Problem, EngineError) as error:
-        module.fail_json(msg=str(error), changes=swarm.changes)
+    except (Problem, EngineError, OSError) as error:
+        module.fail_json(msg=in_words(error), changes=swarm.changes)
     module.exit_json(changed=bool(swarm.changes), changes=swarm.changes, **answer)
 
 

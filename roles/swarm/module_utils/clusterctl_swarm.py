@@ -30,6 +30,11 @@ def member(node):
     }
 
 
+def has_autolock(swarm: dict) -> bool:
+    """`swarm` is that part of the engine's /info. Only a manager knows the answer."""
+    return bool((((swarm.get("Cluster") or {}).get("Spec") or {}).get("EncryptionConfig") or {}).get("AutoLockManagers"))
+
+
 def probed_manager(remote):
     """A manager that the engine remembers. Without a leader nobody lists the members, so its port has to tell whether it runs."""
     host, port = host_of(remote["Addr"]), remote["Addr"].rsplit(":", 1)[-1]
@@ -87,6 +92,7 @@ class Swarm(object):
             "addr": swarm.get("NodeAddr", ""),
             "control": bool(swarm.get("ControlAvailable")),
             "cluster_id": (swarm.get("Cluster") or {}).get("ID", ""),
+            "autolock": has_autolock(swarm),
             "managers": [m["Addr"] for m in swarm.get("RemoteManagers") or []],
             "members": [],
             "name": info.get("Name", ""),

@@ -6,7 +6,7 @@ from typing import Any, Dict
 
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_problem import Problem
-from ansible.module_utils.clusterctl_swarm import Swarm
+from ansible.module_utils.clusterctl_swarm import Swarm, has_autolock
 
 HINT = "set the variable swarm_unlock_key to the key that `docker swarm unlock-key -q` prints on an unlocked manager"
 # The engine answers an unlock only when the swarm has a leader, which may need other managers to be unlocked first.
@@ -18,7 +18,7 @@ def restart_problem(engine: Any, key: str, name: str) -> Dict[str, Any]:
     try:
         swarm = engine.info().get("Swarm") or {}
         locked = swarm.get("LocalNodeState") == "locked"
-        autolock = (((swarm.get("Cluster") or {}).get("Spec") or {}).get("EncryptionConfig") or {}).get("AutoLockManagers")
+        autolock = has_autolock(swarm)
         if key and (not autolock or hmac.compare_digest(key.encode(), engine.get("/swarm/unlockkey")["UnlockKey"].encode())):
             return {}
     except EngineError:

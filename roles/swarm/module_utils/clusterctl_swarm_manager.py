@@ -6,6 +6,7 @@ __metaclass__ = type
 
 import time
 
+from ansible.module_utils.clusterctl_before import Before
 from ansible.module_utils.clusterctl_engine import EngineError, segment
 from ansible.module_utils.clusterctl_network import with_port
 from ansible.module_utils.clusterctl_problem import Problem
@@ -44,6 +45,7 @@ class Manager(Swarm):
             "settled": own is not None and self.as_wanted(own),
             "older": [m["id"] for m in self.older_entries(members)],
             "cluster_id": swarm["ID"],
+            "operators": Before().has_operators_swarm(),
             "managers": [with_port(m["addr"], port) for m in members if m["role"] != "worker" and m["reachable"] and m["addr"]],
         }
 
@@ -142,10 +144,12 @@ class Manager(Swarm):
             )
 
     def demote(self):
+        demoted = []
         for wanted in self.params["members"]:
             for entry in self.find(wanted):
                 self.demote_entry(entry)
-        return {}
+                demoted.append(entry["id"])
+        return {"demoted": demoted}
 
     def drop(self, entry):
         self.demote_entry(entry)

@@ -5,10 +5,13 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 from ansible.module_utils.clusterctl_before import Before, spared
+from ansible.module_utils.clusterctl_dockerd import configured_root
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_network import host_of, with_port
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import Swarm
+
+KEPT = "the swarm was there before the commission, so this node stays its last manager and keeps its engine, containers and volumes"
 
 
 class Node(Swarm):
@@ -78,12 +81,32 @@ class Node(Swarm):
     def is_last_manager(now: dict) -> bool:
         return now["control"] and not any(m["voter"] and m["id"] != now["node_id"] for m in now["members"])
 
+    def inherit(self) -> dict:
+        """Any member may become the last manager, so each one has to know that the swarm is the operator's."""
+        if not self.check:
+            Before().note(operators_swarm=True)
+        return {}
+
+    def has_to_stay(self, now: dict, before: Before) -> bool:
+        """Returns whether the operator's swarm would end if this node left it."""
+        if self.params.get("demoted"):
+            return False  # For a few seconds the engine still calls itself a manager, and lists no other one.
+        if now["node_id"] and now["node_id"] == before.engine.get("swarm") and self.is_last_manager(now):
+            return True
+        if not before.has_operators_swarm() or (now["answers"] and now["state"] == "inactive"):
+            return False
+        # A locked or stopped engine lists no members, so the caller has to tell that it is the last manager.
+        return bool(self.params.get("last") or (now["members"] and self.is_last_manager(now)))
+
     def leave(self):
-        now = self.status_now()
+        now, before = self.status_now(), Before()
+        stays = self.has_to_stay(now, before)
+        if not self.check:
+            before.note(swarm_stays_in=configured_root() if stays else "")
+        if stays:
+            return {"answers": now["answers"], "stays": True, "msg": KEPT}
         if not now["answers"]:
             return {"answers": False}
-        if now["node_id"] and now["node_id"] == Before().engine.get("swarm") and self.is_last_manager(now):
-            return {"answers": True, "msg": "the swarm was there before the commission, so its last manager keeps it"}
         if now["state"] != "inactive":
             self.changes.append("left")
             if not self.check:

@@ -7,10 +7,11 @@
   clusterctl_swarm:
     op: demote
     # One that leaves in the same run may be out of the swarm already, and the swarm with it.
-    optional: "{{ swarm_peer in clusterctl_leaving }}"
+    optional: "{{ swarm_peer in clusterctl_leaving and not hostvars[swarm_peer].clusterctl_cleanup.stays_in_swarm | default(false) }}"
     members: "{{ swarm_entry }}"
     wait: "{{ swarm_wait }}"
   delegate_to: "{{ swarm_peer or inventory_hostname }}"
+  register: swarm_demotion
   vars:
     swarm_peer: "{{ hostvars | clusterctl_peer_for(inventory_hostname, anyone=true) }}"
     swarm_entry: "{{ hostvars | swarm_entry(inventory_hostname) }}"
@@ -20,7 +21,15 @@
 - name: Leave
   clusterctl_swarm:
     op: leave
+    demoted: "{{ swarm_here.node_id in swarm_demotion.demoted | default([]) }}"
+    last: "{{ clusterctl_role == 'manager' and hostvars | clusterctl_peer_for(inventory_hostname, anyone=true) == '' }}"
     wait: "{{ swarm_wait }}"
+  register: swarm_left
+
+- name: Report that the swarm stays
+  ansible.builtin.set_fact:
+    clusterctl_warnings: "{{ clusterctl_warnings | default([]) + [{'service': 'swarm', 'code': 'swarm_kept', 'message': swarm_left.msg, 'hint': ''}] }}"
+  when: swarm_left.stays | default(false)
 
 - name: Take the entry away
   clusterctl_swarm:

@@ -25,6 +25,11 @@
   delegate_to: "{{ swarm_peer or inventory_hostname }}"
   register: swarm_asked
 
+- name: Note that the swarm is the operator's
+  clusterctl_swarm:
+    op: inherit
+  when: swarm_asked.operators
+
 # `no_log` would hide an error as well, so the next task reports it.
 - name: Fetch the join token
   clusterctl_swarm:

@@ -19,4 +19,4 @@
 
 - name: Report
   ansible.builtin.set_fact:
-    clusterctl_service_swarm: "{{ hostvars | swarm_verdict(inventory_hostname) }}"
+    clusterctl_service_swarm: "{{ hostvars | swarm_verdict(inventory_hostname, swarm_unlock_key | default('', true) != '') }}"
