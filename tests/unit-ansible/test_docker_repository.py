@@ -46,6 +46,19 @@ def test_a_repository_of_the_operator(repository, tmp_path):
     assert (tmp_path / "etc/apt/sources.list.d/clusterctl-docker.list").read_text().endswith("debian focal stable-19.03\n")
 
 
+@pytest.mark.parametrize("name, text, added", [
+    ("docker.list", "deb [arch=amd64 signed-by=/etc/apt/keyrings/docker.asc] https://example.com/debian/ bookworm stable\n", False),
+    ("docker.sources", "Types: deb\nURIs: https://example.com/debian\nSuites: bookworm\nComponents: stable\n", False),
+    ("docker.sources", "Enabled: no\nTypes: deb\nURIs: https://example.com/debian\nSuites: bookworm\n", True),
+    ("docker.list", "# deb https://example.com/debian bookworm stable\ndeb https://example.com/debian bullseye stable\n", True)])
+def test_a_repository_that_the_node_has_gets_no_second_entry(repository, tmp_path, name, text, added):
+    folder = tmp_path / "etc/apt/sources.list.d"
+    folder.mkdir(parents=True)
+    (folder / name).write_text(text)
+    repository(url="https://example.com/debian", key="KEY")
+    assert (folder / "clusterctl-docker.list").exists() == added
+
+
 def test_a_repository_for_dnf(repository, tmp_path):
     repository(family="RedHat", url="https://example.com/centos", key="KEY")
     text = (tmp_path / "etc/yum.repos.d/clusterctl-docker.repo").read_text()

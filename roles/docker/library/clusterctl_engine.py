@@ -113,16 +113,21 @@ CHAIN = re.compile(r"^DOCKER(-[A-Z0-9-]+)?$")
 # The engine names the bridges of further networks after their ids.
 BRIDGE = re.compile(r"^(docker0|docker_gwbridge|br-[0-9a-f]{12})$")
 BUILT_IN = ("bridge", "host", "none", "docker_gwbridge", "ingress")
+# These are the only chains of the kernel in which the engine names its bridges and chains.
+JOINED_CHAINS = ("FORWARD", "PREROUTING", "POSTROUTING", "OUTPUT")
 
 
 def empty(engine):
     """Removes all that was not there before the commission."""
     changes, before = [], Before()
-    if before.engine.get("swarm") and (engine.info().get("Swarm") or {}).get("LocalNodeState", "inactive") != "inactive":
+    if before.keeps_swarm() or before.engine.get("swarm") and (engine.info().get("Swarm") or {}).get("LocalNodeState", "inactive") != "inactive":
         return changes  # The node is still in the operator's swarm, whose tasks come and go.
-    containers, volumes, networks = spared("containers"), spared("volumes"), spared("networks")
+    containers, volumes, networks = spared("containers"), spared("volumes"), spared("networks") | spared("later_networks")
     for item in engine.get("/containers/json", {"all": "true"}):
-        if not is_spared_container(item, containers):
+        if is_spared_container(item, containers):
+            # The engine would remove the network of a stopped container, which could then not start.
+            networks.update((item.get("NetworkSettings") or {}).get("Networks") or {})
+        else:
             attempt(lambda: engine.delete("/containers/" + item["Id"], {"force": "true"}))
             changes.append("container " + (item.get("Names") or [item["Id"]])[0].lstrip("/"))
     for item in (engine.get("/volumes") or {}).get("Volumes") or []:
@@ -131,7 +136,7 @@ def empty(engine):
             if attempt(lambda: engine.delete("/volumes/" + segment(item["Name"]), {"force": "true"})):
                 changes.append("volume " + item["Name"])
     for item in engine.get("/networks"):
-        if item["Name"] not in BUILT_IN and item.get("Scope") == "local" and item["Id"] not in networks:
+        if item["Name"] not in BUILT_IN and item.get("Scope") == "local" and not networks & {item["Id"], item["Name"]}:
             if attempt(lambda: engine.delete("/networks/" + item["Id"]), in_use=403):
                 changes.append("network " + item["Name"])
     if not had_data(before):
@@ -148,11 +153,14 @@ def had_data(before: Before) -> bool:
 def remove_images(module, engine) -> list:
     """Images of an engine that was in use go one by one. All stay if it is not known which were there before."""
     before = Before()
+    if before.keeps_swarm():
+        return []
     if not had_data(before):
         return Containerd(module).clear()
     if not engine or not before.engine["images_known"] or module.check_mode:
         return []
-    new = [item for item in engine.get("/images/json") if item["Id"] not in before.engine["images"]]
+    needed = {item.get("ImageID") for item in engine.get("/containers/json", {"all": "true"})}.union(before.engine["images"])
+    new = [item for item in engine.get("/images/json") if item["Id"] not in needed]
     return ["image " + item["Id"][:19] for item in new if attempt(lambda: engine.delete("/images/" + item["Id"], {"force": "true", "noprune": "true"}))]
 
 
@@ -219,9 +227,9 @@ def sweep(module):
             code, out, _error = module.run_command([command, "-w", "-t", table, "-S"])
             if code != 0:
                 continue
-            lines = out.splitlines()
+            lines = without_operators_chain(out.splitlines())
             chains = [line.split()[1] for line in lines if line.startswith("-N ") and CHAIN.match(line.split()[1])]
-            rules = [line for line in lines if line.startswith("-A ") and line.split()[1] not in chains and is_docker_rule(line)]
+            rules = [line for line in lines if line.startswith("-A ") and line.split()[1] in JOINED_CHAINS and is_docker_rule(line)]
             if chains or rules:
                 changes.append("%s rules in %s" % (command, table))
             if module.check_mode:
@@ -232,6 +240,12 @@ def sweep(module):
                 for chain in chains:
                     module.run_command([command, "-w", "-t", table, verb, chain])
     return changes
+
+
+def without_operators_chain(lines: list) -> list:
+    """The engine makes DOCKER-USER for the operator. If it holds a rule, it stays, and so does the jump to it."""
+    used = any(line.startswith("-A DOCKER-USER ") and line != "-A DOCKER-USER -j RETURN" for line in lines)
+    return [line for line in lines if not (used and "DOCKER-USER" in line.split())]
 
 
 def is_docker_rule(line):

@@ -34,6 +34,7 @@ missing: {description: names of packages that have to be brought, type: list, el
 changes: {description: what was done, type: list, elements: str, returned: always}
 """
 
+import glob
 import hashlib
 import os
 import re
@@ -70,6 +71,19 @@ def source_of(params: Dict[str, Any]) -> str:
     option = "[signed-by=%s] " % key if key else ""
     words = [params["url"], params["suite"] or code_name(params["root"])] + params["components"]
     return "deb %s%s\n" % (option, " ".join(words))
+
+
+def has_own_entry(params: Dict[str, Any]) -> bool:
+    """Returns whether the node's own sources name the repository. apt stops working if a second entry names another key for it."""
+    if params["family"] != "Debian" or not params["url"] or os.path.exists(os.path.join(params["root"], SOURCES["Debian"])):
+        return False
+    wanted = {params["url"].rstrip("/"), (params["suite"] or code_name(params["root"])).rstrip("/")}
+    for pattern, separator in (("sources.list", r"\n"), ("sources.list.d/*.list", r"\n"), ("sources.list.d/*.sources", r"\n\s*\n")):
+        for path in glob.glob(os.path.join(params["root"], "etc/apt", pattern)):
+            for entry in re.split(separator, re.sub(r"#.*", "", read_text(path))):
+                if wanted | {"deb"} <= {word.rstrip("/") for word in entry.split()} and not re.search(r"^Enabled:\s*no", entry, re.I | re.M):
+                    return True
+    return False
 
 
 def entry_of(module: Any, folder: str, name: str) -> str:
@@ -111,6 +125,8 @@ def converge(module: Any, files: Any) -> List[str]:
     params = module.params
     if params["files"] and params["family"] == "RedHat":
         raise Problem("docker_packages_dir works on Debian and Ubuntu only: make the folder a repository (createrepo_c) and set docker_repository to it")
+    if has_own_entry(params):
+        return []
     missing = lacking(params["folder"], params["files"])
     if set(missing) - set(params["copies"]):
         return missing

@@ -8,6 +8,7 @@ from typing import Any, Dict, List
 from ansible.module_utils.clusterctl_files import Files
 from ansible.module_utils.clusterctl_machine import processes, read_text
 from ansible.module_utils.clusterctl_problem import Problem
+from ansible.module_utils.docker_restart import Containers
 
 SWITCH = "/proc/sys/net/ipv4/ip_forward"
 # Files are applied in the order of their names, and the last value wins.
@@ -75,7 +76,9 @@ class Forwarding:
     def restart_engine(self) -> None:
         if self.module.check_mode:
             return
+        containers = Containers()
         self.module.run_command(["systemctl", "reset-failed", "docker.service"])  # This also resets its limit of starts.
         code, _out, error = self.module.run_command(["systemctl", "restart", "docker.service"])
         if code != 0:
             raise Problem("docker.service did not start again: %s" % error.strip())
+        containers.finish(True)

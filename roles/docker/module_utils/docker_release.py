@@ -8,7 +8,8 @@ from ansible.module_utils import clusterctl_dockerd as dockerd
 from ansible.module_utils.clusterctl_before import LEFT, LEFT_TEXT, Before, spared
 from ansible.module_utils.clusterctl_files import Files
 from ansible.module_utils.clusterctl_units import Units
-from ansible.module_utils.docker_service import SERVICE, running_of_operator, start_again
+from ansible.module_utils.docker_restart import Containers
+from ansible.module_utils.docker_service import SERVICE
 
 UNITS = ["docker.socket", SERVICE, "containerd.service"]
 
@@ -29,22 +30,28 @@ class Release:
 
     def release(self) -> Dict[str, Any]:
         stays = self.before.keeps_engine()
-        containers = running_of_operator(self.before) if stays and self.params["answers"] else []
+        containers = Containers(self.params["answers"]) if stays and not self.files.check else None
         if not stays or not self.params["answers"]:
             self.stop(stays)
             self.remove_data()
         self.restore_settings()
-        if stays and not self.files.check and (self.needs_restart() or not self.params["answers"]):
-            self.units.systemctl("reset-failed", "docker.socket", SERVICE)
-            self.units.must("restart", SERVICE)
-            self.units.changes.append("restarted " + SERVICE)
-            start_again(containers or self.before.engine.get("running") or [])
+        if containers:
+            self.keep_running(containers)
         for name in UNITS if self.before.unit(SERVICE).get("active") else []:
             self.units.stop({"name": name, "state": None, "enabled": self.before.unit(name).get("enabled", False)})
         if self.params["level"] == "state" and not self.before.commissions:  # With a record, the end of the cleanup writes this file.
             self.files.file({"path": LEFT, "content": LEFT_TEXT, "mode": "0644", "owner": "root", "group": "root", "in_place": False, "restart": False})
         self.files.absent(self.params["marker"])
         return {"sweep": not stays and not self.before.first.get("firewall")}
+
+    def keep_running(self, containers: Containers) -> None:
+        restarts = self.needs_restart() or not self.params["answers"]
+        if restarts:
+            self.units.systemctl("reset-failed", "docker.socket", SERVICE)
+            self.units.must("restart", SERVICE)
+            self.units.changes.append("restarted " + SERVICE)
+            containers.ids = containers.ids or self.before.engine.get("running") or []
+        containers.finish(restarts)
 
     def stop(self, stays: bool) -> None:
         """containerd may run other programs' containers, so it goes on if the operator had it running."""
@@ -71,7 +78,7 @@ class Release:
         """Only the engine can tell which files belong to images, so without its answer they go too, unless they were there before."""
         root = dockerd.configured_root()  # docker_data_root may have been changed to a folder that the engine has never used.
         recorded = self.before.engine.get("entries") or {}
-        if root not in recorded and not dockerd.own_entries(root):
+        if self.before.keeps_swarm() or (root not in recorded and not dockerd.own_entries(root)):
             return
         had = recorded.get(root, [])
         everything = self.params["level"] == "images" or not self.params["answers"]

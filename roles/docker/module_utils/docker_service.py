@@ -1,6 +1,5 @@
 """Configures and starts the engine. Settings are validated before a running engine is stopped, and the old ones return if it does not start."""
 
-import contextlib
 import hashlib
 import os
 import tempfile
@@ -11,13 +10,13 @@ from typing import Any, Dict, List, Optional
 from ansible.module_utils import clusterctl_dockerd as dockerd
 from ansible.module_utils import docker_settings as settings
 from ansible.module_utils.clusterctl_before import FOLDER, Before, attributes_of, has_traces
-from ansible.module_utils.clusterctl_engine import Engine, EngineError
 from ansible.module_utils.clusterctl_files import Files
 from ansible.module_utils.clusterctl_machine import read_bytes, read_text
 from ansible.module_utils.clusterctl_notes import read_note, write_note
 from ansible.module_utils.clusterctl_parts import Parts, digest_of
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_systemd import Record
+from ansible.module_utils.docker_restart import Containers, deleted_by_restart
 
 SERVICE = "docker.service"
 # Holds the digest of the daemon.json that the role wrote last. Any other text has been edited by hand.
@@ -27,23 +26,6 @@ NO_FOLDER = "/dev/null/clusterctl"
 
 def whole_file(path: str, content: str, **more: Any) -> Dict[str, Any]:
     return {"path": path, "content": content, "mode": "0644", "owner": "root", "group": "root", "in_place": False, "restart": True, **more}
-
-
-def start_again(containers: List[str]) -> None:
-    """A restart of the engine stops the containers that have no restart policy."""
-    for container in containers:
-        with contextlib.suppress(EngineError):
-            Engine(timeout=60).post("/containers/%s/start" % container)
-
-
-def running_of_operator(before: Before) -> List[str]:
-    if not before.engine.get("containers"):
-        return []
-    try:
-        listed = Engine().get("/containers/json")
-    except EngineError:
-        return []
-    return [item["Id"] for item in listed if item["Id"] in before.engine["containers"] and "com.docker.swarm.task.id" not in (item.get("Labels") or {})]
 
 
 class Service:
@@ -142,6 +124,8 @@ class Service:
             parts.converge()
         else:
             self.prepare(parts, wanted, runs)
+            if runs and not os.path.exists(self.params["marker"]):
+                self.refuse_loss(wanted)
             self.apply(parts, runs)
         self.changes += parts.changes
         states = {unit["name"]: parts.units.show(unit["name"]) for unit in self.params["units"]}
@@ -162,10 +146,20 @@ class Service:
             # The operator's engine runs with these settings already. Files that still have to be written remove this record again.
             Record(SERVICE).remember(digest_of(parts.wanted["files"], [], {}), dict(parts.units.show(SERVICE)))
 
+    def refuse_loss(self, wanted: settings.Settings) -> None:
+        names = deleted_by_restart()
+        if not names:
+            return
+        trial = self.parts(wanted, True)
+        trial.converge()
+        if trial.units.restarted:
+            raise Problem("the engine has to restart, which would delete the containers that were started with --rm (%s): stop them first, or "
+                          "leave out the variables that change the engine" % ", ".join(names))
+
     def apply(self, parts: Parts, runs: bool) -> None:
         paths = [item["path"] for item in parts.wanted["files"] if item["restart"]] + [path for path in self.params["absent"] if path.endswith(".conf")]
         old = {path: (Files.read(path), attributes_of(path) if os.path.isfile(path) else {}) for path in paths}
-        containers = running_of_operator(self.before) if runs else []
+        containers = Containers(runs)
         try:
             parts.converge()
         except Problem as problem:
@@ -173,13 +167,12 @@ class Service:
             if runs and any(Files.read(path) != text for path, (text, _attributes) in old.items()):
                 raise Problem("%s; %s" % (problem, self.roll_back(parts, old, containers))) from None
             raise
-        if parts.units.restarted:
-            start_again(containers)
+        containers.finish(bool(parts.units.restarted))
         note = {"digest": hashlib.sha256(read_bytes(self.path)).hexdigest()}
         if read_note(WRITTEN) != note and any(change.endswith(self.path) for change in parts.changes):
             write_note(WRITTEN, note)
 
-    def roll_back(self, parts: Parts, old: Dict[str, Any], containers: List[str]) -> str:
+    def roll_back(self, parts: Parts, old: Dict[str, Any], containers: Containers) -> str:
         """Returns the end of the error message."""
         for path, (text, had) in old.items():
             if text is not None:
@@ -193,5 +186,5 @@ class Service:
         # With this record, the engine needs no further restart once the variables are back at their old values.
         files = [dict(item, content=read_text(item["path"])) for item in parts.wanted["files"] if os.path.exists(item["path"])]
         parts.units.remember(SERVICE, digest_of(files, [], {}))
-        start_again(containers)
+        containers.finish(True)
         return "the engine runs with its previous settings again"
