@@ -30,6 +30,7 @@ csr: {description: "certificate request, empty if none is needed", type: str, re
 problems: {description: entries for clusterctl_problems, type: list, elements: dict, returned: by check}
 fact: {description: the verify fact, type: dict, returned: by verify}
 lost: {description: "id of a replica that this machine had, and that a manager has to take out", type: str, returned: by leave}
+kept: {description: says that the replica stays because it was there before the commission, type: str, returned: by leave}
 member_id: {description: id of the replica, type: str, returned: by converge}
 """
 

@@ -2,6 +2,7 @@
 
 from typing import Any, Dict, List, Sequence
 
+from ansible.module_utils.clusterctl_before import spared
 from ansible.module_utils.clusterctl_engine import EngineError, segment
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.dtr_registry import NETWORK, Replica
@@ -43,6 +44,11 @@ def leave(node: Any) -> Dict[str, Any]:
     """The door cleanup. `lost` is a replica that went with the engine of this machine: another one has to take it out."""
     node.follow()
     here = [replica.id for replica in node.here()]
+    kept = [replica for replica in here if any(is_part(name, [replica]) for name in spared("containers") | spared("volumes"))]
+    if kept:
+        forget_key(node)
+        node.forget_note()
+        return {"kept": "replica %s was there before the commission, so its containers and volumes stay" % ", ".join(kept)}
     # What was copied with the disk of another node goes from this machine alone.
     ids = [replica for replica in here if replica not in node.s["others"]]
     recorded = node.s["recorded"]
@@ -61,6 +67,11 @@ def leave(node: Any) -> Dict[str, Any]:
         remove_network(node)
     tidy(node, here)
     return {}
+
+
+def is_part(name: str, ids: Sequence[str]) -> bool:
+    """Tells whether a container or volume of this name belongs to one of the replicas."""
+    return name.startswith("dtr-") and name.endswith(tuple("-" + one for one in ids))
 
 
 def has_engine(node: Any) -> bool:
@@ -111,7 +122,7 @@ def tidy(node: Any, ids: Sequence[str]) -> None:
                 node.changes.append("removed %s-%s" % (part, replica.id))
         for volume in (node.engine.get("/volumes") or {}).get("Volumes") or []:
             name = volume["Name"]
-            if name.startswith("dtr-") and name.endswith(tuple("-" + one for one in ids)):
+            if is_part(name, ids):
                 node.engine.delete("/volumes/" + segment(name))
                 node.changes.append("removed the volume %s" % name)
     except EngineError as error:

@@ -8,6 +8,13 @@
     settings: "{{ dtr_settings }}"
   register: dtr_left
 
+- name: Report a replica that stays
+  ansible.builtin.set_fact:
+    clusterctl_warnings: "{{ clusterctl_warnings | default([]) + [{'service': 'dtr', 'code': 'replica_kept', 'message': dtr_left.kept, 'hint': dtr_hint}] }}"
+  vars:
+    dtr_hint: other replicas still count it; `remove` of the vendor's tool ends that, and deletes the replica
+  when: dtr_left.kept is defined
+
 - name: Let a manager do it for a machine without an engine
   dtr_node:
     operation: forget

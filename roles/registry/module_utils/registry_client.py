@@ -45,6 +45,11 @@ class Client:
         if not wanted["login"] and before.get("login"):
             self.remove_login(address)
         if before != wanted and not self.files.check:
+            # The operator may have the very same files, which are then never written. They must not pass for ours.
+            if wanted["authority"]:
+                self.files.before.save(os.path.join(self.authorities, address, "ca.crt"))
+            if wanted["login"]:
+                self.files.before.save(self.config, shared=True)
             write_note(self.note, wanted)
         if wanted["authority"]:
             self.write(os.path.join(self.authorities, address, "ca.crt"), settings["authority"].strip() + "\n", "0644")
@@ -105,10 +110,12 @@ class Client:
 
     def remove_login(self, address: str) -> None:
         """Removes the login, and the file if nothing else is in it. A login that the operator had for the same address returns."""
+        saved = self.files.before.originals().get(self.config)
+        if saved and self.files.before.is_back(self.config, saved):
+            return
         config = self.read_config()
         if address not in config.get("auths", {}):
             return
-        saved = self.files.before.originals().get(self.config)
         original = json.loads(self.files.before.content(saved).decode("utf-8") or "{}")
         del config["auths"][address]
         config["auths"].update((name, login) for name, login in original.get("auths", {}).items() if name == address)

@@ -4,6 +4,7 @@ import base64
 
 from typing import Any, Dict, List
 
+from ansible.module_utils.clusterctl_before import spared
 from ansible.module_utils.clusterctl_network import as_address
 from ansible.module_utils.clusterctl_problem import Problem, still_wrong
 from ansible.module_utils.ucp_node import Node
@@ -93,6 +94,7 @@ def name_controller(node: Node) -> None:
 def install(node: Node) -> None:
     text, version = node.wanted()
     if not node.vendor("ucp-install").pending():
+        refuse_takeover(node)
         remove_leftovers(node)
     words = ["install", "--host-address", node.member()["NodeAddr"], "--pull", node.s["pull"], "--controller-port", str(node.s["controller_port"]),
              "--swarm-port", str(node.s["swarm_port"]), "--swarm-grpc-port", str(node.s["grpc_port"])]
@@ -110,11 +112,23 @@ def install(node: Node) -> None:
         raise Problem("UCP %s cannot be installed: %s" % (text, answer["fatal"]))
 
 
+def volumes_of_ucp(node: Node) -> List[str]:
+    """The volume with the operator's own certificate is not among them."""
+    keep = ["ucp-controller-server-certs"] if OWN_CERTIFICATE in node.s["install_options"] else []
+    names = [str(volume["Name"]) for volume in (node.ask("/volumes") or {}).get("Volumes") or []]
+    return [name for name in names if name.startswith("ucp-") and name not in keep]
+
+
+def refuse_takeover(node: Node) -> None:
+    kept = sorted((set(node.containers()) & spared("containers")) | (set(volumes_of_ucp(node)) & spared("volumes")))
+    if kept:
+        raise Problem("an installation of UCP would take over containers or volumes that were there before the commission (%s): remove them "
+                      "if their data is not needed" % ", ".join(kept))
+
+
 def remove_leftovers(node: Node) -> None:
     """Containers and volumes of an installation that broke off before the cluster knew of it: the next one would stumble over them."""
-    keep = ["ucp-controller-server-certs"] if OWN_CERTIFICATE in node.s["install_options"] else []
-    volumes = [str(volume["Name"]) for volume in (node.ask("/volumes") or {}).get("Volumes") or []]
-    volumes = [name for name in volumes if name.startswith("ucp-") and name not in keep]
+    volumes = [name for name in volumes_of_ucp(node) if name not in spared("volumes")]
     steps = [("container", names) for names in in_order(node)] + [("volume", volumes)]
     if not any(names for _kind, names in steps):
         return
@@ -126,6 +140,7 @@ def remove_leftovers(node: Node) -> None:
 
 def in_order(node: Node) -> List[List[str]]:
     """The containers that go together: first the one that would make those of Kubernetes again, then these, then all others."""
-    own = sorted(node.containers())
+    kept = spared("containers")
+    own = sorted(set(node.containers()) - kept)
     # A Kubernetes on a machine without UCP is somebody else's.
-    return [[name for name in own if name == KUBELET], sorted(node.containers("k8s_")) if own else [], [name for name in own if name != KUBELET]]
+    return [[name for name in own if name == KUBELET], sorted(set(node.containers("k8s_")) - kept) if own else [], [name for name in own if name != KUBELET]]

@@ -1,5 +1,6 @@
 """What would be in the way of volplugin on this node."""
 
+import os
 import re
 
 from typing import Any, Dict, List, Tuple
@@ -7,6 +8,7 @@ from typing import Any, Dict, List, Tuple
 from ansible.module_utils.clusterctl_network import listening
 from ansible.module_utils.clusterctl_offered import version_to_be
 from ansible.module_utils.clusterctl_problem import Problem
+from ansible.module_utils.volplugin_layout import DATA, HOME, socket_of
 from ansible.module_utils.volplugin_networks import outsiders
 from ansible.module_utils.volplugin_node import Node
 from ansible.module_utils.volplugin_policies import wrong_policies
@@ -19,11 +21,25 @@ Finding = Tuple[str, str, str]  # code, message, hint
 
 def check(node: Node) -> List[Dict[str, str]]:
     """Problems of the door `check`. Nothing is changed."""
-    found = wrong_release(node.s) + wrong_networks(node.s)
+    found = wrong_release(node.s) + wrong_networks(node.s) + in_use(node.s)
     found += [("volplugin_policy", message, hint) for message, hint in wrong_policies(node.s["policies"], node.s["trials"])]
     if node.s["store"]:
         found += wrong_etcd(node) + taken_ports(node)
     return [{"service": "volplugin", "code": code, "message": message, "hint": hint} for code, message, hint in found]
+
+
+def in_use(settings: Dict[str, Any]) -> List[Finding]:
+    """Returns what of the operator's the role would take over, and delete at its cleanup, on a node that it has not set up."""
+    if os.path.isdir(HOME):
+        return []
+    found = []
+    if settings["driver"] and os.path.exists(socket_of(settings["plugin_name"])):
+        found.append(("volplugin_in_use", "another volume driver has the socket %s" % socket_of(settings["plugin_name"]),
+                      "stop that driver and remove its socket, or set volplugin_driver_name to another name"))
+    if settings["store"] and not settings["data_dir"].startswith(DATA + "/") and os.path.exists(os.path.join(settings["data_dir"], "member")):
+        found.append(("volplugin_in_use", "%s holds data of an etcd that clusterctl did not make" % settings["data_dir"],
+                      "set volplugin_data_dir to another folder"))
+    return found
 
 
 def wrong_release(settings: Dict[str, Any]) -> List[Finding]:

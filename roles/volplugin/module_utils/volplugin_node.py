@@ -84,7 +84,7 @@ class Node:
         with_text = daemons(self.s, servers, str(installed().get("checksum", "")))
         return dict((name, with_text[name] if wanted else without(name)) for name, wanted in chosen.items())
 
-    def containers(self) -> List[str]:
+    def containers(self) -> List[Dict[str, Any]]:
         """Containers on this node that have volumes of the driver. As long as there are any, the driver stays."""
         if not os.path.exists(SYSTEMD + DRIVER):
             return []
@@ -92,7 +92,7 @@ class Node:
             everyone = Engine().get("/containers/json", {"all": "true"})
         except EngineError:
             return []
-        return [container["Id"] for container in everyone
+        return [container for container in everyone
                 if any(mount.get("Driver") == self.s["plugin_name"] for mount in container.get("Mounts") or [])]
 
     def all_servers(self) -> List[str]:

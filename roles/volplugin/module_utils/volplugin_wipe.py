@@ -2,7 +2,7 @@
 
 import pwd
 
-from ansible.module_utils.clusterctl_before import spared
+from ansible.module_utils.clusterctl_before import is_spared_container, spared
 from ansible.module_utils.clusterctl_engine import Engine, EngineError
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.volplugin_layout import APISERVER, CONFIG, DATA, DRIVER, FIREWALL, HOME, SUPERVISOR, SYSTEMD, parts
@@ -29,7 +29,7 @@ def wipe(node: Node, level: str) -> None:
 
 def remove_containers(node: Node) -> None:
     """Without the driver the engine could neither stop them nor let go of their volumes."""
-    for container in [key for key in node.containers() if key not in spared("containers")]:
+    for container in [item["Id"] for item in node.containers() if not is_spared_container(item, spared("containers"))]:
         try:
             Engine(timeout=60).delete("/containers/" + container, {"force": "true"})
         except EngineError as error:
