@@ -69,12 +69,15 @@ Result<run::RunSpec> survey_run(Core& core, const State& now, const job::StageSt
   job::Job job;
   job.id = std::string(kSurveyPrefix) + core.ids().ulid();
   job.request.vars = std::move(*vars);
+  for (const auto& [id, newcomer] : questions.newcomers) job.work.changes[id] = newcomer.spec;
   auto input = job::make_run_input(
       {frozen, core.runs(), core.catalog(), core.clock(), core.ids(), core.settings().run_defaults},
       job, stage, job.id);
   if (!input) return fail(input.error());
-  for (ansible::Host& host : input->hosts)
-    host.existing = questions.wiped.count(host.id) ? "wipe" : "";
+  for (ansible::Host& host : input->hosts) {
+    host.existing = questions.newcomers.count(host.id) ? "refuse" : "";
+    if (questions.wiped.count(host.id)) host.existing = "wipe";
+  }
   if (!questions.drains.empty())
     input->stage_vars["clusterctl_drains"] = drains_variable(*now.fleet, questions);
   auto files = ansible::render(*input);
@@ -146,7 +149,11 @@ std::optional<plan::Survey> survey_for(Core& core, const plan::Request& request)
   if (!plan) return std::nullopt;
   plan::Questions questions;
   plan::add_questions(*fleet, core.catalog(), request, *plan, questions);
-  return questions.empty() ? plan::Survey{} : take_survey(core, questions, request.vars);
+  if (request.dry_run) plan::add_newcomers(*plan, questions);
+  if (questions.empty()) return plan::Survey{};
+  plan::Survey out = take_survey(core, questions, request.vars);
+  out.asked_newcomers = !questions.newcomers.empty();
+  return out;
 }
 
 Status foresee_steps(Core& core, bool look, plan::Difference& difference) {

@@ -12,7 +12,8 @@ namespace clusterctl::plan {
 namespace {
 
 constexpr size_t kNamesInWarning = 20;
-constexpr size_t kMostWarnings = 50;  // They are stored with the job.
+constexpr size_t kMostWarnings = 50;   // They are stored with the job.
+constexpr size_t kMostNewcomers = 20;  // Ansible works on so many nodes at once.
 constexpr std::string_view kCannotMove = "cannot_move";
 
 bool has_engine(const catalog::Catalog& catalog, const std::vector<std::string>& services) {
@@ -26,9 +27,13 @@ bool cleans_engine(const catalog::Catalog& catalog, const Stage& stage, const st
   return stage.name == stage_name::kCleanup && has_engine(catalog, stage.services.at(id));
 }
 
-bool is_wiped(const Request& request, const Plan& plan, const std::string& id) {
+bool is_commissioned_by(const Plan& plan, const std::string& id) {
   const auto part = plan.work.parts.find(id);
-  return request.wipe && kind_of(part == plan.work.parts.end() ? plan.kind : part->second).joins;
+  return kind_of(part == plan.work.parts.end() ? plan.kind : part->second).joins;
+}
+
+bool is_wiped(const Request& request, const Plan& plan, const std::string& id) {
+  return request.wipe && is_commissioned_by(plan, id);
 }
 
 enum class Restart { kNo, kMaybe, kYes };
@@ -84,6 +89,7 @@ class Foresight {
     for (const std::string& id : plan_.targets) {
       if (is_wiped(request_, plan_, id)) note_wipe(name(id));
     }
+    if (survey_ && survey_->asked_newcomers) note_firewalls();
     // The drains of an update that compares first, or of a replacement, may turn out differently.
     const bool compares = !plan_.stages.empty() && plan_.stages[0].vars.compare;
     if (survey_) note_drains(compares, more_room || !plan_.work.parts.empty());
@@ -147,6 +153,24 @@ class Foresight {
                         node, why_unknown(node)),
             fmt::format("`clusterctl node check {}` lists them", node), node});
     }
+  }
+
+  void note_firewalls() {
+    std::vector<std::string> unknown;
+    for (const std::string& id : plan_.targets) {
+      if (!is_commissioned_by(plan_, id)) continue;
+      const auto answer = survey_->firewalls.find(name(id));
+      if (answer == survey_->firewalls.end()) {
+        unknown.push_back(name(id));
+        continue;
+      }
+      for (const Problem& finding : answer->second) warn(finding);
+    }
+    if (unknown.empty()) return;
+    warn({"firewall_unknown",
+          fmt::format("it is not known whether the commission opens ports in a firewall of {}",
+                      counted_names(unknown, unknown.size(), "node")),
+          "`clusterctl node check` names the ports", ""});
   }
 
   void note_restart(Restart restart, const std::string& node) {
@@ -216,6 +240,16 @@ void add_questions(const fleet::Snapshot& snapshot, const catalog::Catalog& cata
   for (auto& group : drain_groups(plan)) questions.drains.push_back(std::move(group));
 }
 
+void add_newcomers(const Plan& plan, Questions& questions) {
+  for (const Stage& stage : plan.stages) {
+    if (stage.name != stage_name::kSite) continue;
+    for (const std::string& id : stage.nodes) {
+      if (is_commissioned_by(plan, id) && questions.newcomers.size() < kMostNewcomers)
+        questions.newcomers[id] = {plan.work.changes.at(id), stage.services.at(id)};
+    }
+  }
+}
+
 Stage survey_stage(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                    const Questions& questions) {
   const Request none;
@@ -223,6 +257,7 @@ Stage survey_stage(const fleet::Snapshot& snapshot, const catalog::Catalog& cata
   std::set<std::string> ids = questions.cleaned;
   ids.insert(questions.wiped.begin(), questions.wiped.end());
   ids.insert(questions.restarted.begin(), questions.restarted.end());
+  for (const auto& [id, newcomer] : questions.newcomers) ids.insert(id);
   const Node* peer = questions.drains.empty() ? nullptr : context.peer({});
   if (peer) ids.insert(peer->id);
   NodeList nodes;
@@ -234,7 +269,11 @@ Stage survey_stage(const fleet::Snapshot& snapshot, const catalog::Catalog& cata
   Stage out =
       context.stage("survey", nodes, context.run_vars(context.managers(), peer, Json::object()));
   for (const Node* node : nodes) {
-    if (!node->status.applied) out.services[node->id] = context.services_of_any_group(*node);
+    if (const auto it = questions.newcomers.find(node->id); it != questions.newcomers.end()) {
+      out.services[node->id] = it->second.services;
+    } else if (!node->status.applied) {
+      out.services[node->id] = context.services_of_any_group(*node);
+    }
   }
   return out;
 }

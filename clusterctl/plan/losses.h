@@ -13,18 +13,29 @@
 
 namespace clusterctl::plan {
 
+// A node as its commission would make it.
+struct Newcomer {
+  SpecChange spec;
+  std::vector<std::string> services;
+};
+
 // Names the nodes that a survey has to look at. All values are node ids.
 struct Questions {
   std::set<std::string> cleaned;                 // their containers and volumes are deleted
   std::set<std::string> wiped;                   // a commission deletes what they hold
   std::set<std::string> restarted;               // managers whose engine may restart
   std::vector<std::vector<std::string>> drains;  // nodes that are drained at the same time
+  std::map<std::string, Newcomer> newcomers;     // a commission may open ports in their firewall
   bool empty() const {
-    return cleaned.empty() && wiped.empty() && restarted.empty() && drains.empty();
+    return cleaned.empty() && wiped.empty() && restarted.empty() && drains.empty() &&
+           newcomers.empty();
   }
 };
 void add_questions(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                    const Request& request, const Plan& plan, Questions& questions);
+// Asks about the firewalls of the first nodes that the plan commissions. Only a preview does this,
+// because the check of the job reports the same.
+void add_newcomers(const Plan& plan, Questions& questions);
 
 // Builds the stage that answers the questions. It leaves out the nodes that do not answer.
 Stage survey_stage(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
@@ -43,8 +54,10 @@ struct Survey {
   std::map<std::string, std::vector<std::string>> wiped;  // one sentence for each kind of thing
   std::optional<std::vector<DrainFinding>> drains;        // absent if no manager could tell
   std::map<std::string, Problem> restart_problems;
-  std::map<std::string, std::string> failures;  // why a node gave no answer
-  std::string trouble;                          // why the survey as a whole gave none
+  bool asked_newcomers = false;
+  std::map<std::string, std::vector<Problem>> firewalls;  // has every node that answered
+  std::map<std::string, std::string> failures;            // why a node gave no answer
+  std::string trouble;                                    // why the survey as a whole gave none
 };
 
 // Fills Plan::cleanup and adds warnings, or refuses the plan. `survey` is null if nobody has

@@ -269,6 +269,9 @@ class Playbook:
             self.events.fact(host, "clusterctl_contents", {"v": 1, "containers": containers, "volumes": volumes})
             if self.var(host, "clusterctl_existing") == "wipe":
                 self.events.fact(host, "clusterctl_warnings", [{"code": "wiped", "message": "it holds " + name} for name in containers + volumes])
+            elif [host] in self.orders.all("firewall") and self.var(host, "clusterctl_existing"):
+                opens = "the commission opens the ports of " + ", ".join(self.var(host, "clusterctl_services"))
+                self.events.fact(host, "clusterctl_warnings", [{"code": "firewall_ports", "message": opens}])
             if host == self.given.vars.get("clusterctl_peer"):
                 found = [one for group in self.given.vars["clusterctl_drains"] for member in group for one in self.findings(member["name"])]
                 self.events.fact(host, "clusterctl_drain_findings", {"v": 1, "findings": found})
