@@ -34,13 +34,20 @@
       args: "{{ clusterctl_bundled.facts }}"
 
     # Ansible starts a process for each host even to skip a task. Ending the play costs nothing.
-    - name: End if everything was bundled
+    - name: End if everything was bundled and no firewall was opened
       ansible.builtin.meta: end_play
-      when: not hostvars | clusterctl_any(ansible_play_hosts, 'clusterctl_doors_left')
+      when: not hostvars | clusterctl_any(ansible_play_hosts, 'clusterctl_doors_left', 'clusterctl_firewall_opened')
 
     - name: Prepare what could not be bundled
       ansible.builtin.include_tasks: tasks/prepare.yml
       when: clusterctl_doors_left | length > 0
+
+    - name: End unless a firewall was opened
+      ansible.builtin.meta: end_play
+      when: not hostvars | clusterctl_any(ansible_play_hosts, 'clusterctl_firewall_opened')
+
+    - name: Try the ports behind the opened firewalls
+      ansible.builtin.include_tasks: tasks/opened_ports.yml
 
 - name: Found
   hosts: clusterctl_targets

@@ -46,6 +46,7 @@ import sys
 import time
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible.module_utils.clusterctl_firewalls import firewall_facts
 from ansible.module_utils.clusterctl_machine import free_mb, read_bytes, read_text
 from ansible.module_utils.clusterctl_network import interfaces, listening
 from ansible.module_utils.clusterctl_problem import Problem
@@ -239,6 +240,7 @@ def main():
         "etc_hostname": read("/etc/hostname"),
         "listening": listening(),
         "routes": site_routes(),
+        "firewall": firewall_facts(),
     }
     module.exit_json(changed=bool(fenced), fenced=fenced, hardware=hardware(release), node=node)
 

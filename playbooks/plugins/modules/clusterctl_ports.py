@@ -9,7 +9,7 @@ import time
 from typing import Any, Dict, List, Set, Tuple
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible.module_utils.clusterctl_network import interfaces
+from ansible.module_utils.clusterctl_network import interfaces, listening
 from ansible.module_utils.clusterctl_port_listener import MARK, hold, raw_socket, read_probe, take_back
 from ansible.module_utils.clusterctl_problem import Problem
 
@@ -52,7 +52,10 @@ def kinds_of(ports: List[Dict[str, Any]]) -> List[Tuple[int, str]]:
 def listen(module: Any) -> Dict[str, Any]:
     own = {name: [one["local"] for one in found if one.get("scope") != "link"] for name, found in interfaces(module).items()}
     own.update({address: [address] for found in list(own.values()) for address in found})
-    ports = [dict(port, address=own[port["place"]][0], label="%(port)d/%(protocol)s" % port) for port in module.params["listen"] if own.get(port["place"])]
+    # The engine forwards a published port to its container, so a probe for one that is in use would never be heard here.
+    taken = listening() if any(port.get("published") for port in module.params["listen"]) else []
+    ports = [dict(port, address=own[port["place"]][0], label="%(port)d/%(protocol)s" % port) for port in module.params["listen"]
+             if own.get(port["place"]) and not (port.get("published") and port["port"] in taken)]
     with contextlib.ExitStack() as opened:
         sockets = [opened.enter_context(raw_socket(family, protocol, [port["port"] for port in ports if port["protocol"] == protocol]))
                    for family, protocol in kinds_of(ports)]

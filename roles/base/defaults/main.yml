@@ -10,6 +10,8 @@ base_lock_wait: 300
 base_min_free_mb: 2048
 base_max_clock_skew: 30
 base_probe_ports: true
+base_open_ports: true
+base_cluster_networks: []
 base_reboot_wait: 900
 base_reboot_delay: 2
 control_interface: ""  # noqa: var-naming[no-role-prefix]

@@ -43,7 +43,18 @@ argument_specs:
       base_probe_ports:
         type: bool
         default: true
-        description: Let check and verify try whether the other nodes reach this node's ports of swarm and etcd.
+        description: Let check and verify try whether the other nodes reach the ports of this node's services.
+      base_open_ports:
+        type: bool
+        default: true
+        description: >-
+          Open the cluster's ports in an active firewalld or ufw. A node whose commission has not done so gets the rules only if you set this to true
+          yourself.
+      base_cluster_networks:
+        type: list
+        elements: str
+        default: []
+        description: Networks to which the ports are opened. Empty means C(control_subnet), or else the subnet of the node's own address.
       base_reboot_wait:
         type: int
         default: 900
@@ -72,7 +83,7 @@ argument_specs:
     short_description: Find out which services a cleanup has to leave alone
     options: *options
   survey:
-    short_description: "Read-only: list what a wipe would delete"
+    short_description: "Read-only: list what a wipe would delete, and the ports that a commission would open"
     options: *options
   forget:
     short_description: "Through a manager: remove lost members"

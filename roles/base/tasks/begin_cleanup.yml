@@ -18,3 +18,10 @@
   ansible.builtin.set_fact:
     clusterctl_cleanup_level: "{{ clusterctl_cleanup.level }}"
   when: clusterctl_cleanup.level != clusterctl_cleanup_level
+
+- name: Close the ports that the failed commission has opened on a node whose services all stay
+  base_firewall:
+    state: absent
+    order: "{{ clusterctl_order | default('') }}"
+    only_of_order: true
+  when: clusterctl_node.firewall.managed and clusterctl_undo | default(false) and 'base' in clusterctl_cleanup.spared

@@ -44,3 +44,6 @@
 
 - name: Examine the contents
   ansible.builtin.import_tasks: check_contents.yml
+
+- name: Examine the firewall
+  ansible.builtin.import_tasks: check_firewall.yml

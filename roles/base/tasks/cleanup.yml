@@ -1,4 +1,9 @@
 ---
+- name: Close the cluster's ports in the firewall
+  base_firewall:
+    state: absent
+  when: clusterctl_node.firewall.managed
+
 - name: Ask what the removal of packages has to spare
   clusterctl_ownership:
     op: packages

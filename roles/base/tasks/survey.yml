@@ -14,3 +14,16 @@
   ansible.builtin.set_fact:
     clusterctl_warnings: "{{ base_held.notes }}"
   when: base_held is not skipped
+
+- name: List the ports that a commission would open
+  base_firewall:
+    openings: "{{ base_openings }}"
+  check_mode: true
+  changed_when: false
+  register: base_firewall_seen
+  when: base_manages_firewall and base_newcomer
+
+- name: Report the ports
+  ansible.builtin.set_fact:
+    clusterctl_warnings: "{{ clusterctl_warnings | default([]) + base_firewall_seen | base_firewall_notices(true) + base_firewall_obstacles }}"
+  when: base_firewall_seen is not skipped

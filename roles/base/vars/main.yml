@@ -35,3 +35,11 @@ base_blacklist: >-
 # The data folders of other roles. Their contents are recorded before a package can change them.
 base_docker_data_root: "{{ docker_data_root | default('/var/lib/docker') }}"
 base_etcd_data_dir: "{{ etcd_data_dir | default('/var/lib/etcd/clusterctl') }}"
+
+# The cluster's ports in firewalld and ufw. All nodes have to reach a manager, so only a manager looks for nodes outside the networks.
+base_manages_firewall: "{{ hostvars[inventory_hostname] | clusterctl_manages_firewall }}"
+base_newcomer: "{{ hostvars[inventory_hostname] | clusterctl_is_newcomer }}"
+base_openings: "{{ hostvars[inventory_hostname] | clusterctl_openings }}"
+base_firewall_obstacles: >-
+  {{ base_firewall_seen | base_firewall_failures
+  + hostvars | base_firewall_outsiders(ansible_play_hosts if clusterctl_role == 'manager' else [], base_openings) }}
