@@ -87,7 +87,7 @@ SETTINGS = {
     "version": TEXT, "archive": TEXT, "archive_found": {"type": "bool", "default": False}, "url": TEXT, "checksum": TEXT,
     "networks": {"type": "list", "elements": "str", "default": []}, "firewall": TEXT, "data_dir": {"type": "path", "required": True},
     "etcd_port": {"type": "int", "required": True}, "peer_port": {"type": "int", "required": True}, "api_port": {"type": "int", "required": True},
-    "plugin_name": {"type": "str", "required": True},
+    "plugin_name": {"type": "str", "required": True}, "firewall_watch": TEXT,
     "global": {"type": "dict", "default": {}}, "policies": {"type": "dict", "default": {}}, "trials": {"type": "dict", "default": {}},
     "wait": {"type": "int", "default": 60}, "verify_wait": {"type": "int", "default": 10}, "trial_wait": {"type": "int", "default": 30},
     "download_wait": {"type": "int", "default": 60},

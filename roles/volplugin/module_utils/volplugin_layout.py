@@ -11,6 +11,7 @@ DATA = "/var/lib/clusterctl-volplugin"
 SYSTEMD = "/etc/systemd/system/"
 
 FIREWALL = "clusterctl-volplugin-firewall.service"
+FIREWALL_WATCH = "clusterctl-volplugin-firewall-watch.service"
 ETCD = "clusterctl-volplugin-etcd.service"
 APISERVER = "clusterctl-volplugin-apiserver.service"
 SUPERVISOR = "clusterctl-volplugin-supervisor.service"
@@ -35,6 +36,21 @@ ExecStop=%s/firewall down
 WantedBy=multi-user.target
 RequiredBy=%s
 """ % (ETCD, APISERVER, HOME, HOME, ETCD)
+
+FIREWALL_WATCH_UNIT = HEADER + """
+[Unit]
+Description=Closes the ports of volplugin's store again after firewalld has emptied iptables
+After=%s dbus.service
+StartLimitIntervalSec=0
+
+[Service]
+ExecStart=%s/firewall-watch
+Restart=always
+RestartSec=2
+
+[Install]
+WantedBy=multi-user.target
+""" % (FIREWALL, HOME)
 
 DAEMON_UNIT = HEADER + """
 [Unit]
@@ -86,7 +102,11 @@ def firewall(settings: Dict[str, Any]) -> Dict[str, Any]:
     """The rules are loaded by the program when they change: a restart of the unit would stop the store, which needs it."""
     rules = firewall_rules(settings["networks"], [settings["etcd_port"], settings["peer_port"], settings["api_port"]])
     files = [file("%s/rules.v%d" % (CONFIG, version), text) for version, text in sorted(rules.items())]
-    return parts(files + [file(HOME + "/firewall", settings["firewall"], "0755"), file(SYSTEMD + FIREWALL, FIREWALL_UNIT)], [unit(FIREWALL, restart=False)])
+    files += [file(HOME + "/firewall", settings["firewall"], "0755"), file(SYSTEMD + FIREWALL, FIREWALL_UNIT)]
+    if not settings.get("firewall_watch"):
+        return parts(files, [unit(FIREWALL, restart=False)])
+    files += [file(HOME + "/firewall-watch", settings["firewall_watch"], "0755"), file(SYSTEMD + FIREWALL_WATCH, FIREWALL_WATCH_UNIT)]
+    return parts(files, [unit(FIREWALL, restart=False), unit(FIREWALL_WATCH)])
 
 
 def daemons(settings: Dict[str, Any], servers: List[str], release: str) -> Dict[str, Dict[str, Any]]:

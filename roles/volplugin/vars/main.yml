@@ -14,6 +14,7 @@ volplugin_settings:
   checksum: "{{ volplugin_checksums | volplugin_checksum(volplugin_version) }}"
   networks: "{{ hostvars | volplugin_networks(inventory_hostname, volplugin_networks) }}"
   firewall: "{{ lookup('ansible.builtin.file', 'firewall', rstrip=false) }}"
+  firewall_watch: "{{ lookup('ansible.builtin.file', 'firewall-watch', rstrip=false) if volplugin_watches_firewalld else '' }}"
   data_dir: "{{ volplugin_data_dir }}"
   etcd_port: "{{ volplugin_etcd_port }}"
   peer_port: "{{ volplugin_etcd_peer_port }}"
@@ -51,3 +52,8 @@ volplugin_member_settings:
 
 volplugin_others: "{{ hostvars | clusterctl_recorded_elsewhere(inventory_hostname, 'volplugin') }}"
 volplugin_other_managers: "{{ hostvars | volplugin_managers(inventory_hostname) | rejectattr('name', 'equalto', inventory_hostname) | list }}"
+
+# A node that is commissioned already gets the watcher only together with the rules of base_open_ports.
+volplugin_watches_firewalld: >-
+  {{ 'firewalld' in clusterctl_node.firewall.active | default([])
+  and (hostvars[inventory_hostname] | clusterctl_is_newcomer or hostvars[inventory_hostname] | clusterctl_manages_firewall) }}
