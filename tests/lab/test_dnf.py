@@ -1,4 +1,4 @@
-"""The packages module with a real dnf and rpm. They are Debian's builds, and manage only the empty packages of this test."""
+"""The packages module with a real dnf and rpm and a signed repository. They are Debian's builds, and manage only the empty packages of this test."""
 
 import json
 import os
@@ -13,35 +13,50 @@ pytestmark = pytest.mark.full
 lab = product.running_lab("dnf", 1)
 
 PACKAGES = {"engine": "Requires: runtime-with-a-name-so-long-that-dnf-breaks-its-line", "runtime-with-a-name-so-long-that-dnf-breaks-its-line": "",
-            "rival": "Conflicts: engine", "client": "Conflicts: engine", "successor": "Obsoletes: tool < 9", "tool": "", "compose": "Requires: engine"}
+            "rival": "Conflicts: engine", "client": "Conflicts: engine", "successor": "Obsoletes: tool < 9", "tool": "", "compose": "Requires: engine",
+            "iptables-nft": "Provides: iptables", "runc": "", "containerd.io": "Obsoletes: runc\\nConflicts: runc", "needy": "Requires: container-selinux"}
+VERSIONS = ["27.3.1", *(f"28.0.{patch}" for patch in range(20)), "29.1.2", "29.9.0", "29.10.0"]
 RUNTIME = PACKAGES["engine"].split()[1]
 SET_UP = """set -e
-DEBIAN_FRONTEND=noninteractive apt-get -qq install --no-install-recommends dnf rpm createrepo-c
+DEBIAN_FRONTEND=noninteractive apt-get -qq install --no-install-recommends dnf rpm createrepo-c gpg gpg-agent
+gpg -q --batch --passphrase '' --quick-generate-key packager rsa2048 sign never; gpg --armor --export >/srv/key.asc
 mkdir -p /srv/rpms /etc/yum.repos.d /etc/dnf/vars; echo 9 >/etc/dnf/vars/releasever; cd /srv/rpms
-printf '[here]\\nname=here\\nbaseurl=file:///srv/rpms\\ngpgcheck=0\\n' >/etc/yum.repos.d/here.repo
+printf '[here]\\nname=here\\nbaseurl=file:///srv/rpms\\ngpgcheck=1\\ngpgkey=file:///srv/key.asc\\n' >/etc/yum.repos.d/here.repo
 """
-BUILD = """printf 'Name: {0}\\nVersion: 1\\nRelease: 1\\nSummary: t\\nLicense: MIT\\nBuildArch: noarch\\n{1}\\n%%description\\n%%files\\n' >spec
-rpmbuild --quiet -bb --define '_rpmdir /srv/rpms' spec
-"""
+PUBLISH = "rpmsign --define '_gpg_name packager' --define '__gpg /usr/bin/gpg' --addsign noarch/*.rpm; createrepo_c ."
+RECORD = "/var/lib/clusterctl-node/installed.json"
+
+
+def build(name, fields="", version="1", release="1"):
+    spec = f"Name: {name}\\nVersion: {version}\\nRelease: {release}\\nSummary: t\\nLicense: MIT\\nBuildArch: noarch\\n{fields}\\n%%description\\n%%files\\n"
+    return f"printf '{spec}' >spec; rpmbuild --quiet -bb --define '_rpmdir /srv/rpms' spec\n"
+
+
+def kernel_package():
+    """Lab nodes run the host's kernel."""
+    version, _plus, variant = os.uname().release.partition("+")
+    return "-".join(filter(None, ["kernel", variant, "modules-extra", version]))
 
 
 @pytest.fixture(scope="module", name="run")
 def packages_module(lab, tmp_path_factory):
-    lab.sh("node1", SET_UP + "".join(BUILD.format(*package) for package in PACKAGES.items()) + "createrepo_c .")
+    name, version, release = kernel_package().rsplit("-", 2)
+    builds = [build(*package) for package in PACKAGES.items()] + [build("docker-ce", "Epoch: 3", one) for one in VERSIONS] + [build(name, "", version, release)]
+    lab.sh("node1", SET_UP + "".join(builds) + PUBLISH)
     results = tmp_path_factory.mktemp("results")
     environment = dict(os.environ, LANG="C.UTF-8", ANSIBLE_CONFIG=str(product.ROOT / "ansible.cfg"),
                        ANSIBLE_SSH_COMMON_ARGS=lab.settings["ANSIBLE_SSH_COMMON_ARGS"])
 
-    def run(state, names=""):
+    def run(state, names="", options=""):
         subprocess.run(["ansible", "node1", "-b", "-i", lab.settings["LAB_INVENTORY"], "--tree", results, "-m", "clusterctl_packages", "-a",
-                        f"family=RedHat state={state}" + (f" names={names}" if names else "")], env=environment, stdin=subprocess.DEVNULL,
+                        f"family=RedHat state={state} {options}" + (f" names={names}" if names else "")], env=environment, stdin=subprocess.DEVNULL,
                        capture_output=True, check=False)
         return json.loads((results / "node1").read_text())
     return run
 
 
 def installed(lab):
-    return set(lab.sh("node1", "rpm -qa --qf '%{NAME}\\n'").split())
+    return set(lab.sh("node1", "rpm -qa --qf '%{NAME}\\n'").split()) - {"gpg-pubkey"}
 
 
 def test_conflicts_obsoletes_and_exclusions_are_named(lab, run):
@@ -60,6 +75,55 @@ def test_a_broken_source_and_an_optional_conflict_stop_nothing(lab, run):
     lab.sh("node1", "rm /etc/yum.repos.d/gone.repo")
     assert result["installed"] == ["engine", RUNTIME] and "client is not installed" in result["msg"], result
     assert run("absent")["removed"] == ["engine", RUNTIME] and installed(lab) == {"tool"}
+
+
+def test_every_missing_package_is_named_and_a_provided_name_is_not(run):
+    assert [package["name"] for package in run("offered", "etcd,iptables,engine,ucarp")["missing"]] == ["etcd", "ucarp"]
+    found, = run("offered", "needy")["obstacles"]
+    assert found["code"] == "package_dependencies" and "nothing provides container-selinux" in found["message"] and not found["warning"]
+
+
+def test_an_old_version_is_found_and_the_newest_are_named_first(run):
+    found, = run("offered", "docker-ce=27.3.1,docker-ce=30")["missing"]
+    assert found["version"] == "30" and found["offered"] == [f"3:{version}-1" for version in reversed(VERSIONS)]
+
+
+def test_a_pin_installs_its_own_version(lab, run):
+    for pin, version in (("29.1", "3:29.1.2-1"), ("29", "3:29.1.2-1"), ("3:27.3.1-1", "3:27.3.1-1")):
+        assert run("present", "docker-ce=" + pin)["versions"] == {"docker-ce": version}
+    lab.sh("node1", "rpm -e docker-ce; echo exclude=docker-ce >>/etc/yum.repos.d/here.repo")
+    found = run("offered", "docker-ce=29.1")
+    lab.sh("node1", "sed -i /exclude/d /etc/yum.repos.d/here.repo")
+    assert [one["code"] for one in found["obstacles"]] == ["package_held"]
+
+
+def test_a_provided_name_is_installed_once_and_removed_again(run):
+    assert "iptables-nft" in run("present", "iptables")["installed"]
+    assert not run("present", "iptables")["changed"]
+    assert run("absent")["removed"] == ["iptables-nft"]
+
+
+def test_the_imported_key_does_not_stop_a_removal(lab, run):
+    run("present", "rival")
+    record = json.loads(lab.sh("node1", "rpm -q gpg-pubkey >/dev/null && cat " + RECORD))
+    assert "gpg-pubkey" not in record["packages"]
+    record["packages"]["gpg-pubkey"] = {"version": "1", "time": 1}  # Earlier releases recorded it.
+    lab.feed("node1", "cat >" + RECORD, json.dumps(record).encode())
+    assert run("absent").get("removed") == ["rival"]
+
+
+def test_runc_is_not_replaced(lab, run):
+    lab.sh("node1", "rpm -i /srv/rpms/noarch/runc-*")
+    found = run("offered", "containerd.io")["obstacles"]
+    lab.sh("node1", "rpm -e runc")
+    assert [one["message"] for one in found] == ["installing containerd.io would remove the installed package runc"]
+
+
+def test_the_running_kernel_gets_its_extra_modules(lab, run):
+    lab.sh("node1", "mkdir -p /lib/modules/$(uname -r) && echo kernel/fs/xfs/xfs.ko.xz: >/lib/modules/$(uname -r)/modules.dep")
+    assert kernel_package() in run("present", options="kernel_modules=xt_addrtype")["installed"]
+    assert not run("present", options="kernel_modules=xt_addrtype")["changed"]
+    assert run("absent")["removed"] == [kernel_package().rsplit("-", 2)[0]]
 
 
 def test_what_the_operator_needs_stays(lab, run):

@@ -63,19 +63,17 @@ def test_the_version_that_an_installation_would_bring(machine, wanted, version, 
     (AptMachine(own=["3.5.16-4"]), "3.5", None, False),
     (AptMachine(own=["3.5.16-4"], new=["3.5.26-1"]), "3.5.26", None, True),
     (AptMachine(own=["3.5.16-4"], new=["3.5.16-4", "3.5.26-1"]), "99.0", ["3.5.16-4", "3.5.26-1"], True),
-    (AptMachine(), "", None, False),  # a new machine, and the usual package
+    (AptMachine(new=["3.5.16-4"]), "", None, True),  # a new machine, and the usual package
+    (AptMachine(), "", [], True),
     (AptMachine(), "99.0", [], True),
 ])
-def test_a_version_that_no_repository_has(monkeypatch, tmp_path, machine, wanted, lacks, updated):
-    monkeypatch.setattr(clusterctl_offered, "LISTS", str(tmp_path))
+def test_a_version_that_no_repository_has(machine, wanted, lacks, updated):
     found = clusterctl_offered.not_offered(machine, "Debian", [("etcd-server", wanted)])
     assert found == ([] if lacks is None else [{"name": "etcd-server", "version": wanted, "offered": lacks, "reason": ""}])
     assert len(machine.folders) == updated and not any(map(os.path.exists, machine.folders))
 
 
-def test_an_unknown_package_is_found_where_there_are_lists(monkeypatch, tmp_path):
-    (tmp_path / "mirror_Packages.lz4").touch()
-    monkeypatch.setattr(clusterctl_offered, "LISTS", str(tmp_path))
+def test_an_unknown_package_is_found():
     machine = AptMachine(provided="mail-transport-agent")
     wanted = [("etcd-srever", ""), ("mail-transport-agent", "")]
     assert [p["name"] for p in clusterctl_offered.not_offered(machine, "Debian", wanted)] == ["etcd-srever"]

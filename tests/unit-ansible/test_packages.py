@@ -18,6 +18,7 @@ PACKAGES = {
     "engine_1": "Depends: runtime", "runtime_1": "Depends: library", "library_1": "", "store_1": "", "other_1": "", "tool_1": "",
     "rival_1": "Conflicts: engine", "client_1": "Conflicts: engine", "compose_1": "Depends: engine", "builder_1": "Depends: runtime",
     "either_1": "Depends: engine | other", "store_2": "", "plugin_1": "Depends: store (>= 2)",
+    "mailer_1": "Provides: mail-agent, tool (= 1)",
 }
 APT_CONF = """
 Dir "{0}";
@@ -67,7 +68,7 @@ class Node:
 
     def run(self, state, *names, check_mode=False, **options):
         params = {"names": list(names), "record": self.record, "family": "Debian", "retries": 0, "lock_wait": 5, "max_age": 3600, "keep_data": False,
-                  "blacklist": None, "blacklist_chosen": False, **options}
+                  "blacklist": None, "blacklist_chosen": False, "newcomer": False, **options}
         module = types.SimpleNamespace(params=params, check_mode=check_mode, run_command=self.run_command)
         return getattr(self.packages, state)(module, self.packages.Apt(module))
 
@@ -130,6 +131,19 @@ def test_an_optional_package_neither_removes_nor_upgrades_a_service(node, requir
     result = node.run("present", *names)
     assert result["installed"] == ["tool"] and f"{optional} is not installed" in result["msg"] and result["versions"][required.split("=")[0]] == "1"
     assert node.run("present", *names, check_mode=True)["installed"] == []
+
+
+def test_a_provided_name_is_installed_once_and_removed_again(node):
+    assert "mailer" in node.run("present", "mail-agent")["installed"]
+    assert node.run("present", "mail-agent", "tool", check_mode=True)["installed"] == ["tool"]
+    assert node.run("absent")["removed"] == ["mailer"]
+
+
+@pytest.mark.parametrize("traces, newcomer, commissioned", [(False, False, False), (True, True, False), (True, False, True)])
+def test_a_missing_package_tells_whether_the_node_is_commissioned(node, monkeypatch, traces, newcomer, commissioned):
+    monkeypatch.setattr(node.packages, "has_traces", lambda: traces)
+    assert [(found["name"], found["commissioned"]) for found in node.run("offered", "tool", "unknown", newcomer=newcomer)["missing"]] == [
+        ("unknown", commissioned)]
 
 
 def test_a_disc_among_the_sources_is_only_a_warning(node):

@@ -1,7 +1,6 @@
 """The version of a package that a node has, or would get from its repositories. The node is not changed by asking."""
 
 import contextlib
-import glob
 import os
 import re
 import shutil
@@ -9,7 +8,7 @@ import tempfile
 
 from typing import Any, Dict, Iterator, List, Tuple
 
-LISTS = "/var/lib/apt/lists"
+SKIP_BROKEN_SOURCES = "--setopt=*.skip_if_unavailable=True"
 
 
 def version_matches(version: str, wanted: str) -> bool:
@@ -59,10 +58,26 @@ def from_apt(module: Any, name: str, wanted: str, update: bool) -> str:
         return first_match(apt_versions(module, name, options), wanted)
 
 
-def dnf_versions(module: Any, name: str) -> List[str]:
-    """The versions that dnf knows, the newest first. It reads its lists anew by itself."""
-    _code, out, _error = module.run_command(["dnf", "-q", "repoquery", "--latest-limit=20", "--qf", "%{version}\n", name])
-    return out.split()[::-1]
+def rpm_order(text: str) -> List[Tuple[int, Any]]:
+    """Returns a key that sorts versions as rpm does: 1.0~rc1, 1.0, 1.0a, 1.0.1, 1.9, 1.10."""
+    parts = re.findall(r"~|\d+|[a-zA-Z]+", text)
+    key: List[Tuple[int, Any]] = [(-1, "") if part == "~" else (2, int(part)) if part.isdigit() else (1, part) for part in parts]
+    return key + [(0, "")]
+
+
+def all_dnf_versions(module: Any, names: List[str], *options: str) -> Tuple[Dict[str, List[str]], str]:
+    """Returns the versions of each package, newest first, and dnf's errors about its repositories. dnf refreshes its lists by itself."""
+    command = ["dnf", "-q", SKIP_BROKEN_SOURCES, *options, "repoquery", "--qf", "%{name} %{epoch}:%{version}-%{release}\n", *names]
+    _code, out, error = module.run_command(command)
+    rows = set(re.findall(r"^(\S+) (\d+):(\S+)-(\S+)$", out, re.M))
+    found: Dict[str, List[str]] = {}
+    for name, epoch, version, release in sorted(rows, key=lambda row: [rpm_order(part) for part in row[1:]], reverse=True):
+        found.setdefault(name, []).append("%s%s-%s" % ("" if epoch == "0" else epoch + ":", version, release))
+    return found, " ".join(error.split())[:300]
+
+
+def dnf_versions(module: Any, name: str, *options: str) -> List[str]:
+    return all_dnf_versions(module, [name], *options)[0].get(name, [])
 
 
 def from_dnf(module: Any, name: str, wanted: str, _update: bool) -> str:
@@ -113,16 +128,23 @@ def stands_for_others(module: Any, name: str, options: List[str]) -> bool:
     return bool(code == 0)
 
 
+def dnf_finds(module: Any, name: str) -> bool:
+    """Returns whether dnf finds packages for a name that none has, such as a provided name or a group."""
+    code, out, error = module.run_command(["dnf", "--assumeno", SKIP_BROKEN_SOURCES, "install", name])
+    return bool(code == 0 or "Transaction Summary" in out or "Problem" in error)
+
+
 def not_offered(module: Any, family: str, wanted: List[Tuple[str, str]]) -> List[Dict[str, Any]]:
     """The (name, version) in `wanted` that no repository of the node has. The node is not changed by asking."""
-    if family != "Debian":
-        chosen = [(name, version) for name, version in wanted if version]
-        return lacking(chosen, dict((name, dnf_versions(module, name)) for name, _version in chosen))
     names = [name for name, _version in wanted]
-    missing = lacking(wanted, all_versions(module, names, [])) if names else []
-    # A new machine has no lists yet. They are worth their time only when somebody has chosen a version.
-    if not missing or not (any(package["version"] for package in missing) or glob.glob(LISTS + "/*Packages*")):
+    if not names:
         return []
+    if family != "Debian":
+        missing = lacking(wanted, *all_dnf_versions(module, names))
+        return [package for package in missing if package["version"] or not dnf_finds(module, package["name"])]
+    if not lacking(wanted, all_versions(module, names, [])):
+        return []
+    # The node's own lists may be old, and a new machine has none.
     with new_lists(module) as (options, error):
         missing = lacking(wanted, all_versions(module, names, options), error)
         return [package for package in missing if package["version"] or not stands_for_others(module, package["name"], options)]

@@ -100,9 +100,23 @@ def base_family_problems(services, family):
     return [dict(problem, service=service, code="os_unsupported") for service, problem in found.items() if problem]
 
 
+KERNEL_MODULES = r"kernel(-\w+)?-modules-extra-\d.*"
+# Each row has a pattern for packages that some systems lack, and the way out.
+WAYS_OUT = (
+    (r"docker-ce(-cli)?", "set docker_repository and docker_repository_key_file to Docker's repository for this system (download.docker.com)"),
+    (r"docker-ee(-cli)?|docker-engine|containerd\.io", "set docker_repository and docker_repository_key_file to the repository of the engine's vendor"),
+    (r"etcd(-server|-client)?", "set etcd_archive, etcd_version and etcd_checksums to install etcd from its release archive"),
+    (r"ucarp", "set vip_provider to keepalived, which gives the same virtual address"),
+    (KERNEL_MODULES, "the engine needs the kernel module xt_addrtype: install kernel-modules-extra with the newest kernel, and reboot"),
+)
+
+
 def package_advice(package, service, variable):
+    way_out = next((text for pattern, text in WAYS_OUT if re.fullmatch(pattern, package["name"])), "")
     if package["version"] and variable and package["offered"]:
-        return "set %s to a version that is there" % variable
+        return "set %s to a version that is there" % variable + (", or " + way_out if way_out else "")
+    if service and way_out:
+        return way_out
     if service:
         return "configure a repository that has it, or set %s_packages to packages that are there" % service
     return "correct base_extra_packages, or configure a repository that has it"
@@ -130,14 +144,19 @@ def base_obstacles(obstacles: list, warnings: bool) -> list:
             for found in obstacles if found.get("warning", False) == warnings]
 
 
-def base_package_problems(missing, services, variables):
-    """What is wrong with packages that no repository has. `missing`: as clusterctl_packages tells them."""
+def base_package_problems(missing, services, variables, warnings=False):
+    """What is wrong with packages that no repository has. `missing`: as clusterctl_packages tells them.
+
+    Returns either the warnings or the problems. On a commissioned node, only a version or an extra package that the operator chose is refused.
+    """
     if not missing:
         return []
     catalog, owners = _filters().read_catalog()["services"], package_owners(services, variables)
     found = []
     for package in missing:
-        service = owners.get(package["name"], "")
+        service = owners.get(package["name"], "docker" if re.fullmatch(KERNEL_MODULES, package["name"]) else "")
+        if warnings != bool(package.get("commissioned") and service and not package["version"]):
+            continue
         what = "version %(version)s of %(name)s" if package["version"] else "the package %(name)s"
         message = "no repository of the node has " + what % package
         message += ", only " + ", ".join(package["offered"][:5]) if package["offered"] else ""

@@ -21,6 +21,15 @@ options:
     type: list
     elements: str
     default: []
+  kernel_modules:
+    description: Modules that the running kernel must have. On the RHEL family, its package of extra modules is wanted if one is missing.
+    type: list
+    elements: str
+    default: []
+  newcomer:
+    description: With O(state=offered), the node is about to be commissioned, even if it has traces of clusterctl.
+    type: bool
+    default: false
   state:
     description: Whether the packages must be there, must be there or in a repository, or all recorded ones must be gone.
     type: str
@@ -80,7 +89,9 @@ obstacles:
   elements: dict
   returned: with O(state=offered)
 missing:
-  description: Packages that no repository has, with C(name), C(version), the versions C(offered), and the C(reason) why lists are missing.
+  description:
+    - Packages that no repository has, with C(name), C(version), the versions C(offered), and the C(reason) why lists are missing.
+    - C(commissioned) tells whether the node is in service.
   type: list
   elements: dict
   returned: with O(state=offered)
@@ -92,7 +103,9 @@ from typing import List, Tuple, Union
 from ansible.module_utils import clusterctl_apt_lists
 from ansible.module_utils import clusterctl_own_packages
 from ansible.module_utils.basic import AnsibleModule
+from ansible.module_utils.clusterctl_before import has_traces
 from ansible.module_utils.clusterctl_installed import arrivals_file, read_record
+from ansible.module_utils.clusterctl_kernel import packages_with_modules
 from ansible.module_utils.clusterctl_notes import write_note
 from ansible.module_utils.clusterctl_offered import not_offered, version_matches
 from ansible.module_utils.clusterctl_package_managers import Apt, Dnf, Wanted
@@ -112,10 +125,12 @@ def named(module: AnsibleModule) -> set:
     return {parsed(text)[0] for text in module.params["names"]}
 
 
-def to_install(module, before):
+def to_install(module, manager, before):
     """Those of the named packages that are not there, or in another version."""
     packages = [parsed(text) for text in module.params["names"]]
-    return [p for p in packages if p[0] not in before or (p[1] and not version_matches(before[p[0]], p[1]))]
+    missing = [p for p in packages if p[0] not in before or (p[1] and not version_matches(before[p[0]], p[1]))]
+    provided = manager.providers([name for name, version, _optional in missing if not version])
+    return [p for p in missing if p[1] or p[0] not in provided]
 
 
 def fitting(module: AnsibleModule, manager: Manager, missing: list, before: dict) -> Tuple[Wanted, List[dict]]:
@@ -139,12 +154,14 @@ def fitting(module: AnsibleModule, manager: Manager, missing: list, before: dict
 
 def offered(module, manager):
     before = manager.installed()
-    missing = to_install(module, before)
+    missing = to_install(module, manager, before)
     required = [(name, version) for name, version, optional in missing if not optional]
     obstacles = manager.obstacles(required) if required else fitting(module, manager, missing, before)[1]
     lacking = []
     if obstacles is None:  # The installation fails, and no installed package is the cause.
-        lacking, obstacles = not_offered(module, module.params["family"], required), []
+        commissioned = not module.params["newcomer"] and has_traces()
+        lacking = [dict(package, commissioned=commissioned) for package in not_offered(module, module.params["family"], required)]
+        obstacles = [] if lacking else [dict(found, warning=commissioned) for found in manager.unmet_dependencies(required)]
     if required and module.params["family"] == "Debian":
         obstacles += [{"code": "package_source_broken", "message": "apt cannot update from a disc: " + source, "warning": True,
                        "hint": "comment that line out; the installation uses the other sources"} for source in clusterctl_apt_lists.disc_sources()]
@@ -155,7 +172,7 @@ def install(module: AnsibleModule, manager: Manager, record: dict) -> Tuple[List
     """Returns the names that were installed, the versions of all packages, and warnings."""
     path, before = module.params["record"], manager.installed()
     clusterctl_own_packages.settle(path, record, manager, named(module), module.check_mode)
-    missing = to_install(module, before)
+    missing = to_install(module, manager, before)
     if any(not optional for _name, _version, optional in missing) and not module.check_mode:
         manager.refresh()
     wanted, skipped = fitting(module, manager, missing, before)
@@ -210,6 +227,8 @@ def main():
     module = AnsibleModule(
         argument_spec=dict(
             names=dict(type="list", elements="str", default=[]),
+            kernel_modules=dict(type="list", elements="str", default=[]),
+            newcomer=dict(type="bool", default=False),
             state=dict(type="str", choices=["present", "offered", "absent"], default="present"),
             family=dict(type="str", choices=["Debian", "RedHat"], required=True),
             record=dict(type="path", default="/var/lib/clusterctl-node/installed.json"),
@@ -222,6 +241,8 @@ def main():
         ),
         supports_check_mode=True,
     )
+    if module.params["family"] == "RedHat":
+        module.params["names"] = module.params["names"] + packages_with_modules(module.params["kernel_modules"])
     manager = Apt(module) if module.params["family"] == "Debian" else Dnf(module)
     try:
         result = {"present": present, "offered": offered, "absent": absent}[module.params["state"]](module, manager)

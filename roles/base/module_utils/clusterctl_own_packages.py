@@ -31,8 +31,10 @@ def settle(path: str, record: Record, manager: Any, named: Set[str], check_mode:
     if transaction:
         new = sorted(read_arrivals(path) & set(present))
         had_files = set(transaction["configured"]) | manager.with_older_configuration(new, transaction["began"])
-        details = {name: {"requested": name in transaction["requested"], "keep_files": name in had_files} for name in new}
-        for name in set(transaction["requested"]) & set(record["packages"]):
+        requested = set(transaction["requested"])
+        requested = requested.union(*manager.providers(sorted(requested - set(present))).values())
+        details = {name: {"requested": name in requested, "keep_files": name in had_files} for name in new}
+        for name in requested & set(record["packages"]):
             record["packages"][name]["requested"] = True
     else:
         # An earlier release noted only what was there. The operator may have installed any of the rest since.

@@ -2,13 +2,14 @@
 
 import contextlib
 import os
+import re
 import shlex
 
 from typing import Any, Dict, Iterator, List, Optional, Set, Tuple
 
 from ansible.module_utils import clusterctl_apt_lists
 from ansible.module_utils.clusterctl_locks import LOCKED, run_when_free
-from ansible.module_utils.clusterctl_offered import first_match
+from ansible.module_utils.clusterctl_offered import SKIP_BROKEN_SOURCES, dnf_versions, first_match
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_simulation import (APT_OPTIONS, BROKEN_SOURCE, Simulation, apt_can_install, apt_errors, held_by_apt, held_by_dnf,
                                                         simulate_apt, simulate_dnf)
@@ -19,7 +20,7 @@ POLICY_HEAD = "#!/bin/sh\n# clusterctl: packages being installed do not start th
 POLICY_TEXT = POLICY_HEAD + '[ -z "$CLUSTERCTL_INSTALLING" ] || exit 101\n'
 # Removing docker.io leaves this script in the engine's data, and a later purge runs it to delete them.
 DOCKER_PURGE_SCRIPT = "/var/lib/docker/nuke-graph-directory.sh"
-SKIP_BROKEN_SOURCES = "--setopt=*.skip_if_unavailable=True"
+RPM_KEYS = "gpg-pubkey"  # rpm lists imported keys under this name, but dnf cannot remove them.
 
 Wanted = List[Tuple[str, str]]  # Each package has a name, and a version or "".
 Findings = List[Dict[str, str]]
@@ -35,6 +36,13 @@ def conflicts(wanted: Wanted, removed: Set[str], held: List[str], release: str) 
     if held:
         found.append({"code": "package_held", "message": "%s would change the held package %s" % (installing, ", ".join(held)),
                       "hint": "release it on the node: %s %s" % (release, " ".join(held))})
+    return found
+
+
+def exact_version(name: str, version: str, offered: List[str]) -> str:
+    found = first_match(offered, version)
+    if not found:
+        raise Problem("there is no version %s of %s; offered: %s" % (version, name, ", ".join(offered[:10]) or "none"))
     return found
 
 
@@ -55,6 +63,15 @@ class Apt:
 
     def installed(self, unfinished: bool = False) -> Dict[str, str]:
         return self.in_states("iHUFWt" if unfinished else "i")
+
+    def providers(self, names: List[str]) -> Dict[str, Set[str]]:
+        """Returns the installed packages that provide each name. A name that is also a real package needs that package."""
+        out = self.module.run_command(["dpkg-query", "-W", "-f", "${Package}\t${db:Status-Abbrev}\t${Provides}\n"])[1] if names else ""
+        found: Dict[str, Set[str]] = {}
+        for package, provided in re.findall(r"^(\S+)\t.i.*\t(.+)$", out, re.M):
+            for name in set(names) & {entry.split()[0] for entry in provided.split(",")}:
+                found.setdefault(name, set()).add(package)
+        return {name: packages for name, packages in found.items() if not self.offered(name)}
 
     def only_configured(self) -> Set[str]:
         """Returns the packages that were removed but not purged."""
@@ -116,12 +133,7 @@ class Apt:
         return [line.split("|")[1].strip() for line in out.splitlines() if line.count("|") >= 2]
 
     def resolve(self, name: str, version: str) -> str:
-        if not version:
-            return name
-        offered = self.offered(name)
-        if not first_match(offered, version):
-            raise Problem("there is no version %s of %s; offered: %s" % (version, name, ", ".join(offered) or "none"))
-        return "%s=%s" % (name, first_match(offered, version))
+        return "%s=%s" % (name, exact_version(name, version, self.offered(name))) if version else name
 
     def simulate_install(self, wanted: Wanted) -> Simulation:
         try:
@@ -147,6 +159,10 @@ class Apt:
             return [{"code": "package_source_broken", "message": "apt cannot read its sources: " + simulation.error,
                      "hint": "correct that entry, or comment it out"}]
         return conflicts(wanted, set(), held_by_apt(self.module, specs) if specs else [], "apt-mark unhold") or None
+
+    def unmet_dependencies(self, _wanted: Wanted) -> Findings:
+        """The installation fetches newer lists, so what is unmet in the present ones proves nothing."""
+        return []
 
     def install(self, wanted: Wanted, arrivals: str) -> None:
         """Appends the names of new packages to the file `arrivals` just before dpkg unpacks them."""
@@ -214,13 +230,26 @@ class Apt:
 class Dnf:
     def __init__(self, module: Any) -> None:
         self.module = module
+        self.versions: Dict[str, List[str]] = {}  # Each question to dnf takes seconds.
 
     def installed(self, unfinished: bool = False) -> Dict[str, str]:
         del unfinished  # rpm knows no such state.
-        code, out, error = self.module.run_command(["rpm", "-qa", "--qf", "%{NAME}\t%{VERSION}-%{RELEASE}\n"])
+        code, out, error = self.module.run_command(["rpm", "-qa", "--qf", "%{NAME}\t%|EPOCH?{%{EPOCH}:}:{}|%{VERSION}-%{RELEASE}\n"])
         if code != 0:
             raise Problem("rpm: %s" % error.strip())
-        return dict(line.split("\t") for line in out.splitlines() if "\t" in line)
+        rows = (line.split("\t") for line in out.splitlines() if "\t" in line)
+        return {name: version for name, version in rows if name != RPM_KEYS}
+
+    def providers(self, names: List[str]) -> Dict[str, Set[str]]:
+        """Returns the installed packages that provide each name, or that it names in the form NAME-VERSION-RELEASE."""
+        found = {}
+        for name in names:
+            for query in (["--whatprovides", name], [name]):
+                code, out, _error = self.module.run_command(["rpm", "-q", "--qf", "%{NAME}\n", *query])
+                if code == 0:
+                    found[name] = set(out.split())
+                    break
+        return found
 
     def only_configured(self) -> Set[str]:
         return set()
@@ -253,15 +282,25 @@ class Dnf:
         return []
 
     def offered(self, name: str) -> List[str]:
-        _code, out, _error = self.module.run_command(["dnf", "-q", SKIP_BROKEN_SOURCES, "repoquery", "--qf", "%{version}\n", name])
-        return list(out.split())
+        if name not in self.versions:
+            self.versions[name] = dnf_versions(self.module, name)
+        return self.versions[name]
 
-    @staticmethod
-    def specs(wanted: Wanted) -> List[str]:
-        return ["%s-%s*" % pair if pair[1] else pair[0] for pair in wanted]
+    def resolve(self, name: str, version: str) -> str:
+        """Names one exact version, because the pattern 29.1* also matches 29.10. If only an excluded one fits, dnf will say so."""
+        if not version:
+            return name
+        found = first_match(self.offered(name), version)
+        return "%s-%s" % (name, found or exact_version(name, version, dnf_versions(self.module, name, "--setopt=disable_excludes=all")))
 
-    def simulate_install(self, wanted: Wanted) -> Simulation:
-        return simulate_dnf(self.module, SKIP_BROKEN_SOURCES, "install", *self.specs(wanted))
+    def specs(self, wanted: Wanted) -> List[str]:
+        return [self.resolve(*pair) for pair in wanted]
+
+    def simulate_install(self, wanted: Wanted, *options: str) -> Simulation:
+        try:
+            return simulate_dnf(self.module, SKIP_BROKEN_SOURCES, "install", *options, *self.specs(wanted))
+        except Problem as problem:
+            return Simulation(set(), set(), str(problem))
 
     def simulate_removal(self, names: List[str]) -> Simulation:
         return simulate_dnf(self.module, "--disablerepo=*", "remove", "--noautoremove", *names)
@@ -271,8 +310,13 @@ class Dnf:
         simulation = simulation or self.simulate_install(wanted)
         if not simulation.error:
             return conflicts(wanted, simulation.removes, [], "")
-        erasing = simulate_dnf(self.module, SKIP_BROKEN_SOURCES, "install", "--allowerasing", *self.specs(wanted))
+        erasing = self.simulate_install(wanted, "--allowerasing")
         return conflicts(wanted, erasing.removes, held_by_dnf(simulation), "end its exclude= setting, or run dnf versionlock delete") or None
+
+    def unmet_dependencies(self, wanted: Wanted) -> Findings:
+        error = self.simulate_install(wanted).error
+        return [{"code": "package_dependencies", "message": "dnf cannot install the packages: " + error,
+                 "hint": "enable the repository that has what they need, such as AppStream"}] if error else []
 
     def install(self, wanted: Wanted, arrivals: str) -> None:
         """Appends the names of new packages to the file `arrivals` first. dnf would silently remove packages that the new ones obsolete."""

@@ -14,7 +14,8 @@ class Simulation(NamedTuple):
 BROKEN_SOURCE = re.compile(r"Malformed (entry|line|stanza)|is not known on (line|stanza)|Conflicting values set for option")
 # An operator's apt.conf may make every command also remove unused packages, or purge.
 APT_OPTIONS = ["-o", "APT::Get::AutomaticRemove=false", "-o", "APT::Get::Purge=false"]
-DNF_SECTION = re.compile(r"(Installing|Upgrading|Downgrading|Reinstalling|Removing|Skipping)\b.*:")
+DNF_SECTION = re.compile(r"[A-Z].*:")
+DNF_ACTIONS = ("Installing", "Upgrading", "Downgrading", "Reinstalling", "Removing")  # Other sections list skipped packages or module streams.
 
 
 def apt_errors(output: str) -> str:
@@ -57,7 +58,7 @@ def simulate_dnf(module: Any, *arguments: str) -> Simulation:
             section = line.split()[0].rstrip(":")
         elif replaced:
             removes.add(replaced.group(1))
-        elif re.match(r" \S", line) and section not in ("", "Skipping"):
+        elif re.match(r" \S", line) and section in DNF_ACTIONS:
             (removes if section == "Removing" else installs).add(line.split()[0])
     if code == 0 or installs | removes:
         return Simulation(installs, removes - installs, "")

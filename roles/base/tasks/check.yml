@@ -12,6 +12,8 @@
     state: offered
     names: "{{ base_judged | clusterctl_packages(clusterctl_node.family, hostvars[inventory_hostname]) + base_extra_packages }}"
     family: "{{ clusterctl_node.family }}"
+    kernel_modules: "{{ base_kernel_modules }}"
+    newcomer: "{{ clusterctl_existing | default('') != '' }}"
   register: base_offered
   when: clusterctl_node.family != ''
   vars:
@@ -39,7 +41,9 @@
   ansible.builtin.set_fact:
     clusterctl_warnings: "{{ clusterctl_warnings | default([]) + base_warnings }}"
   vars:
-    base_warnings: "{{ base_offered.obstacles | default([]) | base_obstacles(warnings=true) + base_hardened.found }}"
+    base_warnings: >-
+      {{ base_offered.obstacles | default([]) | base_obstacles(warnings=true) + base_hardened.found
+      + base_offered.missing | default([]) | base_package_problems(base_supported, hostvars[inventory_hostname], warnings=true) }}
   when: base_warnings | length > 0
 
 - name: Examine the contents

@@ -10,6 +10,7 @@
   clusterctl_packages:
     names: "{{ base_selected | clusterctl_packages(clusterctl_node.family, hostvars[inventory_hostname]) + base_extra_packages }}"
     family: "{{ clusterctl_node.family }}"
+    kernel_modules: "{{ base_kernel_modules }}"
     blacklist: "{{ base_blacklist }}"
     blacklist_chosen: "{{ 'base_block_unattended_upgrades' in hostvars[inventory_hostname] }}"
   check_mode: true

@@ -19,6 +19,8 @@ base_was_named: "{{ base_host_name != '' and clusterctl_hardware.host_name == ba
 # The services whose packages are installed, and whether the operator says where those of the engine are.
 base_selected: "{{ clusterctl_services | clusterctl_select(clusterctl_only_services | default([])) }}"
 base_engine_source: "{{ 'docker' in base_selected and (docker_repository | default('', true) or docker_packages_dir | default('', true)) | length > 0 }}"
+# The engine does not start without this module.
+base_kernel_modules: "{{ ['xt_addrtype'] if 'docker' in base_selected else [] }}"
 
 # The problems of services that have no package list for the node's OS family, and the remaining services.
 base_unsupported: "{{ base_selected | base_family_problems(clusterctl_node.family) }}"
@@ -31,6 +33,9 @@ base_restarting_packages:
 base_blacklist: >-
   {{ clusterctl_services | select('in', base_restarting_packages) | map('extract', base_restarting_packages) | flatten
   if base_block_unattended_upgrades | bool and clusterctl_node.family == 'Debian' else [] }}
+
+# These programs came from archives. They go with the packages, even if the node has not run their service for a while.
+base_unpackaged: [/usr/local/libexec/clusterctl-etcd]
 
 # The data folders of other roles. Their contents are recorded before a package can change them.
 base_docker_data_root: "{{ docker_data_root | default('/var/lib/docker') }}"

@@ -108,12 +108,19 @@ def docker_image_store(options):
     return "engine" if options.get("userns-remap") or options.get("storage-driver") else ""
 
 
-def docker_problems(answer, data_root, min_free_mb=0, edition="distribution"):
-    found, images = [], answer.get("images") or {}
-    if answer.get("others"):
+def docker_problems(answer, data_root, min_free_mb=0, edition="distribution", wanted=(), runtimes=()):
+    found, images, installed = [], answer.get("images") or {}, answer.get("others") or []
+    others = [name for name in installed if name not in wanted and name not in runtimes]
+    if installed and set(installed) <= set(runtimes):  # The machine has no engine yet.
+        found.append({
+            "service": "docker", "code": "engine_edition",
+            "message": "the engine's package containerd.io conflicts with the installed package %s" % ", ".join(installed),
+            "hint": "remove it together with what needs it, usually podman and buildah; their containers stop",
+        })
+    if others:
         found.append({
             "service": "docker", "code": "engine_edition", "message": "the engine of this machine comes from the package %s, docker_edition is %s" % (
-                ", ".join(answer["others"]), edition),
+                ", ".join(others), edition),
             "hint": "set docker_edition to the one that is there, or remove the package, which stops its containers "
                     "(decommission with --level packages removes what clusterctl installed, and deletes the containers and volumes)",
         })

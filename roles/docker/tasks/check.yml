@@ -7,10 +7,8 @@
     family: "{{ clusterctl_node.family }}"
     package: "{{ clusterctl_node.family | clusterctl_version_package('docker', edition=docker_edition) }}"
     version: "{{ docker_version }}"
-    others: "{{ docker_engine_packages | difference(docker_wanted | map('regex_replace', '[?=].*', '') | list) }}"
+    others: "{{ docker_engine_packages + (docker_runtime_packages if 'containerd.io' in docker_wanted else []) }}"
   register: docker_answer
-  vars:
-    docker_wanted: "{{ ['docker'] | clusterctl_packages(clusterctl_node.family, hostvars[inventory_hostname]) }}"
 
 - name: Examine the settings
   docker_setup:
@@ -33,7 +31,7 @@
     clusterctl_problems: "{{ clusterctl_problems + docker_found }}"
   vars:
     docker_found: >-
-      {{ docker_answer | docker_problems(docker_data_root, docker_min_free_mb | int, docker_edition)
+      {{ docker_answer | docker_problems(docker_data_root, docker_min_free_mb | int, docker_edition, docker_wanted, docker_runtime_packages)
       + docker_settings.problems
       + ([] if 'log-opts' in docker_daemon_options else docker_log_max_size | docker_log_problems(docker_log_max_files | int))
       + docker_package_files | docker_source_problems(docker_packages_dir, docker_repository_key_file, clusterctl_node.family,

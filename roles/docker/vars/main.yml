@@ -2,6 +2,9 @@
 # What the role lays down and runs: used by `main`, and by `verify` to look whether it is still so.
 docker_marker: /var/lib/clusterctl-node/services/docker
 docker_engine_packages: [docker.io, docker-ce, docker-ee, docker-engine]
+# containerd.io brings its own runc and containerd, and conflicts with these.
+docker_runtime_packages: [runc, containerd]
+docker_wanted: "{{ ['docker'] | clusterctl_packages(clusterctl_node.family, hostvars[inventory_hostname]) | map('regex_replace', '[?=].*', '') | list }}"
 docker_left: /var/lib/clusterctl-node/services/docker.left
 docker_proxy_file: /etc/systemd/system/docker.service.d/clusterctl-proxy.conf
 docker_log_options: {max-size: "{{ docker_log_max_size }}", max-file: "{{ docker_log_max_files | string }}"}
