@@ -17,13 +17,13 @@ constexpr std::array kHostFiles{
     "dtr_certificate_file",    "dtr_key_file",
     "image_archives",          "registry_ca_file",
     "ucp_admin_password_file", "ucp_license_file",
-    "volplugin_archive",
+    "volplugin_archive",       "etcd_archive",
 };
 
 // A path through these directories can reach any file on the machine.
 constexpr std::array<std::string_view, 2> kIndirectPaths{"/dev", "/proc"};
 
-// This placeholder in volplugin_archive can expand to any text.
+// This placeholder in etcd_archive and volplugin_archive can expand to any text.
 constexpr std::string_view kVersion = "{version}";
 
 bool is_within(std::string_view path, std::string_view place) {

@@ -65,6 +65,12 @@ def test_variables_that_cannot_be_meant(check):
     assert ours == {"fine": [], "alone": [], "wrong": ["daemon_option", "daemon_option", "address_pools", "etcd_version"]}
 
 
+def test_a_sole_manager_is_told_about_its_etcd_and_the_archive(check):
+    found = check(["etcd"], {"old": {"etcd_version": "3.3"}, "no_file": {"etcd_version": "3.5.21", "etcd_archive": "/nowhere/etcd-v{version}.tar.gz"}})
+    assert {name: [code for code in codes if code in ("etcd_version", "etcd_archive")] for name, codes in found.items()} == {
+        "old": ["etcd_version"], "no_file": ["etcd_archive"]}
+
+
 def test_variables_of_ucp_and_files_on_the_control_host(check, tmp_path):
     (tmp_path / "password").write_text("secret\n")
     (tmp_path / "licence").write_text('{"key_id": "x"}')

@@ -217,6 +217,10 @@ def test_members_of_other_nodes_are_not_removed():
     ("3.6.1", {"b": "3.4.23-4+b4"}, "", {}, "only one minor version at a time"),
     ("3.6.1", {"b": "3.5.16-4"}, "", {}, "b has 3.5.16"),
     ("", {"b": "3.5.16-4"}, "3.5.0", {"b": "3.5.16"}, None),
+    ("3.7.0", {}, "3.6.0", {"a": "3.6.11", "b": "3.6.10"}, "needs members that run 3.6.11 or later, and b has 3.6.10"),
+    ("3.7.0", {}, "3.6.0", {"a": "3.6.11", "b": "3.7.0"}, None),
+    ("3.3.25+dfsg-7ubuntu0.22.04.1", {}, "", {}, "etcd 3.3.25 has no learners"),
+    ("3.4.37", {}, "3.3.0", {"a": "3.3.25", "b": "3.3.25"}, None),
 ])
 @pytest.mark.parametrize("told_by", ["etcd_checked", "etcd_asked"])
 def test_versions_that_do_not_go_together(role_filter, mine, others, cluster, members, text, told_by):
@@ -226,3 +230,12 @@ def test_versions_that_do_not_go_together(role_filter, mine, others, cluster, me
     found = role_filter("etcd").etcd_version_problems(hosts, "a")
     assert [problem["code"] for problem in found] == (["etcd_version"] if text else [])
     assert not text or text in found[0]["message"] and "etcd_version" in found[0]["hint"]
+
+
+@pytest.mark.parametrize("version, current, other, is_warning", [
+    ("3.3.25", "3.3.25", "3.3.25", True), ("3.7.0", "3.7.0", "3.6.5", True), ("3.7.0", "3.6.11", "3.6.5", False)])
+def test_the_version_that_a_member_has_already_blocks_no_work(role_filter, version, current, other, is_warning):
+    releases = {"cluster": other, "members": {"a": current, "b": other}}
+    hosts = {"a": {"clusterctl_managers": ["a"], "etcd_checked": {"version": version, "is_member": True, "current": current, "releases": releases}}}
+    find = role_filter("etcd").etcd_version_problems
+    assert (len(find(hosts, "a", warnings=True)), len(find(hosts, "a"))) == ((1, 0) if is_warning else (0, 1))

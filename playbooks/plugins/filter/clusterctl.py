@@ -328,12 +328,12 @@ def unsupported_family(service, family, roles=None):
 def clusterctl_packages(services, family, variables, roles=None):
     """The packages of all `services` for apt or dnf, versions pinned where the operator did.
 
-    A host variable <service>_packages replaces the list, <service>_edition chooses another one.
+    A host variable <service>_packages replaces the list, <service>_edition chooses another one, and <service>_archive the edition `archive`.
     """
     catalog = read_catalog()
     wanted = []
     for service in services:
-        known, pinned = packages_of(service, family, variables.get(service + "_edition"), roles)
+        known, pinned = packages_of(service, family, "archive" if variables.get(service + "_archive") else variables.get(service + "_edition"), roles)
         if known is None:
             problem = unsupported_family(service, family, roles)
             if problem:

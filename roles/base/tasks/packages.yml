@@ -20,7 +20,14 @@
   clusterctl_packages:
     names: "{{ base_selected | clusterctl_packages(clusterctl_node.family, hostvars[inventory_hostname]) + base_extra_packages }}"
     family: "{{ clusterctl_node.family }}"
+    kernel_modules: "{{ base_kernel_modules }}"
     blacklist: "{{ base_blacklist }}"
     max_age: "{{ base_package_lists_max_age }}"
     lock_wait: "{{ base_lock_wait }}"
   register: clusterctl_installed
+
+- name: Install the operator's archive of etcd
+  ansible.builtin.include_role:
+    name: etcd
+    tasks_from: programs
+  when: etcd_archive | default('', true) != '' and 'etcd' in base_selected

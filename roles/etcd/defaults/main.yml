@@ -24,3 +24,5 @@ etcd_dial_timeout: 2
 etcd_remove_retries: 5
 etcd_remove_wait: 20
 etcd_min_free_mb: 1024
+etcd_archive: ""
+etcd_checksums: {}

@@ -33,8 +33,10 @@ def etcd_lost(lost):
     return [{"name": m.get("name") or "", "address": m.get("addr") or "", "id": (m.get("ids") or {}).get("etcd") or ""} for m in lost]
 
 
-# Older releases do not store the promotion of a learner where 3.6 looks for it: members become learners again, and the cluster stops.
-BEFORE_3_6 = (3, 5, 26)
+# Each minor version needs at least this release on all members. Before 3.5.26, the promotion of a learner was not stored where 3.6 looks for
+# it: members become learners again, and the cluster stops.
+FLOORS = {(3, 6): (3, 5, 26), (3, 7): (3, 6, 11)}
+FIRST_WITH_LEARNERS = (3, 4)
 
 
 def numbers(version):
@@ -47,8 +49,8 @@ def dotted(version):
     return ".".join(str(part) for part in version)
 
 
-def etcd_version_problems(hostvars, host):
-    """Why the version that this node will have does not go with those of the others: problems of the door `check`.
+def etcd_version_problems(hostvars, host, warnings=False):
+    """Why the version that this node will have does not go with those of the others: problems of the door `check`, or else its warnings.
 
     Without a cluster the others are the managers of this run. The one with the oldest version begins the cluster.
     """
@@ -64,20 +66,27 @@ def etcd_version_problems(hostvars, host):
     versions = dict((name, version) for name, version in versions.items() if version)
     cluster = (numbers(running.get("cluster")) or min(versions.values()))[:2]
 
-    def problem(message, hint):
-        return [{"service": "etcd", "code": "etcd_version", "message": "etcd %s %s" % (dotted(mine), message), "hint": hint}]
+    def problem(message, hint, is_warning=False):
+        found = [{"service": "etcd", "code": "etcd_version", "message": "etcd %s %s" % (dotted(mine), message), "hint": hint}]
+        return found if is_warning == warnings else []
 
     if mine[:2] < cluster:
         return problem("would come to this node, and the cluster is at %s already: an older member is refused" % dotted(cluster),
-                       "install a newer release of the operating system, set etcd_version to one from %s on that its repositories have, "
+                       "install a newer release of the operating system, set etcd_version to one from %s on that its repositories or etcd_archive have, "
                        "or make the node a worker" % dotted(cluster))
     if mine[:2] > (cluster[0], cluster[1] + 1):
         return problem("would come to this node, and the cluster is at %s: only one minor version at a time works" % dotted(cluster),
                        "set etcd_version to %d.%d first" % (cluster[0], cluster[1] + 1))
-    old = sorted(name for name, version in versions.items() if version < BEFORE_3_6)
-    if mine[:2] >= (3, 6) and old:
-        return problem("needs members that run %s or later, and %s" % (dotted(BEFORE_3_6), ", ".join("%s has %s" % (n, dotted(versions[n])) for n in old)),
-                       "set etcd_version to %s or a later 3.5 and update all managers first" % dotted(BEFORE_3_6))
+    if mine[:2] < FIRST_WITH_LEARNERS:
+        return problem("has no learners, so no manager can be added or replaced",
+                       "set etcd_archive, etcd_version and etcd_checksums to install 3.4 or later from its release archive",
+                       bool(checked[host].get("is_member")))
+    floor = FLOORS.get(mine[:2], ())
+    old = sorted(name for name, version in versions.items() if version < floor)
+    if old:
+        return problem("needs members that run %s or later, and %s" % (dotted(floor), ", ".join("%s has %s" % (n, dotted(versions[n])) for n in old)),
+                       "set etcd_version to %s or a later %s and update all managers first" % (dotted(floor), dotted(floor[:2])),
+                       numbers(checked[host].get("current"))[:2] == mine[:2])
     return []
 
 

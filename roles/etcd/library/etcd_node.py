@@ -42,6 +42,7 @@ options:
   family: {type: str, default: "", description: Family of the operating system (C(check)).}
   package: {type: str, default: "", description: The package that holds etcd (C(check)).}
   version: {type: str, default: "", description: The version that is wanted of it (C(check)).}
+  release: {type: dict, default: {}, description: "The version and checksum of the release archive, if etcd comes from one (C(check), C(prepare), C(compare))."}
   level: {type: str, default: state, choices: [membership, state, packages, images]}
 author: [clusterctl]
 """
@@ -111,6 +112,7 @@ ARGUMENTS = dict(
     family=dict(type="str", default=""),
     package=dict(type="str", default=""),
     version=dict(type="str", default=""),
+    release=dict(type="dict", default={}),
     level=dict(type="str", default="state", choices=["membership", "state", "packages", "images"]),
 )
 

@@ -103,7 +103,18 @@ argument_specs:
         description: Free space that the check requires for the data directory, in MiB.
       etcd_version:
         type: str
-        description: Package version, for example "3.4.23". The base role installs it. Unset means the installed version, or else the newest.
+        description: Version of the package or of `etcd_archive`, for example "3.4.23". Unset means the installed package, or else the newest.
+      etcd_archive:
+        type: str
+        default: ""
+        description: Path of etcd's release archive on the control host, to be used instead of a package. `{version}` stands for `etcd_version`.
+      etcd_checksums:
+        type: dict
+        default: {}
+        description: The SHA-256 of `etcd_archive` for each version.
+  programs:
+    short_description: Install the programs from etcd_archive, without restarting the member
+    options: *options
   upgrade:
     short_description: Like main, after other packages were installed
     options: *options

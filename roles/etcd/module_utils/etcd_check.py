@@ -8,9 +8,10 @@ from ansible.module_utils.clusterctl_disks import DataDisk
 from ansible.module_utils.clusterctl_before import has_traces
 from ansible.module_utils.clusterctl_machine import free_mb
 from ansible.module_utils.clusterctl_network import listening
-from ansible.module_utils.clusterctl_offered import version_to_be
+from ansible.module_utils.clusterctl_offered import installed_version, version_to_be
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.common.text.converters import to_native
+from ansible.module_utils.etcd_own_programs import current_version, has_release
 from ansible.module_utils.etcd_releases import releases
 
 UNMANAGED = "http://127.0.0.1:2379"  # where a distribution's etcd listens with its own defaults
@@ -55,15 +56,16 @@ def check(node):
     if data is None and free < node.s["min_free_mb"]:
         add("etcd_disk_space", "%d MiB are free in %s, etcd wants %d" % (free, folder, node.s["min_free_mb"]),
             "free some space or set etcd_data_dir to a bigger file system")
-    return {"problems": problems, "version": version_of(node, data), "releases": releases(node), "changed": False}
+    return {"problems": problems, "releases": releases(node), "changed": False, **versions_of(node)}
 
 
-def version_of(node, data):
-    """The version that the member will have. A member that is alone has nobody whom it must suit, but its own data."""
-    package = node.module.params["package"]
-    if not package or not (data or node.peers):
-        return ""
-    return version_to_be(node.module, node.module.params["family"], package, node.module.params["version"])
+def versions_of(node) -> dict:
+    """Returns the `version` that the member will have, and the `current` one if the node is a member already."""
+    params, is_member = node.module.params, node.managed() and not node.module.params.get("existing")
+    release, family, package = params["release"], params["family"], params["package"]
+    version = release["version"] if release else version_to_be(node.module, family, package, params["version"]) if package else ""
+    current = (current_version() or installed_version(node.module, family, package)) if is_member else ""
+    return {"version": version, "is_member": is_member, "current": current, "needs_archive": bool(release) and not has_release(release)}
 
 
 def holds_foreign_keys(node):

@@ -14,6 +14,7 @@ from ansible.module_utils.clusterctl_network import host_of
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.common.text.converters import to_text
 from ansible.module_utils.etcd_names import port_of
+from ansible.module_utils.etcd_own_programs import own_program
 
 
 def in_parallel(function, items):
@@ -43,7 +44,7 @@ class Client(object):
         environment = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root", "ETCDCTL_API": "3"}
         if self.s["secure"] and not plain:
             environment.update(ETCDCTL_CACERT=self.s["ca"], ETCDCTL_CERT=self.s["crt"], ETCDCTL_KEY=self.s["key"])
-        command = ["etcdctl", "--endpoints=" + endpoint, "--write-out=json",
+        command = [own_program("etcdctl") or "etcdctl", "--endpoints=" + endpoint, "--write-out=json",
                    "--dial-timeout=%ds" % seconds, "--command-timeout=%ds" % seconds] + arguments
         try:
             process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, env=environment)

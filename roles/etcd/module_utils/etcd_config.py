@@ -12,6 +12,7 @@ import os
 from ansible.module_utils.clusterctl_machine import read_text
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.common.text.converters import to_bytes
+from ansible.module_utils.etcd_own_programs import HOME, in_use, own_program
 
 
 def configuration(node, cluster=None, state="existing", token=None):
@@ -59,9 +60,13 @@ def header(node):
     return "# Written by clusterctl, role %s: changes are undone." % node.s["role"]
 
 
+def etcd_path(node) -> str:
+    return own_program("etcd") or node.module.get_bin_path("etcd", required=True)
+
+
 def unit_text(node):
     # Not Type=notify: a member that waits for its majority must not keep the boot of its machine waiting.
-    binary = node.module.get_bin_path("etcd", required=True)
+    binary = etcd_path(node)
     text = ("%s\n"
             "[Unit]\nWants=network-online.target\nAfter=network-online.target\nStartLimitIntervalSec=0\n\n"
             "[Service]\nType=simple\nEnvironment=\nEnvironmentFile=\nExecStart=\nExecStart=%s --config-file %s\n"
@@ -74,7 +79,7 @@ def environment_text(node):
     text = "# etcdctl on this node: set -a; . %s; set +a\nETCDCTL_API=3\nETCDCTL_ENDPOINTS=%s\n" % (node.s["environment"], node.endpoint)
     if node.s["secure"]:
         text += "ETCDCTL_CACERT=%s\nETCDCTL_CERT=%s\nETCDCTL_KEY=%s\n" % (node.s["ca"], node.s["crt"], node.s["key"])
-    return text
+    return text + ("PATH=%s:$PATH\n" % HOME if in_use() else "")
 
 
 def write(node, name, text, mode="0644", group="root", restart=True):
@@ -123,7 +128,7 @@ def digest(node):
     for name in node.s["certificates"] + ("unit_file",):
         value.update(to_bytes(read_text(node.s[name])) + b"\0")
     value.update(to_bytes(configuration(node)))
-    binary = os.stat(node.module.get_bin_path("etcd", required=True))
+    binary = os.stat(etcd_path(node))
     value.update(to_bytes("%d %d" % (binary.st_size, int(binary.st_mtime))))
     return value.hexdigest()
 

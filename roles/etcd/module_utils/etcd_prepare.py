@@ -12,6 +12,8 @@ from ansible.module_utils.clusterctl_disks import DataDisk
 from ansible.module_utils.clusterctl_machine import read_text
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.etcd_check import holds_foreign_keys
+from ansible.module_utils.etcd_own_programs import REQUIRED, in_use, set_in_use
+from ansible.module_utils.etcd_without_package import add_unit, add_user
 
 
 def config_directory(node) -> dict:
@@ -22,10 +24,23 @@ def request_command(node) -> list:
     return ["openssl", "req", "-new", "-key", node.s["key"], "-subj", "/CN=" + node.s["name"]]
 
 
-def prepare(node):
-    for program in ("etcd", "etcdctl", "openssl"):
+def choose_programs(node) -> None:
+    """The role base has installed the package or the archive before."""
+    from_archive = bool(node.module.params["release"])
+    for program in ("openssl",) if from_archive else REQUIRED + ("openssl",):
         if not node.module.get_bin_path(program):
             raise Problem("%s is not installed" % program)
+    if not from_archive:
+        node.changes += set_in_use(False)
+        return
+    if not in_use():
+        raise Problem("etcd is not installed from etcd_archive: run the door `packages` of the role base first")
+    add_user(node)
+    add_unit(node)
+
+
+def prepare(node):
+    choose_programs(node)
     try:
         pwd.getpwnam(node.s["user"])
     except KeyError:

@@ -12,6 +12,7 @@ from ansible.module_utils.clusterctl_machine import processes
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.etcd_cluster import look, remove_through
 from ansible.module_utils.etcd_service import stop
+from ansible.module_utils.etcd_without_package import remove_user_and_unit
 
 
 def wipe(node):
@@ -46,6 +47,8 @@ def wipe(node):
     for path in [node.s["config_dir"]] + ([] if node.s["own_unit"] else [os.path.dirname(node.s["unit_file"])]):
         if os.path.isdir(path) and not os.listdir(path) and path not in before.first.get("folders", {}):
             os.rmdir(path)
+    if not node.s["own_unit"]:
+        remove_user_and_unit(node)
     if node.changes:
         node.must("systemctl", "daemon-reload")
         node.run("systemctl", "reset-failed", "--", node.s["unit"])

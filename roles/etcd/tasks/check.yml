@@ -9,6 +9,7 @@
     family: "{{ clusterctl_node.family }}"
     package: "{{ clusterctl_node.family | clusterctl_version_package('etcd') }}"
     version: "{{ etcd_version | default('', true) }}"
+    release: "{{ etcd_release }}"
   register: etcd_checked
 
 - name: Ask the cluster for the versions of its members
@@ -26,4 +27,7 @@
 
 - name: Add the findings  # noqa: jinja[invalid]
   ansible.builtin.set_fact:
-    clusterctl_problems: "{{ clusterctl_problems | default([]) + etcd_checked.problems + hostvars | etcd_version_problems(inventory_hostname) }}"
+    clusterctl_problems: >-
+      {{ clusterctl_problems | default([]) + etcd_checked.problems + hostvars | etcd_version_problems(inventory_hostname)
+      + (etcd_release | etcd_archive_problems(clusterctl_hardware.arch | default('')) if etcd_checked.needs_archive else []) }}
+    clusterctl_warnings: "{{ clusterctl_warnings | default([]) + hostvars | etcd_version_problems(inventory_hostname, warnings=true) }}"

@@ -3,6 +3,7 @@
   etcd_node:
     operation: compare
     settings: "{{ etcd_settings }}"
+    release: "{{ etcd_release }}"
   register: etcd_compared
 
 - name: Ask whether the certificate can stay

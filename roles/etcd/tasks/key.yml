@@ -3,4 +3,5 @@
   etcd_node:
     operation: prepare
     settings: "{{ etcd_settings }}"
+    release: "{{ etcd_release }}"
   register: etcd_prepared

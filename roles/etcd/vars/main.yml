@@ -27,6 +27,7 @@ etcd_settings:
   cert_min_days: "{{ etcd_cert_min_days }}"
   min_free_mb: "{{ etcd_min_free_mb }}"
 
+etcd_release: "{{ etcd_archive | etcd_release_of(etcd_version | default('', true), etcd_checksums) }}"
 etcd_others: "{{ hostvars | clusterctl_recorded_elsewhere(inventory_hostname, 'etcd') }}"
 etcd_other_managers: "{{ hostvars | etcd_peers(inventory_hostname, clusterctl_managers | default([]) + [clusterctl_peer | default('')], etcd_client_port) }}"
 # An undo removes the data that its job has made, even if it leaves the rest of the node at the level membership.
