@@ -51,6 +51,7 @@ capabilities:
 choices:
   scheduler_provider: [swarm-mode, ucp-swarm]
   registry_provider: [dtr, external, none]
+  vip_provider: [ucarp, keepalived, external, none]
 
 defaults:
   scheduler_provider: swarm-mode
@@ -99,8 +100,11 @@ services:
       volplugin_etcd_port: {port: 2389, role: manager}
       volplugin_etcd_peer_port: {port: 2390, role: manager}
   ucarp:
-    "on": {role: manager}
-    when: {service_vip: null, vip_provider: ucarp}
+    "on":
+      - {role: manager, when: {vip_provider: ucarp}}
+      - {role: manager, when: {vip_provider: keepalived}}
+    formerly: [303ccf46bd4a1c4b]  # the entry that knew only ucarp
+    when: {service_vip: null}
     needs: [base]
     disrupts: nothing
     observed: true

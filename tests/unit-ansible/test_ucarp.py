@@ -1,11 +1,9 @@
 """On which interface of a node the virtual address goes."""
 
 import subprocess
-import types
 
 import pytest
-
-from python_file import load
+from ansible.module_utils import ucarp_network
 
 LINKS = {"lo": ["127.0.0.1"], "eth0": ["198.51.100.4"], "eth1": ["192.0.2.4", "192.0.2.100"]}
 # Of names with several addresses only one may be of this machine: the others lead here from outside.
@@ -18,13 +16,12 @@ def names(monkeypatch):
 
 
 @pytest.mark.parametrize("address", ["192.0.2.4", "n1", "local"])
-def test_the_interface_carries_one_of_the_nodes_addresses(top, vip, monkeypatch, names, address):
+def test_the_interface_carries_one_of_the_nodes_addresses(vip, monkeypatch, names, address):
     monkeypatch.setattr(vip, "links", lambda: LINKS)
     assert vip.place({"address": address, "interface": "", "vip": "192.0.2.100"}) == ("eth1", "192.0.2.4")
     assert vip.place({"address": address, "interface": "eth0", "vip": "192.0.2.100"}) == ("eth0", "198.51.100.4")
     have = {name: [(a, 24) for a in addresses] for name, addresses in LINKS.items()}
-    module = types.SimpleNamespace(params={"interface": "", "address": address, "vip": "192.0.2.100"})
-    assert load(top / "roles/ucarp/library/ucarp_node.py").Node(module).place(have) == "eth1"
+    assert ucarp_network.place({"interface": "", "address": address, "vip": "192.0.2.100"}, have) == "eth1"
 
 
 def test_a_name_that_leads_elsewhere_is_told_with_its_addresses(vip, monkeypatch, names):

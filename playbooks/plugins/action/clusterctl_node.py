@@ -33,6 +33,15 @@ filters = load_filters()
 preload()  # Every playbook begins with this action.
 
 
+def chosen_services(variables, catalog):
+    """A misspelt provider would silently select no service. A controller refuses it before the run."""
+    for name, words in catalog.get("choices", {}).items():
+        word = variables.get(name)
+        if not filters.is_empty(word) and word not in words:
+            raise AnsibleError("%s %s is not known: set it to one of %s" % (name, ascii(str(word)[:40]), ", ".join(words)))
+    return filters.clusterctl_services(variables, catalog)
+
+
 def missing_variables(variables, catalog):
     """What an inventory that no controller wrote leaves open: only names that are not set."""
     host, groups = variables["inventory_hostname"], variables["groups"]
@@ -63,7 +72,7 @@ def missing_variables(variables, catalog):
     value("clusterctl_pki_dir", lambda: os.path.join(os.path.expanduser("~"), ".clusterctl", "pki"))
     value("clusterctl_capabilities", lambda: list(capabilities(host)[1]))
     value("clusterctl_role", lambda: filters.role_of(catalog, *capabilities(host)))
-    value("clusterctl_services", lambda: filters.clusterctl_services(mine, catalog))
+    value("clusterctl_services", lambda: chosen_services(mine, catalog))
     plain = "clusterctl_managers" not in mine
     members = [n for n in groups.get("clusterctl_targets", []) + groups.get("clusterctl_peers", [])
                if plain and n not in mine["clusterctl_leaving"] and filters.role_of(catalog, *capabilities(n)) == "manager"]

@@ -296,7 +296,7 @@ def clusterctl_unhealthy(variables, services):
     return lines
 
 
-def packages_of(service, family, edition="", roles=None):
+def packages_of(service, family, edition="", roles=None, variable=lambda name: None):
     """({packages}, [those whose version is that of the service]) as roles/<service>/vars/<family>.yml says.
 
     Where a service comes in several editions, <service>_editions there has `packages` and `version_package` of each but the usual one.
@@ -307,7 +307,7 @@ def packages_of(service, family, edition="", roles=None):
     with open(path) as handle:
         known = yaml.load(handle, SAFE_LOADER) or {}
     usual = {"packages": known.get(service + "_packages", []), "version_package": known.get(service + "_version_package")}
-    chosen = (known.get(service + "_editions") or {}).get(edition, usual)
+    chosen = (known.get(service + "_editions") or {}).get(variable(known.get(service + "_edition_variable", "")) or edition, usual)
     pinned = chosen["version_package"] or []
     return chosen["packages"], pinned if isinstance(pinned, list) else [pinned]
 
@@ -328,12 +328,13 @@ def unsupported_family(service, family, roles=None):
 def clusterctl_packages(services, family, variables, roles=None):
     """The packages of all `services` for apt or dnf, versions pinned where the operator did.
 
-    A host variable <service>_packages replaces the list, <service>_edition chooses another one, and <service>_archive the edition `archive`.
+    The host variable <service>_packages replaces the list. docs/run-contract.md says which variables choose another edition.
     """
     catalog = read_catalog()
     wanted = []
     for service in services:
-        known, pinned = packages_of(service, family, "archive" if variables.get(service + "_archive") else variables.get(service + "_edition"), roles)
+        edition = "archive" if variables.get(service + "_archive") else variables.get(service + "_edition")
+        known, pinned = packages_of(service, family, edition, roles, variables.get)
         if known is None:
             problem = unsupported_family(service, family, roles)
             if problem:

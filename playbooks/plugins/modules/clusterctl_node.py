@@ -232,6 +232,7 @@ def main():
         "time": time.time(),
         "uid": os.geteuid(),
         "python": platform.python_version(),
+        "has_usual_python": os.access("/usr/bin/python3", os.X_OK),
         "systemd": os.path.isdir("/run/systemd/system"),
         "interfaces": addresses(module),
         "default_interface": default_interface(module),

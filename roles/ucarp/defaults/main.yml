@@ -4,6 +4,7 @@ vip_provider: ucarp  # noqa: var-naming[no-role-prefix]
 ucarp_vhid: 0
 ucarp_secret: ""
 ucarp_program: /usr/sbin/ucarp
+ucarp_keepalived_program: /usr/sbin/keepalived
 ucarp_advbase: 1
 ucarp_advskew: 0
 ucarp_deadratio: 3

@@ -10,12 +10,15 @@ module: ucarp_node
 short_description: Check, verify and release the cluster's virtual address on a node
 description:
   - C(check) looks for what would be in the way (address taken, outside the subnet, a node's address, group id in use). Changes nothing.
+  - C(prepare) fails if the node runs another provider than the wanted one, and disables the unit that a new keepalived package has enabled.
   - C(verify) says whether this node holds the address or stands by, and whether exactly one machine answers for it. Changes nothing.
   - C(step_aside) lets another node have the address and keeps this one out of the way, over reboots; C(take_part) ends that.
   - C(release) removes the address and everything that was written while the service ran. The units must be stopped already.
 options:
-  operation: {type: str, required: true, choices: [check, verify, step_aside, take_part, release]}
-  vip: {type: str, required: true, description: "The virtual address. Empty for C(release): only what this node holds."}
+  operation: {type: str, required: true, choices: [check, prepare, verify, step_aside, take_part, release]}
+  vip: {type: str, default: "", description: "The virtual address. C(release) removes the one that the node was set up with instead."}
+  provider: {type: str, default: ucarp, description: "The wanted provider. A node that is set up is judged by the one that it has."}
+  new_package: {type: bool, default: false, description: This run has installed keepalived.}
   address: {type: str, default: "", description: The node's own address or host name.}
   interface: {type: str, default: "", description: "The interface. Empty is the one that carries O(address)."}
   vhid: {type: int, default: 0, description: Group id of the cluster.}
@@ -30,177 +33,53 @@ options:
 author: [clusterctl]
 """
 
-import ipaddress
-import json
+import contextlib
 import os
 import re
-import select
 import shutil
 import socket
-import struct
-import time
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible.module_utils.clusterctl_machine import processes, read_text
-from ansible.module_utils.clusterctl_network import as_address, interfaces
-from ansible.module_utils.clusterctl_notes import read_note
+from ansible.module_utils.clusterctl_machine import read_text
 from ansible.module_utils.clusterctl_problem import Problem, in_words, still_wrong
 from ansible.module_utils.clusterctl_systemd import show, show_all
-from ansible.module_utils.common.text.converters import to_native, to_text
+from ansible.module_utils.ucarp_check import problems
+from ansible.module_utils.ucarp_network import Finding, ask, carriers, links, place
+from ansible.module_utils.ucarp_providers import CONFIG, PROVIDERS, RUN, UNIT, applied, applied_provider, disable_package_unit, refuse_other_provider
 
-RUN = "/run/clusterctl-ucarp"
 ARMED = "/var/lib/clusterctl-node/ucarp-armed.json"
 ASIDE = "/var/lib/clusterctl-node/ucarp-aside"
-CONFIG = "/etc/clusterctl-ucarp/config.json"
-UNITS = ("clusterctl-ucarp.service", "clusterctl-ucarp-watchdog.service")
-INTERFACE = re.compile(r"^[A-Za-z0-9_.@:-]{1,15}$")
-
-
-class Finding(Problem):
-    """What C(check) reports, with its code and what to do about it."""
-
-    def __init__(self, code, message, hint):
-        super(Finding, self).__init__(message)
-        self.code, self.hint = code, hint
-
-
-def as_ipv4(text):
-    return as_address(text, ipaddress.IPv4Address)
-
-
-def ask(interface, addresses, seconds, vhid=0):
-    """({address: set of MACs that answer for it}, {source addresses of adverts with this group id})"""
-    answers, adverts = dict((a, set()) for a in addresses), set()
-    raw = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(0x0003))
-    try:
-        raw.bind((interface, 0x0003))
-        mac = raw.getsockname()[4]
-        until, sent = time.time() + seconds, 0
-        while True:
-            now = time.time()
-            if now >= until:
-                break
-            if sent < 3 and now >= until - seconds + sent * seconds / 4:
-                sent += 1
-                for address in addresses:
-                    # Sender address 0.0.0.0: asks without telling anybody a place.
-                    raw.send(b"\xff" * 6 + mac + b"\x08\x06" + struct.pack("!HHBBH", 1, 0x0800, 6, 4, 1) + mac + b"\0" * 10 + socket.inet_aton(address))
-            if not select.select([raw], [], [], min(0.1, until - now))[0]:
-                continue
-            frame = raw.recv(2048)
-            kind = frame[12:14]
-            if kind == b"\x08\x06" and len(frame) >= 42 and frame[20:22] == b"\0\x02":
-                source, owner = socket.inet_ntoa(frame[28:32]), frame[22:28]
-                if source in answers and owner != mac:
-                    answers[source].add(":".join("%02x" % byte for byte in bytearray(owner)))
-            elif vhid and kind == b"\x08\0" and len(frame) > 38 and bytearray(frame)[23] == 112 and frame[6:12] != mac:
-                head = 14 + (bytearray(frame)[14] & 15) * 4
-                if len(frame) > head + 1 and bytearray(frame)[head] == 0x21 and bytearray(frame)[head + 1] == vhid:
-                    adverts.add(socket.inet_ntoa(frame[26:30]))
-    finally:
-        raw.close()
-    return answers, adverts
+UNITS = (UNIT, "clusterctl-ucarp-watchdog.service")
 
 
 class Node(object):
     def __init__(self, module):
         self.module = module
         self.p = module.params
+        self.provider = applied_provider(self.p["provider"])
         self.changes = []
 
-    def links(self):
-        """{interface: [(IPv4 address, length of the prefix)]}"""
-        try:
-            found = interfaces(self.module)
-        except Problem as problem:
-            raise Finding("ucarp_ip", to_native(problem), "install iproute2")
-        return dict((name, [(a["local"], a["prefixlen"]) for a in found[name] if a["family"] == "inet"]) for name in found)
-
-    def place(self, have):
-        """The interface that carries the node's address, or the one asked for."""
-        name, wanted = self.p["interface"], self.p["address"]
-        if name:
-            if not INTERFACE.match(name) or not [a for a in have.get(name, []) if a[0] != self.p["vip"]]:
-                raise Finding("ucarp_interface", "interface %s (control_interface) does not exist or has no address" % name,
-                              "set control_interface to one of: %s" % ", ".join(n for n in sorted(have) if n != "lo" and have[n]))
-            return name
-        addresses = [wanted]
-        if not as_ipv4(wanted):
-            try:
-                addresses = socket.gethostbyname_ex(wanted)[2]
-            except (socket.error, UnicodeError):
-                pass
-        for name in have:
-            if name != "lo" and any(a[0] in addresses for a in have[name]):
-                return name
-        raise Finding("ucarp_interface", "no interface carries %s" % (wanted or "the node's address"), "set control_interface")
-
-    def unit(self, name):
-        return show(self.module, name)[0]
-
-    # -- check --
-
     def check(self):
-        problems = []
-        try:
-            self.look_for_problems()
-        except Problem as problem:
-            problems.append({"service": "ucarp", "code": problem.code, "message": to_native(problem), "hint": problem.hint})
-        return {"problems": problems}
+        return {"problems": problems(self.module)}
 
-    def look_for_problems(self):
-        vip, hint = self.p["vip"], "set service_vip to a free address of the control subnet"
-        address = as_ipv4(vip)
-        if address is None or address.is_loopback or address.is_multicast or address.is_unspecified:
-            raise Finding("ucarp_vip", "service_vip %s is no IPv4 address that a machine can hold" % json.dumps(vip), hint)
-        for name in sorted(self.p["nodes"]):
-            if self.p["nodes"][name] == vip:
-                raise Finding("ucarp_vip_is_node", "service_vip %s is the address of node %s" % (vip, name), hint)
-        have = self.links()
-        interface = self.place(have)
-        own = [a for a in have[interface] if a[0] != vip]
-        if self.p["subnet"]:
-            try:
-                networks = [ipaddress.ip_network(to_text(self.p["subnet"]), strict=False)]
-            except ValueError:
-                raise Finding("ucarp_subnet", "control_subnet %s is no network" % json.dumps(self.p["subnet"]), "write it like 10.0.0.0/24")
-        else:
-            networks = [ipaddress.ip_network(to_text("%s/%d" % a), strict=False) for a in own]
-        inside = [n for n in networks if address in n]
-        if not inside:
-            raise Finding("ucarp_vip_subnet", "service_vip %s is outside the control subnet (%s)" % (vip, ", ".join(str(n) for n in networks)), hint)
-        if any(n.prefixlen < 31 and address in (n.network_address, n.broadcast_address) for n in inside):
-            raise Finding("ucarp_vip_subnet", "service_vip %s is the network or broadcast address of its subnet" % vip, hint)
-        for name in have:
-            for local in have[name]:
-                # Ours is a host address, and written down.
-                if local[0] == vip and not (local[1] == 32 and os.path.exists(CONFIG)):
-                    raise Finding("ucarp_vip_is_node", "service_vip %s is an address of this machine (%s)" % (vip, name), hint)
-        if any(a[0] == vip for name in have for a in have[name]):
-            return
-        managers = dict((self.p["nodes"][n], n) for n in self.p["managers"] if as_ipv4(self.p["nodes"].get(n, "")))
-        answers, adverts = ask(interface, [vip] + list(managers), self.p["listen"], self.p["vhid"])
-        friends = set(mac for a in managers for mac in answers[a])
-        strangers = answers[vip] - friends
-        if strangers:
-            raise Finding("ucarp_vip_taken", "service_vip %s is taken: %s answers for it" % (vip, ", ".join(sorted(strangers))), hint)
-        others = sorted(a for a in adverts if a not in managers)
-        if others:  # A manager that has moved announces from its old address until it is updated. No stranger answers there.
-            owners = ask(interface, others, self.p["listen"], self.p["vhid"])[0]
-            others = [a for a in others if owners[a] - friends]
-        if others:
-            raise Finding("ucarp_vhid_taken", "group id %d is used on this network by %s" % (self.p["vhid"], ", ".join(others)),
-                          "set ucarp_vhid to another number from 1 to 255 on all managers")
+    def prepare(self):
+        if self.p["new_package"]:
+            self.changes += disable_package_unit(self.module)
+        try:
+            refuse_other_provider(self.module)
+        except Finding as finding:
+            raise Problem("%s: %s" % (finding, finding.hint))
+        return {}
 
     # -- verify --
 
     def verify(self):
         # The node is judged by the settings that it runs with. Other wanted ones are drift.
-        applied = dict((name, value) for name, value in read_note(CONFIG).items() if name in ("vip", "interface") and value != self.p[name])
-        self.p = dict(self.p, **applied)
-        fact = {"v": 1, "version": "", "healthy": False, "message": "", "endpoint": self.p["vip"], "changes": ["wrote " + CONFIG] if applied else []}
-        code, out, _error = self.module.run_command(["dpkg-query", "-W", "-f", "${Version}", "ucarp"]) if self.module.get_bin_path("dpkg-query") else \
-            self.module.run_command(["rpm", "-q", "--qf", "%{VERSION}", "ucarp"])
+        other = dict((name, value) for name, value in applied().items() if name in ("vip", "interface", "provider") and value != self.p[name])
+        self.p = dict(self.p, **other)
+        fact = {"v": 1, "version": "", "healthy": False, "message": "", "endpoint": self.p["vip"], "changes": ["wrote " + CONFIG] if other else []}
+        query = ["dpkg-query", "-W", "-f", "${Version}"] if self.module.get_bin_path("dpkg-query") else ["rpm", "-q", "--qf", "%{VERSION}"]
+        code, out, _error = self.module.run_command(query + [self.provider.name])
         if code == 0:
             fact["version"] = re.sub(r"^\d+:|[+-].*$", "", out.strip())
         wrong = still_wrong(lambda: self.wrong(fact), self.p["wait"], pause=0.1)
@@ -219,18 +98,15 @@ class Node(object):
                 wrong.append("%s is not enabled for boot" % name)
         if wrong:
             return "; ".join(wrong)
-        pid = states[UNITS[0]].get("MainPID", "0")
-        program = os.path.basename(read_text("/proc/%s/cmdline" % pid).split("\0")[0])
-        if program != "ucarp":
-            return "ucarp does not run yet"
-        if re.search(r"^State:\s+[Tt]", read_text("/proc/%s/status" % pid), re.M):
-            return "ucarp is stopped and does not take part"
-        have = self.links()
-        interface = self.place(have)
+        return self.provider.why_not_taking_part(states[UNIT].get("MainPID", "0")) or self.misplaced(fact)
+
+    def misplaced(self, fact):
+        have = links(self.module)
+        interface = place(self.p, have)
         held = read_text(RUN + "/held").split()
-        where = [name for name in have if any(a[0] == self.p["vip"] for a in have[name])]
+        where = carriers(have, self.p["vip"])
         if held and held[1:] != [self.p["vip"]]:
-            return "ucarp holds %s, not %s" % (" ".join(held[1:]), self.p["vip"])
+            return "%s holds %s, not %s" % (self.provider.name, " ".join(held[1:]), self.p["vip"])
         fact["role"] = "holder" if held else "backup"
         if held and where != [held[0]]:
             return "this node is the holder, but the address is on %s" % (", ".join(where) or "none of its interfaces")
@@ -268,7 +144,7 @@ class Node(object):
         return {}
 
     def stand(self, aside):
-        """The priority is given to ucarp when it starts; a holder that ends gives the address away at once."""
+        """The priority is given to the provider when it starts; a holder that ends gives the address away at once."""
         if aside != os.path.exists(ASIDE):
             if aside:
                 if not os.path.isdir(os.path.dirname(ASIDE)):
@@ -281,24 +157,19 @@ class Node(object):
             self.changes.append("stepped aside" if aside else "takes part again")
         if self.skewed() == aside or (aside and self.p["alone"]):
             return
-        code, _out, error = self.module.run_command(["systemctl", "restart", UNITS[0]])
+        code, _out, error = self.module.run_command(["systemctl", "restart", UNIT])
         if code != 0:
-            raise Problem("restarting %s: %s" % (UNITS[0], error.strip()))
+            raise Problem("restarting %s: %s" % (UNIT, error.strip()))
 
     def skewed(self):
-        """ucarp was started to stand aside."""
-        pid = self.unit(UNITS[0]).get("MainPID", "0")
-        given = [word for word in read_text("/proc/%s/cmdline" % pid).split("\0") if word.startswith("--advskew=")]
-        try:
-            return bool(given) and int(given[0].split("=")[1]) >= int(json.loads(read_text(CONFIG) or "{}").get("skew_demoted", 240))
-        except ValueError:
-            return False
+        """The provider was started to stand aside."""
+        return self.provider.skew(show(self.module, UNIT)[0].get("MainPID", "0")) >= int(applied().get("skew_demoted", 240))
 
     def not_handed_over(self):
-        vip, have = self.p["vip"], self.links()
-        if read_text(RUN + "/held") or any(a[0] == vip for name in have for a in have[name]):
+        vip, have = self.p["vip"], links(self.module)
+        if read_text(RUN + "/held") or carriers(have, vip):
             return "this node still holds it"
-        macs = ask(self.place(have), [vip], self.p["listen"])[0][vip]
+        macs = ask(place(self.p, have), [vip], self.p["listen"])[0][vip]
         if len(macs) != 1:
             return "%s for it" % ("several machines answer" if macs else "nobody answers")
         for port in self.p["ports"]:
@@ -311,21 +182,17 @@ class Node(object):
     # -- release --
 
     def release(self):
-        vip = self.p["vip"]
-        for pid in self.strays():
-            os.kill(pid, 9)
-            self.changes.append("ended ucarp, process %d" % pid)
-        held = read_text(RUN + "/held").split()
-        for address in set([vip] + held[1:2]):
-            if not as_ipv4(address):
-                continue
-            have = self.links()
-            for name in have:
-                if (address, 32) in have[name]:
-                    code, _out, error = self.module.run_command(["ip", "address", "delete", address + "/32", "dev", name])
-                    if code != 0:
-                        raise Problem("removing %s from %s: %s" % (address, name, error.strip()))
-                    self.changes.append("removed %s from %s" % (address, name))
+        for pid, name in self.strays():
+            with contextlib.suppress(ProcessLookupError):  # keepalived's child ends with its parent.
+                os.kill(pid, 9)
+            self.changes.append("ended %s, process %d" % (name, pid))
+        # service_vip may name an address that this node has never held for us, and that is the operator's.
+        ours = set([applied().get("vip")] + read_text(RUN + "/held").split()[1:2] + read_text(RUN + "/leaving").split()[1:2])
+        for name, address in self.carried(ours):
+            code, _out, error = self.module.run_command(["ip", "address", "delete", address + "/32", "dev", name])
+            if code != 0:
+                raise Problem("removing %s from %s: %s" % (address, name, error.strip()))
+            self.changes.append("removed %s from %s" % (address, name))
         if not self.p["keep"]:
             for path in (RUN, ARMED, ASIDE):
                 if os.path.isdir(path):
@@ -335,23 +202,28 @@ class Node(object):
                 else:
                     continue
                 self.changes.append("removed %s" % path)
-        have = self.links()
-        left = [name for name in have if (vip, 32) in have[name]]
-        if left or self.strays():
-            raise Problem("still there after the cleanup: %s" % ", ".join(left or ["ucarp"]))
+        left = still_wrong(lambda: ", ".join([name for name, _address in self.carried(ours)] + [name for _pid, name in self.strays()]), 2, pause=0.1)
+        if left:
+            raise Problem("still there after the cleanup: %s" % left)
         return {}
+
+    def carried(self, addresses):
+        """[(interface, address)] of those that the node has as host addresses."""
+        have = links(self.module)
+        return [(name, local) for name in have for local, length in have[name] if length == 32 and local in addresses]
 
     @staticmethod
     def strays():
-        """ucarp processes that were started by our launcher."""
-        return [pid for pid, words in processes()
-                if os.path.basename(words[0]) == "ucarp" and any(word.startswith("--passfile=/etc/clusterctl-ucarp/") for word in words)]
+        """[(process id, provider)] of what our launchers have started."""
+        return [(pid, name) for name, provider in PROVIDERS.items() for pid in provider.pids()]
 
 
 def main():
     module = AnsibleModule(argument_spec=dict(
-        operation=dict(type="str", required=True, choices=["check", "verify", "step_aside", "take_part", "release"]),
-        vip=dict(type="str", required=True),
+        operation=dict(type="str", required=True, choices=["check", "prepare", "verify", "step_aside", "take_part", "release"]),
+        vip=dict(type="str", default=""),
+        provider=dict(type="str", default="ucarp"),
+        new_package=dict(type="bool", default=False),
         address=dict(type="str", default=""),
         interface=dict(type="str", default=""),
         vhid=dict(type="int", default=0),

@@ -10,7 +10,7 @@ argument_specs:
       vip_provider:
         type: str
         default: ucarp
-        description: What holds the virtual address. This role is used with C(ucarp); C(external) means a load balancer of your own.
+        description: What holds the virtual address. This role runs C(ucarp) or C(keepalived); C(external) means a load balancer of your own.
       control_interface:
         type: str
         description: Interface for the virtual address. Unset means the one that has ansible_host.
@@ -20,7 +20,7 @@ argument_specs:
       ucarp_vhid:
         type: int
         default: 0
-        description: Group id, 1 to 255, unique on the network segment. 0 derives it from the cluster's name.
+        description: Group id (keepalived's router id), 1 to 255, unique on the network segment. 0 derives it from the cluster's name.
       ucarp_secret:
         type: str
         default: ""
@@ -30,6 +30,10 @@ argument_specs:
         type: path
         default: /usr/sbin/ucarp
         description: Path of ucarp.
+      ucarp_keepalived_program:
+        type: path
+        default: /usr/sbin/keepalived
+        description: Path of keepalived.
       ucarp_advbase:
         type: int
         default: 1
@@ -41,7 +45,7 @@ argument_specs:
       ucarp_deadratio:
         type: int
         default: 3
-        description: How many announcements may be missed before another node takes the address.
+        description: How many announcements may be missed before another node takes the address. keepalived before 2.2.3 always takes 3.
       ucarp_interval:
         type: int
         default: 2

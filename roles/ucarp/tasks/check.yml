@@ -3,6 +3,8 @@
   ucarp_node:
     operation: check
     vip: "{{ service_vip }}"
+    provider: "{{ ucarp_provider }}"
+    alone: "{{ ucarp_alone }}"
     address: "{{ ansible_host | default(inventory_hostname) }}"
     interface: "{{ control_interface | default('', true) }}"
     subnet: "{{ control_subnet | default('', true) }}"
@@ -14,4 +16,4 @@
 
 - name: Add the findings  # noqa: jinja[invalid]
   ansible.builtin.set_fact:
-    clusterctl_problems: "{{ clusterctl_problems | default([]) + ucarp_checked.problems }}"
+    clusterctl_problems: "{{ clusterctl_problems | default([]) + (ucarp_provider_problems or ucarp_checked.problems) }}"

@@ -1,6 +1,7 @@
 ---
 - name: Compare files and units
   clusterctl_unit:
+    absent: "{{ ucarp_other_files }}"
     directories: "{{ ucarp_secret_directories + ucarp_directories }}"
     files: "{{ ucarp_secret_files + ucarp_files }}"
     units: "{{ ucarp_units }}"

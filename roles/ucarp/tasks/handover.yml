@@ -5,7 +5,7 @@
     vip: "{{ service_vip }}"
     address: "{{ ansible_host | default(inventory_hostname) }}"
     interface: "{{ control_interface | default('', true) }}"
-    alone: "{{ clusterctl_managers | default([]) | difference([inventory_hostname]) | length == 0 }}"
+    alone: "{{ ucarp_alone }}"
     ports: "{{ [swarm_port | default(2377)] if 'swarm' in clusterctl_services | default([]) else [] }}"
     wait: "{{ ucarp_handover_wait }}"
     listen: "{{ ucarp_listen }}"

@@ -4,6 +4,7 @@
 
 - name: Run ucarp and its watchdog
   clusterctl_unit:
+    absent: "{{ ucarp_other_files }}"
     directories: "{{ ucarp_directories }}"
     files: "{{ ucarp_files }}"
     units: "{{ ucarp_units }}"

@@ -1,4 +1,9 @@
 ---
+- name: Refuse an unknown provider, or two of them
+  ansible.builtin.fail:
+    msg: "{{ ucarp_provider_problems[0].message }}: {{ ucarp_provider_problems[0].hint }}"
+  when: ucarp_provider_problems | length > 0
+
 - name: Refuse settings that ucarp cannot take
   ansible.builtin.assert:
     that:
@@ -22,3 +27,12 @@
   ansible.builtin.fail:
     msg: "{{ ucarp_secret_written.msg }}"
   when: ucarp_secret_written.msg is defined
+
+# A bare node with ucarp needs neither, and its commission saves the call.
+- name: Refuse a change of the provider, and keep the unit of a new keepalived package off
+  ucarp_node:
+    operation: prepare
+    provider: "{{ ucarp_provider }}"
+    alone: "{{ ucarp_alone }}"
+    new_package: "{{ ucarp_provider == 'keepalived' and 'keepalived' in clusterctl_installed.installed | default([]) }}"
+  when: ucarp_provider != 'ucarp' or 'made ' ~ ucarp_config_directory not in ucarp_secret_written.changes

@@ -3,6 +3,7 @@
   ucarp_node:
     operation: verify
     vip: "{{ service_vip | default('', true) }}"
+    provider: "{{ ucarp_provider }}"
     address: "{{ ansible_host | default(inventory_hostname) }}"
     interface: "{{ control_interface | default('', true) }}"
     wait: "{{ ucarp_verify_wait }}"
