@@ -75,8 +75,7 @@ void add_notices(Job& job, const StageStatus& stage, const ansible::RunResult& r
     if (!listed || !listed->is_array() || !checked.contains(node.node)) continue;
     for (const Json& entry : *listed) {
       if (!is_notice(entry) || job.warnings.size() >= kMaxNotices) continue;
-      const Problem notice{warning_text(entry, "code"),
-                           node.name + ": " + warning_text(entry, "message"),
+      const Problem notice{warning_text(entry, "code"), warning_text(entry, "message"),
                            warning_text(entry, "hint"), node.name};
       if (std::ranges::count(job.warnings, notice) == 0) job.warnings.push_back(notice);
     }
