@@ -163,6 +163,13 @@ def test_the_next_run_starts_the_containers_that_a_killed_run_has_stopped(runnin
     assert running.changed() == ["/containers/c1/start"]
 
 
+@pytest.mark.parametrize("state, verbs", [("running", ["start"]), ("paused", ["start", "pause"]), ("exited", ["stop"])])
+def test_a_container_gets_its_state_back_after_a_restart(running, state, verbs):
+    running.listed[0]["State"] = state
+    docker_restart.Containers().finish(restarted=True)
+    assert running.changed() == ["/containers/c1/" + verb for verb in verbs]
+
+
 def test_a_commission_does_not_restart_an_engine_that_would_delete_a_container(running, monkeypatch):
     service, restarted = docker_service.Service(types.SimpleNamespace(params={})), []
     monkeypatch.setattr(service, "parts", lambda *_: types.SimpleNamespace(converge=lambda: None, units=types.SimpleNamespace(restarted=restarted)))

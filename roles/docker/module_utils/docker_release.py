@@ -8,7 +8,7 @@ from ansible.module_utils import clusterctl_dockerd as dockerd
 from ansible.module_utils.clusterctl_before import LEFT, LEFT_TEXT, Before, spared
 from ansible.module_utils.clusterctl_files import Files
 from ansible.module_utils.clusterctl_units import Units
-from ansible.module_utils.docker_restart import Containers
+from ansible.module_utils.docker_restart import Containers, containers_of_operator, deleted_by_restart
 from ansible.module_utils.docker_service import SERVICE
 
 UNITS = ["docker.socket", SERVICE, "containerd.service"]
@@ -35,23 +35,25 @@ class Release:
             self.stop(stays)
             self.remove_data()
         self.restore_settings()
-        if containers:
-            self.keep_running(containers)
+        put_off = self.keep_running(containers) if containers else ""
         for name in UNITS if self.before.unit(SERVICE).get("active") else []:
             self.units.stop({"name": name, "state": None, "enabled": self.before.unit(name).get("enabled", False)})
         if self.params["level"] == "state" and not self.before.commissions:  # With a record, the end of the cleanup writes this file.
             self.files.file({"path": LEFT, "content": LEFT_TEXT, "mode": "0644", "owner": "root", "group": "root", "in_place": False, "restart": False})
         self.files.absent(self.params["marker"])
-        return {"sweep": not stays and not self.before.first.get("firewall")}
+        return {"sweep": not stays and not self.before.first.get("firewall"), "restart_put_off_for": put_off}
 
-    def keep_running(self, containers: Containers) -> None:
-        restarts = self.needs_restart() or not self.params["answers"]
+    def keep_running(self, containers: Containers) -> str:
+        """Returns the names of the containers that a restart would delete. The engine then keeps running as it is."""
+        deleted: str = deleted_by_restart(containers_of_operator()) if self.params["answers"] and self.needs_restart() else ""
+        restarts = not self.params["answers"] or (self.needs_restart() and not deleted)
         if restarts:
             self.units.systemctl("reset-failed", "docker.socket", SERVICE)
             self.units.must("restart", SERVICE)
             self.units.changes.append("restarted " + SERVICE)
-            containers.ids = containers.ids or self.before.engine.get("running") or []
+            containers.states = containers.states or dict.fromkeys(self.before.engine.get("running") or [], "running")
         containers.finish(restarts)
+        return deleted
 
     def stop(self, stays: bool) -> None:
         """containerd may run other programs' containers, so it goes on if the operator had it running."""

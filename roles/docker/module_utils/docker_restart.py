@@ -1,4 +1,4 @@
-"""Carries the operator's containers over a restart of the engine, which stops those that have no restart policy."""
+"""Carries the operator's containers over a restart of the engine, which stops, starts or deletes them according to their own settings."""
 
 import contextlib
 import os
@@ -6,45 +6,64 @@ import os
 from typing import Any, Dict, List
 
 from ansible.module_utils.clusterctl_before import FOLDER, is_spared_container, spared
-from ansible.module_utils.clusterctl_engine import Engine, EngineError
+from ansible.module_utils.clusterctl_engine import Engine, EngineError, is_probe
 from ansible.module_utils.clusterctl_notes import read_note, write_note
+from ansible.module_utils.clusterctl_problem import Problem
+
+Listed = List[Dict[str, Any]]
 
 NOTE = FOLDER + "/units/containers.json"
+STOPPED = ("exited", "created", "dead")
 
 
-def running_of_operator() -> List[Dict[str, Any]]:
-    """The swarm starts its tasks again by itself."""
-    kept = spared("containers")
+def standalone_containers() -> Listed:
+    """Leaves out the tasks of a swarm, which starts them again by itself."""
     try:
-        listed = Engine().get("/containers/json") if kept else []
+        listed = Engine().get("/containers/json", {"all": "true"})
     except EngineError:
         return []
-    return [item for item in listed if is_spared_container(item, kept) and "com.docker.swarm.task.id" not in (item.get("Labels") or {})]
+    return [item for item in listed if "com.docker.swarm.task.id" not in (item.get("Labels") or {}) and not is_probe(item)]
 
 
-def deleted_by_restart() -> List[str]:
-    """Returns the names of the operator's containers that were started with --rm."""
+def containers_of_operator() -> Listed:
+    kept = spared("containers")
+    return [item for item in standalone_containers() if is_spared_container(item, kept)] if kept else []
+
+
+def running_ones(containers: Listed) -> Listed:
+    return [item for item in containers if item.get("State") not in STOPPED]
+
+
+def deleted_by_restart(containers: Listed) -> str:
+    """Returns the names of the containers that were started with --rm, or ""."""
     names = []
-    for item in running_of_operator():
+    for item in running_ones(containers):
         with contextlib.suppress(EngineError):
             if Engine().get("/containers/%s/json" % item["Id"])["HostConfig"].get("AutoRemove"):
                 names.append(item["Names"][0].lstrip("/"))
-    return sorted(names)
+    return ", ".join(sorted(names))
+
+
+def restart_refusal(names: str) -> Problem:
+    return Problem("the engine has to restart, which would delete the containers that were started with --rm (%s): stop them first" % names)
 
 
 class Containers:
-    """Notes the running containers before a possible restart. If the run dies after the restart, the next one starts them."""
+    """Notes the containers' states before a possible restart. If the run dies after the restart, the next one restores them."""
 
     def __init__(self, runs: bool = True) -> None:
-        self.left_over: List[str] = read_note(NOTE).get("ids", [])
-        self.ids = sorted({*self.left_over, *(item["Id"] for item in (running_of_operator() if runs else []))})
-        if self.ids != self.left_over:
+        self.left_over: Dict[str, str] = read_note(NOTE).get("states", {})
+        self.states = {item["Id"]: item.get("State", "running") for item in (containers_of_operator() if runs else [])}
+        self.states.update(self.left_over)
+        if self.states != self.left_over:
             with contextlib.suppress(OSError):  # A full disk must not stop a repair.
-                write_note(NOTE, {"ids": self.ids})
+                write_note(NOTE, {"states": self.states})
 
     def finish(self, restarted: bool) -> None:
-        for container in self.ids if restarted else self.left_over:
-            with contextlib.suppress(EngineError):
-                Engine(timeout=60).post("/containers/%s/start" % container)
+        """A restart stops containers without a restart policy, starts stopped ones with the policy `always`, and ends every pause."""
+        for container, state in (self.states if restarted else self.left_over).items():
+            for verb in ["stop"] if state in STOPPED else ["start", "pause"] if state == "paused" else ["start"]:
+                with contextlib.suppress(EngineError):
+                    Engine(timeout=60).post("/containers/%s/%s" % (container, verb))
         with contextlib.suppress(FileNotFoundError):
             os.unlink(NOTE)

@@ -16,7 +16,7 @@ from ansible.module_utils.clusterctl_notes import read_note, write_note
 from ansible.module_utils.clusterctl_parts import Parts, digest_of
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_systemd import Record
-from ansible.module_utils.docker_restart import Containers, deleted_by_restart
+from ansible.module_utils.docker_restart import Containers, containers_of_operator, deleted_by_restart, restart_refusal, running_ones, standalone_containers
 
 SERVICE = "docker.service"
 # Holds the digest of the daemon.json that the role wrote last. Any other text has been edited by hand.
@@ -94,11 +94,24 @@ class Service:
         rejection = self.rejection(wanted) if not problems and wanted != present and not self.gets_other_version() else ""
         if rejection:
             problems.append(settings.finding("daemon_option", "the engine rejects the settings: " + rejection, "correct docker_daemon_options"))
-        notes = settings.kept_notes(given) if self.is_new else []
+        notes = settings.kept_notes(given) + self.restart_notes(given) if self.is_new else []
         lost = {key: value for key, value in (present or {}).items() if key not in wanted} if self.is_edited() else {}
         if lost:
             notes.append(settings.lost_note(lost, "an update saves a copy of %s and removes the settings that no variable asks for" % self.path))
         return {"problems": problems, "notes": [dict(note, once=True) for note in notes]}
+
+    def restart_notes(self, given: settings.Sources) -> List[Dict[str, str]]:
+        """Says before a commission that the variables will restart an engine with running containers."""
+        wanted = settings.wanted(given._replace(in_use=True))
+        keys = sorted(key for key in {*wanted, *given.theirs} if wanted.get(key) != given.theirs.get(key))
+        runs = keys and self.module.run_command(["systemctl", "is-active", "--quiet", SERVICE])[0] == 0  # Its socket would start a stopped engine.
+        running = running_ones(standalone_containers()) if runs else []
+        if not running:
+            return []
+        deleted = deleted_by_restart(running)
+        message = "the commission restarts the engine to set %s, which interrupts its running containers (%d)" % (", ".join(keys), len(running))
+        message += "; it fails instead while containers run with --rm (%s)" % deleted if deleted else ""
+        return [settings.finding("engine_restart", message, "to avoid the restart, leave out the variables that set this")]
 
     def settings_files(self, wanted: settings.Settings) -> List[Dict[str, Any]]:
         """A file that says the same in other words stays as it is, and so does the mode of the operator's file."""
@@ -124,7 +137,7 @@ class Service:
             parts.converge()
         else:
             self.prepare(parts, wanted, runs)
-            if runs and not os.path.exists(self.params["marker"]):
+            if runs:
                 self.refuse_loss(wanted)
             self.apply(parts, runs)
         self.changes += parts.changes
@@ -147,14 +160,13 @@ class Service:
             Record(SERVICE).remember(digest_of(parts.wanted["files"], [], {}), dict(parts.units.show(SERVICE)))
 
     def refuse_loss(self, wanted: settings.Settings) -> None:
-        names = deleted_by_restart()
+        names = deleted_by_restart(containers_of_operator())
         if not names:
             return
         trial = self.parts(wanted, True)
         trial.converge()
         if trial.units.restarted:
-            raise Problem("the engine has to restart, which would delete the containers that were started with --rm (%s): stop them first, or "
-                          "leave out the variables that change the engine" % ", ".join(names))
+            raise restart_refusal(names)
 
     def apply(self, parts: Parts, runs: bool) -> None:
         paths = [item["path"] for item in parts.wanted["files"] if item["restart"]] + [path for path in self.params["absent"] if path.endswith(".conf")]

@@ -23,6 +23,17 @@
   register: docker_released
   when: clusterctl_cleanup_level != 'membership' and docker_emptied.ours
 
+- name: Report a restart that was put off
+  ansible.builtin.set_fact:
+    clusterctl_warnings: "{{ clusterctl_warnings | default([]) + [docker_warning] }}"
+  vars:
+    docker_warning:
+      service: docker
+      code: restart_due
+      message: "the engine was not restarted with its own settings, because that would delete {{ docker_released.restart_put_off_for }} (started with --rm)"
+      hint: run `systemctl restart docker` when those containers have ended
+  when: docker_released.restart_put_off_for | default('') != ''
+
 - name: Remove its bridges and firewall rules
   clusterctl_engine:
     op: sweep
