@@ -289,8 +289,8 @@ causes:
     text: ["cannot connect to the docker daemon", "is the docker daemon running", "the engine does not answer", "docker.sock"]
     hint: "the Docker engine is not running on {node}: systemctl status docker and journalctl -u docker show why"
   - code: containers_cut_off
-    text: ["forwarding is off (net.ipv4", "the engine's firewall rules are missing"]
-    hint: "clusterctl node update {node} repairs this; it restarts the engine only if firewall rules are missing"
+    text: ["forwarding is off (net.ipv4", "the engine's firewall rules are missing", "so its containers have no network"]
+    hint: "clusterctl node update {node} repairs this; it restarts the engine only if firewall rules or a bridge are missing"
   - code: vxlan_left_over
     text:
       ["vxlan interface * file exists", "could not create vxlan", "error creating vxlan interface", "subnet sandbox join failed",

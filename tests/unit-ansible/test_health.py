@@ -6,7 +6,7 @@ import types
 from typing import Any, Dict, List
 
 import pytest
-from ansible.module_utils import clusterctl_disks, clusterctl_routes, docker_forwarding, docker_site_networks, etcd_applied
+from ansible.module_utils import clusterctl_disks, clusterctl_routes, docker_blockers, docker_forwarding, docker_site_networks, etcd_applied
 from ansible.module_utils.clusterctl_engine import Engine
 from ansible.module_utils.docker_in_effect import settings_findings
 from ansible.module_utils.docker_start_probe import start_findings
@@ -99,8 +99,34 @@ def test_forwarding_and_firewall_rules(tmp_path: Any, monkeypatch: Any, switch: 
     (tmp_path / "switch").write_text(switch)
     monkeypatch.setattr(docker_forwarding, "SWITCH", str(tmp_path / "switch"))
     monkeypatch.setattr(docker_forwarding, "processes", list)
+    monkeypatch.setattr(docker_forwarding, "broken_bridges", lambda _networks: {})
     module = types.SimpleNamespace(get_bin_path=str, run_command=lambda _words: (0, rules, ""))
     assert codes(docker_forwarding.Forwarding(module, settings).findings([BRIDGE])) == found
+
+
+@pytest.mark.parametrize("flags, state", [("0x1003", None), ("0x1002", "down"), (None, "gone")])
+def test_a_bridge_has_to_be_there_and_up(tmp_path, monkeypatch, flags, state):
+    monkeypatch.setattr(docker_forwarding, "LINKS", str(tmp_path))
+    if flags:
+        (tmp_path / "docker0").mkdir()
+        (tmp_path / "docker0/flags").write_text(flags + "\n")
+    assert docker_forwarding.broken_bridges([BRIDGE, dict(BRIDGE, Name="shop")]).get("docker0") == state
+
+
+@pytest.mark.parametrize("rules, blocks", [
+    (["-j REJECT --reject-with icmp-host-prohibited", "-o docker0 -j DOCKER"], True), (["-j DOCKER-USER", "-j LOG", "-j DROP"], True),
+    (["-i docker0 ! -o docker0 -j ACCEPT", "-j REJECT"], False), (["-i eth1 -j DROP", "-j RETURN"], False), (["-j DOCKER-FORWARD", "-j DROP"], False)])
+def test_only_a_rule_that_rejects_everything_first_blocks_containers(rules, blocks):
+    assert bool(docker_blockers.rejecting_rule("-P FORWARD DROP\n" + "".join("-A FORWARD %s\n" % rule for rule in rules))) == blocks
+
+
+@pytest.mark.parametrize("policy, rules, blocks", [
+    ("drop", "", True), ("drop", "ct state established,related accept", True), ("accept", "", False),
+    ("drop", 'iifname "docker0" accept', False), ("drop", "ct state new,established accept", False), ("drop", "counter jump DOCKER-USER", False)])
+def test_only_an_nftables_chain_that_accepts_nothing_new_blocks_containers(policy, rules, blocks):
+    chain = "table inet filter {\n\tchain forward {\n\t\ttype filter hook forward priority filter; policy %s;\n%%s\t}\n}\n" % policy
+    module = types.SimpleNamespace(get_bin_path=str, run_command=lambda words: (0, chain % ("" if "chains" in words else "\t\t%s\n" % rules), ""))
+    assert ["`inet filter forward`" in found["message"] for found in docker_blockers.dropping_nftables(module)] == [True] * blocks
 
 
 def test_data_folders_are_compared_after_resolving_them(tmp_path: Any) -> None:

@@ -11,6 +11,7 @@ from ansible.module_utils.clusterctl_dockerd import settings_path, unit_flags
 from ansible.module_utils.clusterctl_engine import Engine, EngineError
 from ansible.module_utils.clusterctl_notes import read_note
 from ansible.module_utils.clusterctl_problem import Problem, in_words
+from ansible.module_utils.docker_blockers import blocker_findings
 from ansible.module_utils.docker_forwarding import Forwarding
 from ansible.module_utils.docker_in_effect import data_root_in_effect, settings_findings
 from ansible.module_utils.docker_site_networks import network_findings, planned_findings
@@ -21,7 +22,7 @@ module: docker_health
 short_description: Examine what containers need on a node
 options:
   operation:
-    description: C(check) judges a node before the work, C(verify) examines its engine, and C(repair) restores forwarding and the firewall rules.
+    description: C(check) judges a node before the work, C(verify) examines its engine, and C(repair) restores forwarding, bridges and firewall rules.
     type: str
     required: true
     choices: [check, verify, repair]
@@ -82,6 +83,7 @@ def verify(module: Any) -> Dict[str, Any]:
         found += settings_findings(info, settings, given["data_root"])
     if given["start_probe"] and not module.check_mode and not any(finding.get("broken") for finding in found):
         found += start_findings(engine)
+    found += blocker_findings(module, carrying_interfaces(given["node"]).values())
     found += network_findings(info, networks, carrying_interfaces(given["node"]))
     return {"findings": found, "version": info.get("ServerVersion", ""), "driver": info.get("Driver", "")}
 

@@ -1,4 +1,4 @@
-"""Examines and repairs what the kernel needs to carry the traffic of containers: forwarding and the engine's firewall rules."""
+"""Examines and repairs what the kernel needs to carry the traffic of containers: forwarding, and the engine's bridges and firewall rules."""
 
 import glob
 import re
@@ -8,15 +8,25 @@ from typing import Any, Dict, List
 from ansible.module_utils.clusterctl_files import Files
 from ansible.module_utils.clusterctl_machine import processes, read_text
 from ansible.module_utils.clusterctl_problem import Problem
-from ansible.module_utils.docker_restart import Containers
+from ansible.module_utils.docker_restart import Containers, containers_of_operator, deleted_by_restart, restart_refusal
 
 SWITCH = "/proc/sys/net/ipv4/ip_forward"
+LINKS = "/sys/class/net"
 # Files are applied in the order of their names, and the last value wins.
 OVERRIDE = "/etc/sysctl.d/zz-clusterctl-forwarding.conf"
 SYSCTL_FILES = ("/etc/sysctl.conf", "/etc/sysctl.d/*.conf", "/run/sysctl.d/*.conf", "/usr/local/lib/sysctl.d/*.conf", "/usr/lib/sysctl.d/*.conf")
 TURNS_OFF = re.compile(r"^\s*-?net[./]ipv4[./](ip_forward|conf[./]all[./]forwarding)\s*=\s*0\s*$", re.M)
 # Each row holds a table, a chain, and a rule that the engine puts there for its default bridge.
 RULES = (("filter", "FORWARD", r"-j DOCKER(-FORWARD)?$"), ("nat", "PREROUTING", r"-j DOCKER$"), ("nat", "POSTROUTING", r"-o {bridge} .*-j (MASQUERADE|SNAT)"))
+
+
+def broken_bridges(networks: List[Dict[str, Any]]) -> Dict[str, str]:
+    """Returns "gone" or "down" for each of the engine's two own bridges that carries no traffic."""
+    usual = {"bridge": "docker0", "docker_gwbridge": "docker_gwbridge"}
+    names = [(network.get("Options") or {}).get("com.docker.network.bridge.name", usual[network["Name"]])
+             for network in networks if network["Name"] in usual and network.get("Driver") == "bridge"]
+    flags = {name: read_text("%s/%s/flags" % (LINKS, name)).strip() for name in names}
+    return {name: "down" if text else "gone" for name, text in flags.items() if not int(text or "0", 16) & 1}  # The lowest bit is IFF_UP.
 
 
 class Forwarding:
@@ -53,7 +63,8 @@ class Forwarding:
         if missing:
             found.append({"code": "firewall_rules", "broken": True,
                           "message": "the engine's firewall rules are missing from %s, as after a reload of the firewall" % ", ".join(missing)})
-        return found
+        return found + [{"code": "bridge", "broken": True, "message": "the engine's bridge %s is %s, so its containers have no network" % entry}
+                        for entry in sorted(broken_bridges(networks).items())]
 
     def repair(self, networks: List[Dict[str, Any]]) -> List[str]:
         files = Files(self.module, lambda: None)
@@ -68,14 +79,22 @@ class Forwarding:
             if is_off and not self.module.check_mode:
                 with open(SWITCH, "w", encoding="ascii") as switch:
                     switch.write("1\n")
-        if self.missing_rules(networks):
-            files.changes.append("restarted docker.service to restore its firewall rules")
+        bridges = broken_bridges(networks)
+        for name in sorted(name for name, state in bridges.items() if state == "down"):
+            files.changes.append("brought up the bridge " + name)
+            if not self.module.check_mode:
+                self.module.run_command(["ip", "link", "set", "dev", name, "up"], check_rc=True)
+        if "gone" in bridges.values() or self.missing_rules(networks):
+            files.changes.append("restarted docker.service to restore its bridges and firewall rules")
             self.restart_engine()
         return list(files.changes)
 
     def restart_engine(self) -> None:
         if self.module.check_mode:
             return
+        deleted = deleted_by_restart(containers_of_operator())
+        if deleted:
+            raise restart_refusal(deleted)
         containers = Containers()
         self.module.run_command(["systemctl", "reset-failed", "docker.service"])  # This also resets its limit of starts.
         code, _out, error = self.module.run_command(["systemctl", "restart", "docker.service"])
