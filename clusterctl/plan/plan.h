@@ -49,8 +49,8 @@ struct Request {
   bool keep_on_failure = false;
   // commission, check: accepts a machine that is in use, and keeps or deletes what it holds.
   bool keep_existing = false, wipe = false;
-  std::string if_busy = "queue";
   bool dry_run = false;
+  std::string if_busy = "queue";
   // The job is stopped after `timeout`, or when its run has been silent for `silence_timeout`.
   std::optional<std::chrono::seconds> timeout, silence_timeout;
   std::string max_unavailable;   // update, drain: "2" or "10%" of the workers; empty: the cluster's
@@ -61,9 +61,9 @@ struct Request {
   std::optional<int> deadline;   // drain, update: seconds a drain may take; else the role's default
   std::vector<std::string> services;  // update: only these; empty: all of them
   bool always = false;                // update: converge also the nodes that do not differ
+  bool take_vars = false;             // replace: the new node inherits the old one's variables
   std::string version;                // service-upgrade: the new version
   std::string with;                   // replace: the new node
-  bool take_vars = false;             // replace: the new node inherits the old one's variables
   // The maintenance record stores the reason, the owner and (maintenance-enter) the expected end.
   std::string reason, owner;
   std::optional<Time> until;

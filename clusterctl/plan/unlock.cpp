@@ -25,7 +25,7 @@ bool has_unlock_key(const Context& context, const Node& node) {
   const Json vars = effective_vars(context.snapshot(), context.catalog(), node,
                                    node.status.applied->host_group, context.request().vars);
   const Json* key = fleet::find_var(vars, unlock_variable(context, node));
-  return key && *key != "";
+  return key && !(key->is_string() && key->get_ref<const std::string&>().empty());
 }
 
 Result<Plan> plan_unlock(const Context& context) {
