@@ -62,10 +62,11 @@ def test_a_reboot_behind_a_rate_limit_restores_the_hosts_file(lab, c):
     lab.sh("node1", INSTALL + "ufw && ufw default allow incoming && ufw limit ssh && ufw --force enable")
     c.do("reboot", ["node1"], allow_outage=True, force=True)
     assert "clusterctl-endpoint" in lab.sh("node1", "cat /etc/hosts")
-    for _ in range(6):
-        c.do("observe", [])
-    assert int(lab.sh("node1", "iptables -vxnL ufw-user-limit | awk '/REJECT/ { print $1 }'")) > 0, "the limit was reached"
+    lab.sh("node1", "iptables -Z ufw-user-limit")
+    jobs = (c.do("verify", ["node1"]) for _ in range(12))
+    reached = any(lab.sh("node1", "iptables -vxnL ufw-user-limit | awk '/REJECT/ { print $1 }'") != "0" for _job in jobs)
     lab.sh("node1", "ufw disable")
+    assert reached, "a job has run into the limit and has succeeded"
 
 
 def test_an_engine_that_does_not_start_is_explained_by_its_last_words(c):
