@@ -79,6 +79,7 @@ def test_a_killed_founding_ends_in_one_cluster(lab, c, moment, way):
 
 @pytest.mark.parametrize("way", WAYS)
 def test_data_that_never_had_a_majority_is_no_obstacle(lab, c, way):
+    c.cli("global", "set", "base_probe_ports=false")  # The check would refuse the closed port.
     for node in MANAGERS:
         lab.sh(node, "iptables -I INPUT -p tcp --dport 2380 -j REJECT")
     job = interrupted_commission(lab, c, "Wait until the member is healthy", 1, ALL)
