@@ -61,9 +61,27 @@ def test_an_update_restores_the_bridges(lab, c):
     assert states(lab) == STATES
 
 
+def test_an_update_does_not_hide_the_kept_containers(c):
+    job = c.do("update", ["node1"], state="failed", allow_outage=True, vars={"docker_daemon_options": {"storage-driver": "vfs"}})
+    assert job["problems"][0]["code"] == "engine_store" and "frozen, retired, scratch, web" in job["problems"][0]["message"]
+
+
+def test_an_invalid_file_is_a_fault_and_stops_a_reboot(lab, c):
+    lab.sh("node1", "cp /etc/docker/daemon.json /root/valid; sed -i '1s/{/{,/' /etc/docker/daemon.json")
+    assert "daemon.json is invalid" in c.do("verify", ["node1"], state="failed")["error"]
+    lab.sh("node1", "sed '1s/{/{\"mtuu\": 1400,/' /root/valid >/etc/docker/daemon.json")
+    error = c.do("reboot", ["node1"], state="failed", allow_outage=True, force=True)["error"]
+    assert "was not rebooted" in error and "mtuu" in error and states(lab) == STATES
+    c.do("update", ["node1"], allow_outage=True, drain="never")
+    c.do("maintenance-exit", ["node1"])
+    assert c.lifecycle("node1") == "Allocated"
+
+
 def test_no_later_job_deletes_a_container_that_runs_with_rm(lab, c):
     lab.sh("node1", "docker rm -f scratch; " + RUN % "scratch --rm")
     job = c.do("update", ["node1"], state="failed", allow_outage=True, drain="never", vars={"docker_log_max_size": "9m"})
     assert "--rm (scratch)" in job["nodes"][0]["message"] and states(lab) == STATES
+    lab.sh("node1", "sed -i '1s/{/{\"mtu\": 1380,/' /etc/docker/daemon.json")
     assert "scratch" in warnings_of(c.do("decommission", ["node1"], force=True))["restart_due"]
     assert states(lab) == STATES and lab.sh("node1", "ls /etc/docker/daemon.json", check=False) == ""
+    assert "1380" in lab.sh("node1", "cat /etc/docker/daemon.json.*.replaced"), "the cleanup has saved the edit"

@@ -84,3 +84,16 @@ def test_flags_come_from_drop_ins_and_environment_files(tmp_path, monkeypatch):
         '[Service]\nEnvironment="ROOT=/srv/d"\nExecStart=\nExecStart=/usr/sbin/dockerd \\\n --data-root ${ROOT} -D\n')
     assert dockerd.unit_flags() == {"data-root": "/srv/d", "debug": "true"}
     assert dockerd.configured_root() == "/srv/d"
+
+
+@pytest.mark.parametrize("present, wanted, drivers, changed", [
+    ({}, {"storage-driver": "vfs"}, ["overlay2"], ["storage-driver"]), ({}, {"storage-driver": "overlay2"}, ["overlay2"], []),
+    ({"storage-driver": "overlay2"}, {"storage-driver": "vfs"}, ["overlay2", "vfs"], ["storage-driver"]), ({"storage-driver": "vfs"}, {}, ["vfs"], []),
+    ({"userns-remap": "default"}, {}, ["overlay2"], ["userns-remap"]), ({}, {"features": {"containerd-snapshotter": False}}, ["overlay2"], []),
+    ({}, {"features": {"containerd-snapshotter": True}}, ["overlay2"], ["containerd-snapshotter"])])
+def test_settings_that_change_the_store_of_containers(present, wanted, drivers, changed):
+    assert settings.store_changes(present, wanted, drivers) == changed
+
+
+def test_no_note_advises_a_setting_that_the_check_refuses():
+    assert settings.kept_notes(sources(theirs={"live-restore": True}, options={"live-restore": False})) == []

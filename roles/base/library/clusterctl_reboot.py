@@ -27,6 +27,7 @@ state: {description: what systemd says of the system as a whole, type: str, retu
 
 from ansible.module_utils import clusterctl_process  # pylint: disable=unused-import
 from ansible.module_utils.basic import AnsibleModule
+from ansible.module_utils.clusterctl_dockerd_trial import start_obstacle
 from ansible.module_utils.clusterctl_notes import read_note, write_note
 
 NOTE = "/var/lib/clusterctl-node/reboot.json"
@@ -47,6 +48,13 @@ def order_reboot(module, delay):
         module.fail_json(msg="the reboot cannot be ordered: %s" % (error.strip() or out.strip() or "exit code %d" % code))
 
 
+def refuse_loss_of_engine(module: AnsibleModule) -> None:
+    """An engine that is down already has nothing to lose."""
+    obstacle = start_obstacle(module) if module.run_command(["systemctl", "is-active", "--quiet", "docker.service"])[0] == 0 else ""
+    if obstacle:
+        module.fail_json(msg="the node was not rebooted: %s; correct the file or run clusterctl node update, then clusterctl node maintenance exit" % obstacle)
+
+
 def main():
     module = AnsibleModule(argument_spec=dict(
         order=dict(type="str", default=""),
@@ -61,6 +69,7 @@ def main():
     order, before = module.params["order"], read_note(NOTE)
     if order and before.get("order") == order and before.get("boot_id") != now:
         module.exit_json(changed=False, boot_id=now, ordered=False)
+    refuse_loss_of_engine(module)
     try:
         write_note(NOTE, {"order": order, "boot_id": now}, durable=True)
     except (IOError, OSError) as error:

@@ -8,6 +8,7 @@ from typing import Any, Dict, List
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_disks import DataDisk
 from ansible.module_utils.clusterctl_dockerd import settings_path, unit_flags
+from ansible.module_utils.clusterctl_dockerd_trial import start_obstacle
 from ansible.module_utils.clusterctl_engine import Engine, EngineError
 from ansible.module_utils.clusterctl_notes import read_note
 from ansible.module_utils.clusterctl_problem import Problem, in_words
@@ -69,6 +70,11 @@ def disk_findings(info: Dict[str, Any], min_free_mb: int) -> List[Dict[str, Any]
     return found
 
 
+def invalid_file_findings(module: Any) -> List[Dict[str, Any]]:
+    obstacle = start_obstacle(module)
+    return [{"code": "engine_settings_invalid", "fault": True, "message": obstacle, "hint": "clusterctl node update rewrites it"}] if obstacle else []
+
+
 def verify(module: Any) -> Dict[str, Any]:
     given, engine, settings = module.params, Engine(), read_note(settings_path(unit_flags()))
     try:
@@ -79,8 +85,7 @@ def verify(module: Any) -> Dict[str, Any]:
     found = disk_findings(info, given["min_free_mb"]) + Forwarding(module, settings).findings(networks)
     if not info.get("Driver"):
         found.append({"broken": True, "message": "the engine has no storage driver"})
-    if not given["drifted"]:
-        found += settings_findings(info, settings, given["data_root"])
+    found += invalid_file_findings(module) if given["drifted"] else settings_findings(info, settings, given["data_root"])
     if given["start_probe"] and not module.check_mode and not any(finding.get("broken") for finding in found):
         found += start_findings(engine)
     found += blocker_findings(module, carrying_interfaces(given["node"]).values())

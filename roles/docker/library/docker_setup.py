@@ -15,6 +15,7 @@ options:
   options: {type: dict, default: {}, description: Keys of daemon.json that win over all others.}
   version: {type: str, default: "", description: The wanted version of the engine.}
   swarm: {type: bool, default: true, description: Whether the engine has to take part in a swarm.}
+  keeps: {type: bool, default: true, description: Whether the containers that a new node has will stay.}
   marker: {type: path, required: true, description: The file which shows that clusterctl has configured the engine.}
   files: {type: list, elements: dict, default: [], description: Further files, as for M(clusterctl_unit).}
   absent: {type: list, elements: path, default: [], description: Paths that must not exist.}
@@ -38,6 +39,7 @@ ARGUMENTS = {
     "options": {"type": "dict", "default": {}},
     "version": {"type": "str", "default": ""},
     "swarm": {"type": "bool", "default": True},
+    "keeps": {"type": "bool", "default": True},
     "marker": {"type": "path", "required": True},
     "level": {"type": "str", "default": "state"},
     "answers": {"type": "bool", "default": True},

@@ -7,9 +7,10 @@ from typing import Any, Dict, List
 from ansible.module_utils import clusterctl_dockerd as dockerd
 from ansible.module_utils.clusterctl_before import LEFT, LEFT_TEXT, Before, spared
 from ansible.module_utils.clusterctl_files import Files
+from ansible.module_utils.clusterctl_notes import read_note
 from ansible.module_utils.clusterctl_units import Units
 from ansible.module_utils.docker_restart import Containers, containers_of_operator, deleted_by_restart
-from ansible.module_utils.docker_service import SERVICE
+from ansible.module_utils.docker_service import SERVICE, WRITTEN, Service
 
 UNITS = ["docker.socket", SERVICE, "containerd.service"]
 
@@ -18,7 +19,7 @@ class Release:
     """`module.params` are those of the module docker_setup."""
 
     def __init__(self, module: Any) -> None:
-        self.params = module.params
+        self.module, self.params = module, module.params
         self.before = Before()
         self.files = Files(module, lambda: None)
         self.units = Units(module, UNITS, 0)
@@ -69,6 +70,10 @@ class Release:
             self.files.absent(path)
         written = self.path in self.before.originals() or "files" not in self.before.first
         if written and not self.before.keeps_engine_settings():
+            service = Service(self.module)
+            # Without the note of what the role wrote, an edit cannot be told from the role's own text.
+            if read_note(WRITTEN) and service.is_edited() and not self.files.check:
+                self.files.changes.append(service.save_edits(self.files))
             self.files.absent(self.path)
         if self.files.reload and not self.files.check:
             self.units.must("daemon-reload")

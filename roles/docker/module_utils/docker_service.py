@@ -2,14 +2,14 @@
 
 import hashlib
 import os
-import tempfile
 import time
 
 from typing import Any, Dict, List, Optional
 
 from ansible.module_utils import clusterctl_dockerd as dockerd
+from ansible.module_utils import clusterctl_dockerd_trial as dockerd_trial
 from ansible.module_utils import docker_settings as settings
-from ansible.module_utils.clusterctl_before import FOLDER, Before, attributes_of, has_traces
+from ansible.module_utils.clusterctl_before import FOLDER, Before, attributes_of, has_traces, spared
 from ansible.module_utils.clusterctl_files import Files
 from ansible.module_utils.clusterctl_machine import read_bytes, read_text
 from ansible.module_utils.clusterctl_notes import read_note, write_note
@@ -21,7 +21,6 @@ from ansible.module_utils.docker_restart import Containers, containers_of_operat
 SERVICE = "docker.service"
 # Holds the digest of the daemon.json that the role wrote last. Any other text has been edited by hand.
 WRITTEN = FOLDER + "/units/daemon.json.json"
-NO_FOLDER = "/dev/null/clusterctl"
 
 
 def whole_file(path: str, content: str, **more: Any) -> Dict[str, Any]:
@@ -60,19 +59,6 @@ class Service:
         except ValueError:
             return None
 
-    def rejection(self, wanted: settings.Settings) -> str:
-        """Returns why dockerd rejects the settings, or "". Engines before 23 have no --validate, but stop at a data folder that cannot exist."""
-        program = self.module.get_bin_path("dockerd")
-        if not program:
-            return ""
-        trial = {key: value for key, value in wanted.items() if key not in ("graph", "userns-remap")}
-        with tempfile.NamedTemporaryFile("w", prefix="clusterctl-", suffix=".json") as handle:
-            handle.write(settings.as_text(dict(trial, **{"data-root": NO_FOLDER})))
-            handle.flush()
-            code, out, error = self.module.run_command(["timeout", "20", program, "--config-file", handle.name])
-        last = (out + error).strip().split("\n")[-1]
-        return "" if code != 1 or "/dev/null" in last else last.replace(handle.name, self.path)
-
     def gets_other_version(self) -> bool:
         """The installed engine cannot judge the settings of the version that replaces it."""
         program, version = self.module.get_bin_path("dockerd"), self.params["version"].split(":")[-1].split("-")[0]
@@ -84,14 +70,20 @@ class Service:
         text = read_bytes(self.path)
         return bool(text) and text != self.operators_text() and hashlib.sha256(text).hexdigest() != written
 
+    def save_edits(self, files: Files) -> str:
+        """Returns the change for the job's log."""
+        copy = "%s.%s.replaced" % (self.path, time.strftime("%Y%m%dT%H%M%SZ", time.gmtime()))
+        files.replace(copy, read_bytes(self.path), 0o600, "root", "root")
+        return "saved the edited settings as " + copy
+
     def check(self) -> Dict[str, Any]:
         try:
             given = self.sources()
         except Problem as problem:
             return {"problems": [settings.finding("daemon_option", str(problem), "correct the file, or remove it")], "notes": []}
         wanted, present = settings.wanted(given), self.present()
-        problems = settings.problems(given, self.params["swarm"])
-        rejection = self.rejection(wanted) if not problems and wanted != present and not self.gets_other_version() else ""
+        problems = settings.problems(given, self.params["swarm"]) + self.hiding_problems(present or {}, wanted)
+        rejection = dockerd_trial.rejection(self.module, wanted, self.path) if not problems and wanted != present and not self.gets_other_version() else ""
         if rejection:
             problems.append(settings.finding("daemon_option", "the engine rejects the settings: " + rejection, "correct docker_daemon_options"))
         notes = settings.kept_notes(given) + self.restart_notes(given) if self.is_new else []
@@ -99,6 +91,19 @@ class Service:
         if lost:
             notes.append(settings.lost_note(lost, "an update saves a copy of %s and removes the settings that no variable asks for" % self.path))
         return {"problems": problems, "notes": [dict(note, once=True) for note in notes]}
+
+    def hiding_problems(self, present: settings.Settings, wanted: settings.Settings) -> List[Dict[str, str]]:
+        """The engine sees only the containers and images of the store with which it runs."""
+        if wanted == present or not self.params["keeps"]:
+            return []
+        root = dockerd.configured_root()
+        drivers = [name for folder in dockerd.work_folders(root) for name in dockerd.entries(folder + "/image")]
+        keys, kept = settings.store_changes(present, wanted, drivers), spared("containers")
+        names = sorted(name for key, name in dockerd.contents(root)["containers"].items() if self.is_new or kept & {key, name}) if keys else []
+        if not names:
+            return []
+        return [settings.finding("engine_store", "with another %s the engine would no longer see the kept containers (%s) and their images"
+                                 % (" and ".join(keys), ", ".join(names[:10])), "leave that out of docker_daemon_options, or remove those containers first")]
 
     def restart_notes(self, given: settings.Sources) -> List[Dict[str, str]]:
         """Says before a commission that the variables will restart an engine with running containers."""
@@ -148,13 +153,11 @@ class Service:
 
     def prepare(self, parts: Parts, wanted: settings.Settings, runs: bool) -> None:
         if wanted != self.present():
-            rejection = self.rejection(wanted) if runs else ""
+            rejection = dockerd_trial.rejection(self.module, wanted, self.path) if runs else ""
             if rejection:
                 raise Problem("the engine rejects the settings, so nothing was changed: " + rejection)
             if self.is_edited():
-                copy = "%s.%s.replaced" % (self.path, time.strftime("%Y%m%dT%H%M%SZ", time.gmtime()))
-                parts.files.replace(copy, read_bytes(self.path), 0o600, "root", "root")
-                self.changes.append("saved the edited settings as " + copy)
+                self.changes.append(self.save_edits(parts.files))
         elif runs and self.before.unit(SERVICE).get("active") and not os.path.exists(self.params["marker"]):
             # The operator's engine runs with these settings already. Files that still have to be written remove this record again.
             Record(SERVICE).remember(digest_of(parts.wanted["files"], [], {}), dict(parts.units.show(SERVICE)))

@@ -57,6 +57,17 @@ def wanted(given: Sources) -> Settings:
     return dict(settings, **given.options)
 
 
+def store_changes(present: Settings, settings: Settings, drivers: List[str]) -> List[str]:
+    """Returns the changed keys that give the engine another store of containers. `drivers` have images in the data folder."""
+    driver, snapshotter = settings.get("storage-driver"), [(one.get("features") or {}).get("containerd-snapshotter") for one in (present, settings)]
+    changed = {
+        "storage-driver": bool(driver) and (driver != present["storage-driver"] if present.get("storage-driver") else driver not in drivers),
+        "userns-remap": present.get("userns-remap", "") != settings.get("userns-remap", ""),
+        "containerd-snapshotter": bool(snapshotter[1]) != (not drivers if snapshotter[0] is None else snapshotter[0]) and snapshotter[1] is not None,
+    }
+    return [key for key, differs in changed.items() if differs]
+
+
 def as_text(settings: Settings) -> str:
     return json.dumps(settings, indent=4, sort_keys=True, separators=(",", ": ")) + "\n"
 
@@ -109,6 +120,7 @@ def kept_notes(given: Sources) -> List[Finding]:
                              "to manage them with docker_data_root, docker_log_max_size and docker_log_max_files, remove the flags"))
     replaced = {key: value for key, value in given.theirs.items() if settings.get(key) != value}
     kept = sorted(set(given.theirs) - set(replaced))
+    replaced = {key: value for key, value in replaced.items() if key not in AGAINST_SWARM}  # The check would refuse to keep these.
     if kept:
         notes.append(finding("engine_settings", "the machine's own settings in daemon.json are kept: %s" % ", ".join(kept),
                              "docker_daemon_options overrides them; the original file returns at the decommission"))

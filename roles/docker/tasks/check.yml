@@ -19,6 +19,7 @@
     marker: "{{ docker_marker }}"
     version: "{{ docker_version | string }}"
     swarm: "{{ 'swarm' in clusterctl_services }}"
+    keeps: "{{ clusterctl_existing | default('') != 'wipe' }}"
   register: docker_settings
 
 - name: Add what becomes of the operator's settings
