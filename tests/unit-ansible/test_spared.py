@@ -179,6 +179,14 @@ def test_a_commission_does_not_restart_an_engine_that_would_delete_a_container(r
         service.refuse_loss({})
 
 
+def test_an_unreadable_settings_file_can_be_repaired_whatever_the_store(recorded, monkeypatch):
+    recorded(engine={"containers": {"c1": "db"}})
+    monkeypatch.setattr(docker_service.dockerd, "contents", lambda _root: {"containers": {"c1": "db", "c2": "other"}})
+    service, wanted = docker_service.Service(types.SimpleNamespace(params={"keeps": True})), {"userns-remap": "default"}
+    assert "kept containers (db)" in service.hiding_problems({}, wanted)[0]["message"]
+    assert service.hiding_problems(None, wanted) == []
+
+
 # ---- ucp, dtr, volplugin, registry ------------------------------------------------------------
 
 def test_ucp_neither_removes_nor_takes_over_what_was_kept(recorded):

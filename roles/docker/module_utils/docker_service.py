@@ -82,7 +82,7 @@ class Service:
         except Problem as problem:
             return {"problems": [settings.finding("daemon_option", str(problem), "correct the file, or remove it")], "notes": []}
         wanted, present = settings.wanted(given), self.present()
-        problems = settings.problems(given, self.params["swarm"]) + self.hiding_problems(present or {}, wanted)
+        problems = settings.problems(given, self.params["swarm"]) + self.hiding_problems(present, wanted)
         rejection = dockerd_trial.rejection(self.module, wanted, self.path) if not problems and wanted != present and not self.gets_other_version() else ""
         if rejection:
             problems.append(settings.finding("daemon_option", "the engine rejects the settings: " + rejection, "correct docker_daemon_options"))
@@ -92,9 +92,9 @@ class Service:
             notes.append(settings.lost_note(lost, "an update saves a copy of %s and removes the settings that no variable asks for" % self.path))
         return {"problems": problems, "notes": [dict(note, once=True) for note in notes]}
 
-    def hiding_problems(self, present: settings.Settings, wanted: settings.Settings) -> List[Dict[str, str]]:
-        """The engine sees only the containers and images of the store with which it runs."""
-        if wanted == present or not self.params["keeps"]:
+    def hiding_problems(self, present: Optional[settings.Settings], wanted: settings.Settings) -> List[Dict[str, str]]:
+        """The engine sees only the containers and images of the store with which it runs. An unreadable file tells nothing about that store."""
+        if present is None or wanted == present or not self.params["keeps"]:
             return []
         root = dockerd.configured_root()
         drivers = [name for folder in dockerd.work_folders(root) for name in dockerd.entries(folder + "/image")]
