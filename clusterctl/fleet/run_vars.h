@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "base/json.h"
+
 namespace clusterctl::fleet {
 
 // A member that will never answer again, with the ids by which it is removed.
@@ -28,6 +30,8 @@ struct RunVars {
   // Seconds that a drain may take. With 0 the run does not wait; without a value the role decides.
   std::optional<int> drain_deadline;
   bool compare = false;  // The check also reports what a converge would change.
+  // Further variables of `all` that only this stage needs. They are stored, so none is a secret.
+  Json own = Json::object();
 };
 
 }  // namespace clusterctl::fleet

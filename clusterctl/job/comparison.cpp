@@ -153,7 +153,7 @@ bool plan_differing(Job& job, const fleet::Snapshot& fleet, const catalog::Catal
   plan::Plan plan =
       plan::plan_remaining(fleet, catalog, request_after_comparison(job), std::move(nodes));
   for (plan::Stage& def : plan.stages) {
-    if (def.name != plan::stage_name::kCheck) job.stages.emplace_back().def = std::move(def);
+    if (!is_check(def)) job.stages.emplace_back().def = std::move(def);
   }
   job.work.later = std::move(plan.work.later);
   job.warnings.insert(job.warnings.end(), plan.warnings.begin(), plan.warnings.end());

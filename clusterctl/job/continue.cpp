@@ -100,8 +100,7 @@ std::set<std::string> passed_stages(const Job& job, const NodeOutcome& node) {
     if (stage.added_to_undo) continue;
     if (has_passed(stage, node)) {
       out.insert(stage.def.name);
-    } else if (stage.def.name == plan::stage_name::kCleanup &&
-               contains(stage.def.nodes, node.node)) {
+    } else if (cleans(stage.def) && contains(stage.def.nodes, node.node)) {
       owed = true;
     }
   }
@@ -113,7 +112,7 @@ std::set<std::string> passed_stages(const Job& job, const NodeOutcome& node) {
 
 void leave_out_passed(Job& job) {
   for (StageStatus& stage : job.stages) {
-    if (stage.def.name == plan::stage_name::kObserve) continue;
+    if (counts_members(stage.def)) continue;
     std::vector<std::string> left;
     for (const std::string& node : stage.def.nodes) {
       const auto passed = job.continuation.passed.find(node);

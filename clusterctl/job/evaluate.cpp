@@ -15,6 +15,7 @@ namespace clusterctl::job {
 namespace {
 
 constexpr std::string_view kServicePrefix = "clusterctl_service_";
+constexpr size_t kMaxReportBytes = size_t{64} * 1024;
 
 std::string machine_name(const std::string& ran_on, const std::string& host) {
   return ran_on == "localhost" && ran_on != host ? "the controller" : ran_on;
@@ -62,8 +63,7 @@ class Evaluation {
     if (out_.state == StageState::kSucceeded && !out_.failures.empty())
       out_.state = StageState::kFailed;
     if (out_.state == StageState::kSucceeded && run.exit &&
-        (run.exit->code != 0 || run.exit->signal != 0) &&
-        stage_.def.name != plan::stage_name::kObserve) {
+        (run.exit->code != 0 || run.exit->signal != 0) && !counts_members(stage_.def)) {
       out_.state = StageState::kFailed;
       broke_off(run, output, "ansible-playbook ended {} although no target failed");
     }
@@ -123,7 +123,8 @@ class Evaluation {
     const std::string name = name_of(id);
     NodeChange change = observe(id, name);
     const auto cause = result_.cause(name);
-    if (stage_.def.name == plan::stage_name::kCheck && has_findings(name)) {
+    read_report(id, name);
+    if (is_check(stage_.def) && has_findings(name)) {
       require_no_problems(id, name);  // The findings say more than the failed task.
     } else if (cause) {
       out_.failures.push_back(failure(id, *cause));
@@ -131,22 +132,45 @@ class Evaluation {
       out_.failures.push_back({id, "", "", out_.error, out_.hint, out_.code});
     } else if (!result_.in_stats(name)) {
       out_.failures.push_back({id, "", "", "the run has no result for this node"});
-    } else if (!stage_.def.availability.empty()) {
-      require_availability(id, name);
-    } else if (stage_.def.name == plan::stage_name::kVerify) {
-      require_health(id, name, change);
-    } else if (stage_.def.name == plan::stage_name::kCheck) {
-      require_no_problems(id, name);
+    } else {
+      require_proof(id, name, change);
     }
     // A check that broke off has not shown that the earlier warnings are gone.
     if (has_findings(name) || (!cause && result_.in_stats(name))) read_check_warnings(name, change);
-    if (stage_.def.name == plan::stage_name::kCleanup) read_cleanup_warnings(id, name);
+    if (cleans(stage_.def)) read_cleanup_warnings(id, name);
     out_.observations.push_back(std::move(change));
+  }
+
+  void require_proof(const std::string& id, const std::string& name, const NodeChange& change) {
+    switch (type_of(stage_.def).proof) {
+      case plan::Proof::kNone:
+        return;
+      case plan::Proof::kFindings:
+        return require_no_problems(id, name);
+      case plan::Proof::kHealth:
+        return require_health(id, name, change);
+      case plan::Proof::kAvailability:
+        return require_availability(id, name);
+      case plan::Proof::kReport:
+        return require_report(id);
+    }
+  }
+
+  void require_report(const std::string& id) {
+    if (!out_.reports.count(id))
+      out_.failures.push_back({id, "", stage_.def.name, stage_.def.name + " reported nothing"});
+  }
+
+  // A host that failed afterwards may have reported what it had done until then.
+  void read_report(const std::string& id, const std::string& name) {
+    const Json* fact = result_.fact(name, "clusterctl_report");
+    if (fact && fact->is_object() && dump_json(*fact).size() <= kMaxReportBytes)
+      out_.reports[id] = *fact;
   }
 
   void read_check_warnings(const std::string& name, NodeChange& change) const {
     const Json* fact = result_.fact(name, "clusterctl_warnings");
-    if (!fact || stage_.def.name != plan::stage_name::kCheck) return;
+    if (!fact || !is_check(stage_.def)) return;
     const auto& only = stage_.def.vars.only_services;
     // The reports of `verify` in the same run are newer, so they stay behind these.
     for (const std::string& service : services_of(change.id)) {
@@ -200,7 +224,7 @@ class Evaluation {
       if (auto status = ansible::decode_service_fact(*fact, now_)) {
         change.services[service] = *status;
         // An observation does not repeat all probes, so it would drop warnings that still hold.
-        if (stage_.def.name != plan::stage_name::kObserve) {
+        if (!counts_members(stage_.def)) {
           change.warnings.push_back(
               verify_warnings(*fact, result_.fact(name, "clusterctl_warnings"), service));
         }
@@ -248,7 +272,9 @@ class Evaluation {
   }
 
   void require_availability(const std::string& id, const std::string& name) {
-    const std::string_view wanted = fleet::word(stage_.def.availability.at(id));
+    const auto set = stage_.def.availability.find(id);
+    if (set == stage_.def.availability.end()) return;
+    const std::string_view wanted = fleet::word(set->second);
     const Json* fact = result_.fact(name, "clusterctl_scheduling");
     const std::string found =
         fact && fact->is_object() ? get_string(*fact, "availability").value_or("") : "";

@@ -2,6 +2,7 @@
 // Exit code 0 is not enough: lost events, a missing target or missing facts are failures. Pure.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -27,6 +28,7 @@ struct StageOutcome {
   std::vector<Problem> problems;         // findings of `check`, with node names
   std::vector<Problem> warnings;         // what `cleanup` has left on purpose, with node names
   std::vector<NodeChange> observations;  // facts and presence, valid even if the stage failed
+  std::map<std::string, Json> reports;   // clusterctl_report, by node id
   std::string error;                     // a failure of the whole run that no target explains
   std::string code, hint;                // These belong to `error`.
 };

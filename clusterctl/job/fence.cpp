@@ -17,12 +17,6 @@ void add_broken_runs(const Job& job, std::set<std::string>& runs) {
   }
 }
 
-// Returns true if the playbook does not fence its targets. availability.yml fences the manager.
-bool without_fence(const plan::Stage& stage) {
-  return stage.name == plan::stage_name::kObserve || stage.name == plan::stage_name::kForget ||
-         !stage.availability.empty();
-}
-
 }  // namespace
 
 std::vector<std::string> fence_runs(const Context& context, const Job& job,
@@ -58,7 +52,7 @@ void note_fences(const StageStatus& stage, bool complete, StageOutcome& outcome)
     // A connection that was lost in the middle leaves the remote half of its task behind as well.
     const bool lost =
         change.presence == fleet::Presence::kDisappeared || refused.count(change.id) != 0;
-    if (without_fence(stage.def)) {
+    if (!type_of(stage.def).fences) {
       if (broke_off) change.needs_fence = stage.run;
     } else if (broke_off || lost) {
       change.needs_fence = stage.run;

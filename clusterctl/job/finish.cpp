@@ -150,7 +150,7 @@ class Finish {
 
   bool cleaned_itself(const std::string& id) const {
     return std::any_of(job_.stages.begin(), job_.stages.end(), [&](const StageStatus& s) {
-      return s.def.name == plan::stage_name::kCleanup && s.state == StageState::kSucceeded &&
+      return cleans(s.def) && s.state == StageState::kSucceeded &&
              std::find(s.nodes.begin(), s.nodes.end(), id) != s.nodes.end();
     });
   }

@@ -10,7 +10,6 @@ namespace clusterctl::job {
 
 void refuse_machines(const Job& job, const StageStatus& stage, const fleet::Snapshot& fleet,
                      const catalog::Catalog& catalog, StageOutcome& outcome) {
-  if (stage.def.name != plan::stage_name::kCheck) return;
   std::map<std::string, plan::SpecChange> places;
   fleet::Snapshot seen = fleet;
   for (const NodeOutcome& n : job.nodes) {

@@ -6,7 +6,7 @@ namespace clusterctl::job {
 
 void renew_rename_warning(Job& job, const StageStatus& stage, const fleet::Snapshot& fleet,
                           const catalog::Catalog& catalog) {
-  if (stage.def.name != plan::stage_name::kCheck) return;
+  if (!is_check(stage.def)) return;
   std::erase_if(job.warnings, [](const Problem& w) { return w.code == "renamed"; });
   if (auto warning = plan::warn_of_renames(fleet, catalog, job.request, job.as_plan()))
     job.warnings.push_back(std::move(*warning));

@@ -50,6 +50,9 @@ struct StageStatus {
   bool added_to_undo = false;
   std::vector<std::string> fences;  // interrupted runs whose processes this run kills first
   std::optional<Time> started, ended;
+  // The fact clusterctl_report of each target, by node id. Later stages get it, and it is stored,
+  // so it never holds a secret.
+  std::map<std::string, Json> reports;
 
   // A stage that undoes changes is not stopped by a cancel, a pause or a timeout.
   bool undoes() const { return added_to_undo || def.restores; }

@@ -91,6 +91,7 @@ Json vars_json(const plan::RunVars& v) {
            {"only", v.only_services},
            {"drain_deadline", v.drain_deadline ? Json(*v.drain_deadline) : Json()}};
   if (v.compare) out["compare"] = true;
+  if (!v.own.empty()) out["own"] = v.own;
   return out;
 }
 
@@ -104,6 +105,7 @@ plan::RunVars vars_from(const Json& j) {
   v.cleanup_level = j.at("level");
   v.only_services = j.at("only");
   v.compare = j.value("compare", false);
+  v.own = j.value("own", Json::object());
   if (const Json deadline = j.value("drain_deadline", Json()); !deadline.is_null())
     v.drain_deadline = deadline.get<int>();
   for (const Json& l : j.at("lost")) v.lost.push_back({l.at("name"), l.at("addr"), l.at("ids")});
@@ -157,14 +159,16 @@ plan::Stage def_from(const Json& j) {
 }
 
 Json stage_json(const StageStatus& s) {
-  return {{"def", def_json(s.def)},
-          {"run", s.run},
-          {"nodes", s.nodes},
-          {"state", to_word(s.state)},
-          {"closing", s.added_to_undo},
-          {"started", time_number(s.started)},
-          {"ended", time_number(s.ended)},
-          {"fences", s.fences}};
+  Json out{{"def", def_json(s.def)},
+           {"run", s.run},
+           {"nodes", s.nodes},
+           {"state", to_word(s.state)},
+           {"closing", s.added_to_undo},
+           {"started", time_number(s.started)},
+           {"ended", time_number(s.ended)},
+           {"fences", s.fences}};
+  if (!s.reports.empty()) out["reports"] = s.reports;
+  return out;
 }
 
 StageStatus stage_from(const Json& j) {
@@ -177,6 +181,7 @@ StageStatus stage_from(const Json& j) {
   s.started = time_from(j.at("started"));
   s.ended = time_from(j.at("ended"));
   s.fences = j.value("fences", std::vector<std::string>());
+  s.reports = j.value("reports", std::map<std::string, Json>());
   return s;
 }
 

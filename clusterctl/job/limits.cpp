@@ -12,9 +12,7 @@ namespace {
 
 // Returns the nodes that the run needs: its targets, or the manager through which it works.
 std::vector<const fleet::Node*> partners(const StageStatus& stage, const fleet::Snapshot& fleet) {
-  const bool through_manager =
-      !stage.def.availability.empty() || stage.def.name == plan::stage_name::kForget;
-  if (through_manager && !stage.def.vars.peer.empty()) {
+  if (type_of(stage.def).through_manager && !stage.def.vars.peer.empty()) {
     const fleet::Node* peer = fleet.by_name(stage.def.vars.peer);
     return peer ? std::vector{peer} : std::vector<const fleet::Node*>();
   }
@@ -36,7 +34,7 @@ const StageStatus* running_stage(const Job& job) {
 }
 
 bool has_lost_its_nodes(const StageStatus& stage, const fleet::Snapshot& fleet, Time now) {
-  if (stage.def.playbook == "reboot.yml") return false;
+  if (type_of(stage.def).falls_silent) return false;
   const auto nodes = partners(stage, fleet);
   return !nodes.empty() && std::all_of(nodes.begin(), nodes.end(), [&](const fleet::Node* n) {
     return n->status.presence == fleet::Presence::kDisappeared &&

@@ -23,7 +23,7 @@ bool began_it(const Job& job, const fleet::Node& node) {
 bool was_verified(const Job& job, const NodeOutcome& n) {
   return std::any_of(job.stages.begin(), job.stages.end(), [&](const StageStatus& s) {
     const bool ran = s.state == StageState::kSucceeded || s.state == StageState::kFailed;
-    return s.def.name == plan::stage_name::kVerify && ran && n.stage != plan::stage_name::kVerify &&
+    return verifies(s.def) && ran && n.stage != s.def.name &&
            std::find(s.nodes.begin(), s.nodes.end(), n.node) != s.nodes.end();
   });
 }
@@ -80,7 +80,7 @@ void rebooted(const Job& job, const NodeOutcome& n, const fleet::Node& node, Nod
 fleet::Availability availability_in_reboot(const Job& job, const std::string& id) {
   for (const StageStatus& s : job.stages) {
     const auto to = s.def.availability.find(id);
-    if (s.def.name == plan::stage_name::kDrain && to != s.def.availability.end()) return to->second;
+    if (drains(s.def) && to != s.def.availability.end()) return to->second;
   }
   return fleet::Availability::kDrain;
 }

@@ -13,15 +13,14 @@ namespace {
 size_t nodes_of_a_piece(const Job& job) {
   size_t largest = 1;
   for (const StageStatus& s : job.stages) {
-    if (s.def.batch > 0 && s.def.name != plan::stage_name::kObserve)
-      largest = std::max(largest, s.def.nodes.size());
+    if (s.def.batch > 0 && !counts_members(s.def)) largest = std::max(largest, s.def.nodes.size());
   }
   return largest * plan::kBatchesAtOnce;
 }
 
 // Drops the managers from an ended stage, since a job may store thousands of such stages.
 void drop_peers(plan::Stage& def) {
-  if (def.name == plan::stage_name::kObserve) return;  // It is the next one's template.
+  if (counts_members(def)) return;  // It is the next one's template.
   for (const std::string& peer : def.peers) def.services.erase(peer);
   def.peers.clear();
   def.vars.managers.clear();
@@ -76,7 +75,7 @@ Status plan_next_batches(Job& job, const fleet::Snapshot& fleet, const catalog::
     if (s.def.batch > 0 && is_final(s.state)) drop_peers(s.def);
   }
   for (plan::Stage& def : plan->stages) {
-    if (def.name == plan::stage_name::kCheck) continue;  // All nodes were checked at the start.
+    if (is_check(def)) continue;  // All nodes were checked at the start.
     def.batch = last + std::max(1, def.batch);
     job.stages.emplace_back().def = std::move(def);
   }

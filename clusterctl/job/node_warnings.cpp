@@ -39,7 +39,7 @@ bool is_notice(const Json& entry) {
 std::set<std::string> examined_nodes(const Job& job) {
   std::set<std::string> ids;
   for (const StageStatus& stage : job.stages) {
-    if (stage.def.name == plan::stage_name::kCheck || stage.def.name == plan::stage_name::kVerify)
+    if (is_check(stage.def) || verifies(stage.def))
       ids.insert(stage.nodes.begin(), stage.nodes.end());
   }
   return ids;
@@ -68,7 +68,7 @@ fleet::WarningReport check_warnings(const Json* listed, const std::string& servi
 }
 
 void add_notices(Job& job, const StageStatus& stage, const ansible::RunResult& result) {
-  if (stage.def.name != plan::stage_name::kCheck) return;
+  if (!is_check(stage.def)) return;
   const std::set<std::string> checked(stage.nodes.begin(), stage.nodes.end());
   for (const NodeOutcome& node : job.nodes) {
     const Json* listed = result.fact(node.name, "clusterctl_warnings");

@@ -48,7 +48,7 @@ void record_outcome(Job& job, const StageStatus& stage, const StageOutcome& outc
     if (job.warnings.size() < kMostWarnings) job.warnings.push_back(warning);
   }
   // An unreachable member is a result of an observation, not a failure of the job.
-  if (stage.def.name == plan::stage_name::kObserve) return;
+  if (counts_members(stage.def)) return;
   const bool undoing = stage.added_to_undo;
   if (undoing && stage.def.restores) return;  // Job::undo_steps holds its result.
   const bool cancelled = outcome.state == StageState::kCancelled;
@@ -86,9 +86,15 @@ bool stops_job(Job& job, const StageStatus& stage, const StageOutcome& outcome) 
   // A cancelled undo stage does not replace the reason for which the job has stopped.
   if (outcome.state == StageState::kCancelled && !stage.undoes())
     return stop("cancelled", "cancelled on request");
-  if (stage.def.name == plan::stage_name::kObserve && !outcome.error.empty())
+  if (counts_members(stage.def) && !outcome.error.empty())
     return stop("observe_failed", outcome.error);
-  if (stage.def.name != plan::stage_name::kCheck || !plan::kind_of(job.kind).joins) return false;
+  if (type_of(stage.def).vital && !stage.undoes() && outcome.state == StageState::kFailed) {
+    const auto failed = std::ranges::find_if(job.nodes, has_failed);
+    const bool by_node = failed != job.nodes.end();
+    job.hint = by_node ? failed->hint : outcome.hint;
+    return stop("node_failed", by_node ? cause_line(*failed) : outcome.error);
+  }
+  if (!is_check(stage.def) || !plan::kind_of(job.kind).joins) return false;
   // The plan no longer holds without one of its managers, so stop before anything is changed.
   for (const NodeOutcome& n : job.nodes) {
     const auto role = job.work.roles.find(n.node);

@@ -11,7 +11,7 @@ namespace clusterctl::job {
 
 void refuse_own_host(const Job& job, const StageStatus& stage, const fleet::Snapshot& fleet,
                      StageOutcome& outcome) {
-  if (stage.def.name != plan::stage_name::kCheck || job.request.controller_host) return;
+  if (job.request.controller_host) return;
   const std::set<std::string_view> targets(stage.nodes.begin(), stage.nodes.end());
   for (const NodeChange& seen : outcome.observations) {
     const auto it = fleet.nodes.find(seen.id);

@@ -11,7 +11,7 @@ namespace {
 // The quorum rules apply to stages that change nodes or take them out of service.
 bool is_a_change(const Job& job, const plan::Stage& stage) {
   const bool leaves = plan::kind_of(job.kind).maintenance == plan::MaintenanceAction::kEnter &&
-                      stage.name != plan::stage_name::kObserve;
+                      !counts_members(stage);
   return leaves || !leaves_nodes_alone(stage);
 }
 
@@ -32,7 +32,7 @@ bool concerns_members(const Job& job, const plan::Stage& stage, const fleet::Sna
 }  // namespace
 
 bool leaves_nodes_alone(const plan::Stage& stage) {
-  return is_read_only(stage) || !stage.availability.empty() || stage.in_service.has_value();
+  return is_read_only(stage) || type_of(stage).effect == plan::Effect::kMovesWork;
 }
 
 std::optional<StageStatus> observation_before(const Job& job, const StageStatus& stage,
@@ -43,7 +43,7 @@ std::optional<StageStatus> observation_before(const Job& job, const StageStatus&
   const StageStatus* last = nullptr;
   for (const StageStatus& s : job.stages) {
     if (&s == &stage) break;
-    if (s.def.name == plan::stage_name::kObserve) last = &s;
+    if (counts_members(s.def)) last = &s;
   }
   if (!last || last->state == StageState::kSkipped)
     return std::nullopt;  // No manager can be asked.
@@ -58,7 +58,7 @@ std::optional<StageStatus> observation_before(const Job& job, const StageStatus&
 
 Status check_observed_quorum(const Job& job, const StageStatus& seen, const fleet::Snapshot& fleet,
                              const catalog::Catalog& catalog) {
-  if (seen.def.name != plan::stage_name::kObserve || seen.added_to_undo) return {};
+  if (!counts_members(seen.def) || seen.added_to_undo) return {};
   const bool changes_follow = std::any_of(
       job.stages.begin(), job.stages.end(),
       [&](const StageStatus& s) { return !is_final(s.state) && is_a_change(job, s.def); });

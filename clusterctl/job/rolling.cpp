@@ -21,7 +21,7 @@ namespace {
 std::vector<std::string> nodes_of(const Job& job, int batch) {
   std::set<std::string> named;
   for (const StageStatus& s : job.stages) {
-    if (s.def.batch == batch && s.def.name != plan::stage_name::kObserve)
+    if (s.def.batch == batch && !counts_members(s.def))
       named.insert(s.def.nodes.begin(), s.def.nodes.end());
   }
   std::vector<std::string> out;
@@ -80,9 +80,8 @@ std::optional<Stop> too_many_failures(const Job& job) {
   const auto first = std::find_if(job.nodes.begin(), job.nodes.end(), has_failed);
   const bool changed = std::any_of(job.nodes.begin(), job.nodes.end(),
                                    [](const NodeOutcome& n) { return n.touched; });
-  return Stop{changed                                    ? "node_failed"
-              : first->stage == plan::stage_name::kCheck ? "check_failed"
-                                                         : "node_failed",
+  const bool in_check = plan::stage_type(first->stage).proof == plan::Proof::kFindings;
+  return Stop{!changed && in_check ? "check_failed" : "node_failed",
               cause_line(*first) + (changed ? "" : "; nothing was changed"),
               changed ? hint_to_continue(job, *first) : ""};
 }
@@ -109,7 +108,7 @@ bool opens_batch(const Job& job, const StageStatus& stage) {
 }
 
 bool completes_batch(const Job& job, const StageStatus& stage) {
-  if (stage.def.batch == 0 || stage.def.name != plan::stage_name::kVerify) return false;
+  if (stage.def.batch == 0 || !verifies(stage.def)) return false;
   return std::all_of(job.stages.begin(), job.stages.end(), [&](const StageStatus& s) {
     return s.def.batch != stage.def.batch || &s >= &stage || s.state == StageState::kSucceeded ||
            s.state == StageState::kFailed;
@@ -160,7 +159,7 @@ std::vector<std::string> worked_on(const StageStatus& stage) {
 std::vector<NodeChange> begin_nodes(Job& job, const StageStatus& stage,
                                     const fleet::Snapshot& fleet, Time now) {
   std::vector<NodeChange> out;
-  if (stage.def.batch == 0 || stage.def.name == plan::stage_name::kObserve) return out;
+  if (stage.def.batch == 0 || counts_members(stage.def)) return out;
   // Take the whole batch now, while it fits the budget.
   const auto nodes =
       asks_budget(job, stage.def.batch) ? nodes_of(job, stage.def.batch) : worked_on(stage);
@@ -197,9 +196,8 @@ namespace {
 
 // Returns true for the last stage of a node that is being replaced.
 bool is_removal(const Job& job, const StageStatus& s) {
-  if (s.def.name == plan::stage_name::kForget) return true;
-  return s.def.name == plan::stage_name::kCleanup && !s.nodes.empty() &&
-         plan::kind_of(job.part_of(s.nodes[0])).leaves;
+  if (type_of(s.def).effect == plan::Effect::kForgets) return true;
+  return cleans(s.def) && !s.nodes.empty() && plan::kind_of(job.part_of(s.nodes[0])).leaves;
 }
 
 }  // namespace
@@ -208,7 +206,6 @@ std::vector<NodeChange> finish_batches(Job& job, const fleet::Snapshot& fleet,
                                        const catalog::Catalog& catalog) {
   std::vector<const NodeOutcome*> succeeded;
   if (!job.reason.empty()) return {};
-  const std::string_view aim = enters(job) ? plan::stage_name::kDrain : plan::stage_name::kVerify;
   std::set<int> open;
   for (const StageStatus& s : job.stages) {
     if (!is_final(s.state)) open.insert(s.def.batch);
@@ -218,7 +215,7 @@ std::vector<NodeChange> finish_batches(Job& job, const fleet::Snapshot& fleet,
     if (n.begun && n.state == OutcomeState::kRunning) running[n.node] = &n;
   }
   for (const StageStatus& s : job.stages) {
-    const bool last = s.def.name == aim || is_removal(job, s);
+    const bool last = (enters(job) ? drains(s.def) : verifies(s.def)) || is_removal(job, s);
     if (running.empty() || s.def.batch == 0 || !last || open.count(s.def.batch)) continue;
     for (const std::string& id : worked_on(s)) {
       const auto found = running.find(id);

@@ -64,12 +64,23 @@ Json drain_vars(const Job& job, const plan::Stage& stage) {
   Json out = Json::object();
   if (stage.availability.empty()) return out;
   // Any other stage only returns to an earlier drain, which must not fail.
-  if (job.request.accept_downtime || stage.name != plan::stage_name::kDrain)
-    out["clusterctl_accept_downtime"] = true;
-  if (stage.name != plan::stage_name::kDrain) return out;
+  if (job.request.accept_downtime || !drains(stage)) out["clusterctl_accept_downtime"] = true;
+  if (!drains(stage)) return out;
   if (plan::accepts_no_place(job.request)) out["clusterctl_accept_no_place"] = true;
   if (plan::kind_of(job.kind).maintenance == plan::MaintenanceAction::kReboot)
     out["clusterctl_restart_follows"] = true;
+  return out;
+}
+
+// Returns the reports that the job has so far, by the names of stage and node.
+Json earlier_reports(const Job& job, const fleet::Snapshot& fleet) {
+  Json out = Json::object();
+  for (const StageStatus& stage : job.stages) {
+    for (const auto& [id, report] : stage.reports) {
+      const auto node = fleet.nodes.find(id);
+      if (node != fleet.nodes.end()) out[stage.def.name][node->second.name] = report;
+    }
+  }
   return out;
 }
 
@@ -83,6 +94,9 @@ class InputBuilder {
     in.vars = stage_.def.vars;
     in.also_verify = verify_within(job_, stage_).has_value();
     in.stage_vars = drain_vars(job_, stage_.def);
+    in.stage_vars.update(stage_.def.vars.own);
+    if (Json reports = earlier_reports(job_, *fleet_); !reports.empty())
+      in.stage_vars["clusterctl_reports"] = std::move(reports);
     in.run_id = run_id;
     in.cluster_name = fleet_->cluster.name;
     in.controller_id = fleet_->cluster.id;

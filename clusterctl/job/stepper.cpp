@@ -8,40 +8,17 @@
 #include "base/strings.h"
 #include "fleet/conditions.h"
 #include "job/comparison.h"
-#include "job/early_verify.h"
-#include "job/evaluate.h"
 #include "job/fence.h"
-#include "job/hardware_fit.h"
-#include "job/host_names.h"
 #include "job/identity.h"
 #include "job/next_batches.h"
-#include "job/node_warnings.h"
 #include "job/outcome.h"
-#include "job/own_host.h"
 #include "job/quorum_guard.h"
 #include "job/rolling.h"
 #include "job/run_input.h"
-#include "job/survey.h"
 #include "job/undo.h"
-#include "job/version_check.h"
 #include "plan/kinds.h"
-#include "run/output_log.h"
 
 namespace clusterctl::job {
-namespace {
-
-// Returns true if tasks ran but their events are missing, so that any node may have changed.
-bool lacks_events(const ansible::RunResult& result, const run::RunState& state) {
-  if (result.complete() || !state.exit) return false;
-  if (state.exit->events_lost) return true;
-  constexpr int kFailedHosts = 2, kFailedPlay = 8, kBits = 16;  // bits of the exit code
-  const int code = state.exit->code;
-  const bool ran = state.exit->signal == 0 && code < kBits &&
-                   (code == 0 || (code & (kFailedHosts | kFailedPlay)) != 0);
-  return ran && result.hosts().empty();
-}
-
-}  // namespace
 
 void Stepper::run(std::stop_token stop) {
   run_stages(stop);
@@ -136,7 +113,7 @@ Stepper::Next Stepper::step(StageStatus& stage, std::stop_token stop) {
   // started again, and `follow` reports it as interrupted.
   if (stage.state != StageState::kRunning && state.phase == run::Phase::kPrepared) {
     if (observes_first(stage)) return Next::kContinue;  // prepared by an earlier daemon
-    if (stage.def.name == plan::stage_name::kObserve) looked_ = c_.clock.now();
+    if (counts_members(stage.def)) looked_ = c_.clock.now();
     if (auto started = c_.runs.start(stage.run); !started) {
       stage.state = StageState::kFailed;
       give_up("run_failed", started.error().line());
@@ -163,6 +140,11 @@ Stepper::Next Stepper::pause(const StageStatus& stage) {
 }
 
 Stepper::Next Stepper::prepare(StageStatus& stage) {
+  const auto own_vars = c_.surroundings.before_stage(job_, stage);
+  if (!own_vars) {
+    fail_stage(stage, own_vars.error());
+    return Next::kContinue;
+  }
   stage.run = c_.ids.ulid();
   stage.fences = fence_runs(c_, job_, stage);
   note_rendered(job_, stage, *c_.surroundings.fleet(), c_.catalog);
@@ -171,6 +153,7 @@ Stepper::Next Stepper::prepare(StageStatus& stage) {
   if (!input) {
     prepared = fail(input.error());
   } else {
+    input->stage_vars.update(*own_vars);
     run::RunSpec spec;
     spec.id = stage.run;
     spec.job = job_.id;
@@ -230,79 +213,6 @@ Stepper::Next Stepper::follow(StageStatus& stage, std::stop_token stop) {
   return conclude_early_verify(stage, state, result) ? Next::kContinue : Next::kDetached;
 }
 
-// Ends the verify stage after `site` if that run has shown all nodes to be healthy. Returns false
-// if this could not be stored.
-bool Stepper::conclude_early_verify(const StageStatus& site, const run::RunState& state,
-                                    const ansible::RunResult& result) {
-  const auto index = verify_within(job_, site);
-  if (!index || site.state != StageState::kSucceeded || cancel_wanted() || pause_wanted())
-    return true;
-  const Time now = c_.clock.now();
-  StageStatus verify = job_.stages[*index];
-  verify.nodes = site.nodes;
-  StageOutcome outcome =
-      evaluate(verify, *c_.surroundings.fleet(), result, state, "", now, c_.defaults.hints.get());
-  refuse_other_version(job_, verify, outcome);
-  if (outcome.state != StageState::kSucceeded) return true;
-  verify.state = outcome.state;
-  verify.started = verify.ended = now;
-  job_.stages[*index] = std::move(verify);
-  record_outcome(job_, job_.stages[*index], outcome, {});
-  return propose(std::move(outcome.observations), "job.stage", "verify succeeded");
-}
-
-// Returns false if the result could not be stored. The run's files then stay, to be read again.
-bool Stepper::conclude(StageStatus& stage, const run::RunState& state,
-                       const ansible::RunResult& result) {
-  const Time now = c_.clock.now();
-  const auto fleet = c_.surroundings.fleet();
-  StageOutcome outcome =
-      evaluate(stage, *fleet, result, state, run::output_tail(c_.runs.dir(stage.run)), now,
-               c_.defaults.hints.get());
-  refuse_own_host(job_, stage, *fleet, outcome);
-  refuse_machines(job_, stage, *fleet, c_.catalog, outcome);
-  refuse_other_version(job_, stage, outcome);
-  fail_for_faults(job_, outcome);
-  add_notices(job_, stage, result);
-  stage.state = outcome.state;
-  stage.ended = now;
-
-  std::vector<std::string> touched;
-  if (!leaves_nodes_alone(stage.def)) {
-    const bool unknown = outcome.state == StageState::kInterrupted || result.bad_lines() > 0 ||
-                         lacks_events(result, state);
-    for (const std::string& id : stage.nodes) {
-      const auto node = fleet->nodes.find(id);
-      if (unknown || (node != fleet->nodes.end() && result.touched(node->second.name)))
-        touched.push_back(id);
-    }
-  }
-  record_outcome(job_, stage, outcome, touched);
-  record_comparison(job_, stage, *fleet, c_.catalog, result, outcome);
-  record_drain_warnings(job_, stage, result);
-  note_fences(stage, result.complete(), outcome);
-  settle_changes(job_, stage, outcome);
-  if (auto known_hosts = c_.runs.read_known_hosts(stage.run)) {
-    const auto keys = ansible::learnt_host_keys(*known_hosts);
-    for (NodeChange& change : outcome.observations) {
-      if (const auto key = keys.find(change.id); key != keys.end()) change.host_key = key->second;
-    }
-  }
-  const bool was_running = job_.reason.empty();
-  if (was_running && stops_job(job_, stage, outcome)) {
-    if (job_.reason == "cancelled") name_overrun();
-    log::info("job {}: {}", job_.id, job_.error);
-  }
-  if (!propose(std::move(outcome.observations), "job.stage",
-               fmt::format("{} {}", stage.def.name, to_word(stage.state))))
-    return false;
-  renew_rename_warning(job_, stage, *c_.surroundings.fleet(), c_.catalog);
-  if (auto scrubbed = c_.runs.scrub(stage.run); !scrubbed) log::warn("{}", scrubbed.error().line());
-  if (job_.reason.empty()) check_quorum(stage);
-  if (job_.reason.empty()) check_returned(stage);
-  return true;
-}
-
 std::set<std::string> Stepper::own_nodes() const {
   std::set<std::string> out;
   for (const NodeOutcome& n : job_.nodes) out.insert(n.node);
@@ -312,12 +222,12 @@ std::set<std::string> Stepper::own_nodes() const {
 // Failed nodes take no further part, except in the stages that clean them up or only look. A
 // vendor's command that failed may have changed any node of its batch, the one that ran it as well.
 void Stepper::choose_targets(StageStatus& stage) const {
-  const bool all =
-      stage.def.name == plan::stage_name::kVerify && ordered_by_tool(job_, stage.def.batch);
+  const bool all = verifies(stage.def) && ordered_by_tool(job_, stage.def.batch);
   stage.nodes.clear();
   for (const std::string& id : stage.def.nodes) {
     const NodeOutcome* n = job_.outcome(id);
-    const bool out = n && has_failed(*n) && !(all && n->stage == plan::stage_name::kUpgrade);
+    const bool out = n && has_failed(*n) &&
+                     !(all && plan::stage_type(n->stage).effect == plan::Effect::kUpgrades);
     if (!out || stage.added_to_undo) stage.nodes.push_back(id);
   }
 }
@@ -343,7 +253,7 @@ bool Stepper::observes_first(const StageStatus& stage) {
 
 // Stops the job if the check recognised a machine that needs a cleanup and none is planned.
 void Stepper::check_returned(const StageStatus& stage) {
-  if (stage.def.name != plan::stage_name::kCheck) return;
+  if (!is_check(stage.def)) return;
   const auto fleet = c_.surroundings.fleet();
   for (const std::string& id : stage.nodes) {
     const auto node = fleet->nodes.find(id);
@@ -352,7 +262,7 @@ void Stepper::check_returned(const StageStatus& stage) {
         joins ? fleet::find_condition(node->second.status, fleet::condition::kNotCleaned) : nullptr;
     const bool cleaned =
         std::any_of(job_.stages.begin(), job_.stages.end(), [&](const StageStatus& s) {
-          return s.def.name == plan::stage_name::kCleanup && !s.added_to_undo &&
+          return cleans(s.def) && !s.added_to_undo &&
                  std::find(s.def.nodes.begin(), s.def.nodes.end(), id) != s.def.nodes.end();
         });
     const auto passed = job_.continuation.passed.find(id);

@@ -43,6 +43,7 @@ class Stepper {
   void check_returned(const StageStatus& stage);
   void skip_planned();
   void give_up(std::string reason, std::string error);
+  void fail_stage(StageStatus& stage, const Error& why);
   void give_up_cancelled();
   void name_overrun();
   bool cancel_reaches(const StageStatus& stage);

@@ -47,6 +47,12 @@ void Stepper::give_up(std::string reason, std::string error) {
   skip_planned();
 }
 
+void Stepper::fail_stage(StageStatus& stage, const Error& why) {
+  stage.state = StageState::kFailed;
+  if (job_.reason.empty()) job_.hint = why.hint;
+  give_up(why.reason, why.message);
+}
+
 void Stepper::finish() {
   const bool broke_off = job_.reason == "interrupted" || !job_.overrun.reason.empty();
   // A resume with the same limit would time out again.

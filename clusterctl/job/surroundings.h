@@ -85,6 +85,10 @@ class Surroundings {
   virtual std::set<std::string> waiting_drains() const = 0;
   // Replaces {"secret": "<name>"} by the value.
   virtual Result<Resolved> resolve(const Json& vars) const = 0;
+  // These do the controller's own part of a stage: before its run, and after a run that succeeded.
+  // The first returns further variables for the run. A restarted daemon may repeat either one.
+  virtual Result<Json> before_stage(const Job&, const StageStatus&) { return Json::object(); }
+  virtual Status after_stage(const Job&, const StageStatus&) { return {}; }
 };
 
 // Settings of the daemon that runs need.

@@ -95,7 +95,7 @@ plan::Survey read_survey(const ansible::RunResult& result, const std::vector<std
 }
 
 void record_drain_warnings(Job& job, const StageStatus& stage, const ansible::RunResult& result) {
-  if (stage.def.name != plan::stage_name::kDrain) return;
+  if (!drains(stage.def)) return;
   for (const std::string& id : stage.nodes) {
     const NodeOutcome* node = job.outcome(id);
     const Json* fact = node ? object_fact(result, node->name, "clusterctl_scheduling") : nullptr;

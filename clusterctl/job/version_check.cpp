@@ -32,7 +32,7 @@ std::optional<Failure> differs_after_converge(const Job& job, const NodeChange& 
         std::ranges::find(report.warnings, fleet::kOtherVersionWarning, &fleet::Warning::code);
     if (warning == report.warnings.end()) continue;
     const bool converged = std::ranges::any_of(job.stages, [&](const StageStatus& s) {
-      return s.def.name == plan::stage_name::kSite && contains(s.nodes, seen.id);
+      return installs(s.def) && contains(s.nodes, seen.id);
     });
     if (converged)
       return Failure{seen.id, report.service, "verify", warning->message, warning->hint};
@@ -43,7 +43,6 @@ std::optional<Failure> differs_after_converge(const Job& job, const NodeChange& 
 }  // namespace
 
 void refuse_other_version(const Job& job, const StageStatus& stage, StageOutcome& outcome) {
-  if (stage.def.name != plan::stage_name::kVerify) return;
   for (const NodeChange& seen : outcome.observations) {
     auto failure = differs_from_request(job, seen);
     if (!failure) failure = differs_after_converge(job, seen);

@@ -96,7 +96,7 @@ fleet::Applied applied_after(const fleet::Snapshot& snapshot, const catalog::Cat
   out.versions = node.spec.versions;
   for (const Stage& stage : plan.stages) {
     // A later batch may list this node again as a peer, with its old services.
-    if (stage.name != stage_name::kVerify || !contains(stage.nodes, node.id)) continue;
+    if (!verifies(stage) || !contains(stage.nodes, node.id)) continue;
     if (const auto it = stage.services.find(node.id); it != stage.services.end())
       out.services = it->second;
   }

@@ -197,14 +197,15 @@ NodeList Context::members_on_workers(const std::set<std::string>& except) const 
 Stage Context::stage(std::string name, const NodeList& given, RunVars vars,
                      const std::set<std::string>& absent) const {
   NodeList nodes = given;
-  if (name == stage_name::kObserve) {
+  const StageType& type = stage_type(name);
+  if (type.counts_members) {
     std::set<std::string> known = ids_of(given);
     known.insert(absent.begin(), absent.end());
     const NodeList more = members_on_workers(known);
     nodes.insert(nodes.end(), more.begin(), more.end());
   }
   Stage out;
-  out.playbook = name + ".yml";
+  out.playbook = type.playbook.empty() ? name + ".yml" : std::string(type.playbook);
   out.name = std::move(name);
   out.vars = std::move(vars);
   for (const Node* node : nodes) {

@@ -58,7 +58,7 @@ class Context {
   // Returns the nodes that match the request's selector, or all nodes if it has none.
   NodeList selected(fleet::Problems& problems) const;
 
-  // Builds a stage that runs `name`.yml on `nodes`. All other managers, except those in `absent`,
+  // Builds a stage of this type on `nodes`. All other managers, except those in `absent`,
   // become its peers. An observe stage also targets the workers that are quorum members.
   Stage stage(std::string name, const NodeList& nodes, RunVars vars,
               const std::set<std::string>& absent = {}) const;

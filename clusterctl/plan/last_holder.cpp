@@ -26,7 +26,7 @@ HolderChanges holder_changes(const Context& context, const Plan& plan, const std
       const auto services = stage.services.find(id);
       if (services == stage.services.end() || !contains(services->second, service)) continue;
       const bool has_it = contains(context.services_of(context.snapshot().nodes.at(id)), service);
-      if (stage.name == stage_name::kCleanup) out.removed.insert(id);
+      if (cleans(stage)) out.removed.insert(id);
       if (stage.in_service == false) out.stopped.insert(id);
       out.added = out.added || (converges(stage) && !has_it);
     }

@@ -25,7 +25,7 @@ bool has_engine(const catalog::Catalog& catalog, const std::vector<std::string>&
 }
 
 bool cleans_engine(const catalog::Catalog& catalog, const Stage& stage, const std::string& id) {
-  return stage.name == stage_name::kCleanup && has_engine(catalog, stage.services.at(id));
+  return cleans(stage) && has_engine(catalog, stage.services.at(id));
 }
 
 bool is_commissioned_by(const Plan& plan, const std::string& id) {
@@ -41,12 +41,11 @@ enum class Restart { kNo, kMaybe, kYes };
 
 Restart restart_in(const catalog::Catalog& catalog, const Request& request, const Stage& stage) {
   const MaintenanceAction action = kind_of(request.kind).maintenance;
-  if (stage.playbook == "reboot.yml") return Restart::kYes;
-  if (stage.name == stage_name::kDrain && action == MaintenanceAction::kEnter)
-    return Restart::kMaybe;
+  if (type_of(stage).falls_silent) return Restart::kYes;
+  if (drains(stage) && action == MaintenanceAction::kEnter) return Restart::kMaybe;
   const auto& only = stage.vars.only_services;
   if (!converges(stage) || !(only.empty() || has_engine(catalog, only))) return Restart::kNo;
-  if (stage.name == stage_name::kUpgrade) return Restart::kYes;
+  if (type_of(stage).effect == Effect::kUpgrades) return Restart::kYes;
   // The job's own check finds out whether an update restarts the engine, so only a preview asks.
   return request.dry_run && !kind_of(request.kind).makes ? Restart::kMaybe : Restart::kNo;
 }
@@ -56,7 +55,7 @@ std::vector<std::vector<std::string>> drain_groups(const Plan& plan) {
   const bool together = kind_of(plan.kind).maintenance == MaintenanceAction::kEnter;
   std::vector<std::vector<std::string>> out;
   for (const Stage& stage : plan.stages) {
-    if (stage.name != stage_name::kDrain) continue;
+    if (!drains(stage)) continue;
     std::vector<std::string> drained = stage.nodes;
     std::erase_if(drained, [&](const std::string& id) {
       const auto to = stage.availability.find(id);
@@ -249,7 +248,7 @@ void add_questions(const fleet::Snapshot& snapshot, const catalog::Catalog& cata
 
 void add_newcomers(const Plan& plan, Questions& questions) {
   for (const Stage& stage : plan.stages) {
-    if (stage.name != stage_name::kSite) continue;
+    if (!installs(stage)) continue;
     for (const std::string& id : stage.nodes) {
       if (is_commissioned_by(plan, id) && questions.newcomers.size() < kMostNewcomers)
         questions.newcomers[id] = {plan.work.changes.at(id), stage.services.at(id)};

@@ -96,7 +96,6 @@ void MoveStages::add_undo_stages(const Move& m) {
   std::vector<Stage>& out = plan_.work.undo_stages[m.node->id];
   const Names gained = without(m.after, m.before);
   Stage back = stage_for(m, "put-back", m.before);
-  back.playbook = "site.yml";
   back.as_before = true;
   // Restore the role first. Removed services are reinstalled, and the others are left alone.
   if (m.joins()) back.vars.only_services = shared_memberships(m);
@@ -125,7 +124,6 @@ void MoveStages::add_batch(const Move& m, bool observe_first) {
   add_undo_stages(m);
   if (m.leaves()) {
     Stage down = stage_for(m, "step-down", m.after);
-    down.playbook = "site.yml";
     down.vars.only_services = shared_memberships(m);
     if (!down.vars.only_services.empty()) add(std::move(down));
   }

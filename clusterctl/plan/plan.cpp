@@ -81,6 +81,7 @@ Json to_json(const Plan& plan, const fleet::Snapshot& snapshot) {
            {"quorum", std::move(quorum)},
            {"warnings", std::move(warnings)}};
   if (!plan.work.later.empty()) out["later"] = plan.work.later.size();
+  if (!plan.notes.empty()) out["notes"] = plan.notes;
   if (plan.cleanup) out["cleanup"] = cleanup_json(*plan.cleanup);
   return out;
 }

@@ -18,6 +18,7 @@
 #include "fleet/quorum.h"
 #include "fleet/run_vars.h"
 #include "fleet/snapshot.h"
+#include "plan/stage_types.h"
 
 namespace clusterctl::plan {
 
@@ -86,20 +87,8 @@ Json to_json(const Request& request);
 
 using fleet::RunVars;
 
-// Names of the stages whose results the job room treats in a special way.
-namespace stage_name {
-inline constexpr const char* kCheck = "check";
-inline constexpr const char* kObserve = "observe";
-inline constexpr const char* kSite = "site";
-inline constexpr const char* kUpgrade = "upgrade";
-inline constexpr const char* kVerify = "verify";
-inline constexpr const char* kCleanup = "cleanup";
-inline constexpr const char* kForget = "forget";
-inline constexpr const char* kDrain = "drain";
-}  // namespace stage_name
-
 struct Stage {
-  std::string name;                // one of stage_name, or any other word that is shown to users
+  std::string name;                // It is shown to users, and selects the stage's type.
   std::string playbook;            // "site.yml"
   std::vector<std::string> nodes;  // target ids, in the order of work
   // Ids of the other nodes in the run's inventory, for their data and as delegates: commissioned
@@ -126,15 +115,35 @@ struct Stage {
   std::vector<std::string> about;
 };
 
+// Returns the stage's row in the table of types (stage_types.h).
+const StageType& type_of(const Stage& stage);
+
 // Returns true if the stage brings nodes to their desired configuration.
 inline bool converges(const Stage& stage) {
-  return stage.name == stage_name::kSite || stage.name == stage_name::kUpgrade;
+  const Effect effect = type_of(stage).effect;
+  return effect == Effect::kInstalls || effect == Effect::kUpgrades;
 }
-
-// Returns true if the stage only looks at nodes.
+inline bool installs(const Stage& stage) {
+  return type_of(stage).effect == Effect::kInstalls;
+}
+inline bool cleans(const Stage& stage) {
+  return type_of(stage).effect == Effect::kCleans;
+}
 inline bool is_read_only(const Stage& stage) {
-  return stage.name == stage_name::kCheck || stage.name == stage_name::kObserve ||
-         stage.name == stage_name::kVerify;
+  return type_of(stage).effect == Effect::kReads;
+}
+// Returns true if the stage looks for problems before the job changes anything.
+inline bool is_check(const Stage& stage) {
+  return type_of(stage).proof == Proof::kFindings;
+}
+inline bool verifies(const Stage& stage) {
+  return type_of(stage).proof == Proof::kHealth;
+}
+inline bool counts_members(const Stage& stage) {
+  return type_of(stage).counts_members;
+}
+inline bool drains(const Stage& stage) {
+  return type_of(stage).drains;
 }
 
 // The member counts of one quorum service before and after the job.
@@ -199,6 +208,8 @@ struct Plan {
   // they end as Decommissioned with the condition NotCleaned.
   bool powered_off = false;
   std::vector<Problem> warnings;
+  // Sentences on what the job will do that its stages do not show. Only a preview has them.
+  std::vector<std::string> notes;
   std::optional<Cleanup> cleanup;  // set by foresee (losses.h)
 };
 Json to_json(const Plan& plan, const fleet::Snapshot& snapshot);

@@ -26,7 +26,7 @@ std::vector<Reassigned> moves_of(const Context& context, const Plan& plan) {
         catalog.capabilities_for(desired->second.host_group, desired->second.capabilities));
     for (const Stage& stage : plan.stages) {
       const auto services = stage.services.find(id);
-      if (stage.name == stage_name::kSite && stage.nodes == std::vector<std::string>{id} &&
+      if (installs(stage) && stage.nodes == std::vector<std::string>{id} &&
           services != stage.services.end())
         r.services = services->second;
     }
@@ -50,8 +50,8 @@ std::vector<Problem> recheck_joining(const Context& context, const Plan& plan) {
   std::map<std::string, std::vector<std::string>> services;
   std::set<std::string> cleaned;
   for (const Stage& stage : plan.stages) {
-    if (stage.name == stage_name::kCleanup) cleaned.insert(stage.nodes.begin(), stage.nodes.end());
-    if (stage.name == stage_name::kSite) services = stage.services;
+    if (cleans(stage)) cleaned.insert(stage.nodes.begin(), stage.nodes.end());
+    if (installs(stage)) services = stage.services;
   }
   std::vector<Joining> joining;
   for (const Node* node : known_targets(context, plan)) {

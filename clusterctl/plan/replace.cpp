@@ -241,7 +241,7 @@ SpecChange Replace::desired() const {
 void Replace::add(std::vector<Stage> stages, int batch) {
   for (Stage& s : stages) {
     // The check precedes both batches, so that nothing changes before it has passed.
-    if (s.name != stage_name::kCheck) s.batch = batch;
+    if (!is_check(s)) s.batch = batch;
     plan_.stages.push_back(std::move(s));
   }
 }
@@ -278,10 +278,10 @@ void Replace::join_halves() {
     }
   }
   for (Stage& s : out_.stages) {
-    if (s.name == stage_name::kForget) s.about = {old_->id};
+    if (type_of(s).effect == Effect::kForgets) s.about = {old_->id};
   }
   const auto check = std::find_if(in_.stages.begin(), in_.stages.end(),
-                                  [](const Stage& s) { return s.name == stage_name::kCheck; });
+                                  [](const Stage& s) { return is_check(s); });
   if (gone_first) {
     if (check != in_.stages.end()) {
       plan_.stages.push_back(*check);

@@ -66,17 +66,17 @@ Stage UpdateStages::stage(const std::string& name, const NodeList& nodes) const 
   const Json vars = managers.empty() ? request_.vars : services_.vars(*managers[0]);
   Stage out =
       context_.stage(name, nodes, context_.run_vars(managers, context_.peer(ids_of(nodes)), vars));
-  if (name != stage_name::kObserve) {
+  const StageType& type = stage_type(name);
+  if (!type.counts_members) {
     for (const Node* node : nodes) out.services[node->id] = services_.after(*node);
   }
   // On a healthy node the other services are skipped: they were verified before, and may differ
   // from the desired state. After a failure or an absence, all services are verified.
-  const bool all =
-      name == stage_name::kObserve ||
-      (name == stage_name::kVerify && !std::all_of(nodes.begin(), nodes.end(), is_intact));
+  const bool all = type.counts_members || (type.proof == Proof::kHealth &&
+                                           !std::all_of(nodes.begin(), nodes.end(), is_intact));
   if (!all) out.vars.only_services = request_.services;
   // Every service depends on `base`, so it is always checked.
-  if (name == stage_name::kCheck && !request_.services.empty() && !services_.covers("base"))
+  if (type.proof == Proof::kFindings && !request_.services.empty() && !services_.covers("base"))
     out.vars.only_services.insert(out.vars.only_services.begin(), "base");
   return out;
 }

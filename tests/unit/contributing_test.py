@@ -36,6 +36,10 @@ def test_code_reads_a_column_of_the_kinds_instead_of_comparing_names():
     assert files_with(r'\b(job_?|plan_?|request_?(\(\))?)(\.|->)kind [!=]= "|\bkind [!=]= "(de)?commission"') == {"clusterctl/api/compat/work.cpp"}
 
 
+def test_code_reads_a_column_of_the_stage_types_instead_of_comparing_names():
+    assert not files_with(r'[!=]=\s+(plan::)?stage_name::|\.playbook [!=]=')
+
+
 def test_the_word_of_each_condition_stands_in_one_file():
     """The command line cannot include that file, and `status` has to know which check reports drift."""
     header = "clusterctl/fleet/conditions.h"

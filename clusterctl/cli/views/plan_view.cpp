@@ -179,6 +179,8 @@ void add_plan(FittedText& out, const std::string& lead, const Json& plan, bool a
     add_folded_stages(out, plan);
   }
   add_order(out, plan);
+  for (const std::string& note : texts(field(plan, "notes")))
+    out.add_lines(out.viewport().paragraph("", note));
   add_cleanup(out, plan, asks);
   add_quorum(out, field(plan, "quorum"));
 }

@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "controller/jobs/proposal.h"
+#include "controller/jobs/stage_hooks.h"
 #include "controller/state/core.h"
 #include "controller/vars/secrets.h"
 #include "fleet/node.h"
@@ -101,6 +102,16 @@ std::set<std::string> Steppers::waiting_drains() const {
 
 Result<job::Resolved> Steppers::resolve(const Json& vars) const {
   return resolve_secrets(vars, core_.state()->secrets);
+}
+
+Result<Json> Steppers::before_stage(const job::Job& job, const job::StageStatus& stage) {
+  const StageHook& hook = hook_of(stage.def.name);
+  return hook.before ? hook.before(core_, job, stage) : Json::object();
+}
+
+Status Steppers::after_stage(const job::Job& job, const job::StageStatus& stage) {
+  const StageHook& hook = hook_of(stage.def.name);
+  return hook.after ? hook.after(core_, job, stage) : Status();
 }
 
 }  // namespace clusterctl::controller

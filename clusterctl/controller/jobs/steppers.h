@@ -45,6 +45,8 @@ class Steppers final : public job::Surroundings {
   std::shared_ptr<const job::Job> current(const std::string& job_id) const override;
   std::set<std::string> waiting_drains() const override;
   Result<job::Resolved> resolve(const Json& vars) const override;
+  Result<Json> before_stage(const job::Job& job, const job::StageStatus& stage) override;
+  Status after_stage(const job::Job& job, const job::StageStatus& stage) override;
 
  private:
   void note_exit(const std::string& job_id);

@@ -1,0 +1,111 @@
+// Judges a run that has ended, and stores what its stage has shown and changed.
+#include <fmt/format.h>
+
+#include "base/log.h"
+#include "job/comparison.h"
+#include "job/early_verify.h"
+#include "job/evaluate.h"
+#include "job/fence.h"
+#include "job/host_names.h"
+#include "job/node_warnings.h"
+#include "job/outcome.h"
+#include "job/quorum_guard.h"
+#include "job/result_checks.h"
+#include "job/stepper.h"
+#include "job/survey.h"
+#include "job/undo.h"
+#include "run/output_log.h"
+
+namespace clusterctl::job {
+namespace {
+
+// Returns true if tasks ran but their events are missing, so that any node may have changed.
+bool lacks_events(const ansible::RunResult& result, const run::RunState& state) {
+  if (result.complete() || !state.exit) return false;
+  if (state.exit->events_lost) return true;
+  constexpr int kFailedHosts = 2, kFailedPlay = 8, kBits = 16;  // bits of the exit code
+  const int code = state.exit->code;
+  const bool ran = state.exit->signal == 0 && code < kBits &&
+                   (code == 0 || (code & (kFailedHosts | kFailedPlay)) != 0);
+  return ran && result.hosts().empty();
+}
+
+}  // namespace
+
+// Ends the verify stage after `site` if that run has shown all nodes to be healthy. Returns false
+// if this could not be stored.
+bool Stepper::conclude_early_verify(const StageStatus& site, const run::RunState& state,
+                                    const ansible::RunResult& result) {
+  const auto index = verify_within(job_, site);
+  if (!index || site.state != StageState::kSucceeded || cancel_wanted() || pause_wanted())
+    return true;
+  const Time now = c_.clock.now();
+  StageStatus verify = job_.stages[*index];
+  verify.nodes = site.nodes;
+  StageOutcome outcome =
+      evaluate(verify, *c_.surroundings.fleet(), result, state, "", now, c_.defaults.hints.get());
+  check_result(job_, verify, *c_.surroundings.fleet(), c_.catalog, outcome);
+  if (outcome.state != StageState::kSucceeded) return true;
+  verify.state = outcome.state;
+  verify.started = verify.ended = now;
+  job_.stages[*index] = std::move(verify);
+  record_outcome(job_, job_.stages[*index], outcome, {});
+  return propose(std::move(outcome.observations), "job.stage", "verify succeeded");
+}
+
+// Returns false if the result could not be stored. The run's files then stay, to be read again.
+bool Stepper::conclude(StageStatus& stage, const run::RunState& state,
+                       const ansible::RunResult& result) {
+  const Time now = c_.clock.now();
+  const auto fleet = c_.surroundings.fleet();
+  StageOutcome outcome =
+      evaluate(stage, *fleet, result, state, run::output_tail(c_.runs.dir(stage.run)), now,
+               c_.defaults.hints.get());
+  check_result(job_, stage, *fleet, c_.catalog, outcome);
+  fail_for_faults(job_, outcome);
+  add_notices(job_, stage, result);
+  stage.state = outcome.state;
+  stage.ended = now;
+  stage.reports = std::move(outcome.reports);
+
+  std::vector<std::string> touched;
+  if (!leaves_nodes_alone(stage.def)) {
+    const bool unknown = outcome.state == StageState::kInterrupted || result.bad_lines() > 0 ||
+                         lacks_events(result, state);
+    for (const std::string& id : stage.nodes) {
+      const auto node = fleet->nodes.find(id);
+      if (unknown || (node != fleet->nodes.end() && result.touched(node->second.name)))
+        touched.push_back(id);
+    }
+  }
+  record_outcome(job_, stage, outcome, touched);
+  record_comparison(job_, stage, *fleet, c_.catalog, result, outcome);
+  record_drain_warnings(job_, stage, result);
+  note_fences(stage, result.complete(), outcome);
+  settle_changes(job_, stage, outcome);
+  if (auto known_hosts = c_.runs.read_known_hosts(stage.run)) {
+    const auto keys = ansible::learnt_host_keys(*known_hosts);
+    for (NodeChange& change : outcome.observations) {
+      if (const auto key = keys.find(change.id); key != keys.end()) change.host_key = key->second;
+    }
+  }
+  const bool was_running = job_.reason.empty();
+  if (was_running && stops_job(job_, stage, outcome)) {
+    if (job_.reason == "cancelled") name_overrun();
+    log::info("job {}: {}", job_.id, job_.error);
+  }
+  if (stage.state == StageState::kSucceeded) {
+    if (auto done = c_.surroundings.after_stage(job_, stage); !done)
+      fail_stage(stage, done.error());
+  }
+  if (!propose(std::move(outcome.observations), "job.stage",
+               fmt::format("{} {}", stage.def.name, to_word(stage.state))))
+    return false;
+  renew_rename_warning(job_, stage, *c_.surroundings.fleet(), c_.catalog);
+  if (auto scrubbed = c_.runs.scrub(stage.run); !scrubbed) log::warn("{}", scrubbed.error().line());
+  if (job_.reason.empty()) check_quorum(stage);
+  if (job_.reason.empty()) check_returned(stage);
+  return true;
+}
+
+}  // namespace clusterctl::job

@@ -1,0 +1,76 @@
+#include "plan/stage_types.h"
+
+#include <algorithm>
+#include <array>
+
+#include "plan/plan.h"
+
+namespace clusterctl::plan {
+namespace {
+
+// Stages of these two types are named after their purpose, such as "pause" or "takeback".
+constexpr std::string_view kSetsAvailability = "availability";
+constexpr std::string_view kHandsOver = "handover";
+
+constexpr std::array kStageTypes{
+    StageType{.name = stage_name::kCheck,
+              .playbook = "check.yml",
+              .effect = Effect::kReads,
+              .proof = Proof::kFindings},
+    StageType{.name = stage_name::kObserve,
+              .playbook = "observe.yml",
+              .effect = Effect::kReads,
+              .fences = false,
+              .counts_members = true},
+    StageType{.name = stage_name::kVerify,
+              .playbook = "verify.yml",
+              .effect = Effect::kReads,
+              .proof = Proof::kHealth},
+    StageType{.name = stage_name::kSite, .playbook = "site.yml", .effect = Effect::kInstalls},
+    StageType{.name = stage_name::kUpgrade, .playbook = "upgrade.yml", .effect = Effect::kUpgrades},
+    StageType{.name = stage_name::kCleanup, .playbook = "cleanup.yml", .effect = Effect::kCleans},
+    StageType{.name = stage_name::kForget,
+              .playbook = "forget.yml",
+              .effect = Effect::kForgets,
+              .through_manager = true,
+              .fences = false},
+    StageType{.name = stage_name::kDrain,
+              .playbook = "availability.yml",
+              .effect = Effect::kMovesWork,
+              .proof = Proof::kAvailability,
+              .through_manager = true,
+              .fences = false,  // It fences only the manager.
+              .drains = true},
+    StageType{.name = kSetsAvailability,
+              .playbook = "availability.yml",
+              .effect = Effect::kMovesWork,
+              .proof = Proof::kAvailability,
+              .through_manager = true,
+              .fences = false},
+    StageType{.name = kHandsOver, .playbook = "handover.yml", .effect = Effect::kMovesWork},
+    StageType{.name = "reboot", .playbook = "reboot.yml", .falls_silent = true},
+    StageType{.name = "unlock", .playbook = "unlock.yml"},
+    StageType{.name = "step-down", .playbook = "site.yml"},
+    StageType{.name = "put-back", .playbook = "site.yml"},
+};
+
+}  // namespace
+
+std::span<const StageType> stage_types() {
+  return kStageTypes;
+}
+
+const StageType& stage_type(std::string_view name) {
+  static constexpr StageType kUnknown{};
+  const auto it = std::ranges::find(kStageTypes, name, &StageType::name);
+  return it == kStageTypes.end() ? kUnknown : *it;
+}
+
+const StageType& type_of(const Stage& stage) {
+  const StageType& named = stage_type(stage.name);
+  if (!named.name.empty()) return named;
+  if (!stage.availability.empty()) return stage_type(kSetsAvailability);
+  return stage.in_service ? stage_type(kHandsOver) : named;
+}
+
+}  // namespace clusterctl::plan

@@ -1,0 +1,73 @@
+// The table of stage types says how the stages of a job differ, so that other code reads a column
+// and never compares names. Pure; any thread.
+//
+// To add a type, write its playbook and add a row in stage_types.cpp. A column that the row omits
+// has the default given in StageType. The names are stored in jobs, so they must never change.
+#pragma once
+
+#include <span>
+#include <string_view>
+
+namespace clusterctl::plan {
+
+// These stages have constants because several planners create them. The rest appear only in rows.
+namespace stage_name {
+inline constexpr const char* kCheck = "check";
+inline constexpr const char* kObserve = "observe";
+inline constexpr const char* kSite = "site";
+inline constexpr const char* kUpgrade = "upgrade";
+inline constexpr const char* kVerify = "verify";
+inline constexpr const char* kCleanup = "cleanup";
+inline constexpr const char* kForget = "forget";
+inline constexpr const char* kDrain = "drain";
+}  // namespace stage_name
+
+// Says what a stage does to its targets.
+enum class Effect {
+  kReads,      // It changes nothing.
+  kMovesWork,  // It moves tasks or an address, and leaves the services of the node as they are.
+  kInstalls,   // It brings the node to its desired configuration.
+  kUpgrades,   // It does the same, and may restart services for a new version.
+  kCleans,     // It removes services from the node.
+  kForgets,    // It removes dead members, and runs on a manager in their place.
+  kChanges     // It changes the node in another way.
+};
+
+// Names the fact that each target must bring for the stage to succeed (docs/run-contract.md). It
+// also selects the checks of the result in job/result_checks.cpp.
+enum class Proof {
+  kNone,          // A run without failed tasks is enough.
+  kFindings,      // clusterctl_problems is empty.
+  kHealth,        // clusterctl_service_<name> says that each service is healthy.
+  kAvailability,  // clusterctl_scheduling has the wanted availability.
+  kReport         // clusterctl_report is an object. The job keeps it (StageStatus::reports).
+};
+
+// One row of the table. A row must list its columns in this order.
+struct StageType {
+  std::string_view name = {};
+  std::string_view playbook = {};
+  Effect effect = Effect::kChanges;
+  Proof proof = Proof::kNone;
+  // The run works through a manager, so its targets need not answer.
+  bool through_manager = false;
+  // The machines restart, so the job goes on waiting while they do not answer.
+  bool falls_silent = false;
+  // The run first kills what interrupted runs have left on its targets (job/fence.h).
+  bool fences = true;
+  // The run counts the members of the quorum services. A member that does not answer is a result
+  // and no failure, and the quorum rules are applied again afterwards.
+  bool counts_members = false;
+  // The run moves all tasks off its targets, and fails if it cannot.
+  bool drains = false;
+  // The later stages build on this one, so the job stops if any target fails in it.
+  bool vital = false;
+};
+
+std::span<const StageType> stage_types();
+
+// Returns the row with this name. An unknown name gets a nameless row with the defaults, which
+// counts as work that changes its nodes.
+const StageType& stage_type(std::string_view name);
+
+}  // namespace clusterctl::plan
