@@ -190,6 +190,8 @@ struct NodeStatus {
   std::optional<Requested> requested;      // set if the machine joined by itself
   std::vector<Condition> conditions;       // at most one of each type, sorted by type
   std::optional<Maintenance> maintenance;  // only in Lifecycle::kMaintenance and kCancelled
+  // Set while the node is in the cluster in which `cluster adopt` found it.
+  std::optional<Time> adopted;
   std::string successor;  // id of its replacement; users see the condition Replaced instead
   // Path of the Python that Ansible used there last; stored, never shown. Empty: not known.
   std::string interpreter;

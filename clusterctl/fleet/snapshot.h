@@ -41,12 +41,15 @@ struct OwnHost {
   std::string machine_id;
 };
 
+struct Backups;  // backups.h
+
 struct Snapshot {
   uint64_t revision = 0;
   SharedMap<Node> nodes;          // by id; a copy of the snapshot shares the unchanged nodes
   Json globals = Json::object();  // Ansible variables; secrets as {"secret": "<name>"}
   Cluster cluster;
   std::map<std::string, Tombstone> tombstones;  // by the id of the removed node
+  std::shared_ptr<const Backups> backups;       // of the cluster's data; it may be null
   OwnHost own_host;
   // Set when most nodes stopped answering at once, which suggests that the controller is cut off.
   // Presence values then date from before this time. It is not stored.

@@ -61,6 +61,10 @@ enum class Field : uint8_t {
   kKeepOnFailure,
   kVersion,
   kAlways,
+  kAdoption,
+  kSkipBackup,
+  kFrom,
+  kFromBackup,
   kForce,
   kAllowOutage
 };
@@ -71,7 +75,7 @@ std::optional<Field> field_named(std::string_view name);
 class Fields {
  public:
   constexpr Fields(std::initializer_list<Field> fields = {}) {
-    for (const Field field : fields) bits_ |= 1U << static_cast<unsigned>(field);
+    for (const Field field : fields) bits_ |= uint64_t{1} << static_cast<unsigned>(field);
   }
   constexpr bool has(Field field) const {
     return (bits_ >> static_cast<unsigned>(field) & 1U) != 0;
@@ -82,7 +86,7 @@ class Fields {
   }
 
  private:
-  uint32_t bits_ = 0;
+  uint64_t bits_ = 0;
 };
 
 // The events that a job applies to each of its nodes (fleet/lifecycle.h). `start` leads to the busy

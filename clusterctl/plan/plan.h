@@ -65,6 +65,10 @@ struct Request {
   bool take_vars = false;             // replace: the new node inherits the old one's variables
   std::string version;                // service-upgrade: the new version
   std::string with;                   // replace: the new node
+  std::string adoption;               // adopt: the id of the findings that the user has confirmed
+  bool skip_backup = false;           // service-upgrade: no backup is made first
+  std::string from;                   // recover: the surviving manager
+  std::string from_backup;            // restore: the id of the backup
   // The maintenance record stores the reason, the owner and (maintenance-enter) the expected end.
   std::string reason, owner;
   std::optional<Time> until;

@@ -15,6 +15,7 @@
 #include "fleet/words.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
+#include "plan/plain_fields.h"
 #include "plan/request_fields.h"
 
 namespace clusterctl::plan {
@@ -53,7 +54,11 @@ const std::vector<std::string> kKeys{"keep_existing",
                                      "version",
                                      "always",
                                      "accept_downtime",
-                                     "look"};
+                                     "look",
+                                     "adoption",
+                                     "skip_backup",
+                                     "from",
+                                     "from_backup"};
 const std::vector<std::string> kLevels{"membership", "state", "packages", "images"};
 
 void one_of(fleet::Problems& problems, const std::string& value,
@@ -256,8 +261,11 @@ Result<Request> parse_request(const Json& body) {
   r.timeout = read_duration(problems, body, "timeout");
   r.silence_timeout = read_duration(problems, body, "silence_timeout");
   read_rolling(problems, body, r);
-  r.with = problems.take(get_string(body, "with"));
-  r.take_vars = problems.take(get_bool(body, "take_vars"));
+  for (const PlainField& f : kPlainFields) {
+    const std::string key(field_name(f.field));
+    if (f.text) r.*f.text = problems.take(get_string(body, key));
+    if (f.flag) r.*f.flag = problems.take(get_bool(body, key));
+  }
   read_maintenance_fields(problems, body, r);
   if (problems.empty()) check_request_fields(problems, r);
   if (!problems.empty()) return problems.refuse("the request is refused");
@@ -292,8 +300,9 @@ Json to_json(const Request& r) {
   if (r.deadline) out["deadline"] = *r.deadline;
   if (!r.services.empty()) out["services"] = r.services;
   if (!r.version.empty()) out["version"] = r.version;
-  if (!r.with.empty()) out["with"] = r.with;
-  if (r.take_vars) out["take_vars"] = true;
+  for (const PlainField& f : kPlainFields) {
+    if (f.given(r)) out[std::string(field_name(f.field))] = f.text ? Json(r.*f.text) : Json(true);
+  }
   if (!r.reason.empty()) out["reason"] = r.reason;
   if (!r.owner.empty()) out["owner"] = r.owner;
   if (r.until) out["until"] = format_time(*r.until);

@@ -4,6 +4,7 @@
 
 #include "base/strings.h"
 #include "plan/kinds.h"
+#include "plan/plain_fields.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -73,8 +74,6 @@ void check_rolling(fleet::Problems& problems, const Request& r) {
 }
 
 void check_pair(fleet::Problems& problems, const Request& r) {
-  check_field(problems, r, !r.with.empty(), Field::kWith);
-  check_field(problems, r, r.take_vars, Field::kTakeVars);
   if (kind_of(r.kind).targets != Targets::kPair ||
       (r.nodes.size() == 1 && !r.with.empty() && r.selector.empty()))
     return;
@@ -115,6 +114,7 @@ void check_capabilities(fleet::Problems& problems, const Request& r) {
 void check_request_fields(fleet::Problems& problems, const Request& r) {
   const bool pair = kind_of(r.kind).targets == Targets::kPair;
   check_capabilities(problems, r);
+  for (const PlainField& f : kPlainFields) check_field(problems, r, f.given(r), f.field);
   check_pair(problems, r);
   check_field(problems, r, r.availability.has_value(), Field::kAvailability);
   check_field(problems, r, !r.host_group.empty(), Field::kHostGroup,

@@ -231,6 +231,7 @@ Noun cluster_noun() {
   noun.commands.push_back(make_cluster_init());
   noun.commands.push_back(make_cluster_join());
   noun.commands.push_back(make_cluster_leave());
+  add_job_commands(noun);
   return noun;
 }
 

@@ -1,0 +1,30 @@
+// The table of request fields that are one word or a flag, and that only some kinds take. It serves
+// reading, checking and writing a request. Internal to this room; pure.
+#pragma once
+
+#include <array>
+#include <string>
+
+#include "plan/kinds.h"
+
+namespace clusterctl::plan {
+
+// A row sets either `text` or `flag`.
+struct PlainField {
+  Field field;
+  std::string Request::* text = nullptr;
+  bool Request::* flag = nullptr;
+
+  bool given(const Request& r) const { return text ? !(r.*text).empty() : r.*flag; }
+};
+
+inline constexpr std::array kPlainFields{
+    PlainField{.field = Field::kWith, .text = &Request::with},
+    PlainField{.field = Field::kTakeVars, .flag = &Request::take_vars},
+    PlainField{.field = Field::kAdoption, .text = &Request::adoption},
+    PlainField{.field = Field::kSkipBackup, .flag = &Request::skip_backup},
+    PlainField{.field = Field::kFrom, .text = &Request::from},
+    PlainField{.field = Field::kFromBackup, .text = &Request::from_backup},
+};
+
+}  // namespace clusterctl::plan
