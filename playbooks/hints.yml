@@ -303,7 +303,9 @@ causes:
     text:
       ["the swarm does not have a leader", "does not have a leader", "has lost its quorum", "lost quorum", "raft: no leader",
        "no elected primary", "has no majority", "would lose the majority"]
-    hint: "the managers have no majority: clusterctl status shows which are down; bring them back, or start their services with clusterctl node update"
+    hint: >-
+      the managers have no majority: clusterctl status shows which are down; bring them back, or start their services with clusterctl node update;
+      if they are gone for good, run clusterctl cluster recover
   - code: swarm_token
     text: ["invalid join token", "a valid join token is necessary", "remote ca does not match fingerprint"]
     hint: "the join tokens have just changed (a machine was removed by force, or the managers were recreated): commission {node} again"
@@ -324,7 +326,7 @@ causes:
     text:
       ["unhealthy cluster", "etcd is not healthy", "etcdserver: no leader", "etcdserver: request timed out", "is unhealthy: failed to commit",
        "etcdserver: re-configuration failed due to not enough started members"]
-    hint: "an etcd member is unhealthy: clusterctl status shows which; repair it first"
+    hint: "an etcd member is unhealthy: clusterctl status shows which; repair it first, or run clusterctl cluster recover if most are gone for good"
   - code: cannot_move
     text: ["stops tasks that cannot move"]
     hint: "nothing was stopped on {target}: let these tasks run on another node, or pass --accept-downtime"

@@ -7,6 +7,7 @@
 
 #include "base/log.h"
 #include "controller/apply/plans.h"
+#include "controller/jobs/former_managers.h"
 #include "controller/jobs/job_queue.h"
 #include "controller/jobs/job_retention.h"
 #include "controller/jobs/job_stop.h"
@@ -66,6 +67,7 @@ void Scheduler::do_periodic_work(Edit& edit) {
   enforce_time_limits(edit);
   expire_job_secrets(edit);
   Plans::expire(edit);
+  queue_address_releases(edit);
   mark_overdue_maintenance(edit);
   presence_.commit_delayed(edit);
 }

@@ -176,6 +176,17 @@ struct Maintenance {
   bool operator==(const Maintenance&) const = default;
 };
 
+// The trace of a manager that a recovery has given up without reaching it (former_manager.h).
+struct FormerManager {
+  std::string job;  // the recovery
+  Time since{};
+  int voters = 0;                             // the number of managers of the old cluster
+  std::vector<std::string> address_services;  // Those may still take the virtual address.
+  bool returned = false;                      // The same installation has answered again.
+  bool released = false;                      // Its address services are stopped and disabled.
+  bool operator==(const FormerManager&) const = default;
+};
+
 struct NodeStatus {
   Lifecycle lifecycle = Lifecycle::kUnallocated;
   std::optional<Lifecycle> previous;
@@ -196,6 +207,7 @@ struct NodeStatus {
   // Path of the Python that Ansible used there last; stored, never shown. Empty: not known.
   std::string interpreter;
   std::optional<MonitorName> monitor_name;  // Only contiv's routes show it.
+  std::optional<FormerManager> former;      // It is stored and never shown.
   // Aborted runs that may have left processes on the node. These are killed before any other work.
   std::vector<std::string> fence_runs;  // sorted, the newest last
   bool operator==(const NodeStatus&) const = default;

@@ -185,6 +185,15 @@ Maintenance read_maintenance(Reader& r, const Json& o) {
   return m;
 }
 
+FormerManager read_former(Reader& r, const Json& o) {
+  return {r.text(o, "job"),
+          r.time(o, "since").value_or(Time{}),
+          static_cast<int>(r.number(o, "voters")),
+          r.texts(o, "address_services"),
+          r.flag(o, "returned"),
+          r.flag(o, "released")};
+}
+
 Identity read_identity(Reader& r, const Json& o) {
   return {r.text(o, "serial"), r.text(o, "uuid"), r.text(o, "host_key"), r.texts(o, "macs")};
 }
@@ -240,6 +249,7 @@ NodeStatus read_status(Reader& r, const Json& o) {
     const Json name = r.object(o, "monitor_name");
     s.monitor_name = {r.text(name, "label"), r.text(name, "serial")};
   }
+  if (o.contains("former")) s.former = read_former(r, r.object(o, "former"));
   s.fence_runs = r.texts(o, "fence_runs");
   return s;
 }
@@ -366,6 +376,12 @@ Json to_store(const Node& node) {
     out["status"]["applied"]["moved_managers"] = node.status.applied->moved_managers;
   if (!node.status.successor.empty()) out["status"]["successor"] = node.status.successor;
   if (!node.status.interpreter.empty()) out["status"]["interpreter"] = node.status.interpreter;
+  if (const auto& former = node.status.former) {
+    out["status"]["former"] = {
+        {"job", former->job},           {"since", format_time(former->since)},
+        {"voters", former->voters},     {"address_services", former->address_services},
+        {"returned", former->returned}, {"released", former->released}};
+  }
   if (const auto& name = node.status.monitor_name)
     out["status"]["monitor_name"] = {{"label", name->label}, {"serial", name->serial}};
   if (const auto& requested = node.status.requested)

@@ -37,8 +37,15 @@ std::string absent(const StepCase& c) {
   return parts.empty() ? "" : fmt::format(" ({})", join(parts, ", and "));
 }
 
+std::string lost_majority_hint(const StepCase& c) {
+  std::string hint = majority_hint(c.missing, c.stopped);
+  return c.recoverable ? with_recovery(std::move(hint)) : hint;
+}
+
 // Returns a hint on how to restore the members.
 std::string repair(const StepCase& c) {
+  // Without a majority, no dead member can be removed.
+  if (c.count.reachable < majority(c.count.total)) return lost_majority_hint(c);
   if (!c.in_maintenance.empty())
     return fmt::format("`clusterctl node maintenance exit {}` first",
                        name_arguments(c.in_maintenance));
@@ -65,7 +72,7 @@ std::optional<Problem> lost_already(const StepCase& c, std::string_view verb) {
   if (c.count.reachable >= majority(c.count.total)) return std::nullopt;
   return problem(
       c, fmt::format("{} cannot be {}, because {} has lost its majority", c.node, verb, subject(c)),
-      majority_hint(c.missing, c.stopped));
+      lost_majority_hint(c));
 }
 
 std::optional<Problem> check_add(const StepCase& c) {
@@ -118,6 +125,10 @@ std::optional<Problem> check_disrupt(const StepCase& c) {
 std::string start_hint(const std::vector<std::string>& stopped) {
   return fmt::format("`clusterctl node update {}` starts the stopped services there",
                      name_arguments(stopped));
+}
+
+std::string with_recovery(std::string hint) {
+  return std::move(hint) + ". If the majority is gone for good, run `clusterctl cluster recover`";
 }
 
 // It advises a verify, since the last observation may be stale.

@@ -92,6 +92,7 @@ struct StepCase {
   Count count;  // before the step
   bool force = false;
   bool allow_outage = false;
+  bool recoverable = true;           // `cluster recover` can rebuild the service.
   bool others_stay = false;          // commissioned nodes remain that are not in the request
   std::vector<std::string> missing;  // names of members that do not answer, for the message
   // Names of members whose machines are up while this or another quorum service on them is not.
@@ -106,6 +107,8 @@ struct StepCase {
 
 // Returns the hint for members whose machines are up while their services are not.
 std::string start_hint(const std::vector<std::string>& stopped);
+// Adds the way out of a lost majority of the managers to a hint on how to bring them back.
+std::string with_recovery(std::string hint);
 // Returns the hint for the `missing` members of a service. Those that have `stopped` come first.
 std::string majority_hint(std::vector<std::string> missing,
                           const std::vector<std::string>& stopped);

@@ -304,8 +304,8 @@ std::string hint_for_silent(const std::vector<const Node*>& managers) {
   if (!away.empty()) {
     hints.push_back(majority_hint(away, {}));
   }
-  return hints.empty() ? "`clusterctl status` shows which members are down"
-                       : join(hints, ". Also ");
+  return with_recovery(hints.empty() ? "`clusterctl status` shows which members are down"
+                                     : join(hints, ". Also "));
 }
 
 }  // namespace

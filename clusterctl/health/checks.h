@@ -94,6 +94,7 @@ inline constexpr std::string_view kMajorityAtRisk = "MajorityAtRisk";
 inline constexpr std::string_view kMajorityLost = "MajorityLost";
 inline constexpr std::string_view kNodeFault = "NodeFault";
 inline constexpr std::string_view kNotSeen = "NotSeen";
+inline constexpr std::string_view kOldMajority = "OldMajority";
 inline constexpr std::string_view kOutOfSwarm = "OutOfSwarm";
 inline constexpr std::string_view kReplicasMissing = "ReplicasMissing";
 inline constexpr std::string_view kUnhealthy = "Unhealthy";

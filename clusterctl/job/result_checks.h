@@ -1,5 +1,5 @@
-// Applies the checks that a stage's result must pass beyond its own facts. The column `proof` of
-// the stage's type selects them. Pure.
+// Applies the checks that a stage's result must pass beyond its own facts.
+// The column `proof` of the stage's type selects them. Pure.
 #pragma once
 
 #include "job/evaluate.h"

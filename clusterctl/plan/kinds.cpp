@@ -9,6 +9,7 @@
 namespace clusterctl::plan {
 
 // Only the table calls these planners. Those that others build on are declared in context.h.
+Result<Plan> plan_release_address(const Context& context);
 Result<Plan> plan_commission(const Context& context);
 Result<Plan> plan_decommission(const Context& context);
 Result<Plan> plan_check(const Context& context);
@@ -184,6 +185,11 @@ constexpr std::array kTable{
          .in_maintenance = true,
          .group_selects = true,
          .done = "unlocked"},
+    Kind{.name = kind_name::kReleaseAddress,
+         .make = plan_release_address,
+         .takes = {Field::kHostGroup, Field::kVars},
+         .group_selects = true,
+         .releases_address = true},
 };
 
 constexpr std::string_view kFieldNames[] = {

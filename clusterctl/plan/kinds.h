@@ -34,6 +34,7 @@ inline constexpr const char* kUpdate = "update";
 inline constexpr const char* kPause = "pause";
 inline constexpr const char* kPromote = "promote";
 inline constexpr const char* kDemote = "demote";
+inline constexpr const char* kReleaseAddress = "release-address";
 }  // namespace kind_name
 
 // The request fields that only some kinds accept, in the order of kFieldNames in kinds.cpp.
@@ -185,6 +186,11 @@ struct Kind {
   // The check of plan_rolling also compares the nodes, and only those that differ are worked on
   // (job/comparison.h). Such a kind should take Field::kAlways, which turns this off.
   bool compares = false;
+  // The job gives up managers that may come back with their old data, and the daemon follows them
+  // from then on (controller/jobs/former_managers.h).
+  bool recovers = false;
+  // The job keeps such a manager from the virtual address.
+  bool releases_address = false;
   // The past participle in the refusal "nothing is drained". The shared planners
   // (plan_one_playbook, plan_availability, plan_reassign, plan_rolling) need it.
   std::string_view done = {};

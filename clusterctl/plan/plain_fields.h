@@ -1,5 +1,5 @@
-// The table of request fields that are one word or a flag, and that only some kinds take. It serves
-// reading, checking and writing a request. Internal to this room; pure.
+// The table of request fields that are one word or a flag, and that only some kinds take.
+// It serves reading, checking and writing a request. Internal to this room; pure.
 #pragma once
 
 #include <array>

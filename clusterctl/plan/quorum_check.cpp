@@ -73,6 +73,8 @@ class QuorumSimulation {
   void take(fleet::Step step, const Node& node) {
     StepCase c;
     c.service = view_.service;
+    const catalog::Service* service = context_.catalog().service(view_.service);
+    c.recoverable = service && !service->members_by_capability();
     c.node = node.name;
     c.step = step;
     c.count = count_;

@@ -105,7 +105,7 @@ std::vector<Problem> warn_of_short_repair(const Context& context, const NodeList
                    fmt::format("{} will still lack its majority, so the update will fail after it "
                                "has started the members; these are down: {}",
                                view.service, brief_names(view.missing())),
-                   "name more of them in the same update", ""});
+                   fleet::with_recovery("name more of them in the same update"), ""});
   }
   return out;
 }

@@ -207,10 +207,13 @@ void Replace::plan_halves() {
                     Problem{"no_survivor",
                             fmt::format("no manager is left that could remove {} and admit {}",
                                         old_->name, new_->name),
-                            with_forced_removal_loss(fmt::format(
-                                "`clusterctl node decommission {} --force "
-                                "--i-have-powered-it-off`, then commission a new cluster",
-                                old_->name)),
+                            fmt::format("`clusterctl cluster recover --from-backup latest {}` "
+                                        "restores the cluster. Without a backup, run ",
+                                        new_->name) +
+                                with_forced_removal_loss(fmt::format(
+                                    "`clusterctl node decommission {} --force "
+                                    "--i-have-powered-it-off`, then commission a new cluster",
+                                    old_->name)),
                             old_->name});
     }
     Plan gone;  // lets the other half be checked even if this one was refused

@@ -50,6 +50,7 @@ constexpr std::array kStageTypes{
     StageType{.name = kHandsOver, .playbook = "handover.yml", .effect = Effect::kMovesWork},
     StageType{.name = "reboot", .playbook = "reboot.yml", .falls_silent = true},
     StageType{.name = "unlock", .playbook = "unlock.yml"},
+    StageType{.name = "release-address", .playbook = "release.yml"},
     StageType{.name = "step-down", .playbook = "site.yml"},
     StageType{.name = "put-back", .playbook = "site.yml"},
 };

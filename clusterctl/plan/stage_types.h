@@ -1,5 +1,5 @@
-// The table of stage types says how the stages of a job differ, so that other code reads a column
-// and never compares names. Pure; any thread.
+// The table of stage types says how the stages of a job differ.
+// Other code reads a column and never compares names. Pure; any thread.
 //
 // To add a type, write its playbook and add a row in stage_types.cpp. A column that the row omits
 // has the default given in StageType. The names are stored in jobs, so they must never change.

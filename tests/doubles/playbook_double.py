@@ -11,7 +11,7 @@ from ansible_double import QUORUM_SERVICES, Cancelled, Cluster, Events, Given, O
 VERSION = "2.14.18"
 DOORS = {"check": "check", "observe": "verify", "site": "main", "verify": "verify", "cleanup": "cleanup", "forget": "forget",
          "show": "verify", "availability": "availability", "handover": "handover", "reboot": "reboot", "upgrade": "upgrade",
-         "survey": "survey", "unlock": "unlock", "look": "verify"}
+         "survey": "survey", "unlock": "unlock", "look": "verify", "release": "cleanup"}
 
 
 class Playbook:
@@ -364,6 +364,11 @@ class Playbook:
         for host in self.alive(hosts):
             if self.warnings("cleanup-warning", host):
                 self.events.fact(host, "clusterctl_warnings", self.warnings("cleanup-warning", host))
+
+    def release(self):
+        self.events.play("Release the address", self.targets)
+        hosts = [host for host in self.begin(self.targets) if "ucarp" in self.services(host)]
+        self.service_task(hosts, "ucarp", "cleanup", lambda host: self.cluster.leave(host, "ucarp"))
 
     def forget(self):
         peer = self.given.vars.get("clusterctl_peer")

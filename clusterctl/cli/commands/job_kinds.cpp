@@ -107,6 +107,11 @@ constexpr std::array kJobKinds{
             .details =
                 "Needs the variable swarm_unlock_key. Without names, unlocks every manager.\n"
                 "It needs no quorum, so it also works after all managers have restarted."},
+    JobKind{.name = "release-address",
+            .summary = "Keep the virtual address off managers that a recovery gave up",
+            .details =
+                "The daemon does this by itself when such a machine answers again. It stops\n"
+                "and disables the service of the address there, and deletes nothing."},
     JobKind{.name = "service-upgrade",
             .noun = "service",
             .verb = "upgrade",

@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "catalog/service.h"
+#include "controller/jobs/former_managers.h"
 #include "controller/jobs/service_version.h"
 #include "controller/nodes/node_change.h"
 #include "controller/nodes/node_records.h"
@@ -146,6 +147,7 @@ Status commit_proposal(Edit& edit, const job::Proposal& proposal) {
     job.resource_version = stored->second->resource_version + 1;
   }
   put_node_changes(edit, proposal, job);
+  note_former_managers(edit, job);
   forget_votes(edit, proposal);
   recognize_machines(edit, proposal);
   settle_version(*now, edit.core().catalog(), job, edit.change);
