@@ -199,6 +199,14 @@ Status check_flag(const Json& entry, std::string_view key) {
   return take(get_bool(entry, key), ignored);
 }
 
+Status read_backup_mode(const Json& entry, Service& out) {
+  const std::vector<std::string> words{"none", "live", "stops_member", "stops_service"};
+  const auto word = get_choice(entry, "backup", words);
+  if (!word) return fail(word.error());
+  out.backup = static_cast<BackupMode>(std::ranges::find(words, *word) - words.begin());
+  return {};
+}
+
 // A key of an entry and how it is read, if it is there.
 struct Field {
   std::string key;
@@ -255,6 +263,7 @@ const std::vector<Field>& fields() {
       {"observed", [](J e, S) { return check_flag(e, "observed"); }},
       {"schedules", [](J e, S s) { return take(get_bool(e, "schedules"), s.schedules); }},
       {"hands_over", [](J e, S s) { return take(get_bool(e, "hands_over"), s.hands_over); }},
+      {"backup", read_backup_mode},
   };
   return kFields;
 }

@@ -36,6 +36,9 @@ struct Memory {
   }
 };
 
+// Says what the door `backup` of a service stops. A service with kNone has no such door.
+enum class BackupMode { kNone, kLive, kStopsMember, kStopsService };
+
 struct Service {
   std::string name;
   std::vector<Place> on;  // a node must match at least one
@@ -60,6 +63,7 @@ struct Service {
   std::string disrupts = "nothing";  // "nothing", "service", "node"
   bool hands_over = false;           // it moves to another node on request (door `handover`)
   bool schedules = false;            // it applies node availability (door `availability`)
+  BackupMode backup = BackupMode::kNone;
   std::vector<Port> ports;
   Memory memory;                     // the minimum
   std::vector<std::string> forbids;  // services that may not be on the same node

@@ -1,0 +1,121 @@
+// This header describes the backups of the cluster's data and the policy by which they are made.
+// The files are the controller's business (controller/backups). Pure; any thread.
+#pragma once
+
+#include <array>
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/json.h"
+#include "fleet/snapshot.h"
+
+namespace clusterctl::fleet {
+
+// These variables open or lock an archive. They are secret and never reach a node.
+inline constexpr const char* kBackupPassphrase = "backup_passphrase";
+inline constexpr const char* kBackupIdentity = "backup_identity";
+inline constexpr std::array kBackupKeyVariables{kBackupPassphrase, kBackupIdentity};
+
+enum class BackupCause { kManual, kSchedule, kUpgrade, kRecovery };
+enum class BackupState {
+  kOk,         // The file is as this controller has written or checked it.
+  kUnchecked,  // Somebody has copied it here or touched it since.
+  kDamaged,
+  kMissing
+};
+std::string_view backup_word(BackupCause cause);
+std::string_view backup_word(BackupState state);
+
+// The part of a backup that holds the data of one service.
+struct SavedService {
+  std::string version;
+  std::string node;             // the name of the member that gave the data
+  Json facts = Json::object();  // what else the service's door has reported, unless that is long
+  bool operator==(const SavedService&) const = default;
+};
+
+struct Backup {
+  std::string id;
+  Time time{};
+  BackupCause cause = BackupCause::kManual;
+  std::string cluster_id, cluster_name;
+  // It is empty for an encrypted archive from elsewhere until a check has opened it.
+  std::map<std::string, SavedService> services;
+  Json members = Json::array();  // [{name, addr, role}] of the nodes that held the data
+  std::string program;           // the version of clusterctl that made it
+  std::string job;
+
+  std::string file;  // its name in the folder of backups
+  uint64_t bytes = 0;
+  std::string sha256;    // of the file; empty until a copied one has been checked
+  int64_t modified = 0;  // the file's time in nanoseconds, by which a change is noticed
+  bool encrypted = false;
+  bool copied = false;  // Somebody has put it into the folder, so it never expires.
+  BackupState state = BackupState::kOk;
+  std::string problem;  // why it is damaged
+  std::optional<Time> checked;
+
+  bool usable() const { return state == BackupState::kOk || state == BackupState::kUnchecked; }
+  bool operator==(const Backup&) const = default;
+};
+
+// The operator sets the first five members, and the schedule keeps the others.
+struct BackupPolicy {
+  std::optional<std::chrono::seconds> every;  // no value: there is no schedule
+  std::optional<std::chrono::minutes> at;     // the time of day in UTC
+  int keep = 0;                               // 0 keeps all
+  bool allow_outage = false;
+  std::vector<std::string> recipients;  // age's public keys
+
+  Time since{};                   // when the schedule was set
+  std::optional<Time> tried;      // when it last started a job
+  std::optional<Time> succeeded;  // when it last started a job that made a backup
+  int tries = 0;                  // the jobs that it has started since
+  std::string trouble;            // why its last backup failed, or left something out
+  bool operator==(const BackupPolicy&) const = default;
+};
+
+struct Backups {
+  std::map<std::string, Backup> all;  // by id
+  BackupPolicy policy;
+
+  std::vector<const Backup*> newest_first() const;
+};
+
+// Returns the snapshot's backups, or an empty set.
+const Backups& backups_of(const Snapshot& snapshot);
+
+// Finds a backup in any state by its id, its file's name, a prefix of at least four characters, or
+// "latest". That is the newest usable one which is not the save of a recovery.
+Result<const Backup*> find_backup(const Backups& backups, std::string_view ref);
+// Works like find_backup, and refuses a backup whose file is missing or damaged.
+Result<const Backup*> find_usable_backup(const Snapshot& snapshot, std::string_view ref);
+
+// Returns a line such as "backup 01jf3k9x2m of 2026-11-30 10:26 UTC (etcd, swarm; encrypted)".
+// With `now`, it also tells the age.
+std::string describe_backup(const Backup& backup, std::optional<Time> now = std::nullopt);
+
+// Refuses an encrypted backup unless the job's variables or the globals hold a key.
+Status check_backup_key(const Snapshot& snapshot, const Backup& backup, const Json& job_vars);
+
+// Returns the newest usable backup of this cluster that holds the service, or null.
+const Backup* newest_backup_of(const Snapshot& snapshot, const std::string& service);
+
+// The manifest of an archive holds the members of Backup up to `job`.
+Json backup_manifest(const Backup& backup);
+Result<Backup> backup_from_manifest(const Json& manifest);
+// These give the forms of the API, and those of the store.
+Json backup_view(const Backup& backup);
+Json backup_record(const Backup& backup);
+Result<Backup> backup_from_record(const Json& record);
+Json backup_policy_record(const BackupPolicy& policy);
+BackupPolicy backup_policy_from(const Json& record);
+
+}  // namespace clusterctl::fleet
