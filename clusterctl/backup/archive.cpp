@@ -4,6 +4,8 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <cerrno>
 #include <charconv>
 
 #include "base/digest.h"
@@ -13,7 +15,9 @@ namespace clusterctl::backup {
 namespace {
 
 constexpr const char* kSums = "SHA256SUMS";
-constexpr size_t kBlock = 512;
+constexpr size_t kBlock = 512, kTarPiece = 256 << 10;
+// GNU tar marks a size that is too large for octal digits with this byte, and gives it in binary.
+constexpr char kBinarySize = '\x80';
 
 // The fields of a ustar header.
 struct Field {
@@ -41,7 +45,13 @@ std::string make_header(const std::string& name, uint64_t size, int64_t seconds)
   octal(kMode, 0600);
   octal(kOwner, 0);
   octal(kGroup, 0);
-  octal(kSize, size);
+  if (size <= kMaxMemberBytes) {
+    octal(kSize, size);
+  } else {
+    out[kSize.at] = kBinarySize;
+    for (size_t i = 0; i < sizeof size; ++i)
+      out[kSize.at + kSize.size - 1 - i] = static_cast<char>(size >> (8 * i));
+  }
   octal(kModified, seconds);
   text(kType, "0");
   text(kMagic, "ustar");
@@ -58,12 +68,22 @@ std::string text_field(const std::string& header, Field field) {
 std::optional<uint64_t> octal_field(const std::string& header, Field field) {
   uint64_t out = 0;
   const char* begin = header.data() + field.at;
+  if (*begin == kBinarySize) {
+    for (size_t i = 1; i < field.size; ++i) out = out << 8 | static_cast<unsigned char>(begin[i]);
+    return out;
+  }
   if (std::from_chars(begin, begin + field.size, out, 8).ec != std::errc()) return std::nullopt;
   return out;
 }
 
-std::string sum_line(const std::string& name, std::string_view content) {
-  return fmt::format("{}  {}\n", sha256_hex(content), name);
+std::string sum_line(const std::string& name, const std::string& digest) {
+  return fmt::format("{}  {}\n", digest, name);
+}
+
+Status check_name_length(const std::string& name) {
+  if (name.size() <= kName.size) return {};
+  return fail(Code::kRefused, "bad_name", fmt::format("the name {} is too long for a backup", name),
+              "rename the file, or move it out of the state directory");
 }
 
 }  // namespace
@@ -74,39 +94,71 @@ tl::unexpected<Error> damaged_archive(const fs::path& file, std::string_view why
               "copy it again, or use another backup");
 }
 
-Result<ArchiveWriter> ArchiveWriter::create(const fs::path& file, Time now) {
+Result<ArchiveWriter> ArchiveWriter::create(const fs::path& file, Time now, const AgeLock& lock) {
   ArchiveWriter out;
   out.fd_.reset(::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   if (!out.fd_.valid()) return fail(errno_error("create", file));
   out.file_ = file;
   out.seconds_ = std::chrono::duration_cast<std::chrono::seconds>(now.time_since_epoch()).count();
+  if (lock.empty()) return out;
+  auto encrypted = AgeWriter::create(out.fd_.get(), file, lock);
+  if (!encrypted) return fail(encrypted.error());
+  out.encrypted_ = std::move(*encrypted);
   return out;
 }
 
+Status ArchiveWriter::write(std::string_view bytes) {
+  return encrypted_ ? encrypted_->write(bytes) : write_all(fd_.get(), bytes);
+}
+
 Status ArchiveWriter::add(const std::string& name, std::string_view content) {
-  if (name.size() > kName.size) {
-    return fail(Code::kRefused, "bad_name",
-                fmt::format("the name {} is too long for a backup", name),
-                "rename the file, or move it out of the state directory");
-  }
-  Status done = write_all(fd_.get(), make_header(name, content.size(), seconds_));
-  if (done) done = write_all(fd_.get(), content);
-  if (done) done = write_all(fd_.get(), std::string(padding(content.size()), '\0'));
-  sums_ += sum_line(name, content);
+  if (auto ok = check_name_length(name); !ok) return ok;
+  Status done = write(make_header(name, content.size(), seconds_));
+  if (done) done = write(content);
+  if (done) done = write(std::string(padding(content.size()), '\0'));
+  sums_ += sum_line(name, sha256_hex(content));
+  return done;
+}
+
+Status ArchiveWriter::add_file(const std::string& name, const fs::path& file) {
+  if (auto ok = check_name_length(name); !ok) return ok;
+  std::error_code ec;
+  const uint64_t size = fs::file_size(file, ec);
+  if (ec) return fail(errno_error("read", file));
+  Sha256Stream digest;
+  uint64_t copied = 0;
+  const auto copy = [&](std::string_view piece) {
+    digest.add(piece);
+    copied += piece.size();
+    return write(piece);
+  };
+  Status done = write(make_header(name, size, seconds_));
+  if (done) done = read_in_pieces(file, copy);
+  if (done && copied != size) return damaged_archive(file_, name + " changed while it was copied");
+  if (done) done = write(std::string(padding(size), '\0'));
+  sums_ += sum_line(name, digest.finish());
   return done;
 }
 
 Status ArchiveWriter::finish() {
   Status done = add(kSums, std::string(sums_));
-  if (done) done = write_all(fd_.get(), std::string(2 * kBlock, '\0'));
+  if (done) done = write(std::string(2 * kBlock, '\0'));
+  if (done && encrypted_) done = encrypted_->finish();
   if (done && ::fsync(fd_.get()) != 0) return fail(errno_error("write", file_));
   return done;
 }
 
-Result<ArchiveReader> ArchiveReader::open(const fs::path& file) {
+Result<ArchiveReader> ArchiveReader::open(const fs::path& file, const AgeKeys& keys) {
   ArchiveReader out;
-  std::error_code ec;
   out.file_ = file;
+  if (is_age_file(file)) {
+    auto encrypted = AgeReader::open(file, keys);
+    if (!encrypted) return fail(encrypted.error());
+    out.left_ = encrypted->size();
+    out.encrypted_ = std::move(*encrypted);
+    return out;
+  }
+  std::error_code ec;
   out.left_ = fs::file_size(file, ec);
   if (ec && ec != std::errc::permission_denied) {
     return fail(Code::kNotFound, "no_such_file",
@@ -121,29 +173,73 @@ Result<ArchiveReader> ArchiveReader::open(const fs::path& file) {
 Result<std::string> ArchiveReader::read(uint64_t bytes) {
   if (bytes > left_) return damaged_archive(file_, "it is cut off");
   left_ -= bytes;
+  if (encrypted_) return encrypted_->read(bytes);
   std::string out(bytes, '\0');
   if (!in_.read(out.data(), std::ssize(out))) return fail(errno_error("read", file_));
   return out;
 }
 
+// Only its last chunk proves that an encrypted file is complete.
+Status ArchiveReader::check_encrypted_end() {
+  while (encrypted_ && left_ > 0) {
+    if (const auto rest = read(std::min<uint64_t>(left_, kBlock)); !rest) return fail(rest.error());
+  }
+  return {};
+}
+
 Result<std::optional<Member>> ArchiveReader::next() {
+  Member member;
+  const auto more = next([&](const std::string& name, std::string_view piece) {
+    member.name = name;
+    member.content += piece;
+    return Status();
+  });
+  if (!more) return fail(more.error());
+  return *more ? std::optional(std::move(member)) : std::nullopt;
+}
+
+Result<bool> ArchiveReader::next(
+    const std::function<Status(const std::string&, std::string_view)>& take) {
   const auto header = read(kBlock);
   if (!header) return fail(header.error());
   const auto size = octal_field(*header, kSize);
   if (!size || octal_field(*header, kChecksum) != checksum(*header))
     return damaged_archive(file_, "a tar header is missing or wrong");
-  std::string name = text_field(*header, kName);
+  const std::string name = text_field(*header, kName);
   if (text_field(*header, kType) != "0")
     return damaged_archive(file_, name + " is not a regular file");
-  auto content = read(*size + padding(*size));
-  if (!content) return fail(content.error());
-  content->resize(*size);
-  if (name != kSums) {
-    sums_ += sum_line(name, *content);
-    return Member{std::move(name), std::move(*content)};
+  if (*size > left_) return damaged_archive(file_, "it is cut off");
+  Sha256Stream digest;
+  uint64_t left = *size;
+  for (bool first = true; first || left > 0; first = false) {
+    const auto piece = read(std::min<uint64_t>(left, kTarPiece));
+    if (!piece) return fail(piece.error());
+    left -= piece->size();
+    digest.add(*piece);
+    if (auto ok = name == kSums ? Status() : take(name, *piece); !ok) return fail(ok.error());
   }
-  if (*content != sums_) return damaged_archive(file_, "its files do not match their checksums");
-  return std::optional<Member>();
+  if (auto rest = read(padding(*size)); !rest) return fail(rest.error());
+  if (name != kSums) {
+    sums_ += sum_line(name, digest.finish());
+    return true;
+  }
+  if (digest.finish() != sha256_hex(sums_))
+    return damaged_archive(file_, "its files do not match their checksums");
+  if (auto ok = check_encrypted_end(); !ok) return fail(ok.error());
+  return false;
+}
+
+Status read_in_pieces(const fs::path& file, const std::function<Status(std::string_view)>& take) {
+  const Fd in(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!in.valid()) return fail(errno_error("open", file));
+  std::string buffer(kTarPiece, '\0');
+  for (;;) {
+    const ssize_t got = ::read(in.get(), buffer.data(), buffer.size());
+    if (got == 0) return {};
+    if (got < 0 && errno == EINTR) continue;
+    if (got < 0) return fail(errno_error("read", file));
+    if (auto ok = take({buffer.data(), static_cast<size_t>(got)}); !ok) return ok;
+  }
 }
 
 }  // namespace clusterctl::backup

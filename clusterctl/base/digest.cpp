@@ -40,4 +40,18 @@ std::string hmac_sha256_hex(std::string_view key, std::string_view text) {
   return hex(digest);
 }
 
+Sha256Stream::Sha256Stream() : context_(EVP_MD_CTX_new(), EVP_MD_CTX_free) {
+  EVP_DigestInit_ex(static_cast<EVP_MD_CTX*>(context_.get()), EVP_sha256(), nullptr);
+}
+
+void Sha256Stream::add(std::string_view piece) {
+  EVP_DigestUpdate(static_cast<EVP_MD_CTX*>(context_.get()), piece.data(), piece.size());
+}
+
+std::string Sha256Stream::finish() {
+  Digest digest{};
+  EVP_DigestFinal_ex(static_cast<EVP_MD_CTX*>(context_.get()), digest.data(), nullptr);
+  return hex(digest);
+}
+
 }  // namespace clusterctl

@@ -58,6 +58,15 @@ std::string RandomIds::ulid() {
   return out;
 }
 
+std::optional<Time> ulid_time(const std::string& id) {
+  if (id.size() != 26 || id[0] != '0' || id.find_first_not_of(kCrockford) != std::string::npos)
+    return std::nullopt;
+  int64_t ms = 0;
+  for (const char digit : id.substr(0, 10))
+    ms = ms * 32 + static_cast<int64_t>(std::string_view(kCrockford).find(digit));
+  return Time(std::chrono::milliseconds(ms));
+}
+
 std::string short_ulid(const std::string& id) {
   constexpr size_t kTimeCharacters = 10;
   const bool has_own_millisecond = id.size() == 26 && id[kTimeCharacters] >= kCrockford[16];

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "base/annotations.h"
@@ -34,6 +35,8 @@ class RandomIds final : public Ids {
 // Returns the first 10 characters of a ULID, which no other one shares. Earlier releases gave
 // several ids the same millisecond, so theirs are returned whole, as is any other text.
 std::string short_ulid(const std::string& id);
+// Returns the time at which a ULID was made, or nullopt for any other text.
+std::optional<Time> ulid_time(const std::string& id);
 
 // Returns `bytes` random bytes from the kernel as lower-case hexadecimal, for tokens and secrets.
 std::string random_hex(size_t bytes);
