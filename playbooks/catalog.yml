@@ -84,6 +84,7 @@ services:
     needs_cluster: false
     disrupts: nothing
   etcd:
+    backup: live
     "on": {role: manager}
     needs: [base]
     version: etcd_version
@@ -118,6 +119,7 @@ services:
     observed: true
     hands_over: true
   swarm:
+    backup: live
     "on": all
     formerly: [ad5eef947e64b56a]  # while UCP had no entry, it was there with swarm-mode only
     needs: [docker]
