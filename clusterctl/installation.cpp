@@ -131,10 +131,15 @@ bool ansible_looks_for_python(const DaemonConfig& config) {
   return value.empty() || value.starts_with("auto");
 }
 
+fs::path backups_dir(const DaemonConfig& config) {
+  return config.state_dir / "cluster-backups";
+}
+
 std::vector<fs::path> secret_paths(const DaemonConfig& config) {
   std::vector<fs::path> out{config.state_dir, config.file, config.token_file, config.tls_key,
                             config.ssh_private_key};
   out.emplace_back(backup::kGuardedDir);
+  out.push_back(backups_dir(config));  // It may be a link to another disk.
   for (const notify::Receiver& receiver : config.receivers) out.push_back(receiver.secret_file);
   return out;
 }

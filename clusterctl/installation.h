@@ -39,6 +39,8 @@ Status check_programs(const DaemonConfig& config);
 
 // Returns the paths that hold the daemon's secrets. No variable may copy them to a node.
 std::vector<fs::path> secret_paths(const DaemonConfig& config);
+// Returns the folder for backups of the cluster's data.
+fs::path backups_dir(const DaemonConfig& config);
 
 // Checks that only the daemon's user can write to `dir`. Anyone who can write there can run
 // anything on every node.

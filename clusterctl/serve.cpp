@@ -169,6 +169,7 @@ class Daemon {
       for (const catalog::Service& s : catalog_->services())
         out->known.insert(s.name + "_packages");
       out->known.insert("ansible_python_interpreter");
+      controller::add_backup_variables(*out);
       controller::guard_own_files(secret_paths(config_), out->types);
     }
     return out;
@@ -204,6 +205,8 @@ class Daemon {
     controller::Settings out;
     out.cluster_name = config_.cluster_name;
     out.trial = trial_;
+    out.version = CLUSTERCTL_VERSION;
+    out.backups_dir = backups_dir(config_);
     out.looks = look_settings(config_);
     if (config_.looks_enabled && !out.looks.off.empty()) log::warn("{}", out.looks.off);
     out.restored = ::access(backup::restored_marker(config_.state_dir).c_str(), F_OK) == 0;
@@ -234,6 +237,7 @@ class Daemon {
   Status start_controller() {
     if (auto ok = start_runs(); !ok) return ok;
     if (auto ok = make_dirs(pki_dir(), 0700); !ok) return ok;
+    (void)make_dirs(backups_dir(config_), 0700);  // A backup reports it if this fails.
     auto variables = read_variables();
     if (!variables) return fail(variables.error());
     auto settings = controller_settings();

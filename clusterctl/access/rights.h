@@ -33,6 +33,8 @@ enum class Right {
   kChangeCluster,
   kMuteChecks,
   kExamineNodes,
+  kManageBackups,
+  kFetchBackups,
   kCount,  // not a right
 };
 
@@ -97,6 +99,9 @@ inline constexpr std::array kRights{
     RightRule{Right::kChangeCluster, "change the cluster's settings", ReadOnly::kDryRunInQuery},
     RightRule{Right::kMuteChecks, "mute health checks"},
     RightRule{Right::kExamineNodes, "make the daemon log in to a node to examine it"},
+    RightRule{Right::kManageBackups, "check, expire or remove backups, or change their policy"},
+    // An archive holds all secrets of the cluster, so reading it takes full access.
+    RightRule{Right::kFetchBackups, "download backups"},
 };
 
 static_assert(

@@ -7,8 +7,10 @@
 #include "controller/health/health.h"
 #include "controller/jobs/jobs.h"
 #include "controller/state/core.h"
+#include "fleet/backup_policy.h"
 #include "fleet/conditions.h"
 #include "fleet/words.h"
+#include "plan/backup.h"
 #include "plan/kinds.h"
 
 namespace clusterctl::api {
@@ -96,6 +98,20 @@ void quorum_numbers(Exposition& out, const fleet::Snapshot& fleet,
   out.gauge("clusterctl_quorum_observed_timestamp_seconds",
             "When the members were observed; 0: never.");
   each([](const fleet::View& v) { return v.observed ? seconds_of(*v.observed) : 0; });
+}
+
+void backup_numbers(Exposition& out, const fleet::Snapshot& fleet,
+                    const catalog::Catalog& catalog) {
+  out.gauge("clusterctl_backup_timestamp_seconds",
+            "When the newest usable backup of a service was made; 0: never.");
+  const plan::Request none;
+  for (const std::string& service : plan::services_with_data(plan::Context(fleet, catalog, none))) {
+    const fleet::Backup* newest = fleet::newest_backup_of(fleet, service);
+    out.sample(newest ? seconds_of(newest->time) : 0, {{"service", service}});
+  }
+  out.gauge("clusterctl_backup_allowed_age_seconds",
+            "The age from which a backup is too old; 0: there is no schedule.");
+  out.sample(static_cast<double>(allowed_backup_age(fleet::backups_of(fleet).policy).count()));
 }
 
 void health_numbers(Exposition& out, const controller::Assessment& now) {
@@ -271,6 +287,7 @@ std::string render_metrics(const Controller& c, const About& about,
   node_numbers(out, *now->fleet);
   service_numbers(out, *now->fleet, c.core().catalog());
   quorum_numbers(out, *now->fleet, c.core().catalog());
+  backup_numbers(out, *now->fleet, c.core().catalog());
   open_job_numbers(out, c, *now);
   ended_job_numbers(out, c);
   store_numbers(out, c, meters);

@@ -55,7 +55,8 @@ struct Transfer {
 
 // Checks for the content types of the daemon's streams, so that a web page is not shown as a log.
 bool is_stream(const std::string& content_type) {
-  for (const char* kind : {"text/event-stream", "text/plain", "application/x-ndjson"}) {
+  for (const char* kind :
+       {"text/event-stream", "text/plain", "application/x-ndjson", "application/octet-stream"}) {
     if (content_type.starts_with(kind)) return true;
   }
   return false;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "controller/apply/plans.h"
+#include "controller/backups/backup_folder.h"
 #include "controller/cluster_settings.h"
 #include "controller/health/full_looks.h"
 #include "controller/health/health.h"
@@ -93,6 +94,8 @@ Status Controller::start() {
     if (auto done = core().load(edit); !done) return done;
     if (core().settings().trial) return {};
     if (auto done = record_start(edit); !done) return done;
+    sweep_backup_work(core());
+    scan_backups(edit);
     parts_->steppers.take_over_running(edit);
     core().wakeup().set(edit);
   }

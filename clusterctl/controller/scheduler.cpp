@@ -70,6 +70,7 @@ void Scheduler::do_periodic_work(Edit& edit) {
   queue_address_releases(edit);
   mark_overdue_maintenance(edit);
   presence_.commit_delayed(edit);
+  backup_schedule_.queue_due_job(edit);
 }
 
 // Delays the next round, so that a failing store is not retried in a tight loop.

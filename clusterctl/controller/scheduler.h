@@ -5,6 +5,7 @@
 #include <stop_token>
 #include <thread>
 
+#include "controller/jobs/backup_schedule.h"
 #include "controller/jobs/drift_policy.h"
 #include "controller/state/edit.h"
 #include "job/job.h"
@@ -39,6 +40,7 @@ class Scheduler {
   Presence& presence_;
   Steppers& steppers_;
   DriftPolicy drift_policy_;
+  BackupSchedule backup_schedule_;
   Guarded<bool> store_refused_;  // a job could not start or continue in this round
   std::jthread thread_;
 };

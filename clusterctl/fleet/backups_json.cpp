@@ -62,16 +62,11 @@ Json backup_manifest(const Backup& backup) {
     entry["version"] = saved.version;
     entry["node"] = saved.node;
   }
-  return {{"format", kManifestFormat},
-          {"id", backup.id},
-          {"time", format_time(backup.time)},
-          {"cause", backup_word(backup.cause)},
-          {"cluster_id", backup.cluster_id},
-          {"cluster_name", backup.cluster_name},
-          {"services", std::move(services)},
-          {"members", backup.members},
-          {"program", backup.program},
-          {"job", backup.job}};
+  return {{"format", kManifestFormat},        {"id", backup.id},
+          {"time", format_time(backup.time)}, {"cause", backup_word(backup.cause)},
+          {"cluster_id", backup.cluster_id},  {"cluster_name", backup.cluster_name},
+          {"services", std::move(services)},  {"members", backup.members},
+          {"program", backup.program},        {"job", backup.job}};
 }
 
 Result<Backup> backup_from_manifest(const Json& manifest) {

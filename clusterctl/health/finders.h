@@ -17,6 +17,7 @@ void find_isolation(const Facts& facts, Findings& out);
 void find_workloads(const Facts& facts, Findings& out);
 void find_versions(const Facts& facts, Findings& out);
 void find_own_problems(const Facts& facts, Findings& out);
+void find_old_backups(const Facts& facts, Findings& out);  // backup_finders.cpp
 
 // These are about single nodes (node_finders.cpp).
 void find_services(const Facts& facts, Findings& out);

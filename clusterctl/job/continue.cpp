@@ -20,6 +20,9 @@ bool wanted(const Job& job, const NodeOutcome& n, const Selection& what) {
 // An interrupted or cancelled run proves nothing for any node.
 bool has_passed(const StageStatus& stage, const NodeOutcome& node) {
   if (stage.state != StageState::kSucceeded && stage.state != StageState::kFailed) return false;
+  // A vital stage may have failed in the controller's own part, which names no node.
+  const plan::StageType& type = type_of(stage.def);
+  if (type.copies_data || (type.vital && stage.state == StageState::kFailed)) return false;
   return contains(stage.nodes, node.node) && node.stage != stage.def.name;
 }
 

@@ -179,7 +179,8 @@ class Finish {
     NodeChange change = unchanged(n);
     if (n.begun)
       change.event = n.touched || n.was_out ? kind.events->failure : kind.events->untouched;
-    const bool bad = (n.state == OutcomeState::kFailed && !was_refused(n)) || n.touched;
+    const bool blameless = was_refused(n) || plan::stage_type(n.stage).copies_data;
+    const bool bad = (n.state == OutcomeState::kFailed && !blameless) || n.touched;
     if (bad) change.set_condition(fleet::condition::kFailed, n.message, job_.id, now_);
     if (bad && job_.reason == "interrupted")
       change.set_condition(fleet::condition::kInterrupted, job_.error, job_.id, now_);

@@ -81,7 +81,9 @@ class Table {
 }  // namespace
 
 bool read_only(const Job& job) {
-  return plan::kind_of(job.kind).read_only;
+  const plan::Kind& kind = plan::kind_of(job.kind);
+  const auto reads = [](const StageStatus& stage) { return is_read_only(stage.def); };
+  return kind.read_only || (kind.only_saves && std::ranges::all_of(job.stages, reads));
 }
 
 bool disrupts_managers(const Job& job) {

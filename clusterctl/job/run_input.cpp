@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "fleet/backups.h"
 #include "job/early_verify.h"
 #include "job/undo.h"
 #include "plan/drift.h"
@@ -119,6 +120,7 @@ class InputBuilder {
     auto request_vars = context_.surroundings.resolve(job_.request.vars);
     if (!request_vars) return fail(request_vars.error());
     in.request_vars = request_vars->vars;
+    for (const char* name : fleet::kBackupKeyVariables) in.request_vars.erase(name);
     keep_secrets(in, request_vars->secret_values);
     return in;
   }

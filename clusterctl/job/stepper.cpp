@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/strings.h"
 #include "fleet/conditions.h"
+#include "job/backup_stages.h"
 #include "job/comparison.h"
 #include "job/fence.h"
 #include "job/identity.h"
@@ -71,7 +72,12 @@ bool Stepper::advance_batches() {
   if (!done.empty() && !propose(std::move(done), "job.stage", outcome_counts(job_))) return false;
   const auto next = std::find_if(job_.stages.begin(), job_.stages.end(),
                                  [](const StageStatus& s) { return !is_final(s.state); });
-  if (next == job_.stages.end() || !opens_batch(job_, *next)) return true;
+  if (next == job_.stages.end()) return true;
+  if (auto stop = stop_before_backup(job_, *next); stop && !cancel_reaches(*next)) {
+    give_up(std::move(stop->reason), std::move(stop->error));
+    job_.hint = std::move(stop->hint);
+  }
+  if (is_final(next->state) || !opens_batch(job_, *next)) return true;
   // A cancel or a pause comes first, so that the job does not fail at the gate instead.
   if (cancel_reaches(*next) || (!next->undoes() && pause_wanted())) return true;
   if (auto stop = pass_gate(job_, *next, *c_.surroundings.fleet(), c_.catalog,

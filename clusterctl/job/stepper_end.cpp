@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "job/backup_stages.h"
 #include "job/finish.h"
 #include "job/node_warnings.h"
 #include "job/stepper.h"
@@ -63,6 +64,7 @@ void Stepper::finish() {
   if (broke_off && job_.hint.empty())
     job_.hint = fmt::format("clusterctl job resume {}{} continues from where it stopped{}", job_.id,
                             more, more.empty() ? "" : ", with a longer limit");
+  explain_failed_backup(job_);
   add_node_warnings(job_, *c_.surroundings.fleet());
   auto changes = finish_job(job_, *c_.surroundings.fleet(), c_.catalog, c_.clock.now());
   propose(std::move(changes), "job.ended",

@@ -69,7 +69,7 @@ bool Stepper::conclude(StageStatus& stage, const run::RunState& state,
   stage.reports = std::move(outcome.reports);
 
   std::vector<std::string> touched;
-  if (!leaves_nodes_alone(stage.def)) {
+  if (!leaves_nodes_alone(stage.def) && !type_of(stage.def).copies_data) {
     const bool unknown = outcome.state == StageState::kInterrupted || result.bad_lines() > 0 ||
                          lacks_events(result, state);
     for (const std::string& id : stage.nodes) {

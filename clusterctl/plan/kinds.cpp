@@ -4,6 +4,7 @@
 #include <array>
 
 #include "fleet/conditions.h"
+#include "plan/backup.h"
 #include "plan/context.h"
 
 namespace clusterctl::plan {
@@ -172,7 +173,7 @@ constexpr std::array kTable{
          .asks_budget = BudgetCheck::kUnlessForced},
     Kind{.name = "service-upgrade",
          .make = plan_service_upgrade,
-         .takes = kUsual | kRolling | Fields{Field::kServices, Field::kVersion},
+         .takes = kUsual | kRolling | Fields{Field::kServices, Field::kVersion, Field::kSkipBackup},
          .events = kMaintained,
          .recheck = recheck_rolling,
          .group_selects = true,
@@ -190,6 +191,12 @@ constexpr std::array kTable{
          .takes = {Field::kHostGroup, Field::kVars},
          .group_selects = true,
          .releases_address = true},
+    Kind{.name = kind_name::kBackup,
+         .make = plan_backup,
+         .takes = kDraining | Fields{Field::kServices, Field::kVars},
+         .recheck = recheck_backup,
+         .in_maintenance = true,
+         .only_saves = true},
 };
 
 constexpr std::string_view kFieldNames[] = {

@@ -35,6 +35,7 @@ inline constexpr const char* kPause = "pause";
 inline constexpr const char* kPromote = "promote";
 inline constexpr const char* kDemote = "demote";
 inline constexpr const char* kReleaseAddress = "release-address";
+inline constexpr const char* kBackup = "backup";
 }  // namespace kind_name
 
 // The request fields that only some kinds accept, in the order of kFieldNames in kinds.cpp.
@@ -196,6 +197,9 @@ struct Kind {
   std::string_view done = {};
   // The job's `reason` code when nodes have failed and no more specific reason is known.
   std::string_view failure_reason = "node_failed";
+  // The job only saves the cluster's data. It keeps no failed job from being resumed, and it takes
+  // only read locks unless it stops a member.
+  bool only_saves = false;
 };
 
 // Returns all kinds in table order.

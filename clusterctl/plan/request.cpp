@@ -9,6 +9,7 @@
 #include "base/strings.h"
 #include "base/time.h"
 #include "base/versions.h"
+#include "fleet/backups.h"
 #include "fleet/input_checks.h"
 #include "fleet/problems.h"
 #include "fleet/selector.h"
@@ -313,6 +314,10 @@ Json to_json(const Request& r) {
 Request pinned(const Request& request, const Plan& plan, const fleet::Snapshot& snapshot) {
   Request out = request;
   const Kind& kind = kind_of(request.kind);
+  if (!out.from_backup.empty()) {
+    const auto backup = fleet::find_backup(fleet::backups_of(snapshot), out.from_backup);
+    if (backup) out.from_backup = (*backup)->id;
+  }
   if (kind.targets == Targets::kManagers) return out;
   if (kind.targets == Targets::kPair) {
     for (std::string* ref : {&out.nodes[0], &out.with}) {

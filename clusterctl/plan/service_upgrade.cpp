@@ -9,6 +9,7 @@
 #include "base/strings.h"
 #include "base/versions.h"
 #include "fleet/words.h"
+#include "plan/backup.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
 
@@ -51,6 +52,7 @@ class ServiceUpgrade {
     if (problems_.empty()) check_installed(*plan);
     if (!problems_.empty()) return problems_.refuse("nothing is upgraded");
     finish(*plan);
+    back_up_before_upgrade(context_, *plan);
     return plan;
   }
 

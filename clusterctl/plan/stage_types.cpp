@@ -53,6 +53,17 @@ constexpr std::array kStageTypes{
     StageType{.name = "release-address", .playbook = "release.yml"},
     StageType{.name = "step-down", .playbook = "site.yml"},
     StageType{.name = "put-back", .playbook = "site.yml"},
+    StageType{.name = stage_name::kBackup,
+              .playbook = "backup.yml",
+              .effect = Effect::kReads,
+              .proof = Proof::kReport,
+              .vital = true,
+              .copies_data = true},
+    StageType{.name = stage_name::kOfflineBackup,
+              .playbook = "backup.yml",
+              .proof = Proof::kReport,
+              .vital = true,
+              .copies_data = true},
 };
 
 }  // namespace

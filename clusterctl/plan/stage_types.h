@@ -20,6 +20,8 @@ inline constexpr const char* kVerify = "verify";
 inline constexpr const char* kCleanup = "cleanup";
 inline constexpr const char* kForget = "forget";
 inline constexpr const char* kDrain = "drain";
+inline constexpr const char* kBackup = "backup";
+inline constexpr const char* kOfflineBackup = "offline-backup";
 }  // namespace stage_name
 
 // Says what a stage does to its targets.
@@ -62,6 +64,9 @@ struct StageType {
   bool drains = false;
   // The later stages build on this one, so the job stops if any target fails in it.
   bool vital = false;
+  // The run copies data to the controller and leaves its node as it was. Its failure is no fault of
+  // the node, and a resume repeats it, because the copy is gone by then.
+  bool copies_data = false;
 };
 
 std::span<const StageType> stage_types();

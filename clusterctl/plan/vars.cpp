@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/digest.h"
+#include "fleet/backups.h"
 #include "plan/drift.h"
 #include "plan/plan.h"
 
@@ -22,6 +23,7 @@ Json operator_vars(const fleet::Snapshot& snapshot, const catalog::Catalog& cata
   overlay(vars, snapshot.globals);
   if (const catalog::HostGroup* group = catalog.host_group(host_group)) overlay(vars, group->vars);
   overlay(vars, node.spec.vars);
+  for (const char* name : fleet::kBackupKeyVariables) vars.erase(name);
   for (const auto& [name, version] : node.spec.versions) {
     const catalog::Service* service = catalog.service(name);
     if (service && !service->version_variable.empty()) vars[service->version_variable] = version;

@@ -82,6 +82,8 @@ SCENES = {
               r"(node\d Allocated\n){9}(\d+ [a-z._]+\n){5,}(\w{12}\n){3}succeeded\n"),
     ("docs/automation.md", "Ansible"): Scene("add_cluster 6", again="ansible-playbook", shows="(?s)changed=2.*changed=0",
                                              after="nodes_are Allocated 'node[7-8]'; answers jobs '.jobs | length == 2'"),
+    ("docs/cluster-backup.md", "Make a backup"): Scene("add_cluster", after="tar -tf cluster.tar swarm/data"),
+    ("docs/cluster-backup.md", "Set a schedule"): Scene("add_cluster", after="answers backups/policy '.every == 86400 and .keep == 14'"),
     ("docs/backup.md", "Make a backup"): Scene("", after="tar -tf /var/backups/clusterctl/*.tar state/clusterctl.db"),
     ("docs/backup.md", "Test a backup"): Scene(
         # The date stands still, so that midnight cannot fall between the backup and the trial.

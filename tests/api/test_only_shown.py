@@ -8,7 +8,8 @@ import pytest
 GOLDEN = pathlib.Path(__file__).parent / "golden"
 FILE = "all:\n  hosts:\n    n9: {ansible_host: 192.0.2.99}\n"
 COMMANDS = {
-    "apply": "-f {file}", "cluster update": "--max-unavailable 2", "discover": "--controller-key 127.0.0.1:1", "global set": "mtu=9000", "inventory import": "{file}",
+    "apply": "-f {file}", "cluster backup": "m1", "cluster backups": "expire --keep 1",
+    "cluster update": "--max-unavailable 2", "discover": "--controller-key 127.0.0.1:1", "global set": "mtu=9000", "inventory import": "{file}",
     "job resume": "{failed}", "job retry": "{failed}", "node accept": "pending", "node activate": "w1", "node add": "n9 --addr 192.0.2.99",
     "node allocate": "n1 --as spare", "node check": "n1", "node commission": "n1", "node confirm-hardware": "n1", "node decommission": "w1",
     "node demote": "m3", "node drain": "w1", "node forget-hostkey": "w1", "node label": "w1 rack=r1", "node maintenance": "enter w1",

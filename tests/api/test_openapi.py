@@ -146,6 +146,20 @@ def tour_of_work(daemon):
     assert "event: event" in body_of_stream(daemon, "/v1/events?follow=true")
 
 
+def tour_of_backups(daemon):
+    daemon.send("POST", "/v1/jobs", {"kind": "backup", "dry_run": True}).ok()
+    for _ in range(2):
+        daemon.wait(daemon.submit("backup")["id"], "succeeded")
+    assert daemon.get("/v1/backups?limit=1").ok()["next"]
+    for path in ("/v1/backups/latest", "/v1/backups/policy"):
+        daemon.get(path).ok()
+    assert daemon.get("/v1/backups/latest/archive").status == 200
+    daemon.send("POST", "/v1/backups/latest/check", {}).ok()
+    daemon.send("PATCH", "/v1/backups/policy", {"keep": 5}).ok()
+    daemon.send("POST", "/v1/backups/expire", {"keep": 1}).ok()
+    daemon.ask("DELETE", "/v1/backups/latest").ok(204)
+
+
 def tour_of_plans(daemon):
     nothing = {"changes": {"nodes": []}}
     assert "id" not in daemon.send("POST", "/v1/plans", nothing).ok(200)
@@ -232,7 +246,7 @@ def test_every_answer_is_as_described_and_everything_described_exists(stopped):
     faults = []
     contract = Contract(daemon.get("/openapi.json").json)
     watched(daemon, contract, faults)
-    for tour in (tour_of_the_cluster, tour_of_nodes, tour_of_jobs, tour_of_work, tour_of_plans, tour_of_ways_in):
+    for tour in (tour_of_the_cluster, tour_of_nodes, tour_of_jobs, tour_of_backups, tour_of_work, tour_of_plans, tour_of_ways_in):
         tour(daemon)
     tour_of_discovery(bare)
     assert daemon.get("/v1/notifications?limit=1").ok()["next"] == "hook"

@@ -7,6 +7,7 @@ import sys
 import time
 
 from ansible_double import QUORUM_SERVICES, Cancelled, Cluster, Events, Given, Orders, write_whole
+from backup_double import backup
 
 VERSION = "2.14.18"
 DOORS = {"check": "check", "observe": "verify", "site": "main", "verify": "verify", "cleanup": "cleanup", "forget": "forget",
@@ -15,6 +16,8 @@ DOORS = {"check": "check", "observe": "verify", "site": "main", "verify": "verif
 
 
 class Playbook:
+    backup = backup
+
     def __init__(self, given, cluster, events, orders):
         self.given, self.cluster, self.events, self.orders = given, cluster, events, orders
         self.targets = given.group("clusterctl_targets")

@@ -16,7 +16,7 @@ LAYERS = {"base": 0, "access": 1, "scan": 1, "http": 1, "fleet": 1, "catalog": 1
 CLIENT_LAYERS = {"base": 0, "access": 1, "scan": 1, "client": 1, "inventory": 1, "backup": 1, "cli": 2}
 
 # A folder of these rooms includes only the folders before it. The files at the top of a room may include any of them.
-FOLDERS = {"controller": ["state", "vars", "nodes", "jobs", "apply", "health", "views"], "cli": ["machine", "views", "commands", "completion"]}
+FOLDERS = {"controller": ["state", "vars", "nodes", "backups", "jobs", "apply", "health", "views"], "cli": ["machine", "views", "commands", "completion"]}
 AGAINST_THE_ORDER = {("controller/state/core.h", "controller/vars/secrets.h")}
 
 # Where the headers of a library may be included. A new library starts with a line here and one in docs/dependencies.md.

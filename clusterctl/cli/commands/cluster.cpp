@@ -8,6 +8,7 @@
 #include "cli/cells.h"
 #include "cli/command.h"
 #include "cli/commands/attach.h"
+#include "cli/commands/backup_commands.h"
 #include "cli/commands/cluster_commands.h"
 #include "cli/commands/health_requests.h"
 #include "cli/commands/job_kinds.h"
@@ -232,6 +233,8 @@ Noun cluster_noun() {
   noun.commands.push_back(make_cluster_join());
   noun.commands.push_back(make_cluster_leave());
   add_job_commands(noun);
+  noun.commands.push_back(make_cluster_backups());
+  noun.commands.push_back(make_cluster_backup_policy());
   return noun;
 }
 

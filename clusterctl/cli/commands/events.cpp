@@ -56,7 +56,8 @@ class Events final : public Command {
         "job.queued, job.started, job.stage,\n"
         "job.paused, job.resumed, job.ended, globals.updated, cluster.updated, token.created,\n"
         "token.revoked, daemon.started, node.health, health.changed, health.raised,\n"
-        "health.cleared, health.muted, health.unmuted.";
+        "health.cleared, health.muted, health.unmuted, backup.made, backup.failed,\n"
+        "backup.skipped, backup.damaged, backup.removed.";
   }
   void options(Options& o) override {
     o.flag("-f,--follow", follow_, "print new events as they happen");

@@ -8,6 +8,7 @@
 
 #include "base/name_lists.h"
 #include "base/strings.h"
+#include "cli/commands/backup_commands.h"
 #include "cli/commands/job_command.h"
 #include "cli/commands/job_factories.h"
 #include "cli/text.h"
@@ -118,6 +119,11 @@ constexpr std::array kJobKinds{
             .make = make_service_upgrade,
             .next = after_upgrade},
     JobKind{.name = "observe", .noun = "manager", .verb = "ls"},
+    JobKind{.name = "backup",
+            .noun = "cluster",
+            .make = make_cluster_backup,
+            .next = after_cluster_backup,
+            .completes = NameKind::kCommissioned},
 };
 
 }  // namespace

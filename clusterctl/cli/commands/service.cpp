@@ -184,6 +184,8 @@ class ServiceUpgrade final : public RollingCommand {
         "--max-unavailable at once. Each batch is verified before the next starts. If the\n"
         "vendor has an upgrade tool, that tool is used. Other services are neither changed nor\n"
         "restarted. Nodes commissioned later also get the new version.\n\n"
+        "The job first backs up the data of etcd, UCP or DTR, or the swarm's for docker. If that\n"
+        "fails, nothing is upgraded.\n\n"
         "Downgrades are refused, and some services cannot skip a minor version. If a node\n"
         "fails, its desired version is reset to the old one; continue with\n"
         "clusterctl job resume.\n\n"
@@ -195,6 +197,7 @@ class ServiceUpgrade final : public RollingCommand {
     value(o, "version", "--version", "VERSION",
           "new version or version prefix; 24.0 means any 24.0.x")
         .required = true;
+    flag(o, "skip_backup", "--skip-backup", "do not back up the service's data first");
     batches(o);
     draining(o);
     keep_on_failure(o, "leave a failed node as it is, without restoring its availability");

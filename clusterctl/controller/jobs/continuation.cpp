@@ -10,6 +10,7 @@
 #include "controller/jobs/resumable.h"
 #include "controller/nodes/secret_records.h"
 #include "controller/vars/secrets.h"
+#include "job/backup_stages.h"
 #include "plan/kinds.h"
 
 namespace clusterctl::controller {
@@ -60,6 +61,10 @@ Result<plan::Request> continuation_request(const State& now, const job::Job& old
   const bool pair = plan::kind_of(request.kind).targets == plan::Targets::kPair;
   if (!pair) request.nodes.clear();
   request.if_busy = "queue";
+  // The backup that counts is the one from before the first change.
+  if (what.resume && plan::kind_of(request.kind).takes.has(plan::Field::kSkipBackup) &&
+      !job::owes_backup(old))
+    request.skip_backup = true;
   if (auto ok = check_nodes_exist(old, chosen, *now.fleet); !ok) return fail(ok.error());
   if (what.limits.timeout) request.timeout = what.limits.timeout;
   if (what.limits.silence_timeout) request.silence_timeout = what.limits.silence_timeout;

@@ -13,6 +13,7 @@
 #include "controller/nodes/spec_overrides.h"
 #include "controller/vars/unknown_words.h"
 #include "controller/vars/variable_types.h"
+#include "fleet/backups.h"
 #include "fleet/name_index.h"
 #include "fleet/node.h"
 #include "fleet/operation.h"
@@ -82,6 +83,12 @@ Result<plan::Plan> plan_request(const Core& core, const State& now, const plan::
                                 const plan::Survey* survey) {
   auto plan = plan::make_plan(*now.fleet, core.catalog(), request);
   if (!plan) return fail(name_blocking_jobs(plan.error(), now));
+  if (!request.from_backup.empty()) {
+    const auto backup = fleet::find_usable_backup(*now.fleet, request.from_backup);
+    if (!backup) return fail(backup.error());
+    if (auto ok = fleet::check_backup_key(*now.fleet, **backup, request.vars); !ok)
+      return fail(ok.error());
+  }
   if (auto ok = plan::foresee(*now.fleet, core.catalog(), request, survey, *plan); !ok)
     return fail(ok.error());
   for (Problem& warning : unknown_variables(request.vars, core.variables().known))

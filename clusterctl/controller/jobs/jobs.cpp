@@ -4,6 +4,7 @@
 
 #include "base/strings.h"
 #include "base/time.h"
+#include "controller/backups/backup_folder.h"
 #include "controller/jobs/job_queue.h"
 #include "controller/jobs/surveys.h"
 #include "controller/state/by_prefix.h"
@@ -56,6 +57,7 @@ Result<Accepted> Jobs::create(const Json& body, const Caller& caller, const std:
   if (!request) return fail(request.error());
   if (auto ok = check_request_values(core_, *request); !ok) return fail(ok.error());
 
+  if (!request->from_backup.empty()) scan_backups(core_);  // It may just have been copied here.
   const std::string digest = request_digest("POST /v1/jobs", body);
   const auto survey = survey_for(core_, *request);
   Edit edit(core_, caller);

@@ -7,6 +7,7 @@
 #include "base/name_lists.h"
 #include "job/continue.h"
 #include "job/job_json.h"
+#include "plan/kinds.h"
 
 namespace clusterctl::controller {
 
@@ -28,7 +29,7 @@ const std::unordered_map<std::string_view, Resumable::JobStart>& Resumable::last
   if (last_) return *last_;
   last_.emplace();
   for (const auto& [id, job] : now_.jobs) {
-    if (job::read_only(*job) || !job->started) continue;
+    if (job::read_only(*job) || plan::kind_of(job->kind).only_saves || !job->started) continue;
     for (const job::NodeOutcome& n : job->nodes) {
       JobStart& last = (*last_)[n.node];
       last = std::max(last, JobStart{*job->started, id});

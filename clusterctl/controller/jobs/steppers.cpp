@@ -3,6 +3,8 @@
 #include <stop_token>
 
 #include "base/log.h"
+#include "controller/backups/backup_folder.h"
+#include "controller/backups/backup_hooks.h"
 #include "controller/jobs/proposal.h"
 #include "controller/jobs/stage_hooks.h"
 #include "controller/state/core.h"
@@ -73,6 +75,8 @@ std::shared_ptr<const fleet::Snapshot> Steppers::fleet() const {
 }
 
 Status Steppers::propose(const job::Proposal& proposal) {
+  // The plaintext of a backup is gone by the time that anybody sees the job end.
+  if (job::is_final(proposal.job.state)) remove_backup_work(core_, proposal.job.id);
   Edit edit(core_, Caller::daemon("stepper"));
   const auto now = edit.state();
   if (proposal.takes_out) {
@@ -81,6 +85,7 @@ Status Steppers::propose(const job::Proposal& proposal) {
         !room)
       return room;
   }
+  note_failed_backup(edit, proposal.job);
   return commit_proposal(edit, proposal);
 }
 

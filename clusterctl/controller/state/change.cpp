@@ -17,7 +17,21 @@ namespace {
 bool concerns_fleet(const Change& change) {
   return !change.nodes.empty() || !change.removed_nodes.empty() || !change.tombstones.empty() ||
          change.globals || change.cluster || change.isolated_since || !change.secrets.empty() ||
-         !change.confirmed_nodes.empty();
+         !change.confirmed_nodes.empty() || !change.backups.empty() || change.backup_policy;
+}
+
+void change_backups(fleet::Snapshot& snapshot, const Change& change) {
+  if (change.backups.empty() && !change.backup_policy) return;
+  auto backups = std::make_shared<fleet::Backups>(fleet::backups_of(snapshot));
+  if (change.backup_policy) backups->policy = *change.backup_policy;
+  for (const auto& [id, backup] : change.backups) {
+    if (backup) {
+      backups->all[id] = *backup;
+    } else {
+      backups->all.erase(id);
+    }
+  }
+  snapshot.backups = std::move(backups);
 }
 
 // Copies the fleet only if necessary. Most steps of a job change nothing but the job.
@@ -36,6 +50,7 @@ std::shared_ptr<const fleet::Snapshot> changed_fleet(
       fleet->tombstones.erase(id);
     }
   }
+  change_backups(*fleet, change);
   if (change.globals) fleet->globals = *change.globals;
   if (change.cluster) fleet->cluster = *change.cluster;
   if (change.isolated_since) fleet->isolated_since = *change.isolated_since;

@@ -18,6 +18,7 @@
 #include "controller/state/removed_machines.h"
 #include "controller/state/revision.h"
 #include "controller/state/stored_plan.h"
+#include "fleet/backups.h"
 #include "fleet/snapshot.h"
 #include "health/memory.h"
 #include "job/job.h"
@@ -48,6 +49,8 @@ struct Change {
   std::set<uint64_t> forgotten_revisions = {};
 
   std::optional<health::Memory> health = std::nullopt;
+  std::map<std::string, std::optional<fleet::Backup>> backups = {};  // by id; nullopt: remove
+  std::optional<fleet::BackupPolicy> backup_policy = std::nullopt;
   // A look has found these nodes as they were. Their newer times are published but not stored.
   std::map<std::string, fleet::Node> confirmed_nodes = {};
   bool folds_events = false;  // see fold_events(); the nodes' histories keep every entry

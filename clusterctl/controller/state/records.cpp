@@ -40,6 +40,7 @@ struct Collected {
   std::shared_ptr<fleet::Snapshot> fleet = std::make_shared<fleet::Snapshot>();
   std::map<std::string, NodeHistory> history;
   std::map<std::string, std::vector<Json>> plans;
+  fleet::Backups backups;
 };
 
 struct Item {
@@ -138,6 +139,16 @@ constexpr RecordKind kRecordKinds[] = {
        r.out.state.removed_machines[item.id] = removed_machine_from(item.value);
        return Status();
      }},
+    {"backups/",
+     [](Collected& r, const Item& item) {
+       return taken(fleet::backup_from_record(item.value),
+                    [&](fleet::Backup backup) { r.backups.all[item.id] = std::move(backup); });
+     }},
+    {"backup_policy",
+     [](Collected& r, const Item& item) {
+       r.backups.policy = fleet::backup_policy_from(item.value);
+       return Status();
+     }},
     {"health",
      [](Collected& r, const Item& item) {
        r.out.state.health = std::make_shared<health::Memory>(health::memory_from(item.value));
@@ -200,6 +211,7 @@ Result<Stored> read_records(const std::vector<store::Record>& records, fleet::Ow
     if (!plan) return fail(plan.error());
     state.plans[id] = std::make_shared<StoredPlan>(std::move(*plan));
   }
+  r.fleet->backups = std::make_shared<fleet::Backups>(std::move(r.backups));
   state.fleet = std::move(r.fleet);
   return std::move(r.out);
 }
@@ -220,6 +232,9 @@ void put_records(const State& before, const Change& change, Batch& batch) {
   if (change.cluster) batch.put("cluster", cluster_record(*change.cluster));
   batch.set("secrets/", change.secrets,
             [](const Json& value) { return Json{{"v", 1}, {"value", value}}; });
+  batch.set("backups/", change.backups, fleet::backup_record);
+  if (change.backup_policy)
+    batch.put("backup_policy", fleet::backup_policy_record(*change.backup_policy));
   batch.set("tokens/", change.tokens, record);
   batch.set(kJoinTokenPrefix, change.join_tokens, record);
   batch.set(kRemovedMachinePrefix, change.removed_machines, record);

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <string>
 
+#include "base/files.h"
 #include "fleet/snapshot.h"
 #include "job/surroundings.h"
 #include "look/settings.h"
@@ -29,6 +30,8 @@ struct Settings {
   bool restored = false;
   // The state is a trial copy of a backup: no job runs and every change is refused.
   bool trial = false;
+  std::string version;   // of this program
+  fs::path backups_dir;  // the folder for backups of the cluster's data
 };
 
 }  // namespace clusterctl::controller

@@ -9,6 +9,7 @@
 #include "base/yaml.h"
 #include "controller/state/change.h"
 #include "controller/vars/working_names.h"
+#include "fleet/backups.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -138,6 +139,13 @@ void collect_options(const Json& options, RoleVariables& out) {
 bool SecretNames::is_secret(std::string_view name) const {
   if (no_log_.count(std::string(name))) return true;
   return !open_.count(std::string(name)) && name_suggests_secret(name);
+}
+
+void add_backup_variables(RoleVariables& variables) {
+  for (const char* name : fleet::kBackupKeyVariables) {
+    variables.known.insert(name);
+    variables.no_log.insert(name);
+  }
 }
 
 Result<RoleVariables> read_role_variables(const fs::path& roles) {

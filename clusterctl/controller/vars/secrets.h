@@ -43,6 +43,8 @@ class SecretNames {
 // Reads the roles; types come from their argument_specs.yml. An unreadable one is an Error: a
 // missed no_log would show a secret.
 Result<RoleVariables> read_role_variables(const fs::path& roles);
+// Adds the secret variables that open or lock a backup, which belong to no role.
+void add_backup_variables(RoleVariables& variables);
 
 // Returns `vars` with each secret value replaced by {"secret": "<scope>.<name>@<revision>"}, and
 // adds the values to `values`. A value with kSecretMark (base/value_marks.h) is always secret. A

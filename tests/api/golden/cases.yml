@@ -165,6 +165,16 @@ cluster update:
   json: ["cluster update --max-unavailable 2 --plan"]
   refuse: ["cluster update", "cluster update --drift-policy x"]
   complete: ["cluster update --accept-policy "]
+cluster backup:
+  show: ["cluster backup --plan"]
+  refuse: ["cluster backup w1", "cluster backup --service ucarp"]
+cluster backups:
+  refuse: ["cluster backups x", "cluster backups rm", "cluster backups check", "cluster backups expire", "cluster backups ls --keep 1"]
+  complete: ["cluster backups "]
+cluster backup-policy:
+  show: ["cluster backup-policy"]
+  json: ["cluster backup-policy"]
+  refuse: ["cluster backup-policy --every soon", "cluster backup-policy --every 6h --at 02:30", "cluster backup-policy --recipient x"]
 cluster init:
   refuse: ["cluster init x", "cluster init --accept-policy x", "cluster init --availability x", "cluster init --vip x"]
   complete: ["cluster init --a", "cluster init --accept-policy "]

@@ -23,7 +23,10 @@ class ServiceUpgradeTest : public ControllerTest {
     runs_.scripts["verify"].versions["docker"] = "24.0.7";
   }
   static Json upgrade() {
-    return {{"kind", "service-upgrade"}, {"services", {"docker"}}, {"version", "24.0"}};
+    return {{"kind", "service-upgrade"},
+            {"services", {"docker"}},
+            {"version", "24.0"},
+            {"skip_backup", true}};
   }
   Json global(const std::string& name) { return c().core().fleet()->globals.value(name, Json()); }
   Versions wanted(const std::string& name) { return node(name).spec.versions; }

@@ -25,8 +25,9 @@ TEST(Kinds, EachHasANameAndAPlanner) {
 
 TEST(Kinds, WhatChangesMembersIsCheckedOnceMoreBeforeItBegins) {
   for (const Kind& kind : kinds()) {
-    const bool leaves_members_alone = (!kind.events && kind.targets != Targets::kPair) ||
-                                      kind.maintenance == MaintenanceAction::kExit;
+    const bool leaves_members_alone =
+        (!kind.events && !kind.only_saves && kind.targets != Targets::kPair) ||
+        kind.maintenance == MaintenanceAction::kExit;
     EXPECT_EQ(kind.recheck == nullptr, leaves_members_alone) << kind.name;
   }
 }

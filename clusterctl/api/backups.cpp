@@ -1,0 +1,139 @@
+// These routes list, check, fetch, expire and remove the backups of the cluster's data, and keep
+// their policy. A job of the kind `backup` makes one.
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <limits>
+
+#include "api/fields.h"
+#include "api/resources.h"
+#include "base/log.h"
+#include "controller/backups/backup_folder.h"
+#include "controller/backups/backup_upkeep.h"
+#include "fleet/backup_policy.h"
+#include "http/body.h"
+#include "http/paging.h"
+
+namespace clusterctl::api {
+namespace {
+
+// A read error ends the stream early, which the client notices by the size and the digest.
+class ArchiveStream final : public http::StreamSource {
+ public:
+  explicit ArchiveStream(Fd file) : file_(std::move(file)) {}
+
+  http::StreamStep next() override {
+    std::string piece(size_t{64} << 10, '\0');
+    const ssize_t got = ::read(file_.get(), piece.data(), piece.size());
+    if (got <= 0) return http::StreamStep::end();
+    piece.resize(static_cast<size_t>(got));
+    return http::StreamStep::data(std::move(piece));
+  }
+
+ private:
+  Fd file_;
+};
+
+Result<Response> list_backups(controller::Core& core, const Request& r) {
+  const auto snapshot = controller::scan_backups(core);
+  Json list = Json::array();
+  for (const fleet::Backup* backup : fleet::backups_of(*snapshot).newest_first())
+    list.push_back(fleet::backup_view(*backup));
+  return paged_answer(
+      r, {{"backups", std::move(list)}, {"folder", core.settings().backups_dir.string()}},
+      "backups", false, "id");
+}
+
+Result<Response> show_backup(controller::Core& core, const Request& r) {
+  const auto snapshot = controller::scan_backups(core);
+  const auto backup = fleet::find_backup(fleet::backups_of(*snapshot), r.param("b"));
+  if (!backup) return fail(backup.error());
+  return Response::json(fleet::backup_view(**backup));
+}
+
+Result<Response> send_backup(controller::Core& core, const Request& r) {
+  const auto snapshot = controller::scan_backups(core);
+  const auto backup = fleet::find_usable_backup(*snapshot, r.param("b"));
+  if (!backup) return fail(backup.error());
+  const fs::path path = controller::backup_path(core, **backup);
+  Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!file.valid()) return fail(errno_error("open", path));
+  log::info("{} fetches backup {}", r.identity.name, (*backup)->id);
+  return Response::streamed("application/octet-stream",
+                            std::make_unique<ArchiveStream>(std::move(file)))
+      .with("Content-Disposition", fmt::format("attachment; filename=\"{}\"", (*backup)->file));
+}
+
+Result<Response> answer_backup_check(controller::Core& core, const Request& r) {
+  const auto body = http::json_body(r, true);
+  if (!body) return fail(body.error());
+  if (auto ok = check_keys(*body, {"identity", "passphrase"}, "the request"); !ok)
+    return fail(ok.error());
+  Json keys = Json::object();
+  for (const auto& [field, variable] : {std::pair{"identity", fleet::kBackupIdentity},
+                                        std::pair{"passphrase", fleet::kBackupPassphrase}}) {
+    const auto text = get_string(*body, field);
+    if (!text) return fail(text.error());
+    if (!text->empty()) keys[variable] = *text;
+  }
+  const auto checked = controller::check_backup(core, r.param("b"), keys, caller_of(r));
+  if (!checked) return fail(checked.error());
+  return Response::json({{"backup", fleet::backup_view(checked->backup)},
+                         {"content_checked", checked->content_checked}});
+}
+
+Result<Response> answer_backup_expiry(controller::Core& core, const Request& r) {
+  const auto body = http::json_body(r, true);
+  if (!body) return fail(body.error());
+  if (auto ok = check_keys(*body, {"keep", "dry_run"}, "the request"); !ok) return fail(ok.error());
+  const auto dry_run = get_bool(*body, "dry_run");
+  if (!dry_run) return fail(dry_run.error());
+  const auto keep = get_int(*body, "keep", fleet::backups_of(*core.fleet()).policy.keep);
+  if (!keep) return fail(keep.error());
+  if (*keep < 1 || *keep > std::numeric_limits<int>::max()) {
+    return fail(Code::kInvalid, "bad_value", "the number of backups to keep is missing or below 1",
+                "give \"keep\" (--keep N), or set it with `clusterctl cluster backup-policy`");
+  }
+  const auto ids =
+      controller::expire_backups(core, static_cast<int>(*keep), *dry_run, caller_of(r));
+  if (!ids) return fail(ids.error());
+  return Response::json({{"expired", *ids}});
+}
+
+Result<Response> answer_backup_removal(controller::Core& core, const Request& r) {
+  if (auto ok = http::no_body(r); !ok) return fail(ok.error());
+  if (auto ok = controller::remove_backup(core, r.param("b"), caller_of(r)); !ok)
+    return fail(ok.error());
+  return Response::no_content();
+}
+
+Result<Response> show_backup_policy(controller::Core& core, const Request&) {
+  return Response::json(fleet::backup_policy_view(*core.fleet()));
+}
+
+Result<Response> answer_policy_change(controller::Core& core, const Request& r) {
+  const auto body = http::json_body(r);
+  if (!body) return fail(body.error());
+  if (auto ok = controller::change_backup_policy(core, *body, caller_of(r)); !ok)
+    return fail(ok.error());
+  return show_backup_policy(core, r);
+}
+
+}  // namespace
+
+void add_backup_routes(Router& router, controller::Controller& c) {
+  const auto with_core = [&c](Result<Response> (*handle)(controller::Core&, const Request&)) {
+    return [&c, handle](const Request& r) { return handle(c.core(), r); };
+  };
+  router.get("/v1/backups", Right::kRead, with_core(list_backups), http::paged());
+  router.get("/v1/backups/policy", Right::kRead, with_core(show_backup_policy));
+  router.patch("/v1/backups/policy", Right::kManageBackups, with_core(answer_policy_change));
+  router.post("/v1/backups/expire", Right::kManageBackups, with_core(answer_backup_expiry));
+  router.get("/v1/backups/{b}", Right::kRead, with_core(show_backup));
+  router.del("/v1/backups/{b}", Right::kManageBackups, with_core(answer_backup_removal));
+  router.get("/v1/backups/{b}/archive", Right::kFetchBackups, with_core(send_backup));
+  router.post("/v1/backups/{b}/check", Right::kManageBackups, with_core(answer_backup_check));
+}
+
+}  // namespace clusterctl::api

@@ -1,0 +1,133 @@
+// These commands make a backup of the cluster's data, and set the policy for such backups.
+#include <fmt/format.h>
+
+#include "cli/commands/backup_commands.h"
+#include "cli/commands/job_command.h"
+#include "cli/session.h"
+#include "cli/text.h"
+
+namespace clusterctl::cli {
+namespace {
+
+class ClusterBackup final : public JobCommand {
+ public:
+  explicit ClusterBackup(const JobKind& kind)
+      : JobCommand(kind, "Back up the data of swarm, etcd, UCP and DTR, without volumes") {
+    details = job_help(
+        "Volumes are not included. The data of each service comes from one healthy member and\n"
+        "goes into one archive on the controller. --plan says whether anything stops for that,\n"
+        "and an outage is refused without --allow-outage. clusterctl backup saves the\n"
+        "controller's own state instead.\n\n"
+        "Examples:\n"
+        "  clusterctl cluster backup --plan\n"
+        "  clusterctl cluster backup manager2 --service etcd");
+  }
+  void options(Options& o) override {
+    names(o, "NAMES",
+          "the members to take the data from; default: a healthy one that does not lead");
+    list(o, "services", "--service,--services", "NAMES", "back up only these services");
+    deadline(o);
+    allow_outage(o);
+    common(o);
+  }
+};
+
+std::string backup_interval_text(int64_t seconds) {
+  for (const auto& [length, unit] : {std::pair{86400, 'd'}, {3600, 'h'}, {60, 'm'}}) {
+    if (seconds % length == 0) return fmt::format("{}{}", seconds / length, unit);
+  }
+  return fmt::format("{}s", seconds);
+}
+
+class ClusterBackupPolicy final : public Command {
+ public:
+  ClusterBackupPolicy()
+      : Command("backup-policy", "Show or set the schedule, expiry and encryption of backups") {
+    details =
+        "Without options, it shows the policy. Once a schedule is set, a backup that is too old\n"
+        "is a health check. A new schedule keeps 7 backups unless --keep says otherwise.\n\n"
+        "Backups are encrypted to the recipients, or else with the global variable\n"
+        "backup_passphrase if that is set. The program age opens them.\n\n"
+        "Examples:\n"
+        "  clusterctl cluster backup-policy --every 1d --at 02:30 --keep 14\n"
+        "  clusterctl cluster backup-policy --recipient \"$(age-keygen -y key.txt)\"\n"
+        "  clusterctl cluster backup-policy --every off";
+  }
+  void options(Options& o) override {
+    o.value("--every", "DUR", every_, "the interval, e.g. 6h or 1d; off ends the schedule");
+    o.value("--at", "HH:MM", at_, "the time of day in UTC, for an interval of whole days; or off");
+    o.value("--keep", "N", keep_, "how many backups stay when a new one is made; or all");
+    o.flag("--allow-outage", outage_, "let a scheduled backup cause an outage");
+    o.flag("--no-outage", no_outage_, "skip what would cause an outage (the default)");
+    o.list("--recipient", "KEY", recipients_,
+           "encrypt to this public key of age; the given ones replace all others", true);
+    o.flag("--no-recipients", no_recipients_, "remove all recipients");
+  }
+  Result<int> run(Session& session) override {
+    if ((outage_ && no_outage_) || (no_recipients_ && !recipients_.empty())) {
+      return fail(Code::kInvalid, "usage", "an option and its opposite exclude each other",
+                  "give one of them");
+    }
+    Json body = Json::object();
+    if (!every_.empty()) body["every"] = every_;
+    if (!at_.empty()) body["at"] = at_;
+    if (!keep_.empty()) body["keep"] = keep_;
+    if (outage_ || no_outage_) body["allow_outage"] = outage_;
+    if (no_recipients_ || !recipients_.empty()) body["recipients"] = recipients_;
+    const auto policy = body.empty() ? session.get("/v1/backups/policy")
+                                     : session.call("PATCH", "/v1/backups/policy", std::move(body));
+    if (!policy) return fail(policy.error());
+    if (session.structured()) {
+      session.data(*policy);
+    } else if (!session.names_only()) {
+      show(session, *policy);
+    }
+    return kExitOk;
+  }
+
+ private:
+  static void show(Session& session, const Json& policy) {
+    const auto row = [&](std::string_view name, const std::string& value) {
+      if (!value.empty()) session.line(fmt::format("{:<12}{}", name, value));
+    };
+    const int64_t every = number(field(policy, "every"));
+    const std::string at = text(policy, "at");
+    row("Schedule:", every == 0 ? "none"
+                                : "every " + backup_interval_text(every) +
+                                      (at.empty() ? "" : " at " + at + " UTC"));
+    if (every != 0) {
+      row("Next:", short_time(field(policy, "next")) + " UTC");
+      row("Outage:", field(policy, "allow_outage") == true ? "allowed" : "not allowed");
+    }
+    row("Keep:", number(field(policy, "keep")) == 0 ? "all" : text(policy, "keep"));
+    row("Encryption:", text(policy, "encryption"));
+    for (const std::string& key : texts(field(policy, "recipients"))) row("Recipient:", key);
+    row("Trouble:", text(policy, "trouble"));
+  }
+
+  std::string every_, at_, keep_;
+  std::vector<std::string> recipients_;
+  bool outage_ = false, no_outage_ = false, no_recipients_ = false;
+};
+
+}  // namespace
+
+CommandPtr make_cluster_backup(const JobKind& kind) {
+  return std::make_unique<ClusterBackup>(kind);
+}
+
+std::string after_cluster_backup(Session& session, const Json& job,
+                                 const std::vector<std::string>&) {
+  std::string id = "latest";
+  for (const Json& backup : session.get_all("/v1/backups", {}, "backups").value_or(Json::array())) {
+    if (text(backup, "job") == text(job, "id")) id = text(backup, "id");
+  }
+  return fmt::format(
+      "clusterctl cluster backups fetch {} copies the archive; volumes are not included", id);
+}
+
+CommandPtr make_cluster_backup_policy() {
+  return std::make_unique<ClusterBackupPolicy>();
+}
+
+}  // namespace clusterctl::cli

@@ -1,0 +1,67 @@
+#include "controller/backups/backup_opening.h"
+
+#include <fmt/format.h>
+
+#include "backup/cluster_archive.h"
+#include "base/strings.h"
+#include "controller/backups/backup_folder.h"
+
+namespace clusterctl::controller {
+namespace {
+
+tl::unexpected<Error> damaged_backup(const fleet::Backup& backup, std::string_view why) {
+  return fail(Code::kConflict, "backup_damaged",
+              fmt::format("backup {} is damaged: {}", backup.id, why),
+              "copy it again, or use another backup");
+}
+
+// The lower rooms begin with the path of the file, and then give the reason.
+std::string_view after_file_name(std::string_view message) {
+  const size_t colon = message.find(": ");
+  return colon == std::string_view::npos ? message : message.substr(colon + 2);
+}
+
+tl::unexpected<Error> unreadable_backup(const fleet::Backup& backup, const Error& why) {
+  if (why.reason == "damaged" || why.reason == "foreign_file")
+    return damaged_backup(backup, after_file_name(why.message));
+  if (!contains({"needs_key", "wrong_key", "bad_identity"}, why.reason)) return fail(why);
+  return fail(Code::kConflict, "backup_key_wrong", why.message,
+              "give the passphrase or the identity with which the backup was made");
+}
+
+}  // namespace
+
+Result<backup::AgeKeys> backup_keys(const State& state, const Json& vars) {
+  Json given = Json::object();
+  for (const Json* source : {&state.fleet->globals, &vars}) {
+    for (const char* name : fleet::kBackupKeyVariables) {
+      if (source->contains(name) && !source->at(name).is_null()) given[name] = source->at(name);
+    }
+  }
+  const auto resolved = resolve_secrets(given, state.secrets);
+  if (!resolved) return fail(resolved.error());
+  const auto text = [&](const char* name) {
+    return plain_text(resolved->vars.value(name, Json("")));
+  };
+  return backup::AgeKeys{text(fleet::kBackupIdentity), text(fleet::kBackupPassphrase)};
+}
+
+Result<std::string> check_backup_file(const Core& core, const fleet::Backup& backup) {
+  auto digest = backup::sha256_of_file(backup_path(core, backup));
+  if (digest && !backup.sha256.empty() && *digest != backup.sha256)
+    return damaged_backup(backup, "the file differs from the one that was written");
+  return digest;
+}
+
+Result<Json> open_backup(const Core& core, const fleet::Backup& backup, const backup::AgeKeys& keys,
+                         const fs::path& folder) {
+  if (auto ok = folder.empty() ? Status() : check_backup_space(core, backup.bytes); !ok)
+    return fail(ok.error());
+  auto manifest = backup::unpack_cluster_archive(backup_path(core, backup), keys, folder);
+  if (!manifest) return unreadable_backup(backup, manifest.error());
+  if (const auto read = fleet::backup_from_manifest(*manifest); !read)
+    return damaged_backup(backup, read.error().message);
+  return manifest;
+}
+
+}  // namespace clusterctl::controller

@@ -1,0 +1,142 @@
+#include "controller/backups/backup_upkeep.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <cerrno>
+
+#include "controller/backups/backup_folder.h"
+#include "controller/backups/backup_opening.h"
+#include "fleet/backup_policy.h"
+
+namespace clusterctl::controller {
+namespace {
+
+// Returns the id of the unfinished job that restores this backup, or "".
+std::string job_that_restores(const State& state, const fleet::Backup& backup) {
+  for (const auto& [id, job] : state.jobs) {
+    if (!job::is_final(job->state) && job->request.from_backup == backup.id) return id;
+  }
+  return "";
+}
+
+// The file goes first, which also makes room for the commit on a full disk.
+Status delete_backup(Edit& edit, const fleet::Backup& backup, std::string_view why) {
+  if (edit.core().settings().trial) return edit.commit();  // It words the refusal.
+  const fs::path path = backup_path(edit.core(), backup);
+  if (::unlink(path.c_str()) != 0 && errno != ENOENT) return fail(errno_error("remove", path));
+  edit.change.backups[backup.id] = std::nullopt;
+  edit.change.add_event("backup.removed", "", "",
+                        fmt::format("{} {}", fleet::describe_backup(backup), why));
+  return edit.commit();
+}
+
+// A copied archive that is encrypted tells only now what it holds.
+void learn_from_manifest(fleet::Backup& backup, const Json& manifest) {
+  const auto read = fleet::backup_from_manifest(manifest);
+  if (!read || !backup.copied) return;
+  backup.time = read->time;
+  backup.cause = read->cause;
+  backup.cluster_id = read->cluster_id;
+  backup.cluster_name = read->cluster_name;
+  backup.services = read->services;
+  backup.members = read->members;
+  backup.program = read->program;
+  backup.job = read->job;
+}
+
+// Returns whether the content was read. A stored key that does not fit may just be a newer one.
+Result<bool> read_whole_backup(Core& core, fleet::Backup& backup, const Json& given) {
+  const auto digest = check_backup_file(core, backup);
+  if (!digest) return fail(digest.error());
+  const auto keys = backup_keys(*core.state(), given);
+  if (!keys) return fail(keys.error());
+  if (backup.encrypted && keys->identities.empty() && keys->passphrase.empty()) return false;
+  const auto manifest = open_backup(core, backup, *keys, {});
+  if (!manifest && manifest.error().reason == "backup_key_wrong" && given.empty()) return false;
+  if (!manifest) return fail(manifest.error());
+  learn_from_manifest(backup, *manifest);
+  backup.sha256 = *digest;
+  return true;
+}
+
+}  // namespace
+
+Result<CheckedBackup> check_backup(Core& core, const std::string& ref, const Json& keys,
+                                   const Caller& caller) {
+  const auto snapshot = scan_backups(core);
+  const auto found = fleet::find_backup(fleet::backups_of(*snapshot), ref);
+  if (!found) return fail(found.error());
+  if ((*found)->state == fleet::BackupState::kMissing)
+    return fail(fleet::find_usable_backup(*snapshot, ref).error());
+  fleet::Backup backup = **found;
+  const auto read = read_whole_backup(core, backup, keys);
+  if (!read && read.error().reason != "backup_damaged") return fail(read.error());
+  if (!read) {
+    backup.state = fleet::BackupState::kDamaged;
+    backup.problem = read.error().message.substr(read.error().message.find(": ") + 2);
+  } else if (*read || !backup.sha256.empty()) {  // Otherwise nothing was there to compare with.
+    backup.state = fleet::BackupState::kOk;
+    backup.problem.clear();
+  } else {
+    return CheckedBackup{backup, false};
+  }
+  Edit edit(core, caller);
+  backup.checked = edit.now();
+  if (fleet::backups_of(*edit.fleet()).all.contains(backup.id) && !core.settings().trial) {
+    edit.change.backups[backup.id] = backup;
+    if (!read) edit.change.add_event("backup.damaged", "", "", read.error().message);
+    if (auto done = edit.commit(); !done) return fail(done.error());
+  }
+  return CheckedBackup{backup, read.value_or(false)};
+}
+
+Status remove_backup(Core& core, const std::string& ref, const Caller& caller) {
+  Edit edit(core, caller);
+  const auto snapshot = scan_backups(edit);
+  const auto found = fleet::find_backup(fleet::backups_of(*snapshot), ref);
+  if (!found) return fail(found.error());
+  if (const std::string job = job_that_restores(*edit.state(), **found); !job.empty()) {
+    return fail(Code::kConflict, "busy",
+                fmt::format("job {} restores backup {}", job, (*found)->id),
+                fmt::format("wait for it: clusterctl job wait {}", job));
+  }
+  return delete_backup(edit, **found, "was removed by " + caller.name());
+}
+
+Result<std::vector<std::string>> expire_backups(Core& core, std::optional<int> keep, bool dry_run,
+                                                const Caller& caller) {
+  Edit edit(core, caller);
+  const auto snapshot = scan_backups(edit);
+  const fleet::Backups& backups = fleet::backups_of(*snapshot);
+  std::vector<std::string> out;
+  for (const fleet::Backup* backup :
+       fleet::expired_backups(backups, keep.value_or(backups.policy.keep), edit.now())) {
+    if (!job_that_restores(*edit.state(), *backup).empty()) continue;
+    if (auto done = dry_run ? Status() : delete_backup(edit, *backup, "has expired"); !done)
+      return fail(done.error());
+    out.push_back(backup->id);
+  }
+  return out;
+}
+
+Status change_backup_policy(Core& core, const Json& patch, const Caller& caller) {
+  Edit edit(core, caller);
+  const fleet::BackupPolicy before = fleet::backups_of(*edit.fleet()).policy;
+  auto policy = fleet::patch_backup_policy(before, patch, edit.now());
+  if (!policy) return fail(policy.error());
+  for (size_t i = 0; i < policy->recipients.size(); ++i) {
+    // The text is not repeated, since it may be a private key that was given by mistake.
+    if (!backup::check_age_recipient(policy->recipients[i])) {
+      return fail(Code::kInvalid, "bad_value",
+                  fmt::format("recipient {} is not a public key of age", i + 1),
+                  "`age-keygen -y FILE` prints the public key, which begins with age1");
+    }
+  }
+  if (*policy == before) return {};
+  edit.change.backup_policy = std::move(*policy);
+  edit.change.add_event("cluster.updated", "", "", "the policy for backups has changed");
+  return edit.commit();
+}
+
+}  // namespace clusterctl::controller

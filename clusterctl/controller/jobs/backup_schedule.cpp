@@ -1,0 +1,95 @@
+#include "controller/jobs/backup_schedule.h"
+
+#include <algorithm>
+
+#include "base/log.h"
+#include "base/strings.h"
+#include "controller/backups/backup_folder.h"
+#include "controller/backups/backup_hooks.h"
+#include "controller/jobs/job_queue.h"
+#include "fleet/backup_policy.h"
+#include "plan/backup.h"
+#include "plan/kinds.h"
+
+namespace clusterctl::controller {
+namespace {
+
+constexpr std::chrono::seconds kBackupScanInterval{30};
+
+bool backup_is_under_way(const State& state) {
+  return std::ranges::any_of(state.jobs, [](const auto& entry) {
+    return !job::is_final(entry.second->state) && plan::kind_of(entry.second->kind).only_saves;
+  });
+}
+
+// Narrows the request to the services that can be backed up now, and returns why others cannot.
+std::string leave_out_refused(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
+                              plan::Request& request) {
+  std::vector<std::string> possible, reasons;
+  plan::Request one = request;
+  for (const std::string& name :
+       plan::services_with_data(plan::Context(snapshot, catalog, request))) {
+    one.services = {name};
+    const auto plan = plan::make_plan(snapshot, catalog, one);
+    if (plan) {
+      possible.push_back(name);
+      continue;
+    }
+    const std::vector<Problem>& problems = plan.error().problems;
+    const bool outage = !problems.empty() && contains(problems[0].lifted_by, "allow_outage");
+    reasons.push_back((problems.empty() ? plan.error().message : problems[0].message) +
+                      (outage ? ", and the schedule allows no outage" : ""));
+  }
+  if (!reasons.empty()) request.services = std::move(possible);
+  return join(reasons, "; ");
+}
+
+// Returns false if no job was queued.
+bool queue_scheduled_backup(Edit& edit, fleet::BackupPolicy policy) {
+  const auto snapshot = edit.fleet();
+  plan::Request request;
+  request.kind = plan::kind_name::kBackup;
+  request.allow_outage = fleet::schedule_allows_outage(policy, edit.now());
+  const std::string skipped = leave_out_refused(*snapshot, edit.core().catalog(), request);
+  if (!skipped.empty() && skipped != policy.trouble) {
+    policy.trouble = skipped;
+    edit.change.backup_policy = policy;
+    edit.change.add_event("backup.skipped", "", "", skipped);
+  }
+  const auto plan = plan::make_plan(*snapshot, edit.core().catalog(), request);
+  if (!plan) {
+    if (edit.change.backup_policy) (void)edit.commit();  // The next round tries again.
+    return false;
+  }
+  policy.tried = edit.now();
+  ++policy.tries;
+  edit.change.backup_policy = std::move(policy);
+  const auto job = commit_new_job(edit, plan::pinned(request, *plan, *snapshot), *plan,
+                                  Origin{kBackupScheduleInitiator});
+  if (!job) log::warn("the scheduled backup cannot start: {}", job.error().line());
+  return job.has_value();
+}
+
+}  // namespace
+
+void BackupSchedule::queue_due_job(Edit& edit) {
+  Memory& memory = memory_.get(edit);
+  const fleet::BackupPolicy policy = fleet::backups_of(*edit.fleet()).policy;
+  if (!policy.every) return;
+  const Time now = edit.now();
+  const auto pause = std::min(kBackupScanInterval, *policy.every);
+  // The clock may have been set back.
+  const auto is_recent = [&](Time time) { return time <= now && now - time < pause; };
+  if (!is_recent(memory.scanned)) {
+    memory.scanned = now;
+    scan_backups(edit);
+  }
+  if (now < fleet::next_backup_time(policy) || edit.fleet()->isolated_since ||
+      (is_recent(memory.refused) && policy == memory.refused_policy) ||
+      backup_is_under_way(*edit.state()) || queue_scheduled_backup(edit, policy))
+    return;
+  memory.refused = now;
+  memory.refused_policy = fleet::backups_of(*edit.fleet()).policy;
+}
+
+}  // namespace clusterctl::controller

@@ -1,0 +1,42 @@
+#include "job/backup_stages.h"
+
+#include <algorithm>
+
+#include "job/causes.h"
+#include "plan/kinds.h"
+
+namespace clusterctl::job {
+
+bool owes_backup(const Job& job) {
+  return std::ranges::any_of(job.stages, [](const StageStatus& s) {
+    return type_of(s.def).copies_data && s.state != StageState::kSucceeded;
+  });
+}
+
+bool backup_has_failed(const Job& job) {
+  return std::ranges::any_of(job.stages, [](const StageStatus& s) {
+    return type_of(s.def).copies_data &&
+           (s.state == StageState::kFailed || s.state == StageState::kInterrupted);
+  });
+}
+
+std::optional<Stop> stop_before_backup(const Job& job, const StageStatus& next) {
+  if (!type_of(next.def).copies_data || !next.run.empty()) return std::nullopt;
+  if (auto stop = too_many_failures(job)) return stop;
+  for (const std::string& id : next.def.nodes) {
+    const NodeOutcome* n = job.outcome(id);
+    if (n && has_failed(*n))
+      return Stop{"node_failed", cause_line(*n) + "; the backup needs that node", n->hint};
+  }
+  return std::nullopt;
+}
+
+void explain_failed_backup(Job& job) {
+  if (!plan::kind_of(job.kind).takes.has(plan::Field::kSkipBackup) || !backup_has_failed(job))
+    return;
+  job.error = "the backup failed, so nothing was upgraded: " + job.error;
+  job.hint += job.hint.empty() ? "" : "; ";
+  job.hint += "--skip-backup upgrades without a backup";
+}
+
+}  // namespace clusterctl::job

@@ -1,0 +1,24 @@
+// These functions tell how the stages of a job that copy the cluster's data have fared.
+// Pure; any thread.
+#pragma once
+
+#include <optional>
+
+#include "job/job.h"
+#include "job/rolling.h"
+
+namespace clusterctl::job {
+
+// Returns true if the job has a backup in its plan and has not made it.
+bool owes_backup(const Job& job);
+
+// Returns true if one of those stages has failed or was interrupted.
+bool backup_has_failed(const Job& job);
+
+// Stops a job before such a stage if its node has failed, or if the job would stop anyway.
+std::optional<Stop> stop_before_backup(const Job& job, const StageStatus& next);
+
+// Says in the error of a job that only began with a backup that the rest was not done.
+void explain_failed_backup(Job& job);
+
+}  // namespace clusterctl::job
