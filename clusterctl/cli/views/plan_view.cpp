@@ -94,6 +94,7 @@ void add_order(FittedText& out, const Json& plan) {
     const std::string name = text(stage, "name");
     ++i;
     if (!first.empty() || name == "check" || name == "observe" || name == "verify") continue;
+    if (field(stage, "changes") == false) continue;
     first = viewport.verbose ? fmt::format("{} ({})", i, name) : name;
   }
   if (first.empty()) return out.add_lines({"nothing is changed on nodes"});
