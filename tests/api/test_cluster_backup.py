@@ -8,6 +8,7 @@ import tarfile
 import pytest
 
 from harness import wait_for
+from test_full_disk import small_disk
 from test_service_upgrade import with_own_catalog
 
 full = pytest.mark.full
@@ -74,7 +75,8 @@ def old_backups(daemon):
 
 def test_a_backup_is_one_plain_tar_that_can_be_checked_and_fetched(cluster):
     with_modes(cluster, swarm="live", etcd="live")
-    assert "Volumes are not included" in says(cluster, 0, "backup", "--plan")
+    shown = says(cluster, 0, "backup", "--plan")
+    assert "Volumes are not included" in shown and "nothing is changed on nodes" in shown
     cluster.double.orders(backup="size:700000")
     assert "volumes are not included" in says(cluster, 0, "backup")
     (backup,) = listed(cluster)
@@ -142,6 +144,17 @@ def test_a_failed_backup_leaves_nothing_and_can_be_resumed(cluster):
     assert cluster.cli("job", "resume", job["id"]).returncode == 0
     assert sorted(listed(cluster)[0]["services"]) == ["etcd", "swarm"]
     assert_nodes_are_as_before(cluster)
+
+
+@full
+def test_a_disk_that_is_too_small_is_refused_before_the_run(stopped):
+    with small_disk(stopped):
+        stopped.start().add("m1", "service-master")
+        stopped.send("PATCH", "/v1/globals", {"vars": {"service_vip": "192.0.2.100"}}).ok()
+        stopped.commission("m1")
+        job = back_up(stopped, "failed")
+        assert job["reason"] == "no_space" and "MiB free" in job["error"]
+        assert files(stopped) == [] and not stopped.double.calls("backup")
 
 
 @full
@@ -245,7 +258,8 @@ def test_a_failing_schedule_starts_one_job_and_is_a_health_check(cluster):
     cluster.double.orders(backup="fail:2")
     policy(cluster, every="1h").ok()
     wait_for(lambda: events(cluster, "backup.failed"), "the scheduled backup to fail")
-    assert old_backups(cluster) and "failed" in cluster.get("/v1/backups/policy").ok()["trouble"]
+    assert "swarm has no backup" in cluster.cli("health").stdout
+    assert "failed" in cluster.get("/v1/backups/policy").ok()["trouble"]
     cluster.restart().wait(cluster.submit("verify", nodes=["w1"])["id"])
     assert len(cluster.get("/v1/jobs?kind=backup").ok()["jobs"]) == 1
     cluster.double.orders()

@@ -210,7 +210,8 @@ Status unpack_for_restore(Core& core, const job::Job& job, const fs::path& folde
 
 Result<Json> prepare_backup_folder(Core& core, const job::Job& job, const job::StageStatus& stage) {
   const fs::path folder = backup_work_dir(core, job.id) / "saved";
-  Status done = make_dirs(folder, 0700);
+  Status done = make_dirs(core.settings().backups_dir, 0700);
+  if (done) done = make_dirs(folder, 0700);
   for (const std::string& service : stage.def.vars.only_services) {
     if (done) done = make_empty_folder(folder / service);
   }

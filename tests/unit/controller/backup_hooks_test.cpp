@@ -26,6 +26,7 @@ class BackupHooksTest : public ControllerTest {
     ASSERT_TRUE(vars);
     ASSERT_TRUE(create_file(folder_of(*vars) / "etcd/db", "keys", 0600));
     stage_.reports["node"] = {{"services", {{"etcd", {{"files", {"db"}}}}}}};
+    job_.stages = {stage_};
     for (int repeated = 0; repeated < 2; ++repeated)
       ASSERT_TRUE(pack_backup_folder(c().core(), job_, stage_));
     EXPECT_FALSE(fs::exists(folder_of(*vars)));
