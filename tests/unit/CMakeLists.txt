@@ -49,7 +49,7 @@ function(clusterctl_prefer_optimised_code target room)
 endfunction()
 
 # One test program per room: tests/unit/<room>/*_test.cpp.
-foreach(room base access scan http fleet catalog ansible plan run store job monitor look health notify controller api inventory client cli)
+foreach(room base access scan http fleet catalog ansible plan run store backup job monitor look health notify controller api inventory client cli)
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${room}/*.cpp)
   if(sources)
     add_executable(${room}_test ${sources})

@@ -1,0 +1,168 @@
+#include "backup/age_keys.h"
+
+#include <fmt/format.h>
+
+#include <array>
+#include <cstdint>
+
+#include "backup/age_crypto.h"
+#include "backup/age_header.h"
+#include "base/strings.h"
+#include "base/text_file.h"
+
+namespace clusterctl::backup::age {
+namespace {
+
+// These are the parts of a key before Bech32's separator "1".
+constexpr std::string_view kRecipientPrefix = "age", kIdentityPrefix = "age-secret-key-";
+constexpr std::string_view kBech32Digits = "qpzry9x8gf2tvdw0s3jn54khce6mua7l";
+constexpr size_t kKeyDigits = 52, kChecksumDigits = 6;
+
+// Adds five bits to the checksum of BIP 173.
+uint32_t bech32_step(uint32_t sum, uint32_t value) {
+  constexpr std::array<uint32_t, 5> kGenerator{0x3b6a57b2, 0x26508e6d, 0x1ea119fa, 0x3d4233dd,
+                                               0x2a1462b3};
+  uint32_t next = (sum & 0x1ffffff) << 5 ^ value;
+  for (size_t i = 0; i < kGenerator.size(); ++i) {
+    if ((sum >> (25 + i) & 1) != 0) next ^= kGenerator[i];
+  }
+  return next;
+}
+
+// The checksum finds typing errors, so a key is accepted in either case.
+Bytes decode_key(std::string_view given, std::string_view prefix) {
+  const std::string text = lower(given);
+  if (!text.starts_with(std::string(prefix) + "1") ||
+      text.size() != prefix.size() + 1 + kKeyDigits + kChecksumDigits)
+    return std::nullopt;
+  uint32_t sum = 1;
+  for (const char c : prefix) sum = bech32_step(sum, static_cast<uint32_t>(c) >> 5);
+  sum = bech32_step(sum, 0);
+  for (const char c : prefix) sum = bech32_step(sum, static_cast<uint32_t>(c) & 31);
+  std::string key;
+  uint32_t bits = 0, count = 0;
+  for (const char c : text.substr(prefix.size() + 1)) {
+    const size_t digit = kBech32Digits.find(c);
+    if (digit == std::string_view::npos) return std::nullopt;
+    sum = bech32_step(sum, static_cast<uint32_t>(digit));
+    if (key.size() == kKeyBytes) continue;
+    bits = bits << 5 | static_cast<uint32_t>(digit);
+    count += 5;
+    if (count < 8) continue;
+    count -= 8;
+    key += static_cast<char>(bits >> count & 0xff);
+  }
+  const bool stray_bits = (bits & ((1U << count) - 1)) != 0;
+  return sum == 1 && !stray_bits ? Bytes(key) : std::nullopt;
+}
+
+// A row explains why a text with this beginning is not the key that was wanted.
+struct KeyMistake {
+  std::string_view start;
+  const char* message;
+  const char* hint;
+};
+constexpr const char* kKeygenHint = "age-keygen -o FILE makes a key, and prints its recipient";
+constexpr const char* kUseAgeHint = "decrypt the backup with age -d, and use the result";
+
+// The first row that matches counts, and the last one matches any text.
+constexpr std::array kRecipientMistakes{
+    KeyMistake{"age-secret-key-", "the recipient is a secret key",
+               "give its public key, which age-keygen -y FILE prints"},
+    KeyMistake{"ssh-", "the recipient is an SSH key, but only age keys work", kKeygenHint},
+    KeyMistake{"age1", "the recipient is mistyped, or is not a plain X25519 key",
+               "copy all 62 characters that age-keygen -y FILE prints"},
+    KeyMistake{"", "the recipient does not begin with age1", kKeygenHint},
+};
+constexpr std::array kIdentityMistakes{
+    KeyMistake{"age-secret-key-1", "the secret key is mistyped or incomplete",
+               "copy all 74 characters of it again"},
+    KeyMistake{"age-", "the key needs a plugin or a newer age", kUseAgeHint},
+    KeyMistake{"age1", "this is a public key, which cannot decrypt",
+               "give the file that age-keygen wrote"},
+    KeyMistake{"-----begin", "this is an SSH or PEM key, but only age keys work", kUseAgeHint},
+    KeyMistake{"", "the line does not begin with AGE-SECRET-KEY-1",
+               "give the file that age-keygen wrote"},
+};
+
+template <size_t N>
+Error explain_key(const std::array<KeyMistake, N>& mistakes, const char* reason,
+                  std::string_view text) {
+  size_t row = 0;
+  while (!lower(text).starts_with(mistakes[row].start)) ++row;
+  return {Code::kInvalid, reason, mistakes[row].message, mistakes[row].hint, {}};
+}
+
+Result<std::string> parse_identity(std::string_view text) {
+  if (Bytes key = decode_key(text, kIdentityPrefix)) return std::move(*key);
+  return fail(explain_key(kIdentityMistakes, "bad_identity", text));
+}
+
+Result<std::string> checked_recipient(std::string_view text) {
+  return parse_recipient(text).map([text](const std::string&) { return std::string(text); });
+}
+
+Result<std::vector<std::string>> parse_key_lines(std::string_view bytes, std::string_view name,
+                                                 const char* reason,
+                                                 Result<std::string> (*parse)(std::string_view)) {
+  const auto decoded = decode_text(bytes, name);
+  if (!decoded) return fail(Code::kInvalid, reason, decoded.error().message, kKeygenHint);
+  std::vector<std::string> keys;
+  size_t number = 0;
+  for (const std::string& line : split(decoded->text, '\n')) {
+    ++number;
+    const std::string text = trim(line.substr(0, line.find('#')));
+    if (text.empty()) continue;
+    auto key = parse(text);
+    if (!key) {
+      return fail(Code::kInvalid, reason,
+                  fmt::format("{}:{}: {}", one_line(name), number, key.error().message),
+                  key.error().hint);
+    }
+    keys.push_back(std::move(*key));
+  }
+  if (!keys.empty()) return keys;
+  return fail(Code::kInvalid, reason, fmt::format("{} holds no key", one_line(name)), kKeygenHint);
+}
+
+}  // namespace
+
+Result<std::string> parse_recipient(std::string_view text) {
+  const std::string trimmed = trim(text);
+  Bytes key = decode_key(trimmed, kRecipientPrefix);
+  // An exchange with any secret shows whether the point has a low order.
+  if (key && x25519_shared(std::string(kKeyBytes, 'x'), *key)) return std::move(*key);
+  return fail(explain_key(kRecipientMistakes, "bad_recipient", trimmed));
+}
+
+Result<std::vector<std::string>> parse_recipients_file(std::string_view bytes,
+                                                       std::string_view name) {
+  return parse_key_lines(bytes, name, "bad_recipient", checked_recipient);
+}
+
+Result<std::vector<std::string>> parse_identity_file(std::string_view bytes,
+                                                     std::string_view name) {
+  if (looks_encrypted(bytes)) {
+    return fail(Code::kInvalid, "bad_identity",
+                fmt::format("{} is encrypted itself", one_line(name)),
+                "give the key in clear, for example as <(age -d FILE)");
+  }
+  return parse_key_lines(bytes, name, "bad_identity", parse_identity);
+}
+
+Result<std::string> parse_passphrase_file(std::string_view bytes, std::string_view name) {
+  const auto refuse = [name](std::string_view what) {
+    return fail(Code::kInvalid, "bad_passphrase", fmt::format("{} {}", one_line(name), what),
+                "save the passphrase as one line of UTF-8");
+  };
+  // A guessed encoding could give a passphrase that nobody can type.
+  const auto decoded = decode_text(bytes, name);
+  if (!decoded || decoded->encoding == "Windows-1252") return refuse("is not Unicode text");
+  std::vector<std::string> lines = split(decoded->text, '\n');
+  std::erase_if(lines, [](const std::string& line) { return trim(line).empty(); });
+  if (lines.empty()) return refuse("holds no passphrase");
+  if (lines.size() > 1) return refuse("has more than one line");
+  return lines.front();
+}
+
+}  // namespace clusterctl::backup::age
