@@ -5,6 +5,7 @@
 #include <functional>
 #include <string>
 
+#include "backup/age.h"
 #include "base/clock.h"
 #include "base/files.h"
 #include "base/json.h"
@@ -19,6 +20,7 @@ struct SaveRequest {
   bool logs = true;
   std::string version;
   Time now;
+  AgeLock lock = {};  // empty: the archive is not encrypted
 };
 
 struct Saved {
@@ -26,13 +28,15 @@ struct Saved {
   bool has_ssh_key = false;
 };
 
-// Writes a new archive with mode 0600. It appears whole or not at all.
+// Writes a new archive with mode 0600. It appears whole or not at all. While it writes an
+// encrypted one, it puts clear text only into the state directory.
 Result<Saved> save(const SaveRequest& request);
 
 struct RestoreRequest {
   fs::path archive, config, state_dir;
   bool trial = false;
   std::function<std::string(const Json&)> to_yaml;  // for a configuration whose paths change
+  AgeKeys keys = {};                                // for an encrypted archive
 };
 
 struct Restored {

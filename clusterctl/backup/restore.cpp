@@ -28,10 +28,11 @@ fs::path daemon_lock(const fs::path& state_dir) {
 }
 
 tl::unexpected<Error> too_new(const fs::path& archive) {
+  const std::string unpack = is_age_file(archive) ? "age -d " + archive.string() + " | tar -xO"
+                                                  : "tar -xOf " + archive.string();
   return fail(Code::kRefused, "newer_format",
               fmt::format("the backup {} was written by a newer clusterctl", archive.string()),
-              fmt::format("install the version that this shows: tar -xOf {} {}", archive.string(),
-                          kManifest));
+              fmt::format("install the version that this shows: {} {}", unpack, kManifest));
 }
 
 Result<Manifest> read_manifest(ArchiveReader& in, const fs::path& archive) {
@@ -211,7 +212,7 @@ class Restorer {
 }  // namespace
 
 Result<Restored> restore(const RestoreRequest& request) {
-  auto in = ArchiveReader::open(request.archive);
+  auto in = ArchiveReader::open(request.archive, request.keys);
   if (!in) return fail(in.error());
   auto manifest = read_manifest(*in, request.archive);
   if (!manifest) return fail(manifest.error());

@@ -86,8 +86,12 @@ Status add_logs(ArchiveWriter& out, const fs::path& state_dir) {
   return {};
 }
 
-Status add_state(ArchiveWriter& out, const fs::path& state_dir, const fs::path& scratch) {
-  const fs::path top = "state", file = state_dir / kStoreFile, copy = scratch / kStoreFile;
+// SQLite checks the copy of the store as a file, which lies below `work_dir` meanwhile.
+Status add_state(ArchiveWriter& out, const fs::path& state_dir, const fs::path& work_dir) {
+  NewPaths temporary;
+  const auto scratch = temporary.scratch(work_dir);
+  if (!scratch) return fail(scratch.error());
+  const fs::path top = "state", file = state_dir / kStoreFile, copy = *scratch / kStoreFile;
   if (auto ok = store::copy_sqlite_store(file, copy); !ok) {
     Error error = ok.error();
     // Damage in the copy comes from the original, so name the original.
@@ -150,7 +154,7 @@ Result<Saved> save(const SaveRequest& request) {
   const auto scratch = created.scratch(request.archive.parent_path());
   if (!scratch) return fail(scratch.error());
   const fs::path partial = *scratch / "backup.tar";
-  auto out = ArchiveWriter::create(partial, request.now);
+  auto out = ArchiveWriter::create(partial, request.now, request.lock);
   if (!out) return fail(out.error());
   const Json manifest{{"format", kFormat},
                       {"version", request.version},
@@ -159,7 +163,7 @@ Result<Saved> save(const SaveRequest& request) {
                       {"state_dir", state_dir.string()}};
   Status done = out->add(kManifest, dump_json(manifest, 2) + "\n");
   if (done) done = out->add(kConfigMember, *text);
-  if (done) done = add_state(*out, state_dir, *scratch);
+  if (done) done = add_state(*out, state_dir, request.lock.empty() ? *scratch : state_dir);
   if (done) done = add_keys(*out, *config);
   if (done && request.logs) done = add_logs(*out, state_dir);
   if (done) done = out->finish();

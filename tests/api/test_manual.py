@@ -85,6 +85,8 @@ SCENES = {
     ("docs/cluster-backup.md", "Make a backup"): Scene("add_cluster", after="tar -tf cluster.tar swarm/data"),
     ("docs/cluster-backup.md", "Set a schedule"): Scene("add_cluster", after="answers backups/policy '.every == 86400 and .keep == 14'"),
     ("docs/backup.md", "Make a backup"): Scene("", after="tar -tf /var/backups/clusterctl/*.tar state/clusterctl.db"),
+    ("docs/backup.md", "Encrypt a backup"): Scene(
+        "", shows="state/clusterctl.db", after="clusterctl restore monday.tar.age --identity backup.key --trial /var/backups/clusterctl/trial"),
     ("docs/backup.md", "Test a backup"): Scene(
         # The date stands still, so that midnight cannot fall between the backup and the trial.
         "add_cluster; date() { echo 2026-01-01; }; clusterctl backup /var/backups/clusterctl/2026-01-01.tar",

@@ -6,6 +6,7 @@
 #include "backup/contents.h"
 #include "backup/places.h"
 #include "cli/command.h"
+#include "cli/commands/age_options.h"
 #include "cli/machine/controller_files.h"
 #include "cli/session.h"
 #include "cli/text.h"
@@ -58,10 +59,12 @@ class BackupCommand final : public Command {
     needs_server = false;
     details = fmt::format(
         "Run this as root on the controller. The daemon may be running or stopped, and jobs are\n"
-        "not interrupted. FILE is a tar archive with mode 0600. It is not encrypted, and anyone\n"
-        "who can read it can become root on every node.\n\n"
-        "Example:\n"
-        "  clusterctl backup {}/$(date +%F).tar",
+        "not interrupted. FILE is a tar archive with mode 0600. Unless it is encrypted, anyone\n"
+        "who can read it can become root on every node. An encrypted FILE has the format of the\n"
+        "program age, whose age-keygen makes the keys.\n\n"
+        "Examples:\n"
+        "  clusterctl backup {}/$(date +%F).tar\n"
+        "  clusterctl backup monday.tar.age --recipients-file admins.txt",
         backup::kGuardedDir);
   }
 
@@ -72,6 +75,7 @@ class BackupCommand final : public Command {
     o.value("--state-dir", "DIR", state_dir_,
             "the daemon's state directory; default: the one in the configuration");
     o.flag("--no-logs", no_logs_, "leave out job logs");
+    encryption_.add_to(o);
   }
 
   Result<int> run(Session& session) override {
@@ -79,19 +83,28 @@ class BackupCommand final : public Command {
     std::error_code ec;
     if (config_.empty() && (fs::exists(kDefaultConfig, ec) || ec)) config_ = kDefaultConfig;
     const std::string file = normal_path(file_).string();
+    const auto lock = encryption_.read(session);
+    if (!lock) return fail(lock.error());
+    const bool encrypted = !lock->empty();
     const auto saved = backup::save({file, normal_path(config_), normal_path(state_dir_), !no_logs_,
-                                     session.version, session.today()});
-    if (!saved) return with_file_advice(saved.error(), file);
+                                     session.version, session.today(), *lock});
+    if (!saved) {
+      return with_file_advice(
+          saved.error(), encrypted ? file + " or the store's copy in the state directory" : file);
+    }
     if (!saved->has_ssh_key)
       session.note("warning: the backup has no SSH key, because ssh.private_key is not set");
-    warn_if_unguarded(session, file);
+    if (!encrypted && file.ends_with(".age"))
+      session.note("warning: the backup is not encrypted; use --recipient or --encrypt for that");
+    if (!encrypted) warn_if_unguarded(session, file);
     if (session.structured()) {
-      session.data({{"file", file}, {"state_dir", saved->state_dir.string()}});
+      session.data(
+          {{"file", file}, {"state_dir", saved->state_dir.string()}, {"encrypted", encrypted}});
     } else if (session.names_only()) {
       session.line(file);
     } else {
-      session.line(fmt::format("saved {} with its keys and configuration to {}",
-                               saved->state_dir.string(), file));
+      session.line(fmt::format("saved {} with its keys and configuration to {}{}",
+                               saved->state_dir.string(), file, encrypted ? ", encrypted" : ""));
     }
     return kExitOk;
   }
@@ -99,6 +112,7 @@ class BackupCommand final : public Command {
  private:
   std::string file_, config_, state_dir_;
   bool no_logs_ = false;
+  AgeLockOptions encryption_;
 };
 
 class RestoreCommand final : public Command {
@@ -108,7 +122,8 @@ class RestoreCommand final : public Command {
     details = fmt::format(
         "Run this as root after the old controller has stopped. It never overwrites a file and\n"
         "does not start the daemon. Jobs that were running a playbook end as interrupted, and\n"
-        "other unfinished jobs are paused.\n\n"
+        "other unfinished jobs are paused. In a terminal, it asks for the passphrase of a backup\n"
+        "that has one.\n\n"
         "A --trial copy is read-only, so it is safe to run beside the live controller.\n\n"
         "Example:\n"
         "  clusterctl restore {0}/monday.tar --trial {0}/trial",
@@ -124,6 +139,7 @@ class RestoreCommand final : public Command {
             fmt::format("where to write the state; must be empty or not exist; default: {}",
                         backup::kDefaultStateDir));
     o.value("--trial", "DIR", trial_, "restore a read-only copy into this directory instead");
+    decryption_.add_to(o);
   }
 
   Result<int> run(Session& session) override {
@@ -137,8 +153,10 @@ class RestoreCommand final : public Command {
     if (state_dir_.empty()) state_dir_ = trial ? trial_ + "/state" : backup::kDefaultStateDir;
     config_ = normal_path(config_).string();
     state_dir_ = normal_path(state_dir_).string();
-    const auto restored =
-        backup::restore({normal_path(file_), config_, state_dir_, trial, inventory::to_yaml});
+    const auto keys = decryption_.read(session, normal_path(file_));
+    if (!keys) return fail(keys.error());
+    const auto restored = backup::restore(
+        {normal_path(file_), config_, state_dir_, trial, inventory::to_yaml, *keys});
     if (!restored) return with_file_advice(restored.error(), state_dir_ + " and " + config_);
     if (trial) warn_if_unguarded(session, normal_path(trial_));
     show(session, *restored);
@@ -174,6 +192,7 @@ class RestoreCommand final : public Command {
   }
 
   std::string file_, config_, state_dir_, trial_;
+  AgeKeyOptions decryption_;
 };
 
 }  // namespace
