@@ -4,6 +4,7 @@ node1 is the manager and serves the mirror. The tests run in order."""
 
 import subprocess
 import sys
+import tarfile
 
 import pytest
 
@@ -128,6 +129,17 @@ def test_a_node_with_msr_is_given_time_after_a_reboot(site):
     until(lambda: site.on("node2", "systemctl is-system-running --wait", check=False) in ("running", "degraded"))
     site.run("verify", "node2", only=["ucp", "dtr"], ucp_verify_wait=5, dtr_verify_wait=5).must()
     assert site.sessions()["dropped"] == 0
+
+
+def test_the_archives_of_both_vendors_reach_the_control_host_and_leave_the_nodes(site, tmp_path):
+    for service, node, version, member in (("ucp", "node1", OLD, "ucp-backup/version"), ("dtr", "node2", MSR, f"dtr-backup-v{MSR}/rethink/properties/0")):
+        run = site.run("backup", node, only=[service], clusterctl_backup_dir=str(tmp_path)).must()
+        report, archive = run.facts("clusterctl_report")[node]["services"][service], tmp_path / service / f"{service}-{version}.tar"
+        assert (report["version"], report["files"]) == (version, [archive.name]) and PASSWORD not in run.output
+        assert list(archive.parent.iterdir()) == [archive] and archive.stat().st_mode & 0o777 == 0o600
+        with tarfile.open(archive) as opened:
+            assert opened.extractfile(member).read()
+        assert site.on(node, f"find /var/lib/clusterctl-node -name '{service}*.tar*'") == ""
 
 
 def test_a_drained_worker_is_verified_with_a_warning(site):

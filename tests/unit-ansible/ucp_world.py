@@ -16,7 +16,7 @@ SETTINGS = {"role": "manager", "version": "3.2.0", "image": "", "username": "adm
             "verify_wait": 0, "answer_wait": 1, "leave_wait": 0, "pod_cidr": "", "service_cidr": "", "swarm_pools": [], "accept_risks": [], "backup": False,
             "availability": "active"}
 PARAMS = {"run_id": "r1", "leads": True, "members": [], "about": {}, "last": False, "swarm_stays": False, "cluster": "", "engine": {}, "archives": [],
-          "password_file": "", "license_file": "", "undo": False, "commissioned": False, "cluster_risks": []}
+          "password_file": "", "license_file": "", "undo": False, "commissioned": False, "cluster_risks": [], "backups": []}
 
 
 def container(name, state="running", version="3.2.0", status="", restart="unless-stopped"):

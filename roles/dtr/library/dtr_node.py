@@ -13,10 +13,11 @@ description:
     What is there is brought in line, upgraded where C(version) says so, and what an earlier run had started is followed.
   - C(compare) lists in C(changes) what C(prepare) and C(converge) would do, and changes nothing.
   - C(verify) reports the replica as seen from the node, and changes nothing.
+  - C(backup) writes the vendor's archive to the file in C(path).
   - C(leave) takes the replica of this node out of the registry, through another one.
   - C(forget) takes lost replicas out.
 options:
-  operation: {type: str, required: true, choices: [trust, check, images, prepare, converge, compare, verify, leave, forget]}
+  operation: {type: str, required: true, choices: [trust, check, images, prepare, converge, compare, verify, backup, leave, forget]}
   settings: {type: dict, required: true, description: Where things are and how long to wait. See the role's vars/main.yml.}
   certificate: {type: str, default: "", description: "Certificate of the registry (PEM). Empty: it keeps the one it has."}
   key: {type: str, default: "", description: "Key of the certificate (PEM). Empty: the one that C(prepare) has made."}
@@ -33,6 +34,9 @@ notes: {description: entries for clusterctl_warnings, type: list, elements: dict
 fact: {description: the verify fact, type: dict, returned: by verify}
 lost: {description: "id of a replica that this machine had, and that a manager has to take out", type: str, returned: by leave}
 kept: {description: says that the replica stays because it was there before the commission, type: str, returned: by leave}
+path: {description: the archive on the node, type: str, returned: by backup}
+name: {description: its name on the control host, type: str, returned: by backup}
+report: {description: the entry for clusterctl_report, type: dict, returned: by backup}
 member_id: {description: id of the replica, type: str, returned: by converge}
 """
 
@@ -41,6 +45,7 @@ from typing import Any, Dict
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_problem import Problem, in_words
+from ansible.module_utils.dtr_backup import backup
 from ansible.module_utils.dtr_certificate import prepare
 from ansible.module_utils.dtr_check import check
 from ansible.module_utils.dtr_converge import compare, converge
@@ -50,7 +55,7 @@ from ansible.module_utils.dtr_trust import trust
 from ansible.module_utils.dtr_verify import verify
 
 OPERATIONS = {"trust": trust, "check": check, "images": Node.fetch_images, "prepare": prepare, "converge": converge, "compare": compare,
-              "verify": verify, "leave": leave, "forget": forget}
+              "verify": verify, "backup": backup, "leave": leave, "forget": forget}
 TEXT: Dict[str, Any] = {"type": "str", "default": ""}
 SECRET: Dict[str, Any] = {"type": "str", "default": "", "no_log": True}
 NUMBER: Dict[str, Any] = {"type": "int", "required": True}

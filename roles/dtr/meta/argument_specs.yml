@@ -93,6 +93,9 @@ argument_specs:
   upgrade:
     short_description: Like main; one command of the vendor's tool upgrades all replicas
     options: *options
+  backup:
+    short_description: Save the vendor's backup, which has no images, in clusterctl_backup_dir
+    options: *options
   check:
     short_description: "Read-only: find problems that would block a replica"
     options: *options

@@ -135,9 +135,13 @@ class Node:
 
     def tool(self, step: str, words: Sequence[str], version: str, secrets: Optional[Dict[str, str]] = None) -> str:
         """Runs a command of the tool to its end: why it failed, or "". The tool asks for whatever is not given."""
-        outcome = self.vendor(step).run(self.image(version), [step, "--ucp-url", self.ucp.url] + list(words), env=dict(self.access(), **(secrets or {})),
-                                        wait=self.s["wait"], pull=self.s["pull"], login=self.login())
+        outcome = self.run_tool(step, words, version, secrets)
         return str(outcome["fatal"] or "") if outcome["code"] else ""
+
+    def run_tool(self, step: str, words: Sequence[str], version: str, secrets: Optional[Dict[str, str]] = None, save: str = "") -> Dict[str, Any]:
+        """Works like `tool`, and returns the whole answer of Vendor.run. `save` names a file for the tool's standard output."""
+        return dict(self.vendor(step).run(self.image(version), [step, "--ucp-url", self.ucp.url] + list(words), env=dict(self.access(), **(secrets or {})),
+                                          wait=self.s["wait"], pull=self.s["pull"], login=self.login(), save=save))
 
     def access(self) -> Dict[str, str]:
         """The tool's variables for UCP."""

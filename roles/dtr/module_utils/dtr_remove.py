@@ -5,6 +5,7 @@ from typing import Any, Dict, List, Sequence
 from ansible.module_utils.clusterctl_before import spared
 from ansible.module_utils.clusterctl_engine import EngineError, segment
 from ansible.module_utils.clusterctl_problem import Problem
+from ansible.module_utils.dtr_backup import remove_backup
 from ansible.module_utils.dtr_registry import NETWORK, Replica
 from ansible.module_utils.dtr_settings import forget_key
 
@@ -42,6 +43,7 @@ def remove(node: Any, through: Replica, ids: Sequence[str], members: Dict[str, s
 
 def leave(node: Any) -> Dict[str, Any]:
     """The door cleanup. `lost` is a replica that went with the engine of this machine: another one has to take it out."""
+    remove_backup(node)
     node.follow()
     here = [replica.id for replica in node.here()]
     kept = [replica for replica in here if any(is_part(name, [replica]) for name in spared("containers") | spared("volumes"))]

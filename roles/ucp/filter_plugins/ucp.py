@@ -109,7 +109,13 @@ def ucp_lost(lost: List[Dict[str, Any]]) -> List[Dict[str, Any]]:
     return [{"name": one.get("name", ""), "ids": [found for found in map((one.get("ids") or {}).get, ("ucp", "swarm")) if found]} for one in lost]
 
 
+def ucp_backups(reports: Dict[str, Dict[str, Any]]) -> List[Dict[str, Any]]:
+    """Returns what the door backup has reported in the job's earlier stages, given `clusterctl_reports`."""
+    services = [report.get("services") for hosts in reports.values() for report in hosts.values()]
+    return [one["ucp"] for one in services if isinstance(one, dict) and "ucp" in one]
+
+
 class FilterModule:
     def filters(self) -> Dict[str, Callable[..., Any]]:
         return {"ucp_to_ask": ucp_to_ask, "ucp_complaint": ucp_complaint, "ucp_verdict": ucp_verdict, "ucp_on_manager": ucp_on_manager,
-                "ucp_carriers": ucp_carriers, "ucp_lost": ucp_lost}
+                "ucp_carriers": ucp_carriers, "ucp_lost": ucp_lost, "ucp_backups": ucp_backups}

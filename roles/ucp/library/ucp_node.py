@@ -19,16 +19,21 @@ description:
     says what hinders them.
   - C(compare) lists in C(changes) what C(converge) would do, and changes nothing.
   - C(upgrade) gives the vendor's command on the manager with O(leads), and waits until this node has the wanted version.
+  - C(backup) runs on a manager, and writes the vendor's archive to the file in C(path). C(settle) waits until UCP is ready again.
   - C(release) lets UCP upgrade the workers in O(members). It runs on a manager.
   - C(forget) ends when UCP does not list O(members) any more. It runs on a manager.
   - C(leave) ends commands that are under way. With O(last) it uninstalls UCP from the cluster, else it waits until UCP has removed the controller.
   - C(clean) removes containers and volumes from a node that is in no swarm.
   - Commands of the vendor's tool run as units of their own. A run that follows one that was broken off waits for its command.
 options:
-  operation: {type: str, required: true, choices: [check, cluster, look, ask, converge, compare, images, upgrade, release, forget, remains, leave, clean]}
+  operation:
+    type: str
+    required: true
+    choices: [check, cluster, look, ask, converge, compare, images, upgrade, backup, settle, release, forget, remains, leave, clean]
   settings: {type: dict, required: true, description: What the operator wants. See the role's vars/main.yml.}
   run_id: {type: str, default: "", description: Id of the run. It is part of the names of units.}
   leads: {type: bool, default: false, description: This manager gives the vendor's command in an upgrade.}
+  backups: {type: list, elements: dict, default: [], description: What the door backup has reported in this job (C(upgrade)).}
   members: {type: list, elements: dict, default: [], description: "Members as C({name, addr, ids}) (C(release), C(forget))."}
   about: {type: dict, default: {}, description: The seconds to wait for each node id (C(ask)).}
   undo: {type: bool, default: false, description: The cleanup undoes a failed commission (C(remains)).}
@@ -47,16 +52,18 @@ author: [clusterctl]
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_problem import Problem, in_words
+from ansible.module_utils.ucp_backup import backup
 from ansible.module_utils.ucp_check import check, cluster
 from ansible.module_utils.ucp_converge import compare, converge, images
 from ansible.module_utils.ucp_leave import clean, leave, remains
 from ansible.module_utils.ucp_node import Node
+from ansible.module_utils.ucp_ready import wait_until_fine
 from ansible.module_utils.ucp_upgrade import release, upgrade
 from ansible.module_utils.ucp_verify import ask, forget, look
 
 OPERATIONS = {
     "check": check, "cluster": cluster, "look": look, "ask": ask, "converge": converge, "compare": compare, "images": images,
-    "upgrade": upgrade, "release": release, "forget": forget, "remains": remains, "leave": leave, "clean": clean,
+    "upgrade": upgrade, "backup": backup, "settle": wait_until_fine, "release": release, "forget": forget, "remains": remains, "leave": leave, "clean": clean,
 }
 TEXT = {"type": "str", "default": ""}
 SECRET = {"type": "str", "default": "", "no_log": True}
@@ -76,6 +83,7 @@ ARGUMENTS = {
     "settings": {"type": "dict", "required": True, "options": SETTINGS},
     "run_id": TEXT, "leads": {"type": "bool", "default": False}, "members": {"type": "list", "elements": "dict", "default": []},
     "undo": {"type": "bool", "default": False}, "commissioned": {"type": "bool", "default": False}, "cluster_risks": LIST,
+    "backups": {"type": "list", "elements": "dict", "default": []},
     "about": {"type": "dict", "default": {}}, "last": {"type": "bool", "default": False}, "swarm_stays": {"type": "bool", "default": False}, "cluster": TEXT,
     "engine": {"type": "dict", "default": {}}, "archives": LIST, "password_file": dict(TEXT, no_log=False), "license_file": TEXT}
 

@@ -122,6 +122,9 @@ argument_specs:
   upgrade:
     short_description: Upgrade UCP on all managers, then on the workers of the run
     options: *options
+  backup:
+    short_description: "On a manager: save the vendor's backup in clusterctl_backup_dir"
+    options: *options
   check:
     short_description: "Read-only: find problems on the node"
     options: *options

@@ -36,7 +36,7 @@ def check(node: Node) -> Dict[str, Any]:
     found = steps(node, here, version)
     refused, warnings = weigh(node, here, version)
     if not found and here not in ("", node.s["version"]) and node.module.params["leads"] and node.s["backup"]:
-        warnings.append(entry("ucp_backup", "an upgrade first backs UCP up to %s on this node" % path_of(here),
+        warnings.append(entry("ucp_backup", "an upgrade first backs UCP up to %s on a manager" % path_of(here),
                               "copy that file to a safe place; it holds the cluster's keys, and a decommission deletes it", once=True))
     found += refused
     if not here:

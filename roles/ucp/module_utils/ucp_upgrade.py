@@ -4,8 +4,8 @@ from typing import Any, Dict, List, Tuple
 
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_steps import Version, parsed
-from ansible.module_utils.ucp_backup import back_up
-from ansible.module_utils.ucp_containers import AGENTS, version_of
+from ansible.module_utils.ucp_backup import back_up_before_upgrade, upgrade_has_begun
+from ansible.module_utils.ucp_containers import version_of
 from ansible.module_utils.ucp_node import Node
 from ansible.module_utils.ucp_ready import wait_until_fine
 from ansible.module_utils.ucp_versions import can, image_of, upgrade_problem
@@ -57,11 +57,8 @@ def prepare(node: Node, text: str) -> None:
                   if one["Spec"].get("Availability", "active") != "active")
     if idle:
         raise Problem("UCP cannot upgrade a manager that is drained or paused: activate %s first" % ", ".join(idle))
-    begun = node.version() == text or any(
-        str(((one["Spec"].get("TaskTemplate") or {}).get("ContainerSpec") or {}).get("Image", "")).partition("@")[0].endswith(":" + text)
-        for one in node.ask("/services") if one["Spec"]["Name"].startswith(AGENTS))
-    if node.s["backup"] and not begun:
-        back_up(node)
+    if node.s["backup"] and not upgrade_has_begun(node, text):
+        back_up_before_upgrade(node)
 
 
 def words_for(node: Node, image: str, version: Version) -> List[str]:

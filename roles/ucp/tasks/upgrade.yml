@@ -29,6 +29,7 @@
     settings: "{{ ucp_settings }}"
     run_id: "{{ clusterctl_run_id | default('') }}"
     leads: true
+    backups: "{{ clusterctl_reports | default({}, true) | ucp_backups }}"
   when: ucp_leader == inventory_hostname
 
 - name: Go no further without the managers
