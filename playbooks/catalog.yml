@@ -39,6 +39,7 @@
 #   ports          {variable: port}: the variable that moves the port -> its default, or {port: …, role: manager} when only managers
 #                  open it. "" as variable: fixed ports, one or a list
 #   forbids        {service: [names]}: may not be on the same node
+#   backup_live_from  the version from which the door `backup` stops nothing, whatever the key `backup` says
 #   formerly       digests of earlier entries (tests/unit/plan/drift_test.cpp): nodes that were made by them have not drifted
 
 host_groups:
@@ -143,6 +144,8 @@ services:
     needs_tasks: true
     upgrade: cluster-then-workers
     steps: minor
+    backup: stops_member
+    backup_live_from: "3.2"
     memory: {manager: 6G, worker: 3G}
     disrupts: service
     ports:
@@ -165,6 +168,7 @@ services:
     steps: minor
     quorum: members
     keeps_last: dtr_remove_last
+    backup: live  # It holds settings and metadata, but no images.
     memory: 3700M  # With the services below it, this asks for a machine of 8 GB.
     disrupts: service
     ports: {dtr_https_port: 443, dtr_http_port: 80}

@@ -264,6 +264,8 @@ const std::vector<Field>& fields() {
       {"schedules", [](J e, S s) { return take(get_bool(e, "schedules"), s.schedules); }},
       {"hands_over", [](J e, S s) { return take(get_bool(e, "hands_over"), s.hands_over); }},
       {"backup", read_backup_mode},
+      {"backup_live_from",
+       [](J e, S s) { return take(get_string(e, "backup_live_from"), s.backup_live_from); }},
   };
   return kFields;
 }

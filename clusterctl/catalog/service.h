@@ -64,6 +64,7 @@ struct Service {
   bool hands_over = false;           // it moves to another node on request (door `handover`)
   bool schedules = false;            // it applies node availability (door `availability`)
   BackupMode backup = BackupMode::kNone;
+  std::string backup_live_from;  // from this version on, the backup stops nothing
   std::vector<Port> ports;
   Memory memory;                     // the minimum
   std::vector<std::string> forbids;  // services that may not be on the same node

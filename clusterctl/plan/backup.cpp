@@ -9,6 +9,7 @@
 
 #include "base/name_lists.h"
 #include "base/strings.h"
+#include "base/versions.h"
 #include "fleet/backups.h"
 #include "fleet/input_checks.h"
 #include "fleet/recognize.h"
@@ -29,6 +30,15 @@ bool holds_data_of(const Context& context, const Node& node, const catalog::Serv
 NodeList data_holders(const Context& context, const catalog::Service& service, NodeList among) {
   std::erase_if(among, [&](const Node* node) { return !holds_data_of(context, *node, service); });
   return among;
+}
+
+// A member whose version is unknown counts as an old one.
+BackupMode backup_mode_on(const Node& node, const catalog::Service& service) {
+  const auto seen = node.status.services.find(service.name);
+  if (service.backup_live_from.empty() || seen == node.status.services.end()) return service.backup;
+  const std::string& version = seen->second.version;
+  const bool old = version_numbers(version).empty() || is_older(version, service.backup_live_from);
+  return old ? service.backup : BackupMode::kLive;
 }
 
 // One run takes the data of these services from one node.
@@ -57,7 +67,7 @@ class BackupPlanner {
           fmt::format("{} is not healthy on {}", service.name, some_names(holders)),
           "`clusterctl node verify` checks again, and `clusterctl health` names the cure", ""};
     }
-    BackupSource wanted{node, service.backup != BackupMode::kLive};
+    BackupSource wanted{node, backup_mode_on(*node, service) != BackupMode::kLive};
     if (auto problem = check_stop(service, wanted)) return problem;
     auto source = std::ranges::find_if(sources_, [&](const BackupSource& one) {
       return one.node == node && one.stops == wanted.stops;
@@ -349,11 +359,11 @@ Result<Plan> plan_backup(const Context& context) {
 
 std::vector<Problem> recheck_backup(const Context& context, const Plan& plan) {
   NodeList stopping = known_targets(context, plan);
-  const auto stops_member = [&](const std::string& name) {
-    const catalog::Service* service = context.catalog().service(name);
-    return service && service->backup == BackupMode::kStopsMember;
-  };
   std::erase_if(stopping, [&](const Node* node) {
+    const auto stops_member = [&](const std::string& name) {
+      const catalog::Service* service = context.catalog().service(name);
+      return service && backup_mode_on(*node, *service) == BackupMode::kStopsMember;
+    };
     return std::ranges::none_of(plan.stages, [&](const Stage& stage) {
       return contains(stage.nodes, node->id) &&
              std::ranges::any_of(stage.vars.only_services, stops_member);

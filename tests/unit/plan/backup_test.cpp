@@ -63,6 +63,20 @@ TEST_F(BackupPlanTest, AnOutageIsAnnouncedAndNeedsConsent) {
               testing::HasSubstr("all containers there. This is an outage"));
 }
 
+TEST_F(BackupPlanTest, ANewerVersionMayStopNothing) {
+  swarm_backup_is(R"(stops_member, backup_live_from: "3.2")");
+  fleet_.manager("m1");
+  fleet_.report();
+  for (const char* old : {"", "2.2.5", "3.1.15"}) {
+    fleet_["m1"].status.services["swarm"].version = old;
+    EXPECT_EQ(refused(backup_), Codes{"quorum"}) << old;
+  }
+  for (const char* recent : {"3.2.0", "3.10.1"}) {
+    fleet_["m1"].status.services["swarm"].version = recent;
+    EXPECT_EQ(stage_names(backup_), "backup") << recent;
+  }
+}
+
 TEST_F(BackupPlanTest, AnUpgradeIsNeverRefusedForItsBackup) {
   swarm_backup_is("stops_service");
   three_managers_one_worker();
