@@ -21,11 +21,12 @@ description:
   - C(verify) reports one member as seen from the node, and changes nothing.
   - C(remove) takes members off the list, through the member that runs on this node.
   - C(distrust) gives the member the list of revoked certificates, which it reads at each connection.
+  - C(save) writes a snapshot on the node, and returns the C(paths) of its files and a C(report).
   - C(wipe) stops the member and removes what the level promises.
   - Other roles run etcd clusters of their own with it. Their settings name the C(role), a unit that is wholly theirs (C(own_unit)), and whether
     members show certificates (C(secure)) and have the old interface (C(v2)).
 options:
-  operation: {type: str, required: true, choices: [check, releases, prepare, probe, found, finish_founding, converge, compare, verify, remove, distrust, wipe]}
+  operation: {type: str, required: true, choices: [check, releases, prepare, probe, found, finish_founding, converge, compare, verify, remove, distrust, wipe, save]}
   settings: {type: dict, required: true, description: Where things are and how long to wait. See the role's vars/main.yml.}
   peers: {type: list, elements: dict, default: [], description: The other managers, each with name and address.}
   certificate: {type: str, default: "", description: The member's certificate (PEM).}
@@ -43,6 +44,7 @@ options:
   package: {type: str, default: "", description: The package that holds etcd (C(check)).}
   version: {type: str, default: "", description: The version that is wanted of it (C(check)).}
   release: {type: dict, default: {}, description: "The version and checksum of the release archive, if etcd comes from one (C(check), C(prepare), C(compare))."}
+  cold: {type: bool, default: false, description: The member may be stopped or lack a majority (C(save)).}
   level: {type: str, default: state, choices: [membership, state, packages, images]}
 author: [clusterctl]
 """
@@ -59,6 +61,7 @@ from ansible.module_utils.etcd_node import Node
 from ansible.module_utils.etcd_prepare import prepare
 from ansible.module_utils.etcd_releases import releases
 from ansible.module_utils.etcd_remove import remove
+from ansible.module_utils.etcd_snapshot import save
 from ansible.module_utils.etcd_verify import verify
 from ansible.module_utils.etcd_wipe import wipe
 
@@ -80,6 +83,7 @@ def distrust(node):
 OPERATIONS = {
     "check": check, "releases": tell_releases, "prepare": prepare, "probe": probe, "converge": converge, "verify": verify, "remove": remove,
     "distrust": distrust, "wipe": wipe, "found": found, "finish_founding": finish_founding, "compare": compare,
+    "save": save,
 }
 ARGUMENTS = dict(
     operation=dict(type="str", required=True, choices=list(OPERATIONS)),
@@ -113,6 +117,7 @@ ARGUMENTS = dict(
     package=dict(type="str", default=""),
     version=dict(type="str", default=""),
     release=dict(type="dict", default={}),
+    cold=dict(type="bool", default=False),
     level=dict(type="str", default="state", choices=["membership", "state", "packages", "images"]),
 )
 

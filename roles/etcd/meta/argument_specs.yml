@@ -136,3 +136,6 @@ argument_specs:
   found:
     short_description: Start a new cluster on all managers at once
     options: *options
+  backup:
+    short_description: Copy a snapshot of the keys to the control host
+    options: *options

@@ -90,3 +90,6 @@ argument_specs:
   unlock:
     short_description: Unlock a manager after a restart of its engine
     options: *options
+  backup:
+    short_description: Copy the data of a running manager to the control host
+    options: *options

@@ -1,0 +1,103 @@
+"""Finds the part of a manager's write-ahead log that is complete, while the manager may be appending to it.
+
+A segment is a row of frames, followed by zeros. A frame is a length of eight bytes, a record and padding. Each record has a type, data, and a
+checksum that continues the one before. Only the payload of an entry is encrypted, so its index can be read.
+"""
+
+import os
+import struct
+
+from typing import Any, Dict, List, NamedTuple, Tuple
+
+from ansible.module_utils.clusterctl_problem import Problem
+from ansible.module_utils.etcd_data import protobuf
+
+# These are the types of records, and the numbers of the fields that are read.
+ENTRY, STATE = 2, 3
+TYPE, CHECKSUM, DATA = 1, 2, 3
+TERM, VOTE, COMMIT, INDEX = 1, 2, 3, 3
+
+Frame = NamedTuple("Frame", [("start", int), ("size", int), ("end", int)])
+# The first `size` bytes of the segment and then `ending` make a log in which all entries up to `last_index` are committed.
+Tail = NamedTuple("Tail", [("size", int), ("ending", bytes), ("last_index", int)])
+
+
+def _table_entry(value: int) -> int:
+    for _bit in range(8):
+        value = (value >> 1) ^ (0x82F63B78 if value & 1 else 0)
+    return value
+
+
+TABLE = [_table_entry(byte) for byte in range(256)]
+
+
+def crc32c(before: int, data: bytes) -> int:
+    value = before ^ 0xFFFFFFFF
+    for byte in data:
+        value = TABLE[(value ^ byte) & 0xFF] ^ (value >> 8)
+    return value ^ 0xFFFFFFFF
+
+
+def varint(number: int) -> bytes:
+    return bytes([number]) if number < 0x80 else bytes([number & 0x7F | 0x80]) + varint(number >> 7)
+
+
+def framed(kind: int, before: int, data: bytes) -> bytes:
+    record = b"\x08" + varint(kind) + b"\x10" + varint(crc32c(before, data)) + b"\x1a" + varint(len(data)) + data
+    padding = -len(record) % 8
+    return struct.pack("<Q", len(record) | ((0x80 | padding) << 56 if padding else 0)) + record + bytes(padding)
+
+
+def frames_of(descriptor: int) -> List[Frame]:
+    found: List[Frame] = []
+    at = 0
+    while True:
+        head = os.pread(descriptor, 8, at)
+        length = struct.unpack("<Q", head)[0] if len(head) == 8 else 0
+        size = length & ((1 << 56) - 1)
+        end = at + 8 + size + ((length >> 56) & 7 if length >> 63 else 0)
+        if not size or end > os.fstat(descriptor).st_size:
+            return found
+        found.append(Frame(at + 8, size, end))
+        at = end
+
+
+def record_of(descriptor: int, frame: Frame) -> Dict[int, Any]:
+    try:
+        return dict(protobuf(os.pread(descriptor, frame.size, frame.start)))
+    except (IndexError, ValueError):
+        return {}
+
+
+def whole_frames(descriptor: int) -> List[Frame]:
+    """The log is written from front to back, so only its last frame can be unfinished."""
+    frames = frames_of(descriptor)
+    if len(frames) < 2:
+        raise Problem("the swarm's write-ahead log is damaged")
+    before, last = (record_of(descriptor, frame) for frame in frames[-2:])
+    whole = TYPE in last and last.get(CHECKSUM, 0) == crc32c(before.get(CHECKSUM, 0), last.get(DATA, b""))
+    return frames if whole else frames[:-1]
+
+
+def last_state_and_index(descriptor: int, frames: List[Frame]) -> Tuple[Dict[int, Any], int]:
+    newest: Dict[int, Dict[int, Any]] = {}
+    for frame in reversed(frames):
+        record = record_of(descriptor, frame)
+        if record.get(TYPE) in (ENTRY, STATE):
+            newest.setdefault(record[TYPE], protobuf(record.get(DATA, b"")))
+        if len(newest) == 2:
+            break
+    return newest.get(STATE, {}), newest.get(ENTRY, {}).get(INDEX, 0)
+
+
+def tail_of(descriptor: int) -> Tail:
+    """A manager writes down that an entry is committed only together with the next entry, and a restore drops what is not committed.
+
+    So a plain copy would lose the swarm's latest change. The ending commits it, as this manager would if it became the leader.
+    """
+    frames = whole_frames(descriptor)
+    state, index = last_state_and_index(descriptor, frames)
+    if not state or index <= state.get(COMMIT, 0):
+        return Tail(frames[-1].end, b"", max(index, state.get(COMMIT, 0)))
+    data = b"\x08" + varint(state.get(TERM, 0)) + b"\x10" + varint(state.get(VOTE, 0)) + b"\x18" + varint(index)
+    return Tail(frames[-1].end, framed(STATE, record_of(descriptor, frames[-1]).get(CHECKSUM, 0), data), index)
