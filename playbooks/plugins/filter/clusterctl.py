@@ -21,7 +21,7 @@ CATALOG = os.path.join(TOP, "playbooks", "catalog.yml")
 SERVICE_KEYS = {
     "on", "when", "needs", "needs_when", "needs_cluster", "version", "version_required", "upgrade", "steps", "least", "quorum", "disrupts",
     "keeps_last", "memory", "ports", "forbids", "formerly", "observed", "schedules", "hands_over", "limits", "needs_tasks", "no_drain",
-    "version_whole",
+    "version_whole", "backup", "backup_live_from",
 }
 # Stands for `capabilities` in catalogs that were written before it existed. The controller has the same.
 FIRST_CAPABILITIES = {
