@@ -9,18 +9,12 @@
   register: dtr_saved
 
 - name: Bring the archive to the control host
+  clusterctl_fetch:
+    src: "{{ dtr_saved.path }}"
+    dest: "{{ clusterctl_backup_dir }}/dtr/{{ dtr_saved.name }}"
   when: not ansible_check_mode
-  block:
-    - name: Fetch the archive
-      clusterctl_receive:
-        src: "{{ dtr_saved.path }}"
-        dest: "{{ clusterctl_backup_dir }}/dtr/{{ dtr_saved.name }}"
 
-    - name: Report the archive
-      ansible.builtin.set_fact:
-        clusterctl_backup_dtr: "{{ dtr_saved.report }}"
-  always:
-    - name: Remove the archive from the node
-      ansible.builtin.file:
-        path: "{{ dtr_saved.path | dirname }}"
-        state: absent
+- name: Report the archive
+  ansible.builtin.set_fact:
+    clusterctl_backup_dtr: "{{ dtr_saved.report }}"
+  when: not ansible_check_mode

@@ -7,22 +7,16 @@
   register: ucp_saved
 
 - name: Bring the archive to the control host
+  clusterctl_fetch:
+    src: "{{ ucp_saved.path }}"
+    dest: "{{ clusterctl_backup_dir }}/ucp/{{ ucp_saved.name }}"
+    keep: "{{ not ucp_saved.temporary }}"
   when: not ansible_check_mode
-  block:
-    - name: Fetch the archive
-      clusterctl_receive:
-        src: "{{ ucp_saved.path }}"
-        dest: "{{ clusterctl_backup_dir }}/ucp/{{ ucp_saved.name }}"
 
-    - name: Report the archive
-      ansible.builtin.set_fact:
-        clusterctl_backup_ucp: "{{ ucp_saved.report }}"
-  always:
-    - name: Remove the archive from the node, unless an upgrade follows
-      ansible.builtin.file:
-        path: "{{ ucp_saved.path }}"
-        state: absent
-      when: ucp_saved.temporary
+- name: Report the archive
+  ansible.builtin.set_fact:
+    clusterctl_backup_ucp: "{{ ucp_saved.report }}"
+  when: not ansible_check_mode
 
 - name: Wait for a UCP that the backup has stopped
   ucp_node:
