@@ -96,7 +96,7 @@ const std::vector<Check> kUpkeep{
   {.code = kBackupTooOld, .title = "the newest backup is too old",
    .meaning = "A schedule is set, and a service has no usable backup from its last interval, with a grace of another interval or six hours if that is less.",
    .advice = "make one now; clusterctl cluster backup-policy says why the schedule has not",
-   .fallback = {"Back up now", "clusterctl cluster backup", ""}, .find = find_old_backups},
+   .fallback = {"Back up now", "clusterctl cluster backup", "backup"}, .find = find_old_backups},
   {.code = kDiskLow, .title = "little disk space is left",
    .meaning = "Less is free than docker_min_free_mb or etcd_min_free_mb.",
    .advice = "free some space there; clusterctl deletes nothing by itself",

@@ -41,6 +41,8 @@ interface ViewData {
   history?: HistoryEntry[];
   workloads?: WorkloadList;
   tasks?: TaskList;
+  backups?: Backup[];
+  policy?: BackupPolicy;
   jobs?: Job[];
   next?: string;
   job?: Job;
@@ -76,6 +78,8 @@ interface State {
 type Values = Record<string, any>;
 
 interface Field {
+  /** The browser hides what is typed. */
+  secret?: boolean;
   label: string;
   /** The default is one line of text. */
   type?: "flag" | "number" | "list" | "labels" | "variables";

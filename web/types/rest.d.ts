@@ -301,7 +301,27 @@ interface CleanedNode {
   volume_count?: number;
 }
 
+interface Backup {
+  id: string;
+  time: string;
+  cause: string;
+  services: Record<string, unknown>;
+  bytes: number;
+  encrypted: boolean;
+  state: string;
+  problem: string;
+}
+
+interface BackupPolicy {
+  every: number | null;
+  next: string | null;
+  keep: number;
+  encryption: string;
+  trouble: string;
+}
+
 interface Plan {
+  notes?: string[];
   cleanup?: { level: string; nodes: CleanedNode[] };
   stages: PlanStage[];
   later?: number;

@@ -93,6 +93,10 @@ async function load() {
     const [workloads, tasks] = await Promise.all([loadWorkloads(), ofService]);
     return { workloads, tasks };
   }
+  if (view === "backups") {
+    const [{ backups }, policy] = await Promise.all([get("backups"), get("backups/policy")]);
+    return { backups, policy };
+  }
   if (view !== "jobs") return {};
   if (id) return loadJob(id, query.as === "output");
   const after = query.after ? `&after=${encodeURIComponent(query.after)}` : "";

@@ -6,6 +6,7 @@ import { openRows } from "../fleet/checks.js";
 import { isCutOff, state } from "../state.js";
 import { clock, day, dotted, now, number, person } from "../text.js";
 import { accountView, signInView } from "./account.js";
+import { backupsView } from "./backups.js";
 import { eventsView, lastEvent } from "./events.js";
 import { jobView } from "./job.js";
 import { jobsView } from "./job_list.js";
@@ -29,6 +30,7 @@ const VIEWS = {
   jobs: ["all-jobs", jobsView],
   "jobs/": ["job", jobView],
   events: ["all-events", eventsView],
+  backups: ["all-backups", backupsView],
   account: ["account", accountView],
 };
 

@@ -52,7 +52,12 @@ function serviceRow(service, fleet) {
 function serviceTable(fleet) {
   const heads = ["Service", "Version", "Nodes", "May fail", h("span.unseen", "Action")];
   const mayUpdate = mayUpdateAll(fleet.nodes);
-  const actions = [actionLink("verify"), mayUpdate && actionLink("update"), actionLink("observe")];
+  const actions = [
+    actionLink("verify"),
+    mayUpdate && actionLink("update"),
+    actionLink("observe"),
+    h("a.act", { href: "#/backups" }, "Backups and keys"),
+  ];
   const rows = fleet.services.map(service => serviceRow(service, fleet));
   return section("Services", actions, table("services", heads, rows));
 }

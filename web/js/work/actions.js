@@ -1,4 +1,5 @@
 // The table of all actions. A new kind of job needs only a row; types/page.d.ts has the columns.
+import { CLUSTER_ACTIONS } from "./cluster_actions.js";
 import * as methods from "./methods.js";
 import * as offers from "./offers.js";
 
@@ -94,7 +95,7 @@ export const ACTIONS = {
   decommission: {
     label: "Decommission",
     fields: ["level"],
-    more: ["timeout", "vars", ...LEAVING],
+    more: ["timeout", "vars", ...LEAVING, "wipe"],
     offered: offers.inUse,
     rare: true,
     danger: true,
@@ -104,7 +105,7 @@ export const ACTIONS = {
     command: "service upgrade",
     required: ["services", "version"],
     positional: ["services"],
-    more: ROLLING,
+    more: [...ROLLING, "skip_backup"],
   },
   observe: {
     label: "Check the managers",
@@ -209,6 +210,8 @@ export const ACTIONS = {
     required: ["vars"],
     positional: ["vars"],
   },
+
+  ...CLUSTER_ACTIONS,
 
   resume: { label: "Resume", command: "job resume", method: methods.continuation },
   retry: {

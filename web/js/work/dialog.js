@@ -14,7 +14,7 @@ let drawn = null;
 
 /** @param {string} key @param {Form} form @param {Fleet} fleet */
 function fieldView(key, form, fleet) {
-  const { label, type, hint, choices } = FIELDS[key];
+  const { label, type, hint, choices, secret } = FIELDS[key];
   const value = form.input[key] ?? "";
   if (type === "flag") {
     const onchange = () => setInput(form, key, form.input[key] ? "" : "true");
@@ -50,7 +50,7 @@ function fieldView(key, form, fleet) {
   };
   return type === "variables"
     ? h("label.wide", { key }, label, h("textarea", props))
-    : h("label", { key }, label, h("input", { type: "text", ...props }));
+    : h("label", { key }, label, h("input", { type: secret ? "password" : "text", ...props }));
 }
 
 /** @param {Form} form */

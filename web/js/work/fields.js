@@ -1,5 +1,6 @@
 // The table of form fields, by their names in the REST API, and the parsing of their text.
 import { Refused } from "../daemon/requests.js";
+import { hasRole } from "./offers.js";
 
 /** @type {Record<string, Field>} */
 export const FIELDS = {
@@ -36,6 +37,29 @@ export const FIELDS = {
     label: "New node",
     choices: fleet => fleet.nodes.filter(node => !node.status.applied).map(node => node.name),
   },
+  from: {
+    label: "Surviving manager",
+    choices: fleet => fleet.nodes.filter(hasRole("manager")).map(node => node.name),
+  },
+  backup: { label: "Backup" },
+  from_backup: { label: "Backup" },
+  identity: {
+    label: "Key of age",
+    secret: true,
+    private: true,
+    words: () => ["--identity", "FILE"],
+  },
+  passphrase: {
+    label: "Passphrase",
+    secret: true,
+    private: true,
+    words: () => ["--passphrase-file", "FILE"],
+  },
+  every: { label: "Interval", hint: "1d, or off" },
+  at: { label: "Time of day (UTC)", hint: "02:30" },
+  keep: { label: "Backups to keep", hint: "7, or all" },
+  recipients: { label: "Encrypt for", type: "list", option: "--recipient", hint: "age1…" },
+  skip_backup: { label: "Make no backup first", type: "flag" },
   level: { label: "Remove up to", choices: () => ["membership", "state", "packages", "images"] },
   for: { label: "Expected duration", hint: "2h, 1d" },
   mute_for: { label: "Duration", option: "--for", hint: "2h, 1d" },

@@ -26,6 +26,9 @@ export function resetForm(previousUrl) {
   cameFrom = previousUrl;
 }
 
+/** @param {Action} action @param {string} key */
+const asksFor = (action, key) => action.required?.includes(key);
+
 /** Returns the form that the address names. Every value that a link presets is shown. */
 export function currentForm() {
   const { query } = address();
@@ -41,7 +44,7 @@ export function currentForm() {
     kind: query.do,
     action,
     input: Object.fromEntries(preset.map(key => [key, query[key]])),
-    shown: new Set(shown.flat().filter(key => !TARGETS.includes(key))),
+    shown: new Set(shown.flat().filter(key => !TARGETS.includes(key) || asksFor(action, key))),
     phase: "planning",
     idempotencyKey: "",
   };

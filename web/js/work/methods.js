@@ -5,8 +5,11 @@ import { count, someNames } from "../text.js";
 import { badInput } from "./fields.js";
 
 /** @param {string} kind @param {Values} values */
-const jobRequest = (kind, { no_drain: skips, ...values }) => ({
+const jobRequest = (kind, { no_drain: skips, identity, passphrase, ...values }) => ({
   ...values,
+  ...((identity || passphrase) && {
+    vars: { backup_identity: identity, backup_passphrase: passphrase },
+  }),
   kind,
   ...(skips && { drain: "never" }),
 });

@@ -172,6 +172,7 @@ export function previewView({ plan, changes, applicants, note, usage, found }, f
     warnings((plan ?? changes)?.warnings ?? []),
     plan && losses(plan),
     h("h3", "What will happen"),
+    plan?.notes?.map(text => h("p.note", withCode(text))),
     plan && [steps(plan), majorities(plan)],
     changes && changeTable(changes),
     note && h("p.note", withCode(note)),

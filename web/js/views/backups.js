@@ -1,0 +1,55 @@
+// The backups of the cluster's data, the way back from a lost majority, and the rotation of keys.
+import { h } from "../dom.js";
+import { state } from "../state.js";
+import { dotted, duration, number } from "../text.js";
+import { ROTATIONS } from "../work/cluster_actions.js";
+import { actionLink } from "../work/links.js";
+import { failure, placeholder, section, sign, table, time } from "./parts.js";
+
+/** @type {Record<string, Mark>} */
+const STATE_MARKS = { ok: "well", unchecked: "unknown" };
+
+/** @param {Backup} one */
+function backupRow({ id, time: when, cause, services, bytes, encrypted, state: now, problem }) {
+  return [
+    [sign(STATE_MARKS[now] ?? "fault"), time(when), h("small", id)],
+    [Object.keys(services).join(", "), h("small", problem)],
+    dotted(now, cause, `${number(Math.ceil(bytes / 1000))} kB`, encrypted && "encrypted"),
+    h(
+      "div.acts",
+      ["backup-check", "backup-fetch", "backup-rm"].map(kind => actionLink(kind, { backup: id })),
+      actionLink("restore", { from_backup: id }),
+    ),
+  ];
+}
+
+/** @param {BackupPolicy} policy */
+function schedule({ every, next, keep, encryption, trouble }) {
+  const words = every ? `One is made every ${duration(every * 1000)}` : "No schedule is set";
+  return [
+    h(
+      "p.none",
+      `${words}; ${keep || "all"} are kept. Encryption: ${encryption}.`,
+      next && [" The next is due at ", time(next), "."],
+    ),
+    trouble && failure(trouble, ""),
+  ];
+}
+
+export function backupsView() {
+  const { backups, policy, problem } = state.view;
+  if (!backups || !policy) return placeholder(problem);
+  const heads = ["Made", "Services", "State", h("span.unseen", "Action")];
+  const keys = Object.keys(ROTATIONS).map(what => actionLink(`rotate-${what}`, {}, what));
+  return [
+    h("h1", "Backups and keys"),
+    section(
+      "Backups",
+      [actionLink("backup"), actionLink("backup-policy"), actionLink("recover")],
+      h("p", "Volumes are not included."),
+      schedule(policy),
+      backups.length > 0 && table("backups", heads, backups.map(backupRow)),
+    ),
+    section("Rotate a key", null, h("p.acts", keys)),
+  ];
+}

@@ -1,0 +1,67 @@
+// The rows of the table of actions that are about the whole cluster.
+import * as methods from "./cluster_methods.js";
+
+/** @type {Record<string, string>} */
+export const ROTATIONS = {
+  "ssh-key": "the controller's SSH key",
+  "join-tokens": "the swarm's join tokens",
+  "swarm-ca": "the swarm's authority",
+  "etcd-ca": "etcd's authority",
+  "unlock-key": "the swarm's unlock key",
+};
+
+/**
+ * @param {string} label
+ * @param {string} verb
+ * @param {Method} method
+ * @returns {Action}
+ */
+const onBackup = (label, verb, method) => ({
+  label,
+  title: `${label} the backup`,
+  command: `cluster backups ${verb}`,
+  method,
+  required: ["backup"],
+  positional: ["backup"],
+});
+
+/** @type {Record<string, Action>} */
+export const CLUSTER_ACTIONS = {
+  backup: { label: "Back up", title: "Back up the cluster's data", command: "cluster backup" },
+  "backup-policy": {
+    label: "Set schedule",
+    title: "Set the schedule of backups",
+    command: "cluster backup-policy",
+    method: methods.backupPolicy,
+    fields: ["every", "at", "keep", "recipients", "allow_outage"],
+  },
+  "backup-check": {
+    ...onBackup("Check", "check", methods.checkBackup),
+    more: ["identity", "passphrase"],
+  },
+  "backup-fetch": onBackup("Download", "fetch", methods.fetchBackup),
+  "backup-rm": { ...onBackup("Remove", "rm", methods.removeBackup), danger: true },
+  recover: {
+    label: "Recover",
+    title: "Recover from a lost majority",
+    command: "cluster recover",
+    fields: ["from", "powered_off"],
+    more: ["skip_backup"],
+    danger: true,
+  },
+  restore: {
+    label: "Restore",
+    title: "Restore the cluster on fresh machines",
+    command: "cluster recover",
+    required: ["from_backup", "nodes"],
+    fields: ["identity", "passphrase", "powered_off"],
+    danger: true,
+  },
+  "release-address": { label: "Release the address", title: "Keep the virtual address off %s" },
+  ...Object.fromEntries(
+    Object.entries(ROTATIONS).map(([what, words]) => [
+      `rotate-${what}`,
+      { label: "Rotate", title: `Rotate ${words}`, command: `cluster rotate ${what}` },
+    ]),
+  ),
+};

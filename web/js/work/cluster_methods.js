@@ -1,0 +1,48 @@
+// The requests for backups and for the adoption of a swarm.
+import { get, request, send } from "../daemon/requests.js";
+import { badInput } from "./fields.js";
+
+/** @param {Values} values */
+const backupPath = ({ backup }) => `backups/${encodeURIComponent(backup)}`;
+
+/**
+ * @param {string} effect
+ * @param {(path: string, values: Values) => Promise<void>} act
+ * @returns {Method}
+ */
+const onBackup = (effect, act) => ({
+  needsWriter: true,
+  preview: async (_, values) => ({
+    note: `\`${(await get(backupPath(values))).file}\` ${effect}.`,
+  }),
+  start: (_, values) => act(backupPath(values), values),
+});
+
+export const checkBackup = onBackup(
+  "is compared with its digests",
+  async (path, { identity, passphrase }) => {
+    const { backup } = await send("POST", `${path}/check`, { identity, passphrase });
+    if (backup.problem) throw badInput(backup.problem, "make a new backup");
+  },
+);
+
+export const removeBackup = onBackup("is deleted", path => send("DELETE", path));
+
+// A plain link would not carry the token.
+export const fetchBackup = onBackup("is downloaded. It holds all secrets", async path => {
+  const { file } = await get(path);
+  const href = URL.createObjectURL(
+    await (await request(`${path}/archive`, { signal: null })).blob(),
+  );
+  Object.assign(document.createElement("a"), { href, download: file }).click();
+  setTimeout(() => URL.revokeObjectURL(href), 60000);
+});
+
+/** @type {Method} */
+export const backupPolicy = {
+  needsWriter: true,
+  preview: async () => ({ note: "Empty fields stay as they are." }),
+  async start(_, values) {
+    await send("PATCH", "backups/policy", values);
+  },
+};
