@@ -107,7 +107,7 @@ interface Preview {
   note?: string;
   usage?: DiskUsage;
   /** The result of the action, which stays in the dialog. */
-  found?: Discovery;
+  found?: Discovery | Adoption;
 }
 
 /** How a family of actions talks to the daemon. */

@@ -156,6 +156,7 @@ interface FleetNode {
     lifecycle: string;
     presence: string;
     last_seen: string | null;
+    adopted?: string;
     applied: { availability: string; capabilities: string[] } | null;
     services: Record<string, ServiceFact>;
     hardware: Record<string, string> | null;
@@ -299,6 +300,35 @@ interface CleanedNode {
   container_count?: number;
   volumes?: string[];
   volume_count?: number;
+}
+
+interface SwarmMember {
+  host_name: string;
+  addr: string;
+  role: string;
+  finding: string;
+  availability?: string;
+  engine_version?: string;
+  node?: string;
+  new_fingerprint?: string;
+  services?: string[];
+  labels?: object;
+  vars?: object;
+  note?: object;
+  message?: string;
+  hint?: string;
+}
+
+interface Adoption {
+  id: string;
+  address: string;
+  state: string;
+  error?: { message: string; hint: string };
+  members?: SwarmMember[];
+  globals?: object;
+  needs?: { variable: string; why: string }[];
+  later: Reason[];
+  warnings: Reason[];
 }
 
 interface Backup {

@@ -79,6 +79,13 @@ export function overview(fleet) {
     jobList("Last jobs", fleet.lastJobs.filter(job => job.ended).slice(0, 5)),
   );
   const right = h("div", services.length > 0 && serviceTable(fleet), recentEvents(fleet));
-  const actions = h("div.acts", actionLink("discover"), actionLink("add"), actionLink("variables"));
+  const adopts = !services.length || nodes.some(node => node.status.adopted);
+  const actions = h(
+    "div.acts",
+    actionLink("discover"),
+    actionLink("add"),
+    adopts && actionLink("adopt-look", {}, "Adopt a swarm"),
+    actionLink("variables"),
+  );
   return [verdictHeadline(fleet, actions), h("div.columns", left, right)];
 }

@@ -27,6 +27,23 @@ const onBackup = (label, verb, method) => ({
 
 /** @type {Record<string, Action>} */
 export const CLUSTER_ACTIONS = {
+  "adopt-look": {
+    label: "Look",
+    title: "Adopt a running swarm",
+    command: "cluster adopt",
+    method: methods.lookAtSwarm,
+    required: ["address"],
+    positional: ["address"],
+    more: ["ssh_user", "ssh_port", "jump"],
+  },
+  adopt: {
+    label: "Adopt",
+    title: "Adopt the swarm",
+    command: "cluster adopt",
+    method: methods.adopt,
+    positional: ["address"],
+    fields: ["trust_notes"],
+  },
   backup: { label: "Back up", title: "Back up the cluster's data", command: "cluster backup" },
   "backup-policy": {
     label: "Set schedule",

@@ -1,6 +1,7 @@
 // The requests for backups and for the adoption of a swarm.
 import { get, request, send } from "../daemon/requests.js";
 import { badInput } from "./fields.js";
+import { follow, job } from "./methods.js";
 
 /** @param {Values} values */
 const backupPath = ({ backup }) => `backups/${encodeURIComponent(backup)}`;
@@ -45,4 +46,22 @@ export const backupPolicy = {
   async start(_, values) {
     await send("PATCH", "backups/policy", values);
   },
+};
+
+/** @type {Method} */
+export const lookAtSwarm = {
+  needsWriter: true,
+  preview: async () => ({
+    note: "The controller looks at each member with its key, and changes nothing.",
+  }),
+  start: (_, values, form) => follow("adoptions", values, form),
+};
+
+/**
+ * The address serves only the command line.
+ * @type {Method}
+ */
+export const adopt = {
+  preview: (kind, values) => job.preview(kind, { ...values, address: undefined }),
+  start: async (kind, values, form) => job.start?.(kind, { ...values, address: undefined }, form),
 };

@@ -41,6 +41,9 @@ export const FIELDS = {
     label: "Surviving manager",
     choices: fleet => fleet.nodes.filter(hasRole("manager")).map(node => node.name),
   },
+  address: { label: "Address of a manager" },
+  adoption: { label: "Findings", words: () => [] },
+  trust_notes: { label: "Use what the notes on the nodes claim", type: "flag" },
   backup: { label: "Backup" },
   from_backup: { label: "Backup" },
   identity: {

@@ -10,7 +10,7 @@ import { FIELDS, parseInput } from "./fields.js";
 import { job } from "./methods.js";
 
 const TYPING_PAUSE_MS = 300;
-const TARGETS = ["nodes", "job", "check"];
+const TARGETS = ["nodes", "job", "check", "adoption"];
 
 /** @type {Form | null} */
 let form = null;

@@ -190,6 +190,21 @@ export const add = {
   },
 };
 
+/**
+ * Starts a search and shows its result in the dialog.
+ * @param {string} path @param {Values} values @param {Form} form
+ */
+export async function follow(path, values, form) {
+  let found = await send("POST", path, values);
+  form.preview = { found };
+  redraw();
+  while (found.state === "running") {
+    await new Promise(resolve => setTimeout(resolve, 500));
+    found = await get(`${path}/${found.id}`);
+  }
+  form.preview = { found };
+}
+
 /** @type {Method} */
 export const discover = {
   needsWriter: true,
@@ -199,16 +214,7 @@ export const discover = {
     const search = `The controller tries its key at ${count(addresses, "address", "addresses")}`;
     return { note: `${search}: ${key}. \`clusterctl discover\` installs it with your own login.` };
   },
-  async start(_, values, form) {
-    let found = await send("POST", "discoveries", values);
-    form.preview = { found };
-    redraw();
-    while (found.state === "running") {
-      await new Promise(resolve => setTimeout(resolve, 500));
-      found = await get(`discoveries/${found.id}`);
-    }
-    form.preview = { found };
-  },
+  start: (_, values, form) => follow("discoveries", values, form),
 };
 
 /** @type {Method} */

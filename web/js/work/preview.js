@@ -2,7 +2,7 @@
 import { groupBy } from "../collections.js";
 import { h } from "../dom.js";
 import { count, dotted, pairs, someNames } from "../text.js";
-import { plainButton, sign, table, warnings, withCode } from "../views/parts.js";
+import { failure, plainButton, sign, table, warnings, withCode } from "../views/parts.js";
 import { FIELDS } from "./fields.js";
 import { replan, setInput } from "./form.js";
 import { actionLink } from "./links.js";
@@ -148,9 +148,37 @@ function hostKeys(applicants, form) {
   ];
 }
 
-/** @param {Discovery} found */
-function foundView({ state, machines, silent }) {
-  if (state === "running") return h("p.none", { role: "status" }, "Searching…");
+/** @param {Adoption} found */
+function swarmView({ id, address, error, members = [], globals, needs = [], ...found }) {
+  if (error) return failure(error.message, error.hint);
+  /** @param {object} [values] */
+  const listed = (values = {}) =>
+    Object.entries(values)
+      .map(([key, one]) => `${key}=${JSON.stringify(one)}`)
+      .join(" ");
+  const rows = members.map(one => [
+    [one.node || one.host_name, h("small", dotted(one.addr, one.new_fingerprint))],
+    [
+      dotted(one.role, one.availability, one.engine_version, one.services?.join(), one.message),
+      h("small", listed(one.labels), " ", listed(one.vars), withCode(one.hint)),
+      listed(one.note) && h("small", `Its note claims ${listed(one.note)}`),
+    ],
+  ]);
+  const unset = needs.map(one => ({ code: "needs", message: `Set ${one.variable}: ${one.why}` }));
+  return [
+    table("keys", ["Member", "Found"], rows),
+    listed(globals) && h("p", `Global variables: ${listed(globals)}`),
+    warnings([...found.warnings, ...found.later, ...unset]),
+    members.some(one => one.finding === "new") &&
+      h("p.acts", actionLink("adopt", { adoption: id, address })),
+  ];
+}
+
+/** @param {Discovery | Adoption} found */
+function foundView(found) {
+  if (found.state === "running") return h("p.none", { role: "status" }, "Searching…");
+  if ("address" in found) return swarmView(found);
+  const { machines, silent } = found;
   const rows = machines.map(({ addr, finding, node, message, hint }) => [
     addr,
     [dotted(finding, node, message), h("small", withCode(hint))],
