@@ -58,11 +58,13 @@ choices:
   scheduler_provider: [swarm-mode, ucp-swarm]
   registry_provider: [dtr, external, none]
   vip_provider: [ucarp, keepalived, external, none]
+  etcd_provider: [clusterctl, external, none]
 
 defaults:
   scheduler_provider: swarm-mode
   registry_provider: dtr
   vip_provider: ucarp
+  etcd_provider: clusterctl
 
 services:
   base:
@@ -87,6 +89,8 @@ services:
   etcd:
     backup: live
     "on": {role: manager}
+    formerly: [1ad90fe3e558e147]  # the entry without etcd_provider
+    when: {etcd_provider: clusterctl}
     needs: [base]
     version: etcd_version
     limits: {etcd: {from: "3.4", because: it has no learners and no manager could be added}}

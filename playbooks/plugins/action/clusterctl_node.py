@@ -98,7 +98,7 @@ def missing_variables(variables, catalog):
 
 class ActionModule(BundlingAction):
     TRANSFERS_FILES = False
-    _VALID_ARGS = frozenset(("fence", "fence_wait", "problems", "leaving", "converges"))
+    _VALID_ARGS = frozenset(("fence", "fence_wait", "problems", "leaving", "converges", "stranger"))
 
     def run(self, tmp=None, task_vars=None):
         result = super(ActionModule, self).run(tmp, task_vars)
@@ -107,12 +107,14 @@ class ActionModule(BundlingAction):
         problems = arguments.pop("problems", False)
         leaving = arguments.pop("leaving", False)
         converges = arguments.pop("converges", False)
+        stranger = arguments.pop("stranger", False)  # The machine is no node yet, so it may have any service.
         try:
-            found = {}
+            found = {"clusterctl_services": list(filters.read_catalog()["services"])} if stranger else {}
             if leaving and "clusterctl_leaving" not in task_vars:
                 found["clusterctl_leaving"] = list(task_vars["ansible_play_hosts_all"])
                 task_vars = dict(task_vars)
-            found.update(missing_variables(self._with(task_vars, found), filters.read_catalog()))
+            if not stranger:
+                found.update(missing_variables(self._with(task_vars, found), filters.read_catalog()))
             if converges:
                 refuse_withheld_secrets(task_vars, found.get("clusterctl_services") or task_vars.get("clusterctl_services") or [])
         except AnsibleError as error:

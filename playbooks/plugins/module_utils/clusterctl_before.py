@@ -23,8 +23,10 @@ Entry = Dict[str, Any]
 FOLDER = "/var/lib/clusterctl-node"
 # Stands for a commission by a release that kept no record.
 EARLIER_RELEASE: Entry = {"earlier_release": True}
+# This file shows that clusterctl manages the engine.
+ENGINE_MARKER = FOLDER + "/services/docker"
 # Only clusterctl writes these.
-OWN_FILES = (FOLDER + "/services/docker", "/etc/systemd/system/etcd.service.d/clusterctl.conf", "/etc/clusterctl-*/*")
+OWN_FILES = (ENGINE_MARKER, "/etc/systemd/system/etcd.service.d/clusterctl.conf", "/etc/clusterctl-*/*")
 # A cleanup that leaves the packages writes this file. Whoever uses them afterwards is the operator.
 LEFT = FOLDER + "/services/docker.left"
 LEFT_TEXT = "left by clusterctl\n"
@@ -193,20 +195,36 @@ class Before:
         """Returns whether the cleanup has found this node to be the last manager of the operator's swarm."""
         return bool(self.last.get("swarm_stays_in"))
 
+    def is_in_service(self) -> bool:
+        """Returns whether a controller has commissioned or adopted the node, and has not given it back."""
+        return not (self.last.get("ended") or self.last.get("visit")) if self.last else os.path.exists(ENGINE_MARKER)
+
+    def adoption(self) -> Entry:
+        """Returns {by_hand, advertised} if the node was adopted, or else {}. `by_hand` is false for a node that clusterctl has made."""
+        if not self.last.get("adopted") and not self.last.get("taken_over"):
+            return {}
+        return {"by_hand": bool(self.last.get("adopted")), "advertised": self.last.get("advertised", "")}
+
+    def spares_engine(self, adopted: bool, wipe: bool) -> bool:
+        """Returns whether a cleanup has to leave the engine with all that it holds. `adopted` is what the controller says."""
+        return not wipe and bool(adopted or self.last.get("adopted") or self.last.get("engine_stays"))
+
     def keeps_engine(self) -> bool:
         """Returns whether the engine goes on running after a cleanup: the operator had it running, or has containers or a swarm on it."""
-        return bool(self.unit("docker.service").get("active") or self.engine.get("running") or self.engine.get("swarm_control") or self.keeps_swarm())
+        in_use = self.unit("docker.service").get("active") or self.engine.get("running") or self.engine.get("swarm_control")
+        return bool(in_use or self.keeps_swarm() or self.last.get("engine_stays"))
 
     def keeps_engine_settings(self) -> bool:
         """Returns whether the engine needs clusterctl's daemon.json to find the containers, volumes and swarm that stay."""
         holds_data = self.engine.get("containers") or self.engine.get("volumes") or self.engine.get("swarm_control")
         root = self.last.get("swarm_stays_in") or (self.engine["root"] if holds_data else "")
-        return bool(root) and root != (self.first.get("engine") or {}).get("root")
+        return bool(self.last.get("engine_stays")) or bool(root) and root != (self.first.get("engine") or {}).get("root")
 
 
 def spared(kind: str) -> Set[str]:
     """Returns what a cleanup keeps: "containers" by id and by name, "volumes" by name, "networks" and "images" by id."""
-    found = Before().engine.get(kind) or []
+    before = Before()
+    found = [] if before.last.get("wiping") and kind in ("containers", "volumes") else before.engine.get(kind) or []
     return set(found) | (set(found.values()) if isinstance(found, dict) else set())
 
 

@@ -18,13 +18,15 @@ def read_note(path):
     return found if isinstance(found, dict) else {}
 
 
-def write_note(path, value, durable=False):
+def write_note(path, value, durable=False, mode=None):
     """`durable` is for what must be known after a power cut that follows at once."""
     folder = os.path.dirname(path)
     if not os.path.isdir(folder):
         os.makedirs(folder, 0o755)
     try:
         with open(path + ".new", "w") as handle:
+            if mode is not None:
+                os.fchmod(handle.fileno(), mode)
             json.dump(value, handle, indent=1, sort_keys=True)
             handle.write("\n")
             if durable:

@@ -46,6 +46,7 @@ import sys
 import time
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible.module_utils.clusterctl_before import Before
 from ansible.module_utils.clusterctl_firewalls import firewall_facts
 from ansible.module_utils.clusterctl_machine import free_mb, os_release, read_bytes, read_text
 from ansible.module_utils.clusterctl_network import interfaces, listening
@@ -234,6 +235,7 @@ def main():
         "listening": listening(),
         "routes": site_routes(),
         "firewall": firewall_facts(),
+        "adoption": Before().adoption(),
     }
     module.exit_json(changed=bool(fenced), fenced=fenced, hardware=hardware(release), node=node)
 

@@ -14,6 +14,8 @@ options:
   op: {type: str, required: true, choices: [check, begin, begin_cleanup, packages, end_cleanup], description: The step.}
   existing: {type: str, default: "", choices: ["", refuse, keep, wipe], description: What a commission does with what it finds. Empty in other work.}
   returning: {type: bool, default: false, description: The controller has decommissioned this node before.}
+  adopted: {type: bool, default: false, description: "The controller has adopted this node, so a cleanup leaves its engine unless O(existing=wipe)."}
+  note: {type: dict, default: {}, description: "The note that O(op=begin) leaves on the node, and that O(op=check) renews on a node in service."}
   controller: {type: str, default: "", description: The controller's id.}
   order: {type: str, default: "", description: The id that a job shares with its continuations.}
   undo: {type: bool, default: false, description: The cleanup undoes the failed commission O(order).}
@@ -35,6 +37,7 @@ from ansible.module_utils import clusterctl_in_use as in_use
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_findings import Examination, judge
+from ansible.module_utils.clusterctl_node_note import leave_note
 from ansible.module_utils.clusterctl_problem import Problem, in_words
 from ansible.module_utils.clusterctl_tenure import Tenure
 
@@ -44,7 +47,7 @@ LIST = {"type": "list", "elements": "str", "default": []}
 ARGUMENTS = {
     "op": {"type": "str", "required": True, "choices": ["check", "begin", "begin_cleanup", "packages", "end_cleanup"]},
     "existing": dict(TEXT, choices=["", "refuse", "keep", "wipe"]),
-    "returning": FLAG, "undo": FLAG,
+    "returning": FLAG, "undo": FLAG, "adopted": FLAG, "note": {"type": "dict", "default": {}},
     "controller": TEXT, "order": TEXT, "recorded": TEXT, "etcd_authority": TEXT,
     "services": LIST, "managers": LIST, "joins_through": LIST,
     "level": dict(TEXT, default="state"),
@@ -76,6 +79,8 @@ def main() -> None:
             result = check(module, tenure)
         else:
             result = {} if module.check_mode else getattr(tenure, op)()
+        if module.params.get("note") and not module.check_mode and tenure.before.is_in_service():
+            leave_note(module.params["note"])
     except (Problem, EngineError, OSError) as error:
         module.fail_json(msg=in_words(error), changes=tenure.changes)
     module.exit_json(changed=bool(tenure.changes), changes=tenure.changes, **result)

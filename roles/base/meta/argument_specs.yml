@@ -6,11 +6,11 @@ argument_specs:
       base_set_host_name:
         type: bool
         default: true
-        description: Use the inventory name as the host name, unless it is an address.
+        description: Use the inventory name as the host name, unless it is an address. An adopted machine is renamed only if you set this yourself.
       base_manage_hosts:
         type: bool
         default: true
-        description: Keep a block in /etc/hosts with this node, the managers and the endpoint.
+        description: Keep a block in /etc/hosts with this node, the managers and the endpoint. An adopted machine gets it only if you set this yourself.
       base_endpoint_alias:
         type: str
         default: clusterctl-endpoint
@@ -100,3 +100,7 @@ argument_specs:
   compare_packages:
     short_description: "Read-only: list the packages that would be installed"
     options: *options
+  describe:
+    short_description: "Read-only: describe the service on a machine that may be adopted"
+  adopt:
+    short_description: Write the record of ownership and the note

@@ -39,7 +39,7 @@ class Firewall:
         raise NotImplementedError
 
     def failure(self, words: List[str], said: str) -> Problem:
-        way_out = ", or set base_open_ports=false" if self.module.params["state"] == "present" else ""
+        way_out = ", or set base_open_ports=false" if self.module.params.get("state") == "present" else ""
         return Problem("`%s` failed: %s; repair %s%s" % (" ".join(words)[:160], " ".join(said.split())[:200], self.name, way_out))
 
     def run(self, program: str, *words: str) -> str:

@@ -13,6 +13,7 @@ from ansible.module_utils.clusterctl_machine import read_text
 MOST_NAMES = 10
 UCP_CERTIFICATE = "ucp-controller-server-certs"
 RESTORE = "if clusterctl built this cluster, restore that controller's backup with `clusterctl restore`"
+ADOPT = "`clusterctl cluster adopt %s` takes over that swarm as it runs"
 
 
 class Finding(NamedTuple):
@@ -54,7 +55,11 @@ class Examination:
         managers = self.engine.get("swarm_managers")
         where = "with the managers %s" % ", ".join(managers) if managers else "(its engine is stopped or locked)"
         what = "a %s of a swarm %s" % ("manager" if self.engine.get("swarm_control") else "member", where)
-        return [Finding("swarm", "foreign_cluster", what, self.swarm_obstacle(managers or []), RESTORE)]
+        return [Finding("swarm", "foreign_cluster", what, self.swarm_obstacle(managers or []), self.ways_to_take_over())]
+
+    def ways_to_take_over(self) -> str:
+        adopt = ADOPT % (self.engine.get("swarm_managers") or ["ADDRESS"])[0]
+        return "; ".join(([adopt] if self.engine["swarm"] else []) + ([RESTORE] if has_traces() else []))
 
     def swarm_obstacle(self, managers: List[str]) -> str:
         """A membership can be kept if the node's swarm is the one that this commission builds on."""
@@ -86,7 +91,7 @@ class Examination:
                 obstacle = "it belongs to another etcd cluster and lies in etcd_data_dir"
             elif wanted and runs and not ours:
                 obstacle = "this node needs etcd.service for its own member, so stop that etcd first"
-            found.append(Finding("etcd", "etcd_unmanaged", "data of etcd in %s" % folder, obstacle, RESTORE if has_traces() else ""))
+            found.append(Finding("etcd", "etcd_unmanaged", "data of etcd in %s" % folder, obstacle, self.ways_to_take_over() if has_traces() else ""))
         return found
 
     def workloads(self) -> List[Finding]:

@@ -12,6 +12,7 @@ from ansible.module_utils.clusterctl_before import (EARLIER_RELEASE, FOLDER, LEF
 from ansible.module_utils.clusterctl_files import Files
 from ansible.module_utils.clusterctl_installed import installed_by_us, read_record
 from ansible.module_utils.clusterctl_machine import read_text
+from ansible.module_utils.clusterctl_node_note import remove_note
 from ansible.module_utils.clusterctl_wipe import wipe
 
 ENGINE_PACKAGES = ("docker.io", "docker-ce", "docker-ee", "docker-engine")
@@ -77,6 +78,8 @@ class Tenure:
 
     def begin_cleanup(self) -> Dict[str, Any]:
         """Returns the level of the cleanup and the services that it has to leave alone."""
+        if self.ends_adoption():
+            return self.begin_cleanup_of_adopted()
         last, level, everything = self.before.last, self.params["level"], self.params["services"]
         if self.params["undo"] and not self.is_of_this_job():
             return {"level": level, "spared": everything}
@@ -94,6 +97,25 @@ class Tenure:
                     "stays_in_swarm": bool(swarm)}
         stays = bool(swarm) and (swarm != self.params["recorded"] if self.before.last.get("visit") else self.takes_back_commission())
         return {"level": level, "spared": SWARM_SERVICES if stays else [], "had_swarm": had_swarm, "stays_in_swarm": stays}
+
+    def ends_adoption(self) -> bool:
+        """The undo of a commission, and the cleanup with which one begins, follow their own rules unless they wipe."""
+        is_adopted = self.before.spares_engine(self.params.get("adopted", False), wipe=False)
+        return is_adopted and not self.params["undo"] and self.params["existing"] in ("", "wipe")
+
+    def begin_cleanup_of_adopted(self) -> Dict[str, Any]:
+        """The node leaves its swarm. Its engine stays with all that it holds, unless it is wiped."""
+        wiping = self.params["existing"] == "wipe"
+        if not self.before.last and not has_traces():
+            self.visit()
+        elif not self.before.last:
+            self.before.commissions = [dict(EARLIER_RELEASE)]
+            self.before.store()
+        # The cleanup of a demotion covers only the services of a manager.
+        if "docker" in self.params["services"]:
+            self.before.note(engine_stays=not wiping, wiping=wiping and not self.before.last.get("taken_over"))
+        had_swarm = bool(self.before.engine.get("swarm")) or self.before.has_operators_swarm()
+        return {"level": self.params["level"], "spared": [], "had_swarm": had_swarm, "stays_in_swarm": False, "engine_stays": not wiping}
 
     def takes_back_commission(self) -> bool:
         """A commission that is repeated cleans up first, which is a late undo. On a returning node that cleanup ends a decommission instead."""
@@ -137,7 +159,7 @@ class Tenure:
         return {"stay": stay, "keep_data": bool(foreign or self.had_engine_data() or self.before.first.get("containerd"))}
 
     def had_engine_data(self) -> bool:
-        return self.before.keeps_swarm() or any((self.before.engine.get("entries") or {}).values())
+        return self.before.keeps_swarm() or bool(self.before.last.get("engine_stays")) or any((self.before.engine.get("entries") or {}).values())
 
     def end_cleanup(self) -> Dict[str, Any]:
         """The record goes last, so a cleanup that is interrupted and repeated spares the same things."""
@@ -153,6 +175,8 @@ class Tenure:
             self.give_back()
             before.commissions = []
         before.store()
+        if not before.is_in_service():
+            remove_note()
         if not before.commissions:
             self.remove_own_folder()
         return {}

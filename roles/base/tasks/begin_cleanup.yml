@@ -4,6 +4,7 @@
     op: begin_cleanup
     existing: "{{ clusterctl_existing | default('') }}"
     returning: "{{ clusterctl_returning | default(false) }}"
+    adopted: "{{ clusterctl_adopted | default(false) | bool }}"
     controller: "{{ clusterctl_controller_id | default('') }}"
     order: "{{ clusterctl_order | default('') }}"
     undo: "{{ clusterctl_undo | default(false) }}"

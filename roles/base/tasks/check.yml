@@ -34,7 +34,7 @@
 - name: Look for settings that work against clusterctl
   base_hardening:
     probed: "{{ 'Proxy' not in ansible_ssh_common_args | default('') }}"
-    manage_hosts: "{{ base_manage_hosts | bool }}"
+    manage_hosts: "{{ base_sets_hosts | bool }}"
   register: base_hardened
 
 - name: Add the warnings about this node

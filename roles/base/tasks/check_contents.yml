@@ -10,6 +10,8 @@
     managers: "{{ clusterctl_managers | map('base_addresses', hostvars) | flatten }}"
     joins_through: "{{ base_founder | base_addresses(hostvars) }}"
     availability: "{{ clusterctl_availability | default('active') }}"
+    # An update ends after its comparison if the node has nothing to do, so the note is renewed here.
+    note: "{{ clusterctl_note | default({}) if clusterctl_compare | default(false) | bool else {} }}"
     docker_data_root: "{{ base_docker_data_root }}"
     etcd_data_dir: "{{ base_etcd_data_dir }}"
     etcd_authority: "{{ (clusterctl_pki_dir | default('') ~ '/etcd/ca.crt') | base_certificate }}"

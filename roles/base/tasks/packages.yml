@@ -6,6 +6,7 @@
     returning: "{{ clusterctl_returning | default(false) }}"
     controller: "{{ clusterctl_controller_id | default('') }}"
     order: "{{ clusterctl_order | default('') }}"
+    note: "{{ clusterctl_note | default({}) }}"
     docker_data_root: "{{ base_docker_data_root }}"
     etcd_data_dir: "{{ base_etcd_data_dir }}"
 

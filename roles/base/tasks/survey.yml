@@ -8,7 +8,7 @@
     docker_data_root: "{{ base_docker_data_root }}"
     etcd_data_dir: "{{ base_etcd_data_dir }}"
   register: base_held
-  when: clusterctl_existing | default('') == 'wipe'
+  when: clusterctl_existing | default('') == 'wipe' and not clusterctl_adopted | default(false)
 
 - name: Report the list
   ansible.builtin.set_fact:

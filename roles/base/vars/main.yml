@@ -2,11 +2,15 @@
 # What the role lays down: used by `main`, and by `verify` to look whether it is still so.
 base_name_files:
   - {path: /etc/hostname, content: "{{ inventory_hostname }}\n", in_place: true}
+# A machine that was set up by hand and adopted keeps its names, unless the operator has set the variable. hostvars lacks the role's defaults.
+base_by_hand: "{{ clusterctl_node.adoption.by_hand | default(false) }}"
+base_sets_name: "{{ base_set_host_name and (not base_by_hand or 'base_set_host_name' in hostvars[inventory_hostname]) }}"
+base_sets_hosts: "{{ base_manage_hosts and (not base_by_hand or 'base_manage_hosts' in hostvars[inventory_hostname]) }}"
 # A node that is called by its address leaves its machine the name that it has.
-base_host_name: "{{ inventory_hostname if base_set_host_name and not inventory_hostname | base_is_address else '' }}"
+base_host_name: "{{ inventory_hostname if base_sets_name and not inventory_hostname | base_is_address else '' }}"
 base_files: "{{ base_name_files if base_host_name else [] }}"
 base_hosts_lines: >-
-  {{ hostvars | base_hosts(inventory_hostname, base_endpoint_alias) if base_manage_hosts else [] }}
+  {{ hostvars | base_hosts(inventory_hostname, base_endpoint_alias) if base_sets_hosts else [] }}
 base_blocks:
   - path: /etc/hosts
     name: hosts

@@ -7,6 +7,14 @@ short_description: List the containers and local volumes that a cleanup would de
 description:
   - It changes nothing. If the engine does not answer, the names are read from its data folder.
 options:
+  adopted:
+    description: The controller has adopted the node, so a cleanup deletes nothing unless it wipes.
+    type: bool
+    default: false
+  wipe:
+    description: The cleanup was told to wipe the node.
+    type: bool
+    default: false
   socket:
     description: The engine's socket.
     type: path
@@ -31,7 +39,7 @@ from typing import Any, Dict, List, Tuple
 from ansible.module_utils import clusterctl_dockerd as dockerd
 from ansible.module_utils import clusterctl_process  # pylint: disable=unused-import
 from ansible.module_utils.basic import AnsibleModule
-from ansible.module_utils.clusterctl_before import spared
+from ansible.module_utils.clusterctl_before import Before, spared
 from ansible.module_utils.clusterctl_engine import Engine, EngineError, is_probe
 
 MOST_NAMES = 1000  # The size of a fact is limited.
@@ -49,13 +57,18 @@ def chosen_names_first(names: List[str]) -> List[str]:
     return sorted(names, key=lambda name: (GENERATED.match(name) is not None, name))[:MOST_NAMES]
 
 
-def contents(engine: Any, root: str) -> Dict[str, Any]:
+def contents(engine: Any, root: str, adopted: bool = False, wipe: bool = False) -> Dict[str, Any]:
+    before = Before()
     try:
         by_id, all_volumes = from_engine(engine)
     except EngineError:
         held = dockerd.contents(root)
         by_id, all_volumes = held["containers"], held["volumes"]
     kept_containers, kept_volumes = spared("containers"), spared("volumes")
+    if before.spares_engine(adopted, wipe):
+        kept_containers, kept_volumes = set(by_id), set(all_volumes)
+    elif before.last.get("adopted"):
+        kept_containers, kept_volumes = set(), set()
     containers = [name.lstrip("/") for container_id, name in by_id.items() if not kept_containers & {container_id, name.lstrip("/")}]
     volumes = [name for name in all_volumes if name not in kept_volumes]
     return {"v": 1, "containers": chosen_names_first(containers), "container_count": len(containers),
@@ -63,8 +76,11 @@ def contents(engine: Any, root: str) -> Dict[str, Any]:
 
 
 def main() -> None:
-    module = AnsibleModule(argument_spec={"socket": {"type": "path", "default": "/var/run/docker.sock"}}, supports_check_mode=True)
-    module.exit_json(changed=False, contents=contents(Engine(module.params["socket"], timeout=8), dockerd.configured_root()))
+    flag = {"type": "bool", "default": False}
+    module = AnsibleModule(argument_spec={"socket": {"type": "path", "default": "/var/run/docker.sock"}, "adopted": flag, "wipe": flag},
+                           supports_check_mode=True)
+    engine = Engine(module.params["socket"], timeout=8)
+    module.exit_json(changed=False, contents=contents(engine, dockerd.configured_root(), module.params["adopted"], module.params["wipe"]))
 
 
 if __name__ == "__main__":

@@ -103,3 +103,7 @@ argument_specs:
   survey:
     short_description: "Read-only: list the containers and volumes that a cleanup would delete"
     options: *options
+  describe:
+    short_description: "Read-only: describe the service on a machine that may be adopted"
+  adopt:
+    short_description: Note how the engine was found, so that an update leaves it running

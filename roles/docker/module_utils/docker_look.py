@@ -5,6 +5,7 @@ from typing import Any, Dict
 from ansible.module_utils.clusterctl_dockerd import DAEMON_JSON, configured_root
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.docker_disks import disk_findings
+from ansible.module_utils.docker_found import as_found, read_found
 from ansible.module_utils.look_engine import UNIT, answering_engine
 from ansible.module_utils.look_node import DISK_WARNINGS, Fact, Fault, Node, fact
 
@@ -25,11 +26,19 @@ def engine_info(node: Node) -> Dict[str, Any]:
         return {}
 
 
+def require_units(node: Node) -> None:
+    """An adopted engine is judged by the units that its operator had running and enabled."""
+    units = as_found([{"name": name, "enabled": True} for name in UNITS], read_found())
+    for unit in units:
+        node.require_running(unit["name"])
+    node.require_units([unit["name"] for unit in units if unit["enabled"]])
+
+
 def look(node: Node) -> Fact:
     info: Dict[str, Any] = {}
     try:
         info = engine_info(node)
-        node.require_units(UNITS)
+        require_units(node)
         found = fact()
     except Fault as fault:
         found = fault.fact()

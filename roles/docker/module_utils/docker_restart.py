@@ -5,7 +5,7 @@ import os
 
 from typing import Any, Dict, List
 
-from ansible.module_utils.clusterctl_before import FOLDER, is_spared_container, spared
+from ansible.module_utils.clusterctl_before import FOLDER, Before, is_spared_container, spared
 from ansible.module_utils.clusterctl_engine import Engine, EngineError, is_probe
 from ansible.module_utils.clusterctl_notes import read_note, write_note
 from ansible.module_utils.clusterctl_problem import Problem
@@ -26,6 +26,9 @@ def standalone_containers() -> Listed:
 
 
 def containers_of_operator() -> Listed:
+    """On an adopted node, those that came later are the operator's too."""
+    if Before().adoption():
+        return standalone_containers()
     kept = spared("containers")
     return [item for item in standalone_containers() if is_spared_container(item, kept)] if kept else []
 

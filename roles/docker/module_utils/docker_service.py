@@ -15,10 +15,11 @@ from ansible.module_utils.clusterctl_machine import read_bytes, read_text
 from ansible.module_utils.clusterctl_notes import read_note, write_note
 from ansible.module_utils.clusterctl_parts import Parts, digest_of
 from ansible.module_utils.clusterctl_problem import Problem
-from ansible.module_utils.clusterctl_systemd import Record
+from ansible.module_utils.clusterctl_systemd import Record, show
+from ansible.module_utils.docker_flags import flag_settings
+from ansible.module_utils.docker_found import FOUND, SERVICE, as_found, program_stamp, read_found
 from ansible.module_utils.docker_restart import Containers, containers_of_operator, deleted_by_restart, restart_refusal, running_ones, standalone_containers
 
-SERVICE = "docker.service"
 # Holds the digest of the daemon.json that the role wrote last. Any other text has been edited by hand.
 WRITTEN = FOLDER + "/units/daemon.json.json"
 
@@ -36,6 +37,7 @@ class Service:
         self.flags = dockerd.unit_flags()
         self.path = dockerd.settings_path(self.flags)
         self.is_new = not self.before.commissions and not has_traces()
+        self.found = read_found()
         self.changes: List[str] = []
 
     def operators_text(self) -> bytes:
@@ -51,7 +53,13 @@ class Service:
             raise Problem("the machine's %s cannot be read: %s" % (self.path, error)) from None
         engine = self.before.first.get("engine") or {}
         in_use = bool(engine.get("running") or (engine.get("swarm") and self.before.unit(SERVICE).get("active")))
-        return settings.Sources(theirs, self.flags, self.params["data_root"], self.params["log_options"], self.params["options"], in_use)
+        return settings.Sources(theirs, self.flags, self.params["data_root"], self.params["log_options"], self.options(), in_use)
+
+    def options(self) -> settings.Settings:
+        """Leaves out the options that a flag sets to the same value. Adds those that an adoption could not put into a variable."""
+        flags, present = flag_settings(dockerd.start_words()), self.present() or {}
+        kept = {key: present[key] for key in self.found.get("kept_keys", []) if key in present}
+        return {key: value for key, value in dict(kept, **self.params["options"]).items() if key not in flags or flags[key] != value}
 
     def present(self) -> Optional[settings.Settings]:
         try:
@@ -124,15 +132,38 @@ class Service:
         if same and not os.path.exists(self.path):
             return []
         item = whole_file(self.path, read_text(self.path) if same else settings.as_text(wanted))
-        if self.operators_text() and os.path.exists(self.path):
+        if (self.operators_text() or self.before.last.get("adopted")) and os.path.exists(self.path):
             had = attributes_of(self.path)
             item.update(mode="%04o" % had["mode"], owner=str(had["uid"]), group=str(had["gid"]))
         return [item]
 
+    def kept_files(self, absent: List[str]) -> List[Dict[str, Any]]:
+        """Returns the drop-in that an adoption has found and that no variable describes."""
+        return [whole_file(path, read_text(path), mode="0600") for path in self.found.get("kept_paths", [])
+                if path in absent and path.endswith(".conf") and os.path.exists(path)]
+
+    def wanted_units(self) -> List[Dict[str, Any]]:
+        """A program that was replaced before the adoption is no reason for a restart."""
+        units: List[Dict[str, Any]] = as_found(self.params["units"], self.found)
+        if not self.found or self.found.get("program") != program_stamp(self.module.get_bin_path("dockerd")):
+            return units
+        unchanged = self.found.get("invocation") == show(self.module, SERVICE)[0].get("InvocationID")
+        return [dict(unit, program=False) for unit in units] if unchanged else units
+
     def parts(self, wanted: settings.Settings, check: bool) -> Parts:
-        files = self.params["files"] + self.settings_files(wanted)
-        return Parts(self.module, {"files": files, "absent": self.params["absent"], "units": self.params["units"],
+        files = self.params["files"] + self.kept_files(self.params["absent"]) + self.settings_files(wanted)
+        absent = [path for path in self.params["absent"] if path not in self.found.get("kept_paths", [])]
+        return Parts(self.module, {"files": files, "absent": absent, "units": self.wanted_units(),
                                    "directories": [], "blocks": [], "inputs": {}, "settle": 1.0}, check)
+
+    def hand_over_to_variables(self) -> None:
+        """Once a variable describes what the adoption has kept, unsetting that variable removes it."""
+        if not self.found:
+            return
+        left = dict(self.found, kept_keys=[key for key in self.found["kept_keys"] if key not in self.params["options"]],
+                    kept_paths=[path for path in self.found["kept_paths"] if path in self.params["absent"]])
+        if left != self.found:
+            write_note(FOUND, left)
 
     def converge(self) -> Dict[str, Any]:
         wanted = settings.wanted(self.sources())
@@ -145,8 +176,9 @@ class Service:
             if runs:
                 self.refuse_loss(wanted)
             self.apply(parts, runs)
+            self.hand_over_to_variables()
         self.changes += parts.changes
-        states = {unit["name"]: parts.units.show(unit["name"]) for unit in self.params["units"]}
+        states = {unit["name"]: parts.units.show(unit["name"]) for unit in parts.wanted["units"]}
         return {"settings": wanted, "restarted": parts.units.restarted, "started": parts.units.started,
                 "units": {name: {"active": now.get("ActiveState"), "enabled": now.get("UnitFileState"), "sub": now.get("SubState")}
                           for name, now in states.items()}}

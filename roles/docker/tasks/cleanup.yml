@@ -1,4 +1,9 @@
 ---
+- name: Leave an adopted engine to the operator, with its settings, containers and volumes
+  clusterctl_unit:
+    absent: ["{{ docker_marker }}"]
+  when: clusterctl_cleanup_level != 'membership' and docker_stays
+
 - name: Remove containers, volumes and networks
   clusterctl_engine:
     op: empty
@@ -7,7 +12,7 @@
     images: "{{ clusterctl_cleanup_level == 'images' }}"
     left: "{{ omit if clusterctl_cleanup_level == 'images' else docker_left }}"
   register: docker_emptied
-  when: clusterctl_cleanup_level != 'membership'
+  when: clusterctl_cleanup_level != 'membership' and not docker_stays
 
 - name: Give the engine back and remove its data
   docker_setup:
@@ -21,7 +26,7 @@
       {{ [docker_proxy_file, '/etc/sysctl.d/zz-clusterctl-forwarding.conf']
       + ([] if clusterctl_cleanup_level == 'state' else docker_repository_paths) }}
   register: docker_released
-  when: clusterctl_cleanup_level != 'membership' and docker_emptied.ours
+  when: clusterctl_cleanup_level != 'membership' and not docker_stays and docker_emptied.ours
 
 - name: Report a restart that was put off
   ansible.builtin.set_fact:

@@ -1,6 +1,8 @@
 ---
 - name: List what a cleanup would delete
   docker_contents:
+    adopted: "{{ clusterctl_adopted | default(false) | bool }}"
+    wipe: "{{ clusterctl_existing | default('') == 'wipe' }}"
   register: docker_listed
 
 - name: Report the contents

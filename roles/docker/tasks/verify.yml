@@ -26,4 +26,5 @@
 
 - name: Report
   ansible.builtin.set_fact:
-    clusterctl_service_docker: "{{ docker_examined | docker_verdict(docker_seen.changes, docker_version) | clusterctl_with_drift }}"
+    clusterctl_service_docker: >-
+      {{ docker_examined | docker_verdict(docker_seen.changes, docker_version, docker_seen.units['docker.service'].enabled) | clusterctl_with_drift }}

@@ -31,3 +31,4 @@ docker_absent: >-
 docker_units:
   - {name: docker.socket, state: started, enabled: true, restart: false}
   - {name: docker.service, state: started, enabled: true, program: true}  # packages are installed without a restart
+docker_stays: "{{ clusterctl_cleanup.engine_stays | default(false) }}"

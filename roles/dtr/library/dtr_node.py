@@ -53,6 +53,7 @@ from ansible.module_utils.dtr_node import Node
 from ansible.module_utils.dtr_remove import forget, leave
 from ansible.module_utils.dtr_trust import trust
 from ansible.module_utils.dtr_verify import verify
+from ansible.module_utils.dtr_watch import WATCHING, is_only_watched
 
 OPERATIONS = {"trust": trust, "check": check, "images": Node.fetch_images, "prepare": prepare, "converge": converge, "compare": compare,
               "verify": verify, "backup": backup, "leave": leave, "forget": forget}
@@ -87,7 +88,8 @@ def main() -> None:
     module = AnsibleModule(argument_spec=ARGUMENTS)
     node = Node(module)
     try:
-        result = OPERATIONS[module.params["operation"]](node)
+        operation = module.params["operation"]
+        result = (WATCHING if operation in WATCHING and is_only_watched(node) else OPERATIONS)[operation](node)
     except (Problem, EngineError, OSError) as error:
         module.fail_json(msg=in_words(error), changes=node.changes)
     finally:

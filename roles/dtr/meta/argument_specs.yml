@@ -111,3 +111,5 @@ argument_specs:
   forget:
     short_description: "On a manager: take lost replicas out of the registry"
     options: *options
+  describe:
+    short_description: "Read-only: describe the service on a machine that may be adopted"

@@ -1,5 +1,6 @@
 ---
 # Every default stands in meta/argument_specs.yml, too, with its meaning.
+etcd_provider: clusterctl
 etcd_address: ""
 etcd_client_port: 2379
 etcd_peer_port: 2380

@@ -3,6 +3,10 @@ argument_specs:
   main:
     short_description: Make this node a healthy voting member of the cluster's etcd
     options: &options
+      etcd_provider:
+        type: str
+        default: clusterctl
+        description: Who runs etcd. With C(external) (your own) or C(none) the managers get no member. An adoption sets it.
       etcd_address:
         type: str
         default: ""
@@ -139,3 +143,5 @@ argument_specs:
   backup:
     short_description: Copy a snapshot of the keys to the control host
     options: *options
+  describe:
+    short_description: "Read-only: describe the service on a machine that may be adopted"

@@ -11,7 +11,9 @@ description:
 options:
   operation: {type: str, required: true, choices: [converge, verify, remove]}
   settings:
-    description: C(address) of the registry (HOST[:PORT], empty if there is none), certificate of its C(authority) (PEM, may be empty), C(username).
+    description:
+      - C(address) of the registry (HOST[:PORT], empty if there is none), certificate of its C(authority) (PEM, may be empty), C(username).
+      - C(given_authority) says that the operator has named the authority.
     type: dict
   password: {type: str, default: "", description: Password of the user.}
   may_be_missing: {type: bool, default: false, description: The registry may be made later, so it is no fault when nobody answers.}
@@ -34,7 +36,8 @@ from ansible.module_utils.registry_probe import what_is_wrong
 TEXT = {"type": "str", "default": ""}
 ARGUMENTS = {
     "operation": {"type": "str", "required": True, "choices": ["converge", "verify", "remove"]},
-    "settings": {"type": "dict", "apply_defaults": True, "options": {"address": TEXT, "authority": TEXT, "username": TEXT}},
+    "settings": {"type": "dict", "apply_defaults": True, "options": {
+        "address": TEXT, "authority": TEXT, "username": TEXT, "given_authority": {"type": "bool", "default": False}}},
     "password": {"type": "str", "default": "", "no_log": True},
     "may_be_missing": {"type": "bool", "default": False},
     "wait": {"type": "int", "default": 0},
@@ -58,7 +61,7 @@ def main() -> None:
     wrong = ""
     if client.was_set_up_for(settings):
         # A login that the node does not have yet need not work yet.
-        applied = dict(settings, username="") if client.changes else settings
+        applied = dict(settings, username="") if client.changes or "login" in client.kept_parts(settings, given["password"]) else settings
         wrong = what_is_wrong(Engine(), applied, given["password"], given["may_be_missing"], given["wait"])
     fact = {"v": 1, "version": "", "healthy": not wrong, "message": wrong, "endpoint": settings["address"], "changes": client.changes}
     if wrong:

@@ -50,3 +50,5 @@ argument_specs:
   compare:
     short_description: "Read-only: list what main would change"
     options: *options
+  describe:
+    short_description: "Read-only: describe the service on a machine that may be adopted"

@@ -40,25 +40,36 @@ class Client:
             before = {}
         if not address:
             return
+        kept = self.kept_parts(settings, password)
+        wanted.update((part, bool(before.get(part))) for part in kept)
         if not wanted["authority"] and before.get("authority"):
             self.remove_authority(address)
         if not wanted["login"] and before.get("login"):
             self.remove_login(address)
         if before != wanted and not self.files.check:
             # The operator may have the very same files, which are then never written. They must not pass for ours.
-            if wanted["authority"]:
+            if wanted["authority"] and "authority" not in kept:
                 self.files.before.save(os.path.join(self.authorities, address, "ca.crt"))
-            if wanted["login"]:
+            if wanted["login"] and "login" not in kept:
                 self.files.before.save(self.config, shared=True)
             write_note(self.note, wanted)
-        if wanted["authority"]:
+        if wanted["authority"] and "authority" not in kept:
             self.write(os.path.join(self.authorities, address, "ca.crt"), settings["authority"].strip() + "\n", "0644")
-        if wanted["login"]:
+        if wanted["login"] and "login" not in kept:
             self.write_login(address, settings["username"], password)
+
+    def kept_parts(self, settings: Dict[str, str], password: str) -> List[str]:
+        """An adopted node keeps its authority and its login until the operator gives others. An authority that the controller made is none."""
+        if not self.files.before.adoption():
+            return []
+        has_authority = os.path.exists(os.path.join(self.authorities, settings["address"], "ca.crt"))
+        return (["authority"] if has_authority and not settings.get("given_authority") else []) + ([] if password else ["login"])
 
     def was_set_up_for(self, settings: Dict[str, str]) -> bool:
         """Returns whether the engine should be able to reach this registry without an update. Call it after `converge`."""
         before = read_note(self.note)
+        if not before and self.files.before.adoption():
+            return False  # The operator may never have meant this node to use the registry.
         applied = before.get("address") == settings["address"] and (before.get("authority") or not settings["authority"])
         return bool(settings["address"] and (applied or not self.changes))
 

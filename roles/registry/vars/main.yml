@@ -8,3 +8,4 @@ registry_settings:
   address: "{{ '' if registry_provider == 'none' else registry_address }}"
   authority: "{{ registry_authority }}"
   username: "{{ registry_username }}"
+  given_authority: "{{ registry_ca_file | length > 0 }}"

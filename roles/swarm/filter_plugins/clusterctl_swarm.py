@@ -160,7 +160,8 @@ def swarm_pool_problems(here, hostvars, host, pools, subnet_size):
 def swarm_moved(here, node):
     """Did the node join with an address that it has no more? The swarm keeps that one, and the overlay networks with it."""
     own = [entry["address"] for entries in (node or {}).get("interfaces", {}).values() for entry in entries]
-    return bool(here.get("state") == "active" and here.get("addr") and own and here["addr"] not in own)
+    translated = ((node or {}).get("adoption") or {}).get("advertised")  # The node was adopted with an address of its router.
+    return bool(here.get("state") == "active" and here.get("addr") and own and here["addr"] not in own + [translated])
 
 
 def swarm_verdict(hostvars, host, has_unlock_key=False, asker=""):
@@ -190,7 +191,8 @@ def swarm_stale_entries(hostvars: dict, host: str) -> list:
     views = [mine.get("swarm_witness"), seen] + [hostvars[name].get("swarm_seen") for name in mine["clusterctl_managers"] if name in hostvars]
     members = next((view["members"] for view in views if view and view.get("members")), [])
     addresses = (mine["clusterctl_node"]["address"], "", "0.0.0.0")
-    alike = [m for m in members if m["id"] == recorded or (m["name"] == seen["name"] and m["addr"] in addresses)]
+    by_hand = (mine["clusterctl_node"].get("adoption") or {}).get("by_hand")  # Its entries from before the adoption are the operator's.
+    alike = [m for m in members if m["id"] == recorded or (not by_hand and m["name"] == seen["name"] and m["addr"] in addresses)]
     return swarm_own([m["id"] for m in alike if m["id"] != seen["node_id"] and m["state"] != "ready"], hostvars, host)
 
 

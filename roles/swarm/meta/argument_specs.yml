@@ -93,3 +93,7 @@ argument_specs:
   backup:
     short_description: Copy the data of a running manager to the control host
     options: *options
+  describe:
+    short_description: "Read-only: describe the service on a machine that may be adopted"
+  before_adopt:
+    short_description: "Read-only: fail unless the node is the member that is to be adopted"

@@ -16,7 +16,8 @@
     op: ask
     node_id: "{{ '' if swarm_anew else swarm_here.node_id }}"
     recorded: "{{ clusterctl_recorded.swarm | default('') }}"
-    name: "{{ swarm_here.name }}"
+    # Without a name, entries from before an adoption are not taken for stale ones.
+    name: "{{ '' if clusterctl_node.adoption.by_hand | default(false) else swarm_here.name }}"
     address: "{{ clusterctl_node.address }}"
     role: "{{ clusterctl_role }}"
     availability: "{{ clusterctl_availability }}"

@@ -104,3 +104,7 @@ argument_specs:
   found:
     short_description: Start on all managers of a new cluster at once
     options: *options
+  describe:
+    short_description: "Read-only: describe the service on a machine that may be adopted"
+  adopt:
+    short_description: Take over the secret of a group that another controller has made

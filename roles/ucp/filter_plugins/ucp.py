@@ -77,6 +77,9 @@ def ucp_verdict(hostvars: Any, host: str, hosts: List[str], wanted: str = "") ->
     if not message and postponed:
         warnings.append({"code": "ucp_not_active", "message": "UCP's agent was off while the node was not active: %s" % postponed,
                          "hint": "once the node is active, run `clusterctl node verify %s`" % host})
+    if seen.get("lacks_login"):
+        warnings.append({"code": "ucp_password", "message": "UCP was not asked what it thinks of the nodes, because its password is not set",
+                         "hint": "set ucp_admin_password or ucp_admin_password_file"})
     if warnings:
         fact["warnings"] = warnings
     named = {"member_id": seen.get("node_id"), "endpoint": seen.get("endpoint"), "certificate_ends": seen.get("certificate_ends"),

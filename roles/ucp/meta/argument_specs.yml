@@ -140,3 +140,5 @@ argument_specs:
   forget:
     short_description: "Through a manager: wait until lost members are gone"
     options: *options
+  describe:
+    short_description: "Read-only: describe the service on a machine that may be adopted"

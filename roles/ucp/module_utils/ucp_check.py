@@ -120,7 +120,7 @@ def files(node: Node) -> List[Finding]:
     """What is read on the control host. Its absence shows as an empty value."""
     found: List[Finding] = []
     params = node.module.params
-    if node.s["role"] == "manager" and not node.s["password"]:
+    if node.s["role"] == "manager" and not node.s["password"] and (params["password_file"] or not node.lacks_login()):
         path = params["password_file"]
         found.append(("ucp_password", "%s cannot be read on the control host, or is empty" % path if path else "there is no password for UCP's administrator",
                       "put the password into the file that ucp_admin_password_file names, or set ucp_admin_password"))

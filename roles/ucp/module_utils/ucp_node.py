@@ -2,7 +2,7 @@
 
 from typing import Any, Dict, List, Optional, Tuple
 
-from ansible.module_utils.clusterctl_before import spared
+from ansible.module_utils.clusterctl_before import Before, spared
 from ansible.module_utils.clusterctl_engine import Engine, EngineError
 from ansible.module_utils.clusterctl_mirror import Mirror
 from ansible.module_utils.clusterctl_network import host_of
@@ -150,6 +150,10 @@ class Node:
         """A controller; without an address the one on this node, asked at the address that others use."""
         return Ucp(address or str(self.member()["NodeAddr"]), self.s["controller_port"], self.s["username"], self.s["password"], authority,
                    self.s["answer_wait"], self.session)
+
+    def lacks_login(self) -> bool:
+        """Returns whether the node was adopted and the operator has not set the administrator's password yet."""
+        return not self.s["password"] and bool(Before().adoption())
 
     def is_refused(self) -> bool:
         """Returns whether UCP has refused the administrator's password."""

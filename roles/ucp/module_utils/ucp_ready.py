@@ -55,9 +55,12 @@ def missing_names(node: Node) -> str:
 
 
 def nodes_of(node: Node) -> List[Dict[str, Any]]:
-    """Returns what a healthy controller thinks of all nodes. `excused` marks a drained or paused node that only waits for its agent."""
+    """Returns what a healthy controller thinks of all nodes. `excused` marks a drained or paused node that only waits for its agent.
+
+    Without a login, the swarm's own list has to do.
+    """
     found = []
-    for one in node.healthy_controller().nodes():
+    for one in node.ask("/nodes") if node.lacks_login() else node.healthy_controller().nodes():
         status = one.get("Status") or {}
         message = str(status.get("Message", ""))
         idle = (one.get("Spec") or {}).get("Availability") in ("drain", "pause")

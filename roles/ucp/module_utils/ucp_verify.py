@@ -38,7 +38,7 @@ def examine(node: Node, seen: Dict[str, Any]) -> str:
     if wrong:
         return wrong
     seen["postponed"] = missing_names(node) if node.waits_for_activation() else ""
-    seen["nodes"] = nodes_of(node)
+    seen["nodes"], seen["lacks_login"] = nodes_of(node), node.lacks_login()
     return str(complaint_about(seen["nodes"], seen["node_id"]))
 
 

@@ -90,3 +90,5 @@ argument_specs:
   forget:
     short_description: Remove lost members from volplugin's etcd, through clusterctl_peer
     options: *options
+  describe:
+    short_description: "Read-only: describe the service on a machine that may be adopted"

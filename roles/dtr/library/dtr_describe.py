@@ -1,0 +1,79 @@
+#!/usr/bin/python
+"""Describes the replica of DTR on a machine that may be adopted."""
+
+DOCUMENTATION = r"""
+module: dtr_describe
+short_description: Describe a replica of DTR by its containers and its certificate
+description: It changes nothing, and does not log in.
+options:
+  address: {type: str, required: true, description: The node's address.}
+author: [clusterctl]
+"""
+
+import re
+
+from typing import Any, Dict
+
+from ansible.module_utils.basic import AnsibleModule
+from ansible.module_utils.clusterctl_certificate import X509
+from ansible.module_utils.clusterctl_description import Description, unusual
+from ansible.module_utils.clusterctl_engine import Engine, EngineError, segment
+from ansible.module_utils.clusterctl_network import with_port
+from ansible.module_utils.clusterctl_notes import read_note
+from ansible.module_utils.dtr_registry import Replica, on_this_node
+from ansible.module_utils.dtr_versions import unsupported
+from ansible.module_utils.dtr_web import Web
+
+NOTE = "/var/lib/clusterctl-node/services/dtr.json"
+PORTS = {"dtr_https_port": 443, "dtr_http_port": 80}
+
+
+def registry_address(module: Any, replica: Replica) -> str:
+    """Only an administrator may read the registry's settings, but its certificate names the address too."""
+    own, port = module.params["address"], replica.https_port or PORTS["dtr_https_port"]
+    shown = Web(own, port, own, None).certificate()
+    text = module.run_command([*X509, "-noout", "-text"], data=shown)[1] if shown and module.get_bin_path("openssl") else ""
+    names = [name for name in re.findall(r"(?:DNS|IP Address):([\w.-]+)(?![^,\s])", text) if "." in name and not name.startswith("127.")]
+    return str((names + [own])[0] if port == PORTS["dtr_https_port"] else with_port((names + [own])[0], port))
+
+
+def storage(engine: Any, replica: Replica) -> Dict[str, Any]:
+    """Returns the variables for the volume that holds the images. An object store looks like the replica's own volume."""
+    mount = next((one for one in replica.parts.get("dtr-registry", {}).get("Mounts") or [] if one.get("Destination") == "/storage"), {})
+    name = mount.get("Name") or mount.get("Source") or ""
+    options = (engine.get("/volumes/" + segment(name)).get("Options") or {}) if mount.get("Name") else {}
+    server = re.search(r"\baddr=([^,]+)", options.get("o", ""))
+    if server and options.get("type", "").startswith("nfs"):
+        return {"dtr_storage": "nfs", "dtr_nfs_url": "nfs://%s%s" % (server.group(1), options.get("device", "").lstrip(":"))}
+    return {"dtr_storage": "filesystem", "dtr_volume": name} if name and not name.endswith(replica.id) else {}
+
+
+def describe(module: Any, engine: Any) -> Dict[str, Any]:
+    told = Description("dtr")
+    for replica in on_this_node(engine, "")[:1]:
+        if unsupported(replica.version):
+            told.fields["versions"]["dtr"] = replica.version
+            told.remark("dtr_version", "DTR %s runs here, which clusterctl cannot manage, and is left alone" % replica.version)
+            continue
+        told.found(replica.version)
+        told.fields["capabilities"] = ["dtr-replica"]
+        told.vars.update(unusual({"dtr_https_port": replica.https_port or None, "dtr_http_port": replica.http_port or None}, PORTS))
+        told.cluster_vars.update(storage(engine, replica), dtr_version=replica.version,
+                                 registry_address=read_note(NOTE).get("address") or registry_address(module, replica))
+        told.need("dtr_certificate_file", "DTR is only watched until it is set, together with dtr_key_file, registry_ca_file and ucp_admin_password")
+    return dict(told.fields)
+
+
+def main() -> None:
+    module = AnsibleModule(argument_spec={"address": {"type": "str", "required": True}}, supports_check_mode=True)
+    try:
+        description = describe(module, Engine())
+    except EngineError as error:
+        if error.status:
+            module.fail_json(msg="the engine does not tell about the containers of DTR: %s" % error)
+        description = {}  # The role docker reports that.
+    module.exit_json(changed=False, description=description)
+
+
+if __name__ == "__main__":
+    main()
