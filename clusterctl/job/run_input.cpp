@@ -8,6 +8,7 @@
 #include "fleet/backups.h"
 #include "job/early_verify.h"
 #include "job/undo.h"
+#include "plan/added_services.h"
 #include "plan/drift.h"
 #include "plan/kinds.h"
 #include "plan/losses.h"
@@ -98,6 +99,8 @@ class InputBuilder {
     in.stage_vars.update(stage_.def.vars.own);
     if (Json reports = earlier_reports(job_, *fleet_); !reports.empty())
       in.stage_vars["clusterctl_reports"] = std::move(reports);
+    if (auto names = plan::services_to_found(*fleet_, context_.catalog, stage_.def); !names.empty())
+      in.stage_vars["clusterctl_new_services"] = std::move(names);
     in.run_id = run_id;
     in.cluster_name = fleet_->cluster.name;
     in.controller_id = fleet_->cluster.id;

@@ -37,7 +37,7 @@ bool is_switched_off(const fleet::Snapshot& snapshot, const catalog::Catalog& ca
                                                                : node.spec.host_group;
   const Json vars = effective_vars(snapshot, catalog, node, group, request.vars);
   const auto value = vars.find(kVariable);
-  return value != vars.end() && *value == false;
+  return value != vars.end() ? *value == false : node.status.adopted.has_value();
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 
 #include "base/strings.h"
 #include "fleet/conditions.h"
+#include "plan/added_services.h"
 #include "plan/drift.h"
 #include "plan/kinds.h"
 #include "plan/no_drain.h"
@@ -51,6 +52,11 @@ bool UpdateStages::should_drain(const Node& node) const {
   const bool disrupts = std::any_of(services.begin(), services.end(), [&](const std::string& s) {
     return services_.covers(s) && context_.catalog().service(s)->disrupts == "node";
   });
+  // The comparison asks for a drain if an added service changes the engine after all.
+  const bool compares = kind_of(request_.kind).compares && !request_.always;
+  if (compares && request_.vars.empty() && is_intact(&node) &&
+      only_adds_services(context_.snapshot(), context_.catalog(), node, services))
+    return false;
   const fleet::Applied& applied = *node.status.applied;
   // The new address of a manager is only a line in the hosts file, and needs no drain.
   const size_t moves = applied.moved_managers.size();

@@ -94,7 +94,7 @@ def test_a_controller_that_lost_its_state_leaves_its_cluster_alone(lab, controll
     before = {node: lived.manifest(lab, node) for node in BOTH}
     second = controllers()
     refusal = said(second.do("commission", BOTH, state="failed"))
-    for word in ("foreign_cluster", "etcd_unmanaged", "orders", "clusterctl restore", "--wipe"):
+    for word in ("foreign_cluster", "etcd_unmanaged", "orders", "clusterctl restore", "clusterctl cluster adopt", "--wipe"):
         assert word in refusal
     assert "etcd_unmanaged" in said(second.do("commission", BOTH, state="failed", keep_existing=True))
     assert {node: lived.manifest(lab, node) for node in BOTH} == before

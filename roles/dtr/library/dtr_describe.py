@@ -60,6 +60,8 @@ def describe(module: Any, engine: Any) -> Dict[str, Any]:
         told.vars.update(unusual({"dtr_https_port": replica.https_port or None, "dtr_http_port": replica.http_port or None}, PORTS))
         told.cluster_vars.update(storage(engine, replica), dtr_version=replica.version,
                                  registry_address=read_note(NOTE).get("address") or registry_address(module, replica))
+        if "dtr_storage" not in told.cluster_vars:
+            told.need("dtr_storage", "the images are in the replica's own volume or in an object store, and a further replica has to know which")
         told.need("dtr_certificate_file", "DTR is only watched until it is set, together with dtr_key_file, registry_ca_file and ucp_admin_password")
     return dict(told.fields)
 

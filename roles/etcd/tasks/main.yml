@@ -10,14 +10,12 @@
   etcd_node:
     operation: probe
     settings: "{{ etcd_settings }}"
-  loop: "{{ etcd_other_managers | map(attribute='name') | list if etcd_first and not etcd_prepared.has_data else [] }}"
+  loop: "{{ etcd_other_managers | map(attribute='name') | list if (etcd_first or etcd_comes_later) and not etcd_prepared.has_data else [] }}"
   loop_control: {loop_var: etcd_other}
   delegate_to: "{{ etcd_other }}"
   register: etcd_probed
   failed_when: false
   ignore_unreachable: true
-  vars:
-    etcd_first: "{{ clusterctl_initiator | default('') == inventory_hostname and not clusterctl_peer | default('') }}"
 
 - name: Run the member
   etcd_node:
@@ -25,9 +23,9 @@
     settings: "{{ etcd_settings }}"
     peers: "{{ etcd_other_managers }}"
     others: "{{ etcd_others }}"
-    certificate: "{{ etcd_signed.certificate }}"
-    authority: "{{ etcd_signed.authority }}"
-    revoked: "{{ etcd_signed.revoked }}"
-    bootstrap: "{{ clusterctl_initiator | default('') == inventory_hostname and not clusterctl_peer | default('') }}"
+    certificate: "{{ (etcd_prepared if etcd_signed is skipped else etcd_signed).certificate }}"
+    authority: "{{ (etcd_prepared if etcd_signed is skipped else etcd_signed).authority }}"
+    revoked: "{{ (etcd_prepared if etcd_signed is skipped else etcd_signed).revoked }}"
+    bootstrap: "{{ etcd_first or etcd_comes_later and etcd_probed.results | default([]) | etcd_all_answered }}"
     pending: "{{ hostvars | etcd_pending(inventory_hostname, ansible_play_hosts) }}"
     holders: "{{ etcd_probed.results | default([]) | selectattr('has_data', 'defined') | selectattr('has_data') | map(attribute='etcd_other') | list }}"

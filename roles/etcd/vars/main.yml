@@ -30,6 +30,9 @@ etcd_settings:
 etcd_release: "{{ etcd_archive | etcd_release_of(etcd_version | default('', true), etcd_checksums) }}"
 etcd_others: "{{ hostvars | clusterctl_recorded_elsewhere(inventory_hostname, 'etcd') }}"
 etcd_other_managers: "{{ hostvars | etcd_peers(inventory_hostname, clusterctl_managers | default([]) + [clusterctl_peer | default('')], etcd_client_port) }}"
+# The first manager of a new cluster starts etcd. In a cluster that has had none so far, any manager that finds none does.
+etcd_first: "{{ clusterctl_initiator | default('') == inventory_hostname and not clusterctl_peer | default('') }}"
+etcd_comes_later: "{{ 'etcd' in clusterctl_new_services | default([]) }}"
 # An undo removes the data that its job has made, even if it leaves the rest of the node at the level membership.
 etcd_level: "{{ 'state' if clusterctl_cleanup.etcd_is_new | default(false) else clusterctl_cleanup_level | default('state') }}"
 # When all managers lose their data, the member list need not be kept right. After an unfinished founding it may lack the majority for that.

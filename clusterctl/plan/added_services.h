@@ -1,0 +1,22 @@
+// Rules for services that a cluster gets after its nodes were put into service.
+// The functions only read their arguments, so any thread may call them.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "plan/plan.h"
+
+namespace clusterctl::plan {
+
+// Returns the managers' services with members that the stage brings and that no node has yet. Its
+// first target founds them. The first commission of a cluster has an initiator instead.
+std::vector<std::string> services_to_found(const fleet::Snapshot& snapshot,
+                                           const catalog::Catalog& catalog, const Stage& stage);
+
+// Returns true if the node differs from what was applied only by variables that add services to the
+// cluster, and none of the node's added services disrupts it. `after` holds its future services.
+bool only_adds_services(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
+                        const fleet::Node& node, const std::vector<std::string>& after);
+
+}  // namespace clusterctl::plan
