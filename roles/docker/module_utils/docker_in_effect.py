@@ -9,7 +9,8 @@ from typing import Any, Dict, List
 # The field of the engine's /info that shows each setting.
 FIELDS = {"log-driver": "LoggingDriver", "storage-driver": "Driver", "default-runtime": "DefaultRuntime", "live-restore": "LiveRestoreEnabled",
           "debug": "Debug", "experimental": "ExperimentalBuild"}
-SECURITY_OPTIONS = {"userns-remap": "name=userns", "no-new-privileges": "name=no-new-privileges"}
+# These settings show among its SecurityOptions, each from a major version on.
+SECURITY_OPTIONS = {"userns-remap": ("name=userns", 0), "no-new-privileges": ("name=no-new-privileges", 23)}
 
 
 def data_root_in_effect(info: Dict[str, Any]) -> str:
@@ -23,6 +24,8 @@ def settings_findings(info: Dict[str, Any], settings: Dict[str, Any], data_root:
         return [{"code": "data_root_differs", "broken": True, "message": "the engine keeps its data in %s" % info.get("DockerRootDir")}]
     wrong = ["%s is %s instead of %s" % (key, json.dumps(info[field]), json.dumps(settings[key]))
              for key, field in FIELDS.items() if field in info and settings.get(key) not in (None, "", info[field])]
-    wrong += ["%s is off" % key for key, option in SECURITY_OPTIONS.items() if settings.get(key) and option not in (info.get("SecurityOptions") or [])]
+    major = re.match(r"\d+", info.get("ServerVersion", ""))
+    wrong += ["%s is off" % key for key, (option, since) in SECURITY_OPTIONS.items()
+              if settings.get(key) and option not in (info.get("SecurityOptions") or []) and (not major or int(major.group()) >= since)]
     return [{"code": "engine_settings", "fault": True, "message": "the engine does not run with the settings of daemon.json: " + ", ".join(wrong),
              "hint": "`systemctl cat docker.service` shows its flags; take out --config-file, then restart it"}] if wrong else []
