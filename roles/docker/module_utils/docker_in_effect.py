@@ -10,7 +10,7 @@ from typing import Any, Dict, List
 FIELDS = {"log-driver": "LoggingDriver", "storage-driver": "Driver", "default-runtime": "DefaultRuntime", "live-restore": "LiveRestoreEnabled",
           "debug": "Debug", "experimental": "ExperimentalBuild"}
 # These settings show among its SecurityOptions, each from a major version on.
-SECURITY_OPTIONS = {"userns-remap": ("name=userns", 0), "no-new-privileges": ("name=no-new-privileges", 23)}
+SECURITY_OPTIONS = {"userns-remap": ("name=userns", 0), "no-new-privileges": ("name=no-new-privileges", 24)}
 
 
 def data_root_in_effect(info: Dict[str, Any]) -> str:
