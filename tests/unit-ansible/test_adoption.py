@@ -9,7 +9,8 @@ import yaml
 
 from ansible.module_utils import clusterctl_before as record
 from ansible.module_utils import clusterctl_node_note as notes
-from ansible.module_utils import clusterctl_tenure, docker_found, docker_in_effect, docker_service, docker_settings, docker_variables, dtr_watch, registry_client
+from ansible.module_utils import clusterctl_tenure, docker_found, docker_in_effect, docker_service, docker_settings, docker_variables
+from ansible.module_utils import dtr_watch, registry_client
 from ansible.module_utils.docker_flags import flag_settings
 
 ROOT = "/var/lib/docker"
@@ -145,7 +146,8 @@ def test_only_a_manager_speaks_for_the_services_of_managers(plugin, manager, clu
 
 
 @pytest.mark.parametrize("state, cluster_id, role, words", [
-    ("active", "other", "manager", "swarm is c1 now instead of other"), ("active", "c1", "worker", "role is manager now"), ("locked", "c1", "manager", "unlock")])
+    ("active", "other", "manager", "swarm is c1 now instead of other"), ("active", "c1", "worker", "role is manager now"),
+    ("locked", "c1", "manager", "unlock")])
 def test_a_node_that_has_changed_since_it_was_described_is_not_adopted(plugin, monkeypatch, state, cluster_id, role, words):
     module = plugin("modules", "swarm_adoption")
     monkeypatch.setattr(module, "engine_info", lambda: {"Swarm": {"LocalNodeState": state, "ControlAvailable": True, "Cluster": {"ID": "c1"}}})

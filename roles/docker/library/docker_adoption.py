@@ -95,7 +95,7 @@ def describe_surroundings(module: Any, told: Description) -> None:
         told.vars["env"] = env
     elif any(key == "Environment" and "_proxy=" in value.lower() for key, value in dockerd.unit_lines()):
         told.remark("engine_proxy", "docker.service has proxy settings of its own, which stay", "give a new machine the variable env")
-    if not told.fields["needs"] and any(map(os.path.exists, module.params["repository_paths"])):
+    if told.vars.get("docker_edition", "distribution") == "distribution" and any(map(os.path.exists, module.params["repository_paths"])):
         told.need("docker_repository", "this node keeps the source of its engine, but a new machine needs this variable or docker_packages_dir")
     state = show(module, SERVICE)[0]
     if state.get("UnitFileState") == "disabled":

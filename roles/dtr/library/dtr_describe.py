@@ -39,7 +39,7 @@ def registry_address(module: Any, replica: Replica) -> str:
 
 def storage(engine: Any, replica: Replica) -> Dict[str, Any]:
     """Returns the variables for the volume that holds the images. An object store looks like the replica's own volume."""
-    mount = next((one for one in replica.parts.get("dtr-registry", {}).get("Mounts") or [] if one.get("Destination") == "/storage"), {})
+    mount: Dict[str, Any] = next((one for one in replica.parts.get("dtr-registry", {}).get("Mounts") or [] if one.get("Destination") == "/storage"), {})
     name = mount.get("Name") or mount.get("Source") or ""
     options = (engine.get("/volumes/" + segment(name)).get("Options") or {}) if mount.get("Name") else {}
     server = re.search(r"\baddr=([^,]+)", options.get("o", ""))

@@ -35,15 +35,17 @@ from ansible.module_utils.ucarp_verify import package_version
 
 ARGUMENTS = {"op": {"type": "str", "required": True, "choices": ["describe", "secret", "adopt"]},
              **{name: PART_ARGUMENTS[name] for name in ("files", "units", "inputs")}}
+Rows = Tuple[Tuple[str, str, Any], ...]
 # Each row holds a variable, its key in config.json, and its default. All managers share the first ones, and the others may differ by node.
 SHARED = (("service_vip", "vip", ""), ("vip_provider", "provider", "ucarp"), ("ucarp_vhid", "vhid", 0), ("ucarp_advbase", "advbase", 1),
           ("ucarp_deadratio", "deadratio", 3))
-OWN = (("control_interface", "interface", ""), ("ucarp_program", "ucarp", "/usr/sbin/ucarp"), ("ucarp_advskew", "skew", 0),
-       ("ucarp_keepalived_program", "keepalived", "/usr/sbin/keepalived"), ("ucarp_interval", "interval", 2), ("ucarp_check_command", "check_command", []),
-       ("ucarp_check_interval", "check_interval", 3), ("ucarp_check_timeout", "check_timeout", 5), ("ucarp_check_failures", "check_failures", 2))
+OWN: Rows = (
+    ("control_interface", "interface", ""), ("ucarp_program", "ucarp", "/usr/sbin/ucarp"), ("ucarp_advskew", "skew", 0),
+    ("ucarp_keepalived_program", "keepalived", "/usr/sbin/keepalived"), ("ucarp_interval", "interval", 2), ("ucarp_check_command", "check_command", []),
+    ("ucarp_check_interval", "check_interval", 3), ("ucarp_check_timeout", "check_timeout", 5), ("ucarp_check_failures", "check_failures", 2))
 
 
-def variables_of(config: Dict[str, Any], rows: Tuple[Tuple[str, str, Any], ...]) -> Dict[str, Any]:
+def variables_of(config: Dict[str, Any], rows: Rows) -> Dict[str, Any]:
     """Ansible before 2.19 has written the numbers as texts."""
     values = {name: int(config[key]) if isinstance(default, int) else config[key] for name, key, default in rows if key in config}
     return dict(unusual(values, {name: default for name, _key, default in rows}))
