@@ -18,7 +18,6 @@ LIMITS = docker_settings.DEFAULT_LOG_OPTIONS
 BY_HAND = {"adopted": True, "operators_swarm": True, "units": {"docker.service": {"active": True}},
            "engine": {"root": ROOT, "swarm": "n1", "containers": {"c1": "db"}, "volumes": ["pgdata"]}}
 MADE = {"taken_over": True, "engine": {"root": ROOT, "containers": {}, "volumes": ["older"]}}
-PEM = "-----BEGIN CERTIFICATE-----\n%s\n-----END CERTIFICATE-----\n"
 
 
 @pytest.fixture(autouse=True)
@@ -159,16 +158,6 @@ def test_a_node_behind_a_router_has_not_moved(plugin):
     moved, here = plugin("filter", "clusterctl_swarm").swarm_moved, {"state": "active", "addr": "203.0.113.5"}
     node = {"interfaces": {"eth0": [{"address": "10.0.0.5"}]}}
     assert moved(here, node) and not moved(here, dict(node, adoption={"advertised": "203.0.113.5"}))
-
-
-@pytest.mark.parametrize("adoption, own, lost", [({"by_hand": False}, None, True), ({"by_hand": False}, "BBBB", True), ({"by_hand": False}, "AAAA", False),
-                                                 ({}, "BBBB", False)])
-def test_only_an_adopted_member_keeps_certificates_of_another_authority(plugin, folder, adoption, own, lost):
-    if own:
-        (folder / "etcd").mkdir()
-        (folder / "etcd/ca.crt").write_text(PEM % own)
-    on_node = {"has_data": True, "authority": PEM % "AAAA"}
-    assert plugin("filter", "etcd_adopted").etcd_has_lost_authority(on_node, {"adoption": adoption}, str(folder)) == lost
 
 
 def test_the_addresses_of_an_operators_keepalived_are_read(plugin):

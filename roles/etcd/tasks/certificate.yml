@@ -13,7 +13,6 @@
     authority_days: "{{ etcd_ca_days }}"
     renew_days: "{{ etcd_cert_renew_days | int or etcd_cert_days | int // 3 }}"
     revocable: true
-  when: not etcd_prepared | etcd_has_lost_authority(clusterctl_node, clusterctl_pki_dir)
   register: etcd_signed
   delegate_to: localhost
   become: false

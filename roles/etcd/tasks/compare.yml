@@ -20,7 +20,7 @@
     authority_days: "{{ etcd_ca_days }}"
     renew_days: "{{ etcd_cert_renew_days | int or etcd_cert_days | int // 3 }}"
     revocable: true
-  when: etcd_compared.csr | length > 0 and not etcd_compared | etcd_has_lost_authority(clusterctl_node, clusterctl_pki_dir)
+  when: etcd_compared.csr | length > 0
   check_mode: true
   changed_when: false
   register: etcd_issued
@@ -29,5 +29,4 @@
 
 - name: Report the changes
   ansible.builtin.set_fact:
-    clusterctl_changes_etcd: >-
-      {{ etcd_compared.changes + ([] if etcd_issued is skipped and etcd_compared.csr else etcd_compared | etcd_certificate_changes(etcd_issued)) }}
+    clusterctl_changes_etcd: "{{ etcd_compared.changes + etcd_compared | etcd_certificate_changes(etcd_issued) }}"
