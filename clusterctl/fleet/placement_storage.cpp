@@ -55,7 +55,6 @@ bool is_blade(const Node& node) {
 
 // Checks storage on the node's own disk. `total` is the resulting number of registry nodes.
 void check_local(const Candidate& c, size_t total, Findings& out) {
-  if (c.node->status.adopted) return;  // Its storage is in use, and may be an object store.
   const std::string machine = c.node->name + seen_machine(*c.node);
   if (is_blade(*c.node)) {
     out.refuse(
