@@ -81,7 +81,7 @@ class Examination:
         wanted = os.path.realpath(self.params["etcd_data_dir"]) if "etcd" in self.params["services"] else ""
         runs = self.held["units"].get("etcd.service", {}).get("active")
         authority = self.params["etcd_authority"].strip()
-        ours = bool(authority) and authority == read_text(in_use.ETCD_CONFIG + "/ca.crt").strip()
+        ours = bool(authority) and authority in read_text(in_use.ETCD_CONFIG + "/ca.crt")
         found = []
         for folder in self.held["etcd"]:
             if folder == in_use.PACKAGED_ETCD and folder != wanted and runs and in_use.packaged_etcd_is_empty():
