@@ -71,7 +71,8 @@ Result<plan::Request> continuation_request(const State& now, const job::Job& old
   for (const job::NodeOutcome* n : chosen) {
     if (!now.fleet->nodes.count(n->node)) continue;
     ids.push_back(n->node);
-    if (!pair) request.nodes.push_back(now.fleet->nodes.at(n->node).name);
+    if (plan::kind_of(request.kind).targets == plan::Targets::kNodes)
+      request.nodes.push_back(now.fleet->nodes.at(n->node).name);
   }
   if (auto ok = check_in_no_other_job(now, old, ids); !ok) return fail(ok.error());
   if (what.resume) {  // the nodes must be as the job left them
