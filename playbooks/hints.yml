@@ -319,6 +319,15 @@ causes:
       ["cluster id mismatch", "holds data of etcd cluster", "belong to different etcd clusters", "member * has already been bootstrapped",
        "holds data of a cluster with another certificate authority"]
     hint: "{target} holds data of another etcd cluster: find out whose it is and back it up; a decommission deletes the node's etcd data, containers and volumes"
+  - code: etcd_authority_lost
+    text: "and this controller has no key of its authority"
+    hint: "undo that change on {target}, or decommission it, which deletes its containers and volumes; then run `clusterctl cluster rotate etcd-ca`"
+  - code: etcd_unknown_member
+    text: "members that take no part in the rotation"
+    hint: "adopt their machines with `clusterctl cluster adopt`, or remove them with `etcdctl member remove`; then repeat the command"
+  - code: etcd_rotation_waits
+    text: ["these members of etcd do not answer, or", "the rotation has not reached these members"]
+    hint: "nobody is locked out: once all members answer, `clusterctl cluster rotate etcd-ca` finishes the rotation"
   - code: etcd_too_old
     text: ["incompatible with current running cluster", "lower than determined cluster version"]
     hint: "{node} has an older etcd than the cluster: install a newer OS release, or set etcd_version to the other managers' version"

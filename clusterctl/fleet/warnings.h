@@ -15,6 +15,10 @@ inline constexpr std::string_view kDriftedWarning = "drifted";
 inline constexpr std::string_view kOtherVersionWarning = "other_version";
 // Less space is free than the service should have.
 inline constexpr std::string_view kDiskSpaceWarning = "disk_space";
+// The controller has no key of the service's authority, so an update renews no certificate.
+inline constexpr std::string_view kAuthorityLostWarning = "authority_lost";
+// A rotation of the service's authority has begun and not ended.
+inline constexpr std::string_view kAuthorityUnfinishedWarning = "authority_unfinished";
 
 // Replaces the earlier warnings of this service and door. Returns true if the node has changed.
 bool record_warnings(Node& node, const WarningReport& report);

@@ -237,6 +237,10 @@ void find_certificates(const Facts& facts, Findings& out) {
       if (why.empty()) continue;
       out.push_back({code::kCertificateEnds, &node, service + ": " + why, "", service});
       if (status.certificate_ends <= facts.now) out.back().level = Level::kCritical;
+      for (const fleet::Warning& w : node.status.warnings) {
+        if (w.service == service && w.code == fleet::kAuthorityLostWarning)
+          out.back().advice = w.hint;
+      }
     }
   }
 }

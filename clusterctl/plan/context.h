@@ -124,6 +124,11 @@ std::vector<Problem> check_disrupting(const Context& context, const NodeList& ma
                                       std::map<std::string, QuorumView>& views,
                                       bool together = false);
 
+// Checks that one service may restart on its `members`, one at a time, while the others run on.
+std::vector<Problem> check_restarting_service(const Context& context, std::string_view service,
+                                              const NodeList& members,
+                                              std::map<std::string, QuorumView>& views);
+
 // Checks the managers of an update, which repairs the members that are down before it stops others
 // (plan/repair.h).
 std::vector<Problem> check_updating(const Context& context, const NodeList& managers,

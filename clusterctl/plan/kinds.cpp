@@ -23,6 +23,8 @@ Result<Plan> plan_replace(const Context& context);
 Result<Plan> plan_maintenance_enter(const Context& context);
 Result<Plan> plan_maintenance_exit(const Context& context);
 Result<Plan> plan_reboot(const Context& context);
+Result<Plan> plan_etcd_authority(const Context& context);
+std::vector<Problem> recheck_etcd_authority(const Context& context, const Plan& plan);
 
 namespace {
 
@@ -197,6 +199,11 @@ constexpr std::array kTable{
          .recheck = recheck_backup,
          .in_maintenance = true,
          .only_saves = true},
+    Kind{.name = "rotate-etcd-ca",
+         .make = plan_etcd_authority,
+         .takes = {Field::kVars},
+         .recheck = recheck_etcd_authority,
+         .targets = Targets::kManagers},
 };
 
 constexpr std::string_view kFieldNames[] = {

@@ -265,6 +265,21 @@ std::vector<Problem> check_disrupting(const Context& context, const NodeList& ma
   return problems;
 }
 
+std::vector<Problem> check_restarting_service(const Context& context, std::string_view service,
+                                              const NodeList& members,
+                                              std::map<std::string, QuorumView>& views) {
+  std::vector<Problem> problems;
+  for (const fleet::View& view : context.views()) {
+    for (const Node* node : members) {
+      if (view.service != service || !view.of(node->id) || !problems.empty()) continue;
+      QuorumSimulation walk(context, view, problems);
+      walk.take(fleet::Step::kDisrupt, *node);
+      note_disruption(view, walk, views[view.service]);
+    }
+  }
+  return problems;
+}
+
 std::vector<Problem> check_updating(const Context& context, const NodeList& managers,
                                     std::map<std::string, QuorumView>& views) {
   NodeList repaired = managers;

@@ -64,6 +64,11 @@ constexpr std::array kStageTypes{
               .proof = Proof::kReport,
               .vital = true,
               .copies_data = true},
+    StageType{.name = "ca-create", .playbook = "authority.yml", .vital = true},
+    StageType{.name = "ca-trust", .playbook = "authority.yml", .vital = true},
+    StageType{.name = "ca-issue", .playbook = "authority.yml", .vital = true},
+    StageType{.name = "ca-drop", .playbook = "authority.yml", .vital = true},
+    StageType{.name = "ca-finish", .playbook = "authority.yml", .proof = Proof::kHealth},
 };
 
 }  // namespace

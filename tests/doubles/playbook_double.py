@@ -8,6 +8,7 @@ import time
 
 from ansible_double import QUORUM_SERVICES, Cancelled, Cluster, Events, Given, Orders, write_whole
 from backup_double import backup
+from authority_double import authority
 
 VERSION = "2.14.18"
 DOORS = {"check": "check", "observe": "verify", "site": "main", "verify": "verify", "cleanup": "cleanup", "forget": "forget",
@@ -107,6 +108,7 @@ class Playbook:
             time.sleep(0.01)
 
     # One function per playbook.
+    authority = authority
 
     def check(self):
         self.events.play("Check", self.targets)

@@ -124,6 +124,7 @@ constexpr std::array kJobKinds{
             .make = make_cluster_backup,
             .next = after_cluster_backup,
             .completes = NameKind::kCommissioned},
+    JobKind{.name = "rotate-etcd-ca", .noun = "cluster", .verb = "rotate"},
 };
 
 }  // namespace

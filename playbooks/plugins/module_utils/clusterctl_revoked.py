@@ -68,6 +68,13 @@ class Certificates:
             self.save()
         return bool(ending)
 
+    def take_over(self, serials: List[str]) -> None:
+        """Adds certificates that another controller has revoked. The next list is made anew."""
+        for serial in serials:
+            self.known.setdefault(serial, {"name": "unknown"}).setdefault("revoked", time.strftime("%y%m%d%H%M%SZ", time.gmtime()))
+        self.note["listed"] = None
+        self.save()
+
     def revoked_serials(self) -> List[str]:
         return sorted(serial for serial, entry in self.known.items() if "revoked" in entry)
 

@@ -8,6 +8,7 @@ etcd_data_dir: /var/lib/etcd/clusterctl
 etcd_extra_names: []
 etcd_cert_days: 1095
 etcd_ca_days: 3650
+etcd_keep_old_ca: false
 etcd_cert_renew_days: 0
 etcd_cert_min_days: 30
 etcd_heartbeat_ms: 250

@@ -22,11 +22,13 @@ description:
   - C(remove) takes members off the list, through the member that runs on this node.
   - C(distrust) gives the member the list of revoked certificates, which it reads at each connection.
   - C(save) writes a snapshot on the node, and returns the C(paths) of its files and a C(report).
+  - C(show_trust), C(trust), C(request_anew), C(try_certificate), C(use_certificate) and C(try_authority) are the steps of a rotation of the authority.
   - C(wipe) stops the member and removes what the level promises.
   - Other roles run etcd clusters of their own with it. Their settings name the C(role), a unit that is wholly theirs (C(own_unit)), and whether
     members show certificates (C(secure)) and have the old interface (C(v2)).
 options:
-  operation: {type: str, required: true, choices: [check, releases, prepare, probe, found, finish_founding, converge, compare, verify, remove, distrust, wipe, save]}
+  operation: {type: str, required: true, choices: [check, releases, prepare, probe, found, finish_founding, converge, compare, verify, remove, distrust, wipe, save,
+    show_trust, trust, request_anew, try_certificate, use_certificate, try_authority]}
   settings: {type: dict, required: true, description: Where things are and how long to wait. See the role's vars/main.yml.}
   peers: {type: list, elements: dict, default: [], description: The other managers, each with name and address.}
   certificate: {type: str, default: "", description: The member's certificate (PEM).}
@@ -50,11 +52,11 @@ author: [clusterctl]
 """
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible.module_utils.clusterctl_machine import read_text
 from ansible.module_utils.clusterctl_network import NAME
 from ansible.module_utils.clusterctl_problem import Problem, in_words
 from ansible.module_utils.etcd_check import check
 from ansible.module_utils.etcd_compare import compare
-from ansible.module_utils.etcd_config import write_revoked
 from ansible.module_utils.etcd_converge import converge
 from ansible.module_utils.etcd_found import finish_founding, found
 from ansible.module_utils.etcd_node import Node
@@ -62,6 +64,7 @@ from ansible.module_utils.etcd_prepare import prepare
 from ansible.module_utils.etcd_releases import releases
 from ansible.module_utils.etcd_remove import remove
 from ansible.module_utils.etcd_snapshot import save
+from ansible.module_utils.etcd_trust import distrust, request_anew, show_trust, trust, try_authority, try_certificate, use_certificate
 from ansible.module_utils.etcd_verify import verify
 from ansible.module_utils.etcd_wipe import wipe
 
@@ -71,19 +74,15 @@ def probe(node):
 
 
 def tell_releases(node):
-    return {"releases": releases(node), "changed": False}
-
-
-def distrust(node):
-    if node.managed():
-        write_revoked(node)
-    return {}
+    return {"releases": releases(node), "authority": read_text(node.s["ca"]), "changed": False}
 
 
 OPERATIONS = {
     "check": check, "releases": tell_releases, "prepare": prepare, "probe": probe, "converge": converge, "verify": verify, "remove": remove,
     "distrust": distrust, "wipe": wipe, "found": found, "finish_founding": finish_founding, "compare": compare,
     "save": save,
+    "show_trust": show_trust, "trust": trust, "request_anew": request_anew, "try_certificate": try_certificate, "use_certificate": use_certificate,
+    "try_authority": try_authority,
 }
 ARGUMENTS = dict(
     operation=dict(type="str", required=True, choices=list(OPERATIONS)),

@@ -36,6 +36,10 @@ argument_specs:
         type: int
         default: 3650
         description: Validity of a new certificate authority, in days.
+      etcd_keep_old_ca:
+        type: bool
+        default: false
+        description: After a rotation of the authority, the members go on trusting the old one, so that your own client certificates keep working.
       etcd_cert_renew_days:
         type: int
         default: 0
@@ -118,6 +122,9 @@ argument_specs:
         description: The SHA-256 of `etcd_archive` for each version.
   programs:
     short_description: Install the programs from etcd_archive, without restarting the member
+    options: *options
+  authority:
+    short_description: Take one step of the rotation of the certificate authority
     options: *options
   upgrade:
     short_description: Like main, after other packages were installed

@@ -4,12 +4,13 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import base64
 import os
 import pwd
 import tempfile
 
 from ansible.module_utils.clusterctl_disks import DataDisk
-from ansible.module_utils.clusterctl_machine import read_text
+from ansible.module_utils.clusterctl_machine import read_bytes, read_text
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.etcd_check import holds_foreign_keys
 from ansible.module_utils.etcd_own_programs import REQUIRED, in_use, set_in_use
@@ -67,6 +68,7 @@ def prepare(node):
     founding = node.founding.read().get("id", "")
     certificate, authority = ("" if node.files.before.is_operators(node.s[name]) else read_text(node.s[name]) for name in ("crt", "ca"))
     return {"address": node.address, "csr": csr, "certificate": certificate, "authority": authority,
+            "revoked": base64.b64encode(read_bytes(node.s["revoked"])).decode(),
             "has_data": node.data() is not None, "peer_url": node.peer_url, "nonce": os.urandom(8).hex(), "founding": founding,
             "serves": bool(founding) and not node.client.listening(node.endpoint) and not node.client.healthy(node.endpoint)}
 

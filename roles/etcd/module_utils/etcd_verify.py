@@ -8,6 +8,7 @@ import os
 
 from ansible.module_utils.clusterctl_certificate import X509, first_end
 from ansible.module_utils.clusterctl_disks import DataDisk
+from ansible.module_utils.clusterctl_machine import read_text
 from ansible.module_utils.clusterctl_network import host_of
 from ansible.module_utils.clusterctl_problem import Problem, still_wrong
 from ansible.module_utils.etcd_applied import use_applied_settings
@@ -20,7 +21,7 @@ from ansible.module_utils.etcd_releases import hangs_up
 def verify(node):
     fact = {"v": 1, "version": "", "healthy": False, "message": ""}
     fact["changes"] = use_applied_settings(node)
-    return {"fact": judged(node, fact), "changed": False}
+    return {"fact": judged(node, fact), "authority": read_text(node.s["ca"]), "changed": False}
 
 
 def judged(node, fact: dict) -> dict:

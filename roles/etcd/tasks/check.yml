@@ -29,5 +29,6 @@
   ansible.builtin.set_fact:
     clusterctl_problems: >-
       {{ clusterctl_problems | default([]) + etcd_checked.problems + hostvars | etcd_version_problems(inventory_hostname)
+      + ([] if etcd_checked.is_member else etcd_asked.authority | default('') | etcd_authority_problems(etcd_ca_directory))
       + (etcd_release | etcd_archive_problems(clusterctl_hardware.arch | default('')) if etcd_checked.needs_archive else []) }}
     clusterctl_warnings: "{{ clusterctl_warnings | default([]) + hostvars | etcd_version_problems(inventory_hostname, warnings=true) }}"

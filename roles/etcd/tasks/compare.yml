@@ -7,19 +7,20 @@
   register: etcd_compared
 
 - name: Ask whether the certificate can stay
-  clusterctl_ca:
-    directory: "{{ clusterctl_pki_dir }}/etcd"
-    common_name: clusterctl etcd
+  etcd_ca:
+    directory: "{{ etcd_ca_directory }}"
     name: "{{ inventory_hostname }}"
-    alternatives: "{{ [inventory_hostname, etcd_compared.address, 'localhost', '127.0.0.1', '::1'] + etcd_extra_names }}"
+    address: "{{ etcd_compared.address }}"
+    extra_names: "{{ etcd_extra_names }}"
     csr: "{{ etcd_compared.csr }}"
     certificate: "{{ etcd_compared.certificate }}"
     authority: "{{ etcd_compared.authority }}"
+    revoked: "{{ etcd_compared.revoked }}"
+    is_member: "{{ etcd_is_known_member }}"
     has_data: "{{ etcd_compared.has_data }}"
     days: "{{ etcd_cert_days }}"
     authority_days: "{{ etcd_ca_days }}"
     renew_days: "{{ etcd_cert_renew_days | int or etcd_cert_days | int // 3 }}"
-    revocable: true
   when: etcd_compared.csr | length > 0
   check_mode: true
   changed_when: false

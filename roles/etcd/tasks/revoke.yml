@@ -1,10 +1,9 @@
 ---
 # What the nodes in `etcd_gone` hold is worth nothing any more. A member that does not answer learns it when it is converged.
 - name: Revoke certificates
-  clusterctl_ca:
-    directory: "{{ clusterctl_pki_dir }}/etcd"
-    common_name: clusterctl etcd
-    revocable: true
+  etcd_ca:
+    operation: revoke
+    directory: "{{ etcd_ca_directory }}"
     revoke: "{{ etcd_gone }}"
   register: etcd_ended
   delegate_to: localhost
@@ -14,6 +13,7 @@
   etcd_node:
     operation: distrust
     settings: "{{ etcd_settings }}"
+    authority: "{{ etcd_ended.authority }}"
     revoked: "{{ etcd_ended.revoked }}"
   loop: "{{ clusterctl_managers if etcd_ended.revoked else [] }}"
   loop_control: {loop_var: etcd_member}

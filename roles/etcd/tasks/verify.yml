@@ -11,4 +11,4 @@
   ansible.builtin.set_fact:
     clusterctl_service_etcd: >-
       {{ etcd_verified.fact | default({'v': 1, 'version': '', 'healthy': false, 'message': etcd_verified.msg | default('the node could not be asked')})
-      | clusterctl_with_drift }}
+      | etcd_with_authority(etcd_verified.authority | default(''), etcd_ca_directory) | clusterctl_with_drift }}

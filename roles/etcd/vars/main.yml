@@ -27,6 +27,11 @@ etcd_settings:
   cert_min_days: "{{ etcd_cert_min_days }}"
   min_free_mb: "{{ etcd_min_free_mb }}"
 
+etcd_ca_directory: "{{ clusterctl_pki_dir | default('~/.clusterctl/pki' | expanduser) }}/etcd"
+# Such a member keeps its certificate if the key of its authority is lost. On any other node, that authority is a stranger's.
+etcd_is_known_member: "{{ not clusterctl_existing | default('') and ('etcd' in clusterctl_recorded | default({}) or clusterctl_adopted | default(false)) }}"
+# One host acts for all in a rotation, and none does once a host has failed.
+etcd_acts_for_all: "{{ inventory_hostname == ansible_play_hosts_all[0] and ansible_play_hosts | length == ansible_play_hosts_all | length }}"
 etcd_release: "{{ etcd_archive | etcd_release_of(etcd_version | default('', true), etcd_checksums) }}"
 etcd_others: "{{ hostvars | clusterctl_recorded_elsewhere(inventory_hostname, 'etcd') }}"
 etcd_other_managers: "{{ hostvars | etcd_peers(inventory_hostname, clusterctl_managers | default([]) + [clusterctl_peer | default('')], etcd_client_port) }}"

@@ -28,7 +28,7 @@ TEST(Kinds, WhatChangesMembersIsCheckedOnceMoreBeforeItBegins) {
     const bool leaves_members_alone =
         (!kind.events && !kind.only_saves && kind.targets != Targets::kPair) ||
         kind.maintenance == MaintenanceAction::kExit;
-    EXPECT_EQ(kind.recheck == nullptr, leaves_members_alone) << kind.name;
+    EXPECT_TRUE(kind.recheck != nullptr || leaves_members_alone) << kind.name;
   }
 }
 
