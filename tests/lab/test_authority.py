@@ -10,7 +10,6 @@ from real_cluster import etcd, etcd_leader
 
 pytestmark = pytest.mark.full
 
-KIND = "rotate-etcd-ca"
 MANAGERS = ["node1", "node2", "node3"]
 ETCDCTL = "set -a; . /etc/etcd/etcdctl.env; "
 # Each write begins at another member and goes on to the next after an error, as etcd's clients do. It has failed if no member takes it.
@@ -65,6 +64,15 @@ def writing(lab):
     assert numbers["acknowledged"] and not numbers["failed"] and not any(lost.values())
 
 
+def begin_rotation(c):
+    return c.rest("POST", "/v1/jobs", {"kind": "rotate-etcd-ca"}, status=202)["id"]
+
+
+def rotate(c):
+    job = c.wait(begin_rotation(c))
+    assert job["state"] == "succeeded", c.explain(job)
+
+
 def warnings(c):
     return {one["code"] for name in MANAGERS for one in c.node(name)["status"].get("warnings", []) if one["code"].startswith("authority")}
 
@@ -93,10 +101,10 @@ def until_stage_begins(c, job, name):
 
 
 def test_a_rotation_loses_no_write_and_ends_the_old_certificates(lab, c):
-    lab.sh("node1", "cp -a /etc/etcd /root/old")
+    lab.sh("node1", "cp -aT /etc/etcd /root/old")
     engines, keys = of_all(lab, "pidof dockerd"), of_all(lab, "sha256sum /etc/etcd/member.key")
     with writing(lab):
-        c.do(KIND, [])
+        rotate(c)
     assert_finished(lab, c)
     assert of_all(lab, "pidof dockerd") == engines and not set(keys) & set(of_all(lab, "sha256sum /etc/etcd/member.key"))
     old_client = "ETCDCTL_CERT=/root/old/member.crt ETCDCTL_KEY=/root/old/member.key etcdctl --command-timeout=1s endpoint health --cluster"
@@ -106,7 +114,7 @@ def test_a_rotation_loses_no_write_and_ends_the_old_certificates(lab, c):
 
 def test_a_member_is_switched_off_meanwhile(lab, c):
     with writing(lab):
-        job = c.submit(KIND, [])
+        job = begin_rotation(c)
         until_stage_begins(c, job, "ca-issue")
         c.rest("POST", f"/v1/jobs/{job}/pause", {})
         c.until(lambda: c.job(job)["state"] == "paused", 300, "the pause")
@@ -121,7 +129,7 @@ def test_a_member_is_switched_off_meanwhile(lab, c):
         lab.up(4)
         c.do("verify", MANAGERS, vars={"etcd_verify_wait": 120})
         assert warnings(c) == {"authority_unfinished"}
-        c.do(KIND, [])
+        rotate(c)
     assert_finished(lab, c, new)
 
 
@@ -140,7 +148,7 @@ def test_members_whose_authority_is_lost_are_repaired_and_keep_their_certificate
 
 def test_a_rotation_without_the_old_key_survives_a_power_cut_of_the_controller(lab, c):
     with writing(lab):
-        job = c.submit(KIND, [])
+        job = begin_rotation(c)
         until_stage_begins(c, job, "ca-trust")
         c.power_cut()
         new = (c.state / "pki/etcd/next/ca.crt").read_text()
@@ -148,7 +156,7 @@ def test_a_rotation_without_the_old_key_survives_a_power_cut_of_the_controller(l
         if c.wait(job)["state"] != "succeeded":  # A cut between two runs interrupts nothing.
             assert warnings(c) == {"authority_unfinished"}
             c.do("update", ["node3"], services=["etcd"])
-            c.do(KIND, [])
+            rotate(c)
     assert_finished(lab, c, new)
 
 
