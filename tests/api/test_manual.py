@@ -42,11 +42,8 @@ WEB = {"services": [{"name": "web", "mode": "global", "image": "nginx", "running
                   "since": "2026-01-01T00:00:00Z"}]}
 JOB_AT_GATE = "add_cluster\n" + orders(site="gate:go") + "clusterctl node commission node7 --detach; until_true test -e double/go.waiting\n"
 ENGINE_DOWN = "until_true answers health '.verdict == \"warning\" and .checks[0].code == \"EngineDown\"'\n"
-# The stand-in's swarm and etcd forget the two lost managers, as the real ones do when node1 forces a new cluster.
-NEW_CLUSTER = orders(down=["node2", "node3"]) + """PYTHONPATH=$TOP/tests/doubles /usr/bin/python3 -Bc '
-from ansible_double import Cluster
-Cluster("double").change(lambda nodes: [nodes.pop(name) for name in ("node2", "node3")])'
-"""
+MAJORITY_LOST = "add_cluster\n" + orders(down=["node2", "node3"])
+RECOVERED = MAJORITY_LOST + "clusterctl cluster recover --from node1 --i-have-powered-it-off --yes\n"
 # Here node7 announces itself, as the line of the token would make it do.
 ANNOUNCE = """token=$(clusterctl cluster token create --join -q)
 jq -n --arg token "$token" --arg key "$(host_key 7)" '{token: $token, name: "node7", addr: "10.0.0.17", host_keys: [$key]}' |
@@ -126,7 +123,16 @@ SCENES = {
     ("docs/operations.md", "Remove a dead machine"): Scene("add_cluster\n" + orders(down=["node3"]), after="nodes_are Decommissioned node3"),
     ("docs/troubleshooting.md", "A node is not healthy"): Scene("add_cluster\n" + orders(quick=["stopped:node5:docker"]) + ENGINE_DOWN,
                                                                 shows="clusterctl node update node5"),
-    ("docs/troubleshooting.md", "Quorum refuses a command"): Scene("add_cluster\n" + NEW_CLUSTER, after="nodes_are Decommissioned 'node[2-3]'"),
+    ("docs/recovery.md", "A worker, or a minority of the managers"): Scene(
+        "add_cluster\n" + orders(down=["node3"]), after="nodes_are Decommissioned node3; nodes_are Allocated node7"),
+    ("docs/recovery.md", "The majority of the managers"): Scene(
+        MAJORITY_LOST, after="nodes_are Decommissioned 'node[2-3]'; nodes_are Allocated 'node[7-8]'"),
+    ("docs/recovery.md", "If a dead manager returns"): Scene(
+        RECOVERED + orders(down=["node3"]), after="nodes_are Decommissioned node2 '.status.conditions == []'"),
+    ("docs/recovery.md", "All managers"): Scene(
+        "add_cluster; clusterctl cluster backup --yes\n" + orders(down=["node1", "node2", "node3"]),
+        after="nodes_are Decommissioned 'node[1-3]'; nodes_are Allocated 'node[4-9]'"),
+    ("docs/recovery.md", "A key"): Scene(after="answers backups '.backups | length == 1'"),
     ("docs/updates.md", "Set a variable for all nodes"): Scene(after="""
         answers globals '.vars.docker_log_max_size == "100m"'; nodes_are Allocated 'node[1-6]' '.status.conditions == []'"""),
     ("docs/updates.md", "Upgrade a service"): Scene(after="answers globals '.vars.docker_version == \"26.1\"'"),
