@@ -112,23 +112,29 @@ def test_a_rotation_loses_no_write_and_ends_the_old_certificates(lab, c):
     assert not c.changed(c.do("update", MANAGERS, services=["etcd"])["id"])
 
 
+def switch_off_meanwhile(lab, c):
+    """Returns the new authority once the member is back."""
+    job = begin_rotation(c)
+    until_stage_begins(c, job, "ca-issue")
+    c.rest("POST", f"/v1/jobs/{job}/pause", {})
+    c.until(lambda: c.job(job)["state"] == "paused", 300, "the pause")
+    if etcd_leader(lab, "node1") == "node3":  # An election would fail writes, with or without a rotation.
+        lab.sh("node3", ETCDCTL + "etcdctl move-leader " + c.node("node1")["status"]["services"]["etcd"]["member_id"])
+    lab.run("kill", "node3")
+    c.rest("POST", f"/v1/jobs/{job}/resume", {})
+    ended = c.wait(job)
+    assert ended["state"] == "failed" and "node3" in ended["error"], c.explain(ended)
+    assert "rotation of its certificate authority is unfinished" in " ".join(c.cli("status", code=None).stdout.split())
+    new = (c.state / "pki/etcd/next/ca.crt").read_text()
+    lab.up(4)
+    c.do("verify", MANAGERS, vars={"etcd_verify_wait": 120})
+    assert warnings(c) == {"authority_unfinished"}
+    return new
+
+
 def test_a_member_is_switched_off_meanwhile(lab, c):
     with writing(lab):
-        job = begin_rotation(c)
-        until_stage_begins(c, job, "ca-issue")
-        c.rest("POST", f"/v1/jobs/{job}/pause", {})
-        c.until(lambda: c.job(job)["state"] == "paused", 300, "the pause")
-        if etcd_leader(lab, "node1") == "node3":  # An election would fail writes, with or without a rotation.
-            lab.sh("node3", ETCDCTL + "etcdctl move-leader " + c.node("node1")["status"]["services"]["etcd"]["member_id"])
-        lab.run("kill", "node3")
-        c.rest("POST", f"/v1/jobs/{job}/resume", {})
-        ended = c.wait(job)
-        assert ended["state"] == "failed" and "node3" in ended["error"], c.explain(ended)
-        assert "rotation of its certificate authority is unfinished" in " ".join(c.cli("status", code=None).stdout.split())
-        new = (c.state / "pki/etcd/next/ca.crt").read_text()
-        lab.up(4)
-        c.do("verify", MANAGERS, vars={"etcd_verify_wait": 120})
-        assert warnings(c) == {"authority_unfinished"}
+        new = switch_off_meanwhile(lab, c)
         rotate(c)
     assert_finished(lab, c, new)
 
@@ -146,16 +152,23 @@ def test_members_whose_authority_is_lost_are_repaired_and_keep_their_certificate
     assert not (c.state / "pki/etcd/ca.key").exists()
 
 
+def cut_power_meanwhile(c):
+    """Returns the new authority, after an update of a member that the rotation has not reached."""
+    job = begin_rotation(c)
+    until_stage_begins(c, job, "ca-trust")
+    c.power_cut()
+    new = (c.state / "pki/etcd/next/ca.crt").read_text()
+    c.start()
+    if c.wait(job)["state"] != "succeeded":  # A cut between two runs interrupts nothing.
+        c.do("update", ["node3"], services=["etcd"])
+        assert warnings(c) == {"authority_unfinished"}
+    return new
+
+
 def test_a_rotation_without_the_old_key_survives_a_power_cut_of_the_controller(lab, c):
     with writing(lab):
-        job = begin_rotation(c)
-        until_stage_begins(c, job, "ca-trust")
-        c.power_cut()
-        new = (c.state / "pki/etcd/next/ca.crt").read_text()
-        c.start()
-        if c.wait(job)["state"] != "succeeded":  # A cut between two runs interrupts nothing.
-            assert warnings(c) == {"authority_unfinished"}
-            c.do("update", ["node3"], services=["etcd"])
+        new = cut_power_meanwhile(c)
+        if warnings(c):
             rotate(c)
     assert_finished(lab, c, new)
 
