@@ -126,6 +126,8 @@ Json host_vars(const Host& host, const RunInput& input) {
   out["clusterctl_availability"] = fleet::word(host.availability);
   if (!host.existing.empty()) out["clusterctl_existing"] = host.existing;
   if (host.returning) out["clusterctl_returning"] = true;
+  if (host.adopted) out["clusterctl_adopted"] = true;
+  if (!host.note.empty()) out["clusterctl_note"] = unsafe_value(host.note);
   if (host.in_service) out["clusterctl_in_service"] = *host.in_service;
   return out;
 }

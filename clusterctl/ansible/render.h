@@ -32,6 +32,8 @@ struct Host {
   std::map<std::string, std::string> recorded;  // service -> member id
   std::string interpreter;     // the path of its Python, if known; `vars` override it
   Json vars = Json::object();  // merged operator variables, secrets resolved
+  bool adopted = false;        // What it holds belongs to the operator.
+  Json note = Json::object();  // The run leaves it on the node, unless it is empty.
 };
 
 struct RunInput {

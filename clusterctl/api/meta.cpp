@@ -32,6 +32,7 @@ void add_routes(Router& router, Controller& controller, About about,
   add_node_routes(router, controller);
   add_monitor_routes(router, controller);
   add_discovery_routes(router, controller);
+  add_adoption_routes(router, controller);
   add_join_routes(router, controller, about.packages);
   add_job_routes(router, controller);
   add_plan_routes(router, controller);

@@ -40,6 +40,8 @@ void add_node_routes(Router& router, controller::Controller& controller);
 void add_monitor_routes(Router& router, controller::Controller& controller);
 // Adds POST /v1/discoveries and GET /v1/discoveries/{id}.
 void add_discovery_routes(Router& router, controller::Controller& controller);
+// Adds POST /v1/adoptions and GET /v1/adoptions/{id}.
+void add_adoption_routes(Router& router, controller::Controller& controller);
 // Adds /v1/join and the routes below it, which need no API token, and /v1/join-tokens.
 void add_join_routes(Router& router, controller::Controller& controller,
                      const PackageOffer& packages);

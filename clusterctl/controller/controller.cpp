@@ -8,6 +8,7 @@
 #include "controller/health/full_looks.h"
 #include "controller/health/health.h"
 #include "controller/health/looks.h"
+#include "controller/jobs/adoptions.h"
 #include "controller/jobs/job_control.h"
 #include "controller/jobs/jobs.h"
 #include "controller/jobs/side_runs.h"
@@ -73,7 +74,8 @@ struct Controller::Parts {
   Globals globals{core};
   ClusterSettings cluster_settings{core};
   Plans plans{core};
-  Jobs jobs{core};
+  Adoptions adoptions{core};
+  Jobs jobs{core, adoptions};
   Steppers steppers{core};
   JobControl job_control{core, jobs, steppers};
   Scheduler scheduler{core, presence, steppers};
@@ -108,6 +110,7 @@ Status Controller::start() {
 
 void Controller::stop() {
   parts_->discoveries.stop();
+  parts_->adoptions.stop();
   parts_->health.stop_watching();
   parts_->looks.stop();
   parts_->full_looks.stop();
@@ -135,6 +138,9 @@ Presence& Controller::presence() {
 }
 Discoveries& Controller::discoveries() {
   return parts_->discoveries;
+}
+Adoptions& Controller::adoptions() {
+  return parts_->adoptions;
 }
 Nodes& Controller::nodes() {
   return parts_->nodes;

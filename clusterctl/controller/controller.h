@@ -10,6 +10,7 @@
 
 namespace clusterctl::controller {
 
+class Adoptions;
 class ClusterSettings;
 class Core;
 class Discoveries;
@@ -43,6 +44,7 @@ class Controller {
   JoinRequests& join_requests();
   Presence& presence();
   Discoveries& discoveries();
+  Adoptions& adoptions();
   Nodes& nodes();
   Globals& globals();
   ClusterSettings& cluster_settings();

@@ -243,6 +243,7 @@ NodeStatus read_status(Reader& r, const Json& o) {
   }
   if (o.contains("maintenance") && !o["maintenance"].is_null())
     s.maintenance = read_maintenance(r, r.object(o, "maintenance"));
+  s.adopted = r.time(o, "adopted");
   s.successor = r.text(o, "successor");
   s.interpreter = r.text(o, "interpreter");
   if (o.contains("monitor_name")) {
@@ -350,6 +351,7 @@ Json to_json(const NodeStatus& s) {
            {"conditions", Json::array()},
            {"maintenance", s.maintenance ? to_json(*s.maintenance) : Json()},
            {"fence_runs", s.fence_runs}};
+  if (s.adopted) out["adopted"] = format_time(*s.adopted);
   for (const Condition& c : s.conditions) out["conditions"].push_back(to_json(c));
   for (const Warning& w : s.warnings) out["warnings"].push_back(to_json(w));
   return out;

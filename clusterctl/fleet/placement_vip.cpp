@@ -29,6 +29,18 @@ void refuse_taken(const Candidate& c, const std::string& vip, const Node& owner,
   out.refuse("vip_taken", c, c.node->name + ": " + taken(vip, owner), kSetFree);
 }
 
+// An adoption may have found several managers without an address, and it does not demand one.
+bool runs_without_address(const Placement& p, const Candidate& c) {
+  const auto in_service = std::ranges::count_if(p.candidates, [](const Candidate& one) {
+    return one.role == Role::kManager && one.node->status.applied && !one.becomes_manager;
+  });
+  if (var_text(c.vars, "vip_provider") == "none" && std::ssize(p.managers) + in_service > 1)
+    return true;
+  return c.node->status.adopted || std::ranges::any_of(p.managers, [](const Node* node) {
+           return node->status.adopted.has_value();
+         });
+}
+
 // Checks that the address is an IP address inside the control subnet that no node uses.
 void check_address(const Placement& p, const Candidate& c, const std::string& vip, Findings& out) {
   if (!is_ip(vip)) {
@@ -101,7 +113,8 @@ void check_vip(const Placement& p, Findings& out) {
     }
     if (is_set(c.vars, "service_vip")) {
       check_address(p, c, var_text(c.vars, "service_vip"), out);
-    } else if (managers > 1 && var_text(c.vars, "vip_provider") != "external") {
+    } else if (managers > 1 && var_text(c.vars, "vip_provider") != "external" &&
+               !runs_without_address(p, c)) {
       out.refuse("vip_required", c,
                  fmt::format("{}: {} managers need a shared address, but service_vip is not set",
                              c.node->name, managers),

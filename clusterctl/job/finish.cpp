@@ -117,6 +117,7 @@ class Finish {
     const bool stays = kind.events->by_batch && fleet_.nodes.at(n.node).status.maintenance;
     if (!stays) change.event = kind.events->success;
     change.reach(fleet::Milestone::kWorkSucceeded);
+    if (kind.leaves || (kind.joins && job_.request.wipe)) change.adopted = false;
     if (!kind.leaves) {
       change.applied = plan::applied_after(fleet_, catalog_, plan_, fleet_.nodes.at(n.node));
       forget_if_changed(n.node, **change.applied);
@@ -159,14 +160,14 @@ class Finish {
     NodeChange change = unchanged(n);
     if (!is_rolling(job_) || n.begun)
       change.event = n.touched ? kind.events->failure : kind.events->untouched;
-    const bool clean = !n.touched || n.cleanup == "cleaned";
+    const bool clean = !n.touched || n.cleanup == "cleaned" || kind.adopts;
     // A node has not failed if the job never got to it, or cleaned it after a cancel.
     if ((n.state == OutcomeState::kFailed && !was_refused(n)) || !clean)
       change.set_condition(fleet::condition::kFailed, n.message, job_.id, now_);
     if (!clean) change.set_condition(kind.events->mark, mark_reason(n), job_.id, now_);
     if (job_.reason == "interrupted" && (!is_rolling(job_) || n.begun))
       change.set_condition(fleet::condition::kInterrupted, job_.error, job_.id, now_);
-    if (clean && n.touched) change.reach(fleet::Milestone::kCleanedUp);
+    if (clean && n.touched && !kind.adopts) change.reach(fleet::Milestone::kCleanedUp);
     if (kind.joins) {
       change.clear_services = clean;
       change.undo_spec = true;

@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "job/adopted_health.h"
 #include "job/hardware_fit.h"
 #include "job/own_host.h"
 #include "job/version_check.h"
@@ -30,6 +31,8 @@ constexpr std::array kResultChecks{
         [](const Checked& c) { refuse_machines(c.job, c.stage, c.fleet, c.catalog, c.outcome); }},
     ResultCheck{plan::Proof::kHealth,
                 [](const Checked& c) { refuse_other_version(c.job, c.stage, c.outcome); }},
+    ResultCheck{plan::Proof::kHealth,
+                [](const Checked& c) { tolerate_unhealthy_members(c.job, c.stage, c.outcome); }},
 };
 
 }  // namespace

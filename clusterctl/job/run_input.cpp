@@ -9,6 +9,7 @@
 #include "job/early_verify.h"
 #include "job/undo.h"
 #include "plan/added_services.h"
+#include "plan/adopted.h"
 #include "plan/drift.h"
 #include "plan/kinds.h"
 #include "plan/losses.h"
@@ -53,7 +54,12 @@ std::vector<std::string> capabilities_of(const fleet::Node& node, const Job& job
 // Returns true if the job commissions the node, or checks whether it could.
 bool is_newcomer(const fleet::Node& node, const Job& job) {
   const plan::Kind& kind = plan::kind_of(job.part_of(node.id));
-  return kind.joins || (kind.takes.has(plan::Field::kWipe) && !node.status.applied);
+  return kind.joins || (kind.takes.has(plan::Field::kKeepExisting) && !node.status.applied);
+}
+
+// Returns true if the stage's nodes count as having the variables that it runs with.
+bool applies_variables(const Job& job, const plan::Stage& stage) {
+  return plan::converges(stage) || (plan::kind_of(job.kind).adopts && !is_read_only(stage));
 }
 
 bool was_decommissioned(const fleet::NodeStatus& status) {
@@ -133,6 +139,15 @@ class InputBuilder {
     in.secret_values.insert(in.secret_values.end(), values.begin(), values.end());
   }
 
+  void add_ownership(ansible::Host& host, const fleet::Node& node) const {
+    host.adopted = node.status.adopted.has_value();
+    if (!host.target) return;
+    if (cleans(stage_.def) && plan::wipes_adopted(job_.request, node)) host.existing = "wipe";
+    if (applies_variables(job_, stage_.def))
+      host.note =
+          plan::note_for_node(*fleet_, context_.catalog, node, host.host_group, host.capabilities);
+  }
+
   Status add_host(ansible::RunInput& in, const std::string& id, bool target) {
     const auto it = fleet_->nodes.find(id);
     if (it == fleet_->nodes.end()) {
@@ -158,6 +173,7 @@ class InputBuilder {
       host.existing = request.wipe ? "wipe" : request.keep_existing ? "keep" : "refuse";
       host.returning = was_decommissioned(node.status);
     }
+    add_ownership(host, node);
     if (const auto services = stage_.def.services.find(id); services != stage_.def.services.end()) {
       host.services = services->second;
     }
@@ -183,7 +199,7 @@ class InputBuilder {
 
 void note_rendered(Job& job, const StageStatus& stage, const fleet::Snapshot& fleet,
                    const catalog::Catalog& catalog) {
-  if (!plan::converges(stage.def) && !stage.def.vars.compare) return;
+  if (!applies_variables(job, stage.def) && !stage.def.vars.compare) return;
   for (const std::string& id : stage.nodes) {
     const auto node = fleet.nodes.find(id);
     if (node == fleet.nodes.end()) continue;

@@ -34,8 +34,8 @@ struct NodeChange {
   std::optional<std::optional<fleet::Applied>> applied;
   std::optional<fleet::Availability> applied_availability;
   std::optional<std::optional<fleet::Maintenance>> maintenance;
-  std::optional<bool> adopted;
-  std::optional<std::string> successor;                  // id of the node that replaces it
+  std::optional<bool> adopted;           // False removes the mark, which only an adoption sets.
+  std::optional<std::string> successor;  // id of the node that replaces it
   std::map<std::string, fleet::ServiceStatus> services;  // added or replaced
   bool clear_services = false;                           // This happens before `services` are set.
   std::vector<fleet::WarningReport> warnings;

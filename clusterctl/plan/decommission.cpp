@@ -10,6 +10,7 @@
 #include "fleet/lifecycle.h"
 #include "fleet/operation.h"
 #include "fleet/words.h"
+#include "plan/adopted.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
 #include "plan/majority.h"
@@ -147,6 +148,10 @@ void Decommission::check_managers() {
                             "",
                             {"force"}});
     }
+  }
+  if (staying_.empty() && !request_.force) {
+    if (auto left = check_unadopted_members(context_, leaving_managers_))
+      problems_.add(Code::kConflict, std::move(*left));
   }
   for (Problem& p : check_removing(context_, targets_, dead_, plan_.quorum))
     problems_.add(Code::kConflict, std::move(p));

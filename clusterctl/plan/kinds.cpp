@@ -25,6 +25,7 @@ Result<Plan> plan_maintenance_exit(const Context& context);
 Result<Plan> plan_reboot(const Context& context);
 Result<Plan> plan_etcd_authority(const Context& context);
 std::vector<Problem> recheck_etcd_authority(const Context& context, const Plan& plan);
+Result<Plan> plan_adopt(const Context& context);
 
 namespace {
 
@@ -64,7 +65,7 @@ constexpr std::array kTable{
          .joins = true},
     Kind{.name = kind_name::kDecommission,
          .make = plan_decommission,
-         .takes = kLeaving | Fields{Field::kHostGroup},
+         .takes = kLeaving | Fields{Field::kHostGroup, Field::kWipe},
          .from_apply = kDraining | Fields{Field::kAllowOutage, Field::kLevel, Field::kDrain},
          .events =
              NodeEvents{Event::kDecommission, Event::kDecommissioned, Event::kDecommissionFailed,
@@ -204,6 +205,12 @@ constexpr std::array kTable{
          .takes = {Field::kVars},
          .recheck = recheck_etcd_authority,
          .targets = Targets::kManagers},
+    Kind{.name = "adopt",
+         .make = plan_adopt,
+         .takes = {Field::kAdoption, Field::kTrustNotes, Field::kSwarmId},
+         .events = NodeEvents{Event::kCommission, Event::kCommissioned, Event::kCommissionFailed,
+                              Event::kCommissionFailed, ""},
+         .adopts = true},
 };
 
 constexpr std::string_view kFieldNames[] = {
@@ -231,6 +238,8 @@ constexpr std::string_view kFieldNames[] = {
     "version",
     "always",
     "adoption",
+    "trust_notes",
+    "swarm_id",
     "skip_backup",
     "from",
     "from_backup",

@@ -64,6 +64,8 @@ enum class Field : uint8_t {
   kVersion,
   kAlways,
   kAdoption,
+  kTrustNotes,
+  kSwarmId,
   kSkipBackup,
   kFrom,
   kFromBackup,
@@ -166,6 +168,9 @@ struct Kind {
   // The job adds its nodes to the cluster. Their machines are checked against the placement rules
   // again after the `check` stage, and their desired availability is applied.
   bool joins = false;
+  // The job records nodes that are members already, on the findings of Request::adoption. It takes
+  // unhealthy ones too, and a failure leaves nothing to clean.
+  bool adopts = false;
   // The job removes its nodes from the cluster, and success clears their applied state. Short id
   // prefixes are refused as names, and replaced hardware need not be confirmed first.
   bool leaves = false;

@@ -6,6 +6,7 @@
 
 #include "base/name_lists.h"
 #include "base/strings.h"
+#include "plan/adopted.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
 
@@ -88,13 +89,17 @@ class Foresight {
   Status check(bool more_room) {
     for (const Stage& stage : plan_.stages) {
       for (const std::string& id : stage.nodes) {
-        if (cleans_engine(catalog_, stage, id)) note_cleanup(stage.vars.cleanup_level, name(id));
+        if (cleans_engine(catalog_, stage, id) &&
+            !keeps_adopted_engine(request_, plan_, snapshot_.nodes.at(id)))
+          note_cleanup(stage.vars.cleanup_level, name(id));
         note_restart(restart_in(catalog_, request_, stage), name(id));
       }
     }
     for (const std::string& id : plan_.targets) {
       if (is_wiped(request_, plan_, id)) note_wipe(name(id));
     }
+    for (std::string& note : notes_on_adopted(snapshot_, request_, plan_))
+      plan_.notes.push_back(std::move(note));
     if (survey_ && survey_->asked_newcomers) note_firewalls();
     // The drains of an update that compares first, or of a replacement, may turn out differently.
     const bool compares = !plan_.stages.empty() && plan_.stages[0].vars.compare;
@@ -233,9 +238,11 @@ void add_questions(const fleet::Snapshot& snapshot, const catalog::Catalog& cata
   for (const Stage& stage : plan.stages) {
     const bool restarts = restart_in(catalog, request, stage) != Restart::kNo;
     for (const std::string& id : stage.nodes) {
-      if (cleans_engine(catalog, stage, id) && stage.vars.cleanup_level != "membership")
-        questions.cleaned.insert(id);
       const Node& node = snapshot.nodes.at(id);
+      if (cleans_engine(catalog, stage, id) && stage.vars.cleanup_level != "membership" &&
+          !keeps_adopted_engine(request, plan, node))
+        questions.cleaned.insert(id);
+      if (cleans(stage) && wipes_adopted(request, node)) questions.wiped.insert(id);
       if (restarts && serves(node) && role_of(catalog, node) == fleet::Role::kManager)
         questions.restarted.insert(id);
     }

@@ -22,6 +22,8 @@ inline constexpr std::array kPlainFields{
     PlainField{.field = Field::kWith, .text = &Request::with},
     PlainField{.field = Field::kTakeVars, .flag = &Request::take_vars},
     PlainField{.field = Field::kAdoption, .text = &Request::adoption},
+    PlainField{.field = Field::kTrustNotes, .flag = &Request::trust_notes},
+    PlainField{.field = Field::kSwarmId, .text = &Request::swarm_id},
     PlainField{.field = Field::kSkipBackup, .flag = &Request::skip_backup},
     PlainField{.field = Field::kFrom, .text = &Request::from},
     PlainField{.field = Field::kFromBackup, .text = &Request::from_backup},

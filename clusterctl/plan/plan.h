@@ -66,6 +66,8 @@ struct Request {
   std::string version;                // service-upgrade: the new version
   std::string with;                   // replace: the new node
   std::string adoption;               // adopt: the id of the findings that the user has confirmed
+  bool trust_notes = false;           // adopt: the claims of the nodes' notes are used
+  std::string swarm_id;               // adopt: the swarm that the findings describe
   bool skip_backup = false;           // service-upgrade: no backup is made first
   std::string from;                   // recover: the surviving manager
   std::string from_backup;            // restore: the id of the backup

@@ -57,6 +57,8 @@ const std::vector<std::string> kKeys{"keep_existing",
                                      "accept_downtime",
                                      "look",
                                      "adoption",
+                                     "trust_notes",
+                                     "swarm_id",
                                      "skip_backup",
                                      "from",
                                      "from_backup"};

@@ -85,6 +85,11 @@ void check_pair(fleet::Problems& problems, const Request& r) {
 void check_in_use(fleet::Problems& problems, const Request& r) {
   check_field(problems, r, r.keep_existing, Field::kKeepExisting);
   check_field(problems, r, r.wipe, Field::kWipe);
+  if (r.wipe && kind_of(r.kind).leaves && (r.level == "membership" || r.powered_off)) {
+    refuse_field(problems, r, "wipe",
+                 r.powered_off ? "a machine that is powered off cannot be wiped"
+                               : "the level membership deletes nothing; leave out one of the two");
+  }
   if (!r.keep_existing || !r.wipe) return;
   problems.add(Code::kInvalid,
                Problem{"keep_and_wipe", "\"keep_existing\" and \"wipe\" cannot be combined",

@@ -51,6 +51,7 @@ constexpr std::array kStageTypes{
     StageType{.name = "reboot", .playbook = "reboot.yml", .falls_silent = true},
     StageType{.name = "unlock", .playbook = "unlock.yml"},
     StageType{.name = "release-address", .playbook = "release.yml"},
+    StageType{.name = "adopt", .playbook = "adopt.yml"},
     StageType{.name = "step-down", .playbook = "site.yml"},
     StageType{.name = "put-back", .playbook = "site.yml"},
     StageType{.name = stage_name::kBackup,

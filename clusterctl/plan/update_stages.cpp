@@ -7,6 +7,7 @@
 #include "base/strings.h"
 #include "fleet/conditions.h"
 #include "plan/added_services.h"
+#include "plan/adopted.h"
 #include "plan/drift.h"
 #include "plan/kinds.h"
 #include "plan/no_drain.h"
@@ -114,7 +115,13 @@ std::map<std::string, Availability> UpdateStages::to_drain(const NodeList& batch
 }
 
 Stage UpdateStages::convergence(const NodeList& nodes) const {
-  return stage(request_.version.empty() ? "site" : "upgrade", nodes);
+  Stage out = stage(request_.version.empty() ? "site" : "upgrade", nodes);
+  // An adopted cluster may get its etcd later, and no peer can tell about that one.
+  if (founds_missing_service(context_, *nodes[0], out.services[nodes[0]->id])) {
+    out.vars.initiator = nodes[0]->name;
+    out.vars.peer.clear();
+  }
+  return out;
 }
 
 void UpdateStages::add(Stage stage, int batch) {

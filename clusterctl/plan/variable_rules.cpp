@@ -11,6 +11,7 @@
 #include "base/strings.h"
 #include "base/versions.h"
 #include "fleet/vars.h"
+#include "plan/adopted.h"
 #include "plan/candidates.h"
 
 namespace clusterctl::plan {
@@ -99,9 +100,10 @@ fleet::Findings check_variables(const Context& context, const UpdatedServices& s
       if (!services.covers(name)) candidates.back().untouched.push_back(name);
     }
   }
-  return check_placement(
-      placement_for(context, candidates, context.managers(ids_of(nodes)), nullptr),
-      fleet::Rules::kVariables);
+  return tolerate_as_found(
+      context,
+      check_placement(placement_for(context, candidates, context.managers(ids_of(nodes)), nullptr),
+                      fleet::Rules::kVariables));
 }
 
 std::vector<Problem> newly_broken_rules(const fleet::Snapshot& before, const fleet::Snapshot& after,

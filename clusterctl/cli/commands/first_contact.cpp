@@ -123,11 +123,15 @@ class Contacting {
     access_ = std::move(*access);
     access_.client.connect_timeout = wish_.connect_timeout;
     raise_descriptor_limit(kDescriptorsForScan);
+    if (passwords_) {
+      access_.client.passwords = &*passwords_;
+      return {};
+    }
     std::string given;
     scan::Passwords::Ask ask;
     if (session_.terminal.can_ask()) {
-      ask = [this](const std::string& question) {
-        return session_.terminal.ask(clean(question), true);
+      ask = [&terminal = session_.terminal](const std::string& question) {
+        return terminal.ask(clean(question), true);
       };
     } else if (wish_.password_stdin) {
       given = session_.terminal.ask("", true);
@@ -287,11 +291,13 @@ class Contacting {
   }
 
   Status print(const Json& machines, const std::vector<std::string>& silent) {
-    if (is_for_people() && !rows_.empty()) {
+    if (is_for_people() && !rows_.empty() && !wish_.rows) {
       if (auto printed = print_found(session_, rows_); !printed) return printed;
     }
     print_failures(session_, rows_, "error");
-    if (session_.structured()) {
+    if (wish_.rows) {
+      *wish_.rows = machines;
+    } else if (session_.structured()) {
       session_.data({{"machines", machines}, {"silent", scan::address_ranges(silent)}});
     } else if (session_.names_only()) {
       for (const Json& row : rows_) {
@@ -309,7 +315,8 @@ class Contacting {
   const FirstContact& wish_;
   SurveyRules rules_;
   OwnAccess access_;
-  std::optional<scan::Passwords> passwords_;
+  std::optional<scan::Passwords> own_passwords_;
+  std::optional<scan::Passwords>& passwords_ = wish_.passwords ? *wish_.passwords : own_passwords_;
   std::string public_key_, cluster_id_;
   Json nodes_;
   std::vector<Prospect> all_;

@@ -3,10 +3,12 @@
 // Single-threaded, though it starts threads of its own.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "base/json.h"
 #include "cli/session.h"
+#include "scan/passwords.h"
 #include "scan/targets.h"
 
 namespace clusterctl::cli {
@@ -22,6 +24,10 @@ struct FirstContact {
   // For `node add`, these are the name of its one node and a patch of that node's spec.
   std::string name;
   Json more_spec = Json::object();
+  // A command that goes on afterwards gets the rows of the machines in place of the closing report,
+  // and keeps the passwords for its next contact.
+  Json* rows = nullptr;
+  std::optional<scan::Passwords>* passwords = nullptr;
 };
 
 // Returns the exit code.

@@ -9,6 +9,7 @@
 #include "base/name_lists.h"
 #include "base/strings.h"
 #include "cli/commands/backup_commands.h"
+#include "cli/commands/cluster_adopt.h"
 #include "cli/commands/job_command.h"
 #include "cli/commands/job_factories.h"
 #include "cli/text.h"
@@ -118,6 +119,7 @@ constexpr std::array kJobKinds{
             .verb = "upgrade",
             .make = make_service_upgrade,
             .next = after_upgrade},
+    JobKind{.name = "adopt", .noun = "cluster", .make = make_cluster_adopt, .next = after_adoption},
     JobKind{.name = "observe", .noun = "manager", .verb = "ls"},
     JobKind{.name = "backup",
             .noun = "cluster",

@@ -170,6 +170,7 @@ std::string details_of(const Json& node, const NodePageStyle& style, const Fleet
          row("Versions", map_text(field(spec, "versions"))) +
          row("Variables", map_text(field(spec, "vars"))) +
          row("Hardware", hardware_text(field(status, "hardware"))) +
+         row("Adopted", style.time(field(status, "adopted"))) +
          row("Created", style.time(field(node, "created"))) +
          style.table("Services", service_reports(node, health, style.now)) +
          style.table("Conditions", condition_reports(status, style.now)) +

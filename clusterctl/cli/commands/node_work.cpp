@@ -106,6 +106,7 @@ class Decommission final : public JobCommand {
         "Drains the nodes and cleans them. The default level, state, DELETES their\n"
         "containers and volumes, except those from before the commission.\n"
         "--level membership keeps them. The plan and the question name what goes.\n\n"
+        "A node that was adopted keeps its engine and all volumes, unless you pass --wipe.\n\n"
         "Asks for confirmation unless you pass --yes. If a machine is permanently unreachable,\n"
         "power it off and pass --force --i-have-powered-it-off.");
   }
@@ -115,6 +116,7 @@ class Decommission final : public JobCommand {
     value(o, "host_group", "-g,--host-group", "GROUP",
           "select all nodes in this host group instead of naming them");
     removal(o);
+    flag(o, "wipe", "--wipe", "also delete the containers and volumes of adopted nodes");
     force(o);
     allow_outage(o);
     common(o);
@@ -128,7 +130,7 @@ class Decommission final : public JobCommand {
   }
   bool asks() const override { return true; }
   std::string question(const std::vector<std::string>& nodes) const override {
-    return fmt::format("Decommission {}?", listed(nodes));
+    return fmt::format("{} {}?", wipes() ? "Decommission and wipe" : "Decommission", listed(nodes));
   }
 };
 
@@ -139,7 +141,8 @@ class Replace final : public JobCommand {
         "The new node inherits the old node's host group, capabilities, availability and\n"
         "labels; its own labels take precedence. The old node leaves once the new one is\n"
         "verified. The default level, state, DELETES the old node's containers and\n"
-        "volumes, and nothing is copied. --level membership keeps them.\n\n"
+        "volumes, and nothing is copied. --level membership keeps them.\n"
+        "An adopted node always keeps them, since --wipe is meant for the new machine.\n\n"
         "If the old node is permanently unreachable, power it off and pass --force\n"
         "--i-have-powered-it-off; it is then removed first. If the job fails partway, continue\n"
         "with clusterctl job resume or run the same command again.\n\n"

@@ -5,6 +5,7 @@
 #include "base/strings.h"
 #include "base/time.h"
 #include "controller/backups/backup_folder.h"
+#include "controller/jobs/adoptions.h"
 #include "controller/jobs/job_queue.h"
 #include "controller/jobs/surveys.h"
 #include "controller/state/by_prefix.h"
@@ -12,6 +13,7 @@
 #include "controller/state/edit.h"
 #include "controller/state/idempotency.h"
 #include "fleet/snapshot.h"
+#include "plan/kinds.h"
 #include "plan/plan.h"
 
 namespace clusterctl::controller {
@@ -71,6 +73,8 @@ Result<Accepted> Jobs::create(const Json& body, const Caller& caller, const std:
   }
   const auto now = edit.state();
   if (auto ok = check_named_version(*now->fleet, *request, if_match); !ok) return fail(ok.error());
+  if (plan::kind_of(request->kind).adopts)
+    return adoptions_.accept(edit, *request, {caller.name(), key, digest});
   if (!request->dry_run) {
     if (auto ok = check_busy(*now, *request); !ok) return fail(ok.error());
   }

@@ -19,6 +19,7 @@
 
 namespace clusterctl::controller {
 
+class Adoptions;
 class Core;
 
 // The answer to a request for work: the job, or its plan in a dry run.
@@ -31,7 +32,7 @@ struct Accepted {
 
 class Jobs {
  public:
-  explicit Jobs(Core& core) : core_(core) {}
+  Jobs(Core& core, Adoptions& adoptions) : core_(core), adoptions_(adoptions) {}
 
   // Takes the body of POST /v1/jobs. `key` is an idempotency key or empty. `if_match` holds
   // versions of the one node that the request names.
@@ -49,6 +50,7 @@ class Jobs {
 
  private:
   Core& core_;
+  Adoptions& adoptions_;
 };
 
 }  // namespace clusterctl::controller

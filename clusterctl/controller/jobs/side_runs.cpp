@@ -55,7 +55,8 @@ Result<ansible::RunInput> side_run_input(Core& core, std::shared_ptr<const fleet
 
 Result<ansible::RunResult> side_run(Core& core, const ansible::RunInput& input,
                                     const plan::Stage& stage, std::chrono::seconds limit,
-                                    const std::function<bool()>& give_up) {
+                                    const std::function<bool()>& give_up,
+                                    std::string* known_hosts) {
   run::Runs& runs = core.runs();
   const std::string& id = input.run_id;
   auto files = ansible::render(input);
@@ -76,6 +77,7 @@ Result<ansible::RunResult> side_run(Core& core, const ansible::RunInput& input,
     });
     runs.follow(id, {}, [&](std::string_view line) { result.feed_line(line); });
   }
+  if (known_hosts) *known_hosts = runs.read_known_hosts(id).value_or("");
   remove_side_run(runs, id);
   if (!started) return fail(started.error());
   return result;

@@ -23,10 +23,12 @@ Result<ansible::RunInput> side_run_input(Core& core, std::shared_ptr<const fleet
                                          const job::StageStatus& stage);
 
 // Runs the playbook. It is stopped at the time limit, or when `give_up` returns true, which another
-// thread calls a few times a second.
+// thread calls a few times a second. `known_hosts` gets the host keys, including those that ssh has
+// learnt.
 Result<ansible::RunResult> side_run(Core& core, const ansible::RunInput& input,
                                     const plan::Stage& stage, std::chrono::seconds limit,
-                                    const std::function<bool()>& give_up = {});
+                                    const std::function<bool()>& give_up = {},
+                                    std::string* known_hosts = nullptr);
 
 // Stops and removes the runs of a daemon that was killed. Their inventories hold secrets.
 void remove_old_side_runs(Core& core);

@@ -31,6 +31,7 @@ Status apply(fleet::Node& node, const job::NodeChange& change, Time now) {
   if (change.applied_availability)
     fleet::set_applied_availability(node, *change.applied_availability);
   if (change.maintenance) fleet::set_maintenance(node, *change.maintenance);
+  if (change.adopted && !*change.adopted) node.status.adopted.reset();
   if (change.successor) fleet::set_successor(node, *change.successor);
   if (change.hardware) fleet::record_hardware(node, *change.hardware);
   if (change.interpreter) fleet::set_interpreter(node, *change.interpreter);

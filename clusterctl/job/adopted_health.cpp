@@ -1,0 +1,34 @@
+#include "job/adopted_health.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "plan/kinds.h"
+
+namespace clusterctl::job {
+
+void tolerate_unhealthy_members(const Job& job, const StageStatus& stage, StageOutcome& outcome) {
+  if (!plan::kind_of(job.kind).adopts || outcome.state != StageState::kFailed ||
+      !outcome.error.empty())
+    return;
+  std::set<std::string> reported;
+  for (const NodeChange& seen : outcome.observations) {
+    const auto services = stage.def.services.find(seen.id);
+    const auto has_report = [&](const std::string& name) { return seen.services.contains(name); };
+    if (services != stage.def.services.end() && std::ranges::all_of(services->second, has_report))
+      reported.insert(seen.id);
+  }
+  std::erase_if(outcome.failures, [&](const Failure& failure) {
+    const NodeOutcome* node = job.outcome(failure.node);
+    if (!node || !reported.contains(failure.node)) return false;
+    outcome.warnings.push_back(
+        {"adopted_unhealthy", "it is adopted, but not healthy: " + failure.message,
+         fmt::format("`clusterctl node update {}` repairs it", node->name), node->name});
+    return true;
+  });
+  if (outcome.failures.empty()) outcome.state = StageState::kSucceeded;
+}
+
+}  // namespace clusterctl::job
