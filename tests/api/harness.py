@@ -95,8 +95,8 @@ class Double:
                 call = json.loads((path / "call.json").read_text())
                 call["dir"] = path
                 found.append(call)
-        if playbook is None:  # A survey is no part of a job.
-            return [c for c in found if pathlib.Path(c["playbook"]).stem != "survey"]
+        if playbook is None:  # A survey and a look at a swarm are no part of a job.
+            return [c for c in found if pathlib.Path(c["playbook"]).stem not in ("survey", "describe")]
         return [c for c in found if pathlib.Path(c["playbook"]).stem == playbook]
 
     def variables(self, playbook):

@@ -2,6 +2,7 @@
 
 import pytest
 
+from adopting import tour_of_adoption
 from bare import Bare
 from contract import Contract, watched
 from harness import wait_for
@@ -252,6 +253,7 @@ def test_every_answer_is_as_described_and_everything_described_exists(stopped):
     assert daemon.get("/v1/notifications?limit=1").ok()["next"] == "hook"
     wait_for(lambda: daemon.get("/v1/notifications").ok()["receivers"][0]["delivered"], "a notification")
     tour_of_health(daemon)
+    tour_of_adoption(daemon)
     receiver.end()
     assert sorted(set(faults)) == []
     assert sorted(contract.answers_never_seen()) == []

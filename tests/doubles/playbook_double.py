@@ -6,6 +6,7 @@ import signal
 import sys
 import time
 
+from adopt_double import AdoptionMixin
 from ansible_double import QUORUM_SERVICES, Cancelled, Cluster, Events, Given, Orders, write_whole
 from backup_double import backup
 from authority_double import authority
@@ -16,7 +17,7 @@ DOORS = {"check": "check", "observe": "verify", "site": "main", "verify": "verif
          "survey": "survey", "unlock": "unlock", "look": "verify", "release": "cleanup"}
 
 
-class Playbook:
+class Playbook(AdoptionMixin):
     backup = backup
 
     def __init__(self, given, cluster, events, orders):

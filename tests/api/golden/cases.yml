@@ -175,6 +175,10 @@ cluster backup-policy:
   show: ["cluster backup-policy"]
   json: ["cluster backup-policy"]
   refuse: ["cluster backup-policy --every soon", "cluster backup-policy --every 6h --at 02:30", "cluster backup-policy --recipient x"]
+cluster adopt:
+  show: ["cluster adopt m1 --plan"]
+  refuse: ["cluster adopt", "cluster adopt m1", "cluster adopt w1 --plan", "cluster adopt 192.0.2.1-3 --plan"]
+  complete: ["cluster adopt --tr"]
 cluster init:
   refuse: ["cluster init x", "cluster init --accept-policy x", "cluster init --availability x", "cluster init --vip x"]
   complete: ["cluster init --a", "cluster init --accept-policy "]
