@@ -57,9 +57,10 @@ bool is_newcomer(const fleet::Node& node, const Job& job) {
   return kind.joins || (kind.takes.has(plan::Field::kKeepExisting) && !node.status.applied);
 }
 
-// Returns true if the stage's nodes count as having the variables that it runs with.
+// Returns true if the stage's nodes may count as having its variables afterwards.
 bool applies_variables(const Job& job, const plan::Stage& stage) {
-  return plan::converges(stage) || (plan::kind_of(job.kind).adopts && !is_read_only(stage));
+  return plan::converges(stage) || stage.vars.compare ||
+         (plan::kind_of(job.kind).adopts && !is_read_only(stage));
 }
 
 bool was_decommissioned(const fleet::NodeStatus& status) {
@@ -199,7 +200,7 @@ class InputBuilder {
 
 void note_rendered(Job& job, const StageStatus& stage, const fleet::Snapshot& fleet,
                    const catalog::Catalog& catalog) {
-  if (!applies_variables(job, stage.def) && !stage.def.vars.compare) return;
+  if (!applies_variables(job, stage.def)) return;
   for (const std::string& id : stage.nodes) {
     const auto node = fleet.nodes.find(id);
     if (node == fleet.nodes.end()) continue;

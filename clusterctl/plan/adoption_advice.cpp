@@ -40,8 +40,8 @@ void advise_on_address(const fleet::Snapshot& before, Adoption& adoption) {
   const std::string wanted = fleet::var_text(before.globals, "service_vip");
   adoption.later.push_back(
       {"no_vip", "the managers share no virtual address",
-       fmt::format("`clusterctl global set vip_provider=ucarp service_vip={}`, then `clusterctl "
-                   "node update`",
+       fmt::format("`clusterctl global set {}service_vip={}`, then `clusterctl node update`",
+                   fleet::var_text(globals, "vip_provider") == "none" ? "vip_provider=ucarp " : "",
                    wanted.empty() ? "ADDRESS" : wanted),
        ""});
 }

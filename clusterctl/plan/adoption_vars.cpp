@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <tuple>
 
 #include "base/strings.h"
 #include "fleet/input_checks.h"
@@ -64,7 +65,8 @@ class FoundVariables {
   void take_cluster_variables() {
     std::vector<const MemberOutcome*> speakers = nodes_;
     std::ranges::stable_sort(speakers, {}, [](const MemberOutcome* node) {
-      return std::pair(node->member->role, -std::ssize(node->machine->report->found));
+      const MachineReport& report = *node->machine->report;
+      return std::tuple(node->member->role, -std::ssize(report.found), report.etcd.empty());
     });
     for (auto it = speakers.rbegin(); it != speakers.rend(); ++it)
       of_cluster_.update(cluster_variables_of(**it));
@@ -82,8 +84,8 @@ class FoundVariables {
       one[name] = value;
       if (auto ok = rules_.check_vars(one); !ok) {
         adoption_.warnings.push_back({"claim_refused",
-                                      "a variable of its note is not used: " + ok.error().message,
-                                      "", adoption_.after.nodes.at(node.node).name});
+                                      "a claim of its note is not used: " + ok.error().message, "",
+                                      adoption_.after.nodes.at(node.node).name});
       } else if (!of_cluster_.contains(name)) {
         out[name] = value;
       }
@@ -135,7 +137,9 @@ class FoundVariables {
     const auto managers = std::ranges::count_if(adoption_.members, [](const MemberOutcome& one) {
       return one.member->role == fleet::Role::kManager;
     });
-    if (managers > 1) globals_["vip_provider"] = "none";
+    // Such nodes are not marked as adopted, so the rules would demand an address of them.
+    if (managers > 1 && nodes_[0]->machine->report->made_by_clusterctl)
+      globals_["vip_provider"] = "none";
   }
 
   void store(fleet::Node& node, const Json& wanted) {

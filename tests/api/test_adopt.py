@@ -47,12 +47,12 @@ def test_a_swarm_is_adopted_as_it_is_and_a_missing_member_later(daemon):
     shown = adopt(daemon, "--plan")
     print(shown)
     assert max(map(len, shown.splitlines())) <= 80 and len(daemon.get("/v1/nodes").ok()["nodes"]) == 1
-    for words in ("docker_data_root=/srv/docker", "w1: zone=a", "docker_version=24.0.7", fingerprint(4), "swarm_unlock_key", "etcd_provider=clusterctl",
+    for words in ("docker_data_root=/srv/docker", "zone=a", "docker_version=24.0.7", fingerprint(4), "swarm_unlock_key", "etcd_provider=clusterctl",
                   "service_vip=198.51.100.100", "No route to host", "no label!"):
         assert words in " ".join(shown.split())
     assert "the disk is full" in " ".join(adopt(daemon).split())
     assert daemon.double.playbooks() == ["adopt", "verify"]
-    assert global_vars(daemon) == {"docker_data_root": "/srv/docker", "docker_daemon_options": {"mtu": 1400}, "etcd_provider": "none", "vip_provider": "none"}
+    assert global_vars(daemon) == {"docker_data_root": "/srv/docker", "docker_daemon_options": {"mtu": 1400}, "etcd_provider": "none"}
     for name in NAMES[:4]:
         status = daemon.node(name)["status"]
         assert (status["lifecycle"], status["applied"]["services"], status["conditions"]) == ("Allocated", ["base", "docker", "swarm"], []) and status["adopted"]
@@ -101,7 +101,7 @@ def test_the_later_work_is_done_only_on_request(daemon):
     adopt(daemon)
     assert not any(conditions(daemon, name) for name in NAMES) and len(daemon.get("/v1/jobs").ok()["jobs"]) == 1
     run(daemon, "cluster", "update", "--drift-policy", "ask")
-    run(daemon, "global", "set", "etcd_provider=clusterctl", "vip_provider=ucarp", "service_vip=198.51.100.100")
+    run(daemon, "global", "set", "etcd_provider=clusterctl", "service_vip=198.51.100.100")
     run(daemon, "node", "update", "--yes")
     assert daemon.node("m3")["status"]["applied"]["services"] == ["base", "docker", "etcd", "ucarp", "swarm"]
 

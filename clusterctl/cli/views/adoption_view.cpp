@@ -168,8 +168,11 @@ class AdoptionText {
     for (const Json& r : reasons)
       remarks.push_back({text(r, "node"), text(r, "message"), text(r, "hint"), text(r, "code")});
     if (!remarks.empty()) add("", heading);
-    for (const RemarkGroup& group : group_remarks(remarks))
-      append_lines(lines_, remark_lines("  ", group, viewport_, Brevity{}));
+    for (const RemarkGroup& group : group_remarks(remarks)) {
+      add("  ", remark_text(group));
+      if (group.first.hint.empty()) continue;
+      append_lines(lines_, wrap_sentence("    hint: ", group.first.hint, {viewport_.width, 6}));
+    }
   }
 
   void add_needs() {

@@ -24,7 +24,7 @@ constexpr std::chrono::hours kAdoptionLasts{1};
 
 // A machine must not get a secret of the controller by reporting a reference to it.
 Status check_found_variables(const Core& core, const Json& vars) {
-  constexpr std::string_view kWhat = "its variables";
+  constexpr std::string_view kWhat = "vars";
   if (auto ok = fleet::check_vars(vars, kWhat, fleet::kMaxNodeVarsBytes); !ok) return ok;
   if (auto ok = ansible::check_job_vars(vars, {}, kWhat); !ok) return ok;
   for (const auto& [name, value] : vars.items()) {
