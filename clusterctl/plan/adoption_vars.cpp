@@ -114,11 +114,23 @@ class FoundVariables {
       const std::string& name = entry.key();
       const bool is_claim = !report.vars.contains(name) && !report.cluster_vars.contains(name);
       const bool suits_all = is_of_engine(name) || (is_claim && nodes_.size() > 1);
-      const bool common = std::ranges::all_of(
-          wanted_, [&](const Json& vars) { return has_found_value(vars, name, entry.value()); });
-      if (suits_all && common && !globals_.contains(name) && entry.value() != Json::object())
-        globals_[name] = entry.value();
+      if (!suits_all || globals_.contains(name)) continue;
+      Json common = common_value(name);
+      if (common != Json::object()) globals_[name] = std::move(common);
     }
+  }
+
+  // Returns the value that all nodes have, or an empty map. Of the engine's maps, a new machine is
+  // to get the entries that all have, even if some nodes have more.
+  Json common_value(const std::string& name) const {
+    Json out = wanted_[0].at(name);
+    for (const Json& vars : wanted_) {
+      if (has_found_value(vars, name, out)) continue;
+      if (!is_of_engine(name) || !out.is_object() || !vars.contains(name)) return Json::object();
+      for (auto it = out.begin(); it != out.end();)
+        it = has_found_value(vars.at(name), it.key(), *it) ? std::next(it) : out.erase(it);
+    }
+    return out;
   }
 
   // An address that was set beforehand would make the next update install its service.

@@ -9,7 +9,8 @@ from bare import Bare, fingerprint
 from contract import Contract
 from joining import host_key
 
-ENGINE = {"docker_data_root": "/srv/docker", "docker_daemon_options": {"mtu": 1400}, "docker_version": "20.10.24"}
+OPTIONS = {"log-driver": "local", "log-opts": {"max-size": "7m"}, "max-concurrent-downloads": 5, "mtu": 1400}
+ENGINE = {"docker_data_root": "/srv/docker", "docker_daemon_options": OPTIONS, "docker_version": "20.10.24"}
 NAMES = ("m1", "m2", "m3", "w1", "w2")
 
 
@@ -52,7 +53,7 @@ def test_a_swarm_is_adopted_as_it_is_and_a_missing_member_later(daemon):
         assert words in " ".join(shown.split())
     assert "the disk is full" in " ".join(adopt(daemon).split())
     assert daemon.double.playbooks() == ["adopt", "verify"]
-    assert global_vars(daemon) == {"docker_data_root": "/srv/docker", "docker_daemon_options": {"mtu": 1400}, "etcd_provider": "none"}
+    assert global_vars(daemon) == {"docker_data_root": "/srv/docker", "docker_daemon_options": OPTIONS, "etcd_provider": "none"}
     for name in NAMES[:4]:
         status = daemon.node(name)["status"]
         assert (status["lifecycle"], status["applied"]["services"], status["conditions"]) == ("Allocated", ["base", "docker", "swarm"], []) and status["adopted"]

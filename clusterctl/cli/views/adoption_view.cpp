@@ -16,12 +16,17 @@ namespace {
 
 constexpr size_t kMostMemberRows = 20, kMemberNamesWidth = 40;
 
+// A list or a map gets spaces, at which its line can break.
+std::string found_value(const Json& value) {
+  return value.is_structured() ? join(split(dump_json(value, 0), '\n'), " ") : plain_text(value);
+}
+
 // Returns "name=value" for each entry.
 std::vector<std::string> found_assignments(const Json& map) {
   std::vector<std::string> out;
   if (!map.is_object()) return out;
   for (const auto& [name, value] : map.items())
-    out.push_back(clean(value.is_null() ? name + " is unset" : name + "=" + plain_text(value)));
+    out.push_back(clean(value.is_null() ? name + " is unset" : name + "=" + found_value(value)));
   return out;
 }
 

@@ -110,6 +110,17 @@ TEST_F(AdoptionTest, OnlyTheEngineSettingsOfAllNodesAndThoseOfManagersBecomeGlob
   EXPECT_EQ(adoption.after.by_name("w1")->spec.vars, (Json{{"control_interface", "eth1"}}));
 }
 
+TEST_F(AdoptionTest, ANewMachineGetsTheEngineOptionsThatAllMembersShare) {
+  const Json shared{{"docker_daemon_options", {{"mtu", 1400}}}};
+  const Json more{{"docker_daemon_options", {{"debug", true}, {"mtu", 1400}}}};
+  member("m1", "m1", "10.1.0.1")["vars"] = more;
+  member("w1", "w1", "10.1.0.2")["vars"] = shared;
+  const Adoption adoption = propose();
+  EXPECT_EQ(adoption.after.globals, shared);
+  EXPECT_EQ(adoption.after.by_name("m1")->spec.vars, more);
+  EXPECT_TRUE(adoption.after.by_name("w1")->spec.vars.empty());
+}
+
 TEST_F(AdoptionTest, ALaterMemberChangesNoGlobalVariable) {
   fleet_.manager("m1").status.services["swarm"].member_id = "m1";
   member("m1", "m1", "10.1.0.1");
