@@ -129,7 +129,7 @@ class Finish {
       change.maintenance = std::optional<fleet::Maintenance>();
       change.reach(fleet::Milestone::kMaintenanceEnded);
       // The node was removed without being reached, so it must not be trusted if it returns.
-      if (job_.request.force && !cleaned_itself(n.node)) {
+      if ((job_.request.force || job_.request.powered_off) && !cleaned_itself(n.node)) {
         std::erase(change.clear_conditions, fleet::condition::kNotCleaned);
         change.set_condition(fleet::condition::kNotCleaned,
                              "removed by --force without reaching it", job_.id, now_);

@@ -194,9 +194,14 @@ Status check_proposal_budget(const Proposal& proposal, const fleet::Snapshot& fl
 
 namespace {
 
+// Returns true if the stage ends the membership of dead nodes. Its own targets may have more to do.
+bool removes_others(const Job& job, const StageStatus& s) {
+  return !s.def.about.empty() && plan::kind_of(job.part_of(s.def.about[0])).leaves;
+}
+
 // Returns true for the last stage of a node that is being replaced.
 bool is_removal(const Job& job, const StageStatus& s) {
-  if (type_of(s.def).effect == plan::Effect::kForgets) return true;
+  if (type_of(s.def).effect == plan::Effect::kForgets || removes_others(job, s)) return true;
   return cleans(s.def) && !s.nodes.empty() && plan::kind_of(job.part_of(s.nodes[0])).leaves;
 }
 
@@ -217,7 +222,7 @@ std::vector<NodeChange> finish_batches(Job& job, const fleet::Snapshot& fleet,
   for (const StageStatus& s : job.stages) {
     const bool last = (enters(job) ? drains(s.def) : verifies(s.def)) || is_removal(job, s);
     if (running.empty() || s.def.batch == 0 || !last || open.count(s.def.batch)) continue;
-    for (const std::string& id : worked_on(s)) {
+    for (const std::string& id : removes_others(job, s) ? s.def.about : worked_on(s)) {
       const auto found = running.find(id);
       if (found == running.end() || !fleet.nodes.count(id)) continue;
       found->second->state = OutcomeState::kSucceeded;

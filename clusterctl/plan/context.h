@@ -87,6 +87,9 @@ std::string into_service_hint(const Node& node);
 // Returns a shortened list of names, such as "m1, w[1-200]".
 std::string some_names(const NodeList& nodes);
 
+// Returns these nodes with the ids by which their services know them.
+std::vector<fleet::LostMember> lost_members(const Context& context, const NodeList& nodes);
+
 // Returns true if the variable with the unlock key of the node's scheduler is set.
 bool has_unlock_key(const Context& context, const Node& node);
 

@@ -48,7 +48,6 @@ class Decommission {
   void add_drain();
   void add_live_stages(const RunVars& vars);
   void add_dead_stages(const RunVars& vars);
-  fleet::LostMember lost(const Node& node) const;
 
   const Context& context_;
   const Request& request_;
@@ -170,18 +169,6 @@ void Decommission::check_managers() {
   }
 }
 
-fleet::LostMember Decommission::lost(const Node& node) const {
-  fleet::LostMember out{node.name, node.spec.addr, {}};
-  for (const auto& [service, status] : node.status.services) {
-    if (!status.member_id.empty()) out.ids[service] = status.member_id;
-  }
-  for (const fleet::View& view : context_.views()) {
-    const fleet::SeenMember* member = view.of(node.id);
-    if (member && !member->id.empty()) out.ids[view.service] = member->id;
-  }
-  return out;
-}
-
 void Decommission::fill() {
   plan_.kind = kind_name::kDecommission;
   plan_.powered_off = dead_;
@@ -262,12 +249,29 @@ void Decommission::add_dead_stages(const RunVars& vars) {
   const bool watch = !leaving_managers_.empty();
   if (watch) plan_.stages.push_back(context_.stage(stage_name::kObserve, staying_, vars, gone));
   RunVars forget = vars;
-  for (const Node* node : targets_) forget.lost.push_back(lost(*node));
+  forget.lost = lost_members(context_, targets_);
   plan_.stages.push_back(context_.stage(stage_name::kForget, {peer_}, std::move(forget), gone));
   if (watch) plan_.stages.push_back(context_.stage(stage_name::kObserve, staying_, vars, gone));
 }
 
 }  // namespace
+
+std::vector<fleet::LostMember> lost_members(const Context& context, const NodeList& nodes) {
+  std::vector<fleet::LostMember> out;
+  out.reserve(nodes.size());
+  for (const Node* node : nodes) {
+    fleet::LostMember lost{node->name, node->spec.addr, {}};
+    for (const auto& [service, status] : node->status.services) {
+      if (!status.member_id.empty()) lost.ids[service] = status.member_id;
+    }
+    for (const fleet::View& view : context.views()) {
+      const fleet::SeenMember* member = view.of(node->id);
+      if (member && !member->id.empty()) lost.ids[view.service] = member->id;
+    }
+    out.push_back(std::move(lost));
+  }
+  return out;
+}
 
 bool needs_decommission(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                         const Node& node) {

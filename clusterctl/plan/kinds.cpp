@@ -26,6 +26,7 @@ Result<Plan> plan_reboot(const Context& context);
 Result<Plan> plan_etcd_authority(const Context& context);
 std::vector<Problem> recheck_etcd_authority(const Context& context, const Plan& plan);
 Result<Plan> plan_adopt(const Context& context);
+Result<Plan> plan_restore(const Context& context);
 
 namespace {
 
@@ -147,6 +148,12 @@ constexpr std::array kTable{
          .takes = kLeaving | kInUse | Fields{Field::kWith, Field::kTakeVars},
          .recheck = recheck_pair,
          .targets = Targets::kPair},
+    Kind{.name = "restore",  // commissions, decommissions and updates: NodeWork::parts
+         .make = plan_restore,
+         .takes = kInUse | Fields{Field::kFromBackup, Field::kPoweredOff, Field::kHostGroup,
+                                  Field::kVars, Field::kControllerHost},
+         .targets = Targets::kHeirs,
+         .in_maintenance = true},
     Kind{.name = "maintenance-enter",
          .make = plan_maintenance_enter,
          .takes = kOutOfService | Fields{Field::kUntil, Field::kFor},
@@ -298,7 +305,8 @@ bool reassigns(const Request& request) {
 }
 
 bool changes_spec(const Kind& kind) {
-  return kind.events || kind.sets || kind.targets == Targets::kPair;
+  return kind.events || kind.sets || kind.targets == Targets::kPair ||
+         kind.targets == Targets::kHeirs;
 }
 
 std::optional<fleet::Lifecycle> busy_state(const Kind& kind) {

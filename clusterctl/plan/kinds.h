@@ -111,7 +111,8 @@ struct NodeEvents {
 enum class Targets {
   kNodes,     // the nodes that the request names or selects
   kManagers,  // all nodes that are managers when the job starts
-  kPair       // one node and its replacement (Request::with)
+  kPair,      // one node and its replacement (Request::with)
+  kHeirs      // the named successors of all managers; the planner adds those and the workers
 };
 // Says what a job does with the maintenance record of its nodes (job/maintenance.h).
 enum class MaintenanceAction {

@@ -100,6 +100,16 @@ Status check_size_of_vars(const Request& request, size_t nodes) {
               "keep large values in files, or put fewer nodes in one job");
 }
 
+// No run connects to a node that leaves after it was powered off.
+std::vector<std::string> reached_targets(const Request& request, const Plan& plan) {
+  std::vector<std::string> out = plan.targets;
+  std::erase_if(out, [&](const std::string& id) {
+    const auto part = plan.work.parts.find(id);
+    return request.powered_off && part != plan.work.parts.end() && kind_of(part->second).leaves;
+  });
+  return out;
+}
+
 Result<Plan> plan_kind(const Context& context) {
   const Request& request = context.request();
   if (const auto make = kind_of(request.kind).make) return make(context);
@@ -120,7 +130,7 @@ Result<Plan> make_plan(const fleet::Snapshot& snapshot, const catalog::Catalog& 
     problems.add(Code::kInvalid, too_many_nodes(plan->targets.size()));
   if (auto ok = check_size_of_vars(request, plan->targets.size()); !ok) return fail(ok.error());
   for (Problem& p : check_maintenance(context, *plan)) problems.add(Code::kConflict, std::move(p));
-  for (Problem& p : check_identity(context, plan->targets))
+  for (Problem& p : check_identity(context, reached_targets(request, *plan)))
     problems.add(Code::kConflict, std::move(p));
   if (auto last = check_last_holder(context, *plan))
     problems.add(Code::kConflict, std::move(*last));

@@ -11,6 +11,7 @@
 #include "base/versions.h"
 #include "fleet/backups.h"
 #include "fleet/input_checks.h"
+#include "fleet/name_index.h"
 #include "fleet/problems.h"
 #include "fleet/selector.h"
 #include "fleet/words.h"
@@ -321,6 +322,13 @@ Request pinned(const Request& request, const Plan& plan, const fleet::Snapshot& 
     if (backup) out.from_backup = (*backup)->id;
   }
   if (kind.targets == Targets::kManagers) return out;
+  if (kind.targets == Targets::kHeirs) {
+    out.nodes.clear();
+    fleet::Problems none;
+    for (const auto& [name, node] : fleet::NameIndex(snapshot).find_all(request.nodes, none))
+      out.nodes.push_back(node->name);
+    return out;
+  }
   if (kind.targets == Targets::kPair) {
     for (std::string* ref : {&out.nodes[0], &out.with}) {
       if (const auto node = snapshot.find(*ref)) *ref = (*node)->name;

@@ -48,6 +48,13 @@ constexpr std::array kStageTypes{
               .through_manager = true,
               .fences = false},
     StageType{.name = kHandsOver, .playbook = "handover.yml", .effect = Effect::kMovesWork},
+    StageType{.name = "engine", .playbook = "site.yml", .effect = Effect::kInstalls, .vital = true},
+    StageType{.name = "redirect",
+              .playbook = "redirect.yml",
+              .effect = Effect::kMovesWork,
+              .fences = false},
+    StageType{.name = "restore", .playbook = "restore.yml", .vital = true},
+    StageType{.name = "reconnect", .playbook = "reconnect.yml"},
     StageType{.name = "reboot", .playbook = "reboot.yml", .falls_silent = true},
     StageType{.name = "unlock", .playbook = "unlock.yml"},
     StageType{.name = "release-address", .playbook = "release.yml"},
@@ -86,8 +93,9 @@ const StageType& stage_type(std::string_view name) {
 
 const StageType& type_of(const Stage& stage) {
   const StageType& named = stage_type(stage.name);
+  // The stage that gives a node its availability back is called "restore" too.
+  if (!stage.availability.empty() && !named.drains) return stage_type(kSetsAvailability);
   if (!named.name.empty()) return named;
-  if (!stage.availability.empty()) return stage_type(kSetsAvailability);
   return stage.in_service ? stage_type(kHandsOver) : named;
 }
 

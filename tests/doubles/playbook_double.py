@@ -10,6 +10,7 @@ from adopt_double import AdoptionMixin
 from ansible_double import QUORUM_SERVICES, Cancelled, Cluster, Events, Given, Orders, write_whole
 from backup_double import backup
 from authority_double import authority
+from restore_double import reconnect, redirect, restore
 
 VERSION = "2.14.18"
 DOORS = {"check": "check", "observe": "verify", "site": "main", "verify": "verify", "cleanup": "cleanup", "forget": "forget",
@@ -110,6 +111,8 @@ class Playbook(AdoptionMixin):
 
     # One function per playbook.
     authority = authority
+
+    restore, redirect, reconnect = restore, redirect, reconnect
 
     def check(self):
         self.events.play("Check", self.targets)

@@ -23,12 +23,16 @@ description:
   - C(distrust) gives the member the list of revoked certificates, which it reads at each connection.
   - C(save) writes a snapshot on the node, and returns the C(paths) of its files and a C(report).
   - C(show_trust), C(trust), C(request_anew), C(try_certificate), C(use_certificate) and C(try_authority) are the steps of a rotation of the authority.
+  - C(restore) makes the data of a cluster of one member from O(snapshot), and removes that file.
   - C(wipe) stops the member and removes what the level promises.
   - Other roles run etcd clusters of their own with it. Their settings name the C(role), a unit that is wholly theirs (C(own_unit)), and whether
     members show certificates (C(secure)) and have the old interface (C(v2)).
 options:
-  operation: {type: str, required: true, choices: [check, releases, prepare, probe, found, finish_founding, converge, compare, verify, remove, distrust, wipe, save,
-    show_trust, trust, request_anew, try_certificate, use_certificate, try_authority]}
+  operation:
+    type: str
+    required: true
+    choices: [check, releases, prepare, probe, found, finish_founding, converge, compare, verify, remove, distrust, wipe, save,
+    show_trust, trust, request_anew, try_certificate, use_certificate, try_authority, restore]
   settings: {type: dict, required: true, description: Where things are and how long to wait. See the role's vars/main.yml.}
   peers: {type: list, elements: dict, default: [], description: The other managers, each with name and address.}
   certificate: {type: str, default: "", description: The member's certificate (PEM).}
@@ -47,6 +51,7 @@ options:
   version: {type: str, default: "", description: The version that is wanted of it (C(check)).}
   release: {type: dict, default: {}, description: "The version and checksum of the release archive, if etcd comes from one (C(check), C(prepare), C(compare))."}
   cold: {type: bool, default: false, description: The member may be stopped or lack a majority (C(save)).}
+  snapshot: {type: dict, default: {}, description: "The path, sha256 and version of a snapshot on the node (C(restore))."}
   level: {type: str, default: state, choices: [membership, state, packages, images]}
 author: [clusterctl]
 """
@@ -63,6 +68,7 @@ from ansible.module_utils.etcd_node import Node
 from ansible.module_utils.etcd_prepare import prepare
 from ansible.module_utils.etcd_releases import releases
 from ansible.module_utils.etcd_remove import remove
+from ansible.module_utils.etcd_restore import restore
 from ansible.module_utils.etcd_snapshot import save
 from ansible.module_utils.etcd_trust import distrust, request_anew, show_trust, trust, try_authority, try_certificate, use_certificate
 from ansible.module_utils.etcd_verify import verify
@@ -80,7 +86,7 @@ def tell_releases(node):
 OPERATIONS = {
     "check": check, "releases": tell_releases, "prepare": prepare, "probe": probe, "converge": converge, "verify": verify, "remove": remove,
     "distrust": distrust, "wipe": wipe, "found": found, "finish_founding": finish_founding, "compare": compare,
-    "save": save,
+    "save": save, "restore": restore,
     "show_trust": show_trust, "trust": trust, "request_anew": request_anew, "try_certificate": try_certificate, "use_certificate": use_certificate,
     "try_authority": try_authority,
 }
@@ -117,6 +123,7 @@ ARGUMENTS = dict(
     version=dict(type="str", default=""),
     release=dict(type="dict", default={}),
     cold=dict(type="bool", default=False),
+    snapshot=dict(type="dict", default={}),
     level=dict(type="str", default="state", choices=["membership", "state", "packages", "images"]),
 )
 

@@ -152,3 +152,6 @@ argument_specs:
     options: *options
   describe:
     short_description: "Read-only: describe the service on a machine that may be adopted"
+  restore:
+    short_description: Give this node the data of a cluster of one member from a backup
+    options: *options

@@ -97,3 +97,12 @@ argument_specs:
     short_description: "Read-only: describe the service on a machine that may be adopted"
   before_adopt:
     short_description: "Read-only: fail unless the node is the member that is to be adopted"
+  restore:
+    short_description: Start a swarm of one manager from a backup
+    options: *options
+  redirect:
+    short_description: Before a restore, lead a worker to the coming manager
+    options: *options
+  reconnect:
+    short_description: After a restore, keep a worker that connects, and let any other leave
+    options: *options

@@ -1,4 +1,4 @@
-"""Loads the certificate and key with which a manager proves who it is."""
+"""Checks the certificate and key with which a manager proves who it is."""
 
 import base64
 import binascii
@@ -23,18 +23,15 @@ def passphrase_of(unlock_key: str) -> bytes:
         return b""
 
 
-def client_context(folder: str, key: bytes, unlock_key: str) -> ssl.SSLContext:
+def check_key(folder: str, key: bytes, unlock_key: str) -> None:
     """Fails unless the unlock key opens `key`, and that belongs to the certificate in the swarm's folder."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.check_hostname = False  # The certificates of a swarm name roles and ids, but no addresses.
     path = new_file("node.key")
     try:
-        with open(path, "wb") as handle:
-            handle.write(re.sub(rb"(?m)^(kek|raft)-.*\n", b"", key).replace(b"-----\n\n", b"-----\n"))  # OpenSSL refuses the swarm's own headers.
-        context.load_verify_locations(os.path.join(folder, AUTHORITY))
+        with open(path, "wb") as handle:  # OpenSSL refuses the swarm's own headers.
+            handle.write(re.sub(rb"(?m)^(kek|raft)-.*\n", b"", key).replace(b"-----\n\n", b"-----\n"))
         context.load_cert_chain(os.path.join(folder, CERTIFICATE), path, lambda: passphrase_of(unlock_key))
     except ssl.SSLError as error:
         raise Problem("the manager's key does not fit its certificate or the unlock key (%s)" % (error.reason or error)) from error
     finally:
         discard(path)
-    return context

@@ -20,7 +20,7 @@ from ansible.module_utils.clusterctl_machine import read_bytes
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import Swarm
 from ansible.module_utils.clusterctl_transfer import outgoing
-from ansible.module_utils.swarm_identity import KEY, client_context, is_locked
+from ansible.module_utils.swarm_identity import KEY, check_key, is_locked
 from ansible.module_utils.swarm_wal import Tail, tail_of
 
 ABOUT = "clusterctl-backup.json"
@@ -109,7 +109,7 @@ class Saver(Swarm):  # type: ignore[misc]
         key = read_bytes(os.path.join(folder, KEY))
         about["autolock"] = about.get("autolock") or is_locked(key)
         try:
-            client_context(folder, key, about["unlock_key"])
+            check_key(folder, key, about["unlock_key"])
         except Problem as problem:
             if not self.params["cold"]:
                 raise Moved(str(problem)) from problem  # A rotation has not reached this manager yet.

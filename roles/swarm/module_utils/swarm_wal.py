@@ -7,15 +7,16 @@ checksum that continues the one before. Only the payload of an entry is encrypte
 import os
 import struct
 
-from typing import Any, Dict, List, NamedTuple, Tuple
+from typing import Any, BinaryIO, Dict, List, NamedTuple, Tuple, Union
 
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.etcd_data import protobuf
 
 # These are the types of records, and the numbers of the fields that are read.
-ENTRY, STATE = 2, 3
+METADATA, ENTRY, STATE = 1, 2, 3
 TYPE, CHECKSUM, DATA = 1, 2, 3
-TERM, VOTE, COMMIT, INDEX = 1, 2, 3, 3
+TERM, COMMIT, INDEX = 1, 3, 3
+MEMBERSHIP = 1  # An entry of this type changes the members.
 
 Frame = NamedTuple("Frame", [("start", int), ("size", int), ("end", int)])
 # The first `size` bytes of the segment and then `ending` make a log in which all entries up to `last_index` are committed.
@@ -42,8 +43,14 @@ def varint(number: int) -> bytes:
     return bytes([number]) if number < 0x80 else bytes([number & 0x7F | 0x80]) + varint(number >> 7)
 
 
+def message(fields: Dict[int, Union[int, bytes]]) -> bytes:
+    """Encodes numbers and bytes as a protobuf message."""
+    return b"".join(varint(number << 3) + varint(value) if isinstance(value, int) else varint(number << 3 | 2) + varint(len(value)) + value
+                    for number, value in sorted(fields.items()))
+
+
 def framed(kind: int, before: int, data: bytes) -> bytes:
-    record = b"\x08" + varint(kind) + b"\x10" + varint(crc32c(before, data)) + b"\x1a" + varint(len(data)) + data
+    record = message({TYPE: kind, CHECKSUM: crc32c(before, data), DATA: data})
     padding = -len(record) % 8
     return struct.pack("<Q", len(record) | ((0x80 | padding) << 56 if padding else 0)) + record + bytes(padding)
 
@@ -99,5 +106,29 @@ def tail_of(descriptor: int) -> Tail:
     state, index = last_state_and_index(descriptor, frames)
     if not state or index <= state.get(COMMIT, 0):
         return Tail(frames[-1].end, b"", max(index, state.get(COMMIT, 0)))
-    data = b"\x08" + varint(state.get(TERM, 0)) + b"\x10" + varint(state.get(VOTE, 0)) + b"\x18" + varint(index)
+    data = message({**state, COMMIT: index})
     return Tail(frames[-1].end, framed(STATE, record_of(descriptor, frames[-1]).get(CHECKSUM, 0), data), index)
+
+
+def own_member(descriptor: int) -> Tuple[int, bytes]:
+    """Returns the raft id and the node id of the manager whose log this is."""
+    for frame in frames_of(descriptor)[:3]:
+        record = record_of(descriptor, frame)
+        if record.get(TYPE) == METADATA:
+            member = protobuf(record[DATA])
+            return member[1], member[2]
+    raise Problem("the swarm's write-ahead log does not name its manager")
+
+
+def append_change(handle: BinaryIO, payload: bytes) -> None:
+    """Appends a committed change of the members to a segment that nobody else writes."""
+    frames = whole_frames(handle.fileno())
+    state, index = last_state_and_index(handle.fileno(), frames)
+    index = max(index, state.get(COMMIT, 0)) + 1
+    entry = message({1: MEMBERSHIP, 2: state.get(TERM, 0), INDEX: index, 4: payload})
+    checksum = record_of(handle.fileno(), frames[-1]).get(CHECKSUM, 0)
+    handle.truncate(frames[-1].end)
+    handle.seek(frames[-1].end)
+    handle.write(framed(ENTRY, checksum, entry) + framed(STATE, crc32c(checksum, entry), message({**state, COMMIT: index})))
+    handle.flush()
+    os.fsync(handle.fileno())

@@ -1,0 +1,160 @@
+"""Starts a swarm of one manager from an archive of swarm_save.
+
+The files go to an engine that runs and is in no swarm, which then forces a new cluster from them. Unlike a start of the engine on those files,
+that needs no restart and accepts an expired certificate.
+"""
+
+import base64
+import contextlib
+import glob
+import json
+import os
+import re
+import shutil
+import tarfile
+
+from typing import Any, Dict, List
+
+from ansible.module_utils.clusterctl_engine import EngineError
+from ansible.module_utils.clusterctl_files import empty
+from ansible.module_utils.clusterctl_machine import read_bytes
+from ansible.module_utils.clusterctl_network import with_port
+from ansible.module_utils.clusterctl_notes import read_note, write_note
+from ansible.module_utils.clusterctl_problem import Problem
+from ansible.module_utils.clusterctl_swarm import answers_tls
+from ansible.module_utils.clusterctl_swarm_lock import Lock
+from ansible.module_utils.clusterctl_swarm_manager import Manager
+from ansible.module_utils.clusterctl_swarm_node import Node
+from ansible.module_utils.clusterctl_transfer import discard
+from ansible.module_utils.etcd_data import protobuf
+from ansible.module_utils.swarm_identity import KEY, is_locked
+from ansible.module_utils.swarm_save import ABOUT, SEGMENTS
+from ansible.module_utils.swarm_secretbox import seal
+from ansible.module_utils.swarm_wal import append_change, message, own_member
+
+# The note lies in the swarm's folder, so it goes when the node leaves the swarm.
+NOTE = "clusterctl-restored.json"
+RESTORED = re.compile(r"certificates/swarm-(node\.crt|root-ca\.crt)|raft/(wal|snap)-v3-encrypted/[0-9a-f-]+\.(wal|snap)")
+SECRETBOX = 1
+
+
+def description(path: str) -> Dict[str, Any]:
+    with tarfile.open(path, "r|gz") as archive:
+        first = archive.next()
+        content = archive.extractfile(first) if first and first.name == ABOUT else None
+        if not content:
+            raise Problem("the archive of the swarm lacks its description")
+        return dict(json.loads(content.read().decode()))
+
+
+def write_private(path: str, source: Any) -> None:
+    os.makedirs(os.path.dirname(os.path.dirname(path)), 0o700, exist_ok=True)
+    os.makedirs(os.path.dirname(path), 0o700, exist_ok=True)
+    with open(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "wb") as handle:
+        if isinstance(source, bytes):
+            handle.write(source)
+        else:
+            shutil.copyfileobj(source, handle)
+        handle.flush()
+        os.fsync(handle.fileno())
+
+
+def unpack(path: str, folder: str, key: str) -> None:
+    """Leaves out the addresses of the old machine, and whatever no manager would have written."""
+    with tarfile.open(path, "r|gz") as archive:
+        for entry in archive:
+            if entry.isfile() and RESTORED.fullmatch(entry.name):
+                write_private(os.path.join(folder, entry.name), archive.extractfile(entry))
+    write_private(os.path.join(folder, KEY), key.encode())
+
+
+def move_member(folder: str, key: str, address: str) -> None:
+    """A forced cluster keeps the manager's old address and sends all nodes there. Only an entry that adds the member again changes it."""
+    header, segments = re.search(r"(?m)^raft-dek: (.*)$", key), glob.glob(os.path.join(glob.escape(folder), SEGMENTS))
+    if not header or not segments:
+        raise Problem("the archive of the swarm lacks the log or its key")
+    with open(max(segments), "r+b") as handle:
+        raft_id, node_id = own_member(handle.fileno())
+        change = message({1: 0, 2: 0, 3: raft_id, 4: message({1: raft_id, 2: node_id, 3: address.encode()})})  # id, "add", member, its record
+        nonce = os.urandom(24)
+        append_change(handle, message({1: SECRETBOX, 2: seal(protobuf(base64.b64decode(header.group(1)))[2], nonce, change), 3: nonce}))
+
+
+def major(version: str) -> int:
+    found = re.match(r"\d+", version)
+    return int(found.group()) if found else 0
+
+
+class Restorer(Manager):  # type: ignore[misc]
+    def restore(self) -> Dict[str, Any]:
+        try:
+            return self.restore_from(self.params["archive"])
+        except (tarfile.TarError, EOFError) as error:
+            raise Problem("the archive of the swarm is damaged: %s" % error) from error
+        finally:
+            discard(self.params["archive"])
+
+    def restore_from(self, archive: str) -> Dict[str, Any]:
+        about, folder = description(archive), os.path.join(self.engine.info(self.params["wait"])["DockerRootDir"], "swarm")
+        note = read_note(os.path.join(folder, NOTE))
+        if note.get("done") and note.get("sha256") == self.params["sha256"]:
+            self.changes.extend(self.unlocked(about))
+            return {}
+        if note.get("done") or (not note and (self.status_now()["state"] != "inactive" or os.path.exists(os.path.join(folder, "raft")))):
+            raise Problem("this machine holds another swarm; `docker swarm leave --force` on it deletes that")
+        self.refuse_rivals(about)
+        self.start_over(folder)
+        write_note(os.path.join(folder, NOTE), {"sha256": self.params["sha256"]}, durable=True)
+        try:
+            unpack(archive, folder, self.params["key"])
+            move_member(folder, self.params["key"], with_port(self.params["address"], self.params["port"]))
+            self.force_new_cluster(about, folder)
+            self.drop_old_managers()
+        except BaseException:
+            with contextlib.suppress(Problem, EngineError, OSError):
+                self.start_over(folder)
+            raise
+        write_note(os.path.join(folder, NOTE), {"sha256": self.params["sha256"], "done": True}, durable=True)
+        return {}
+
+    def unlocked(self, about: Dict[str, Any]) -> List[str]:
+        lock = Lock(self.engine, dict(self.params, unlock_key=about.get("unlock_key") or self.params["unlock_key"]))
+        lock.unlock()
+        return list(lock.changes)
+
+    def refuse_rivals(self, about: Dict[str, Any]) -> None:
+        p, version = self.params, self.status_now()["version"]
+        if p["begun"]:
+            raise Problem("%s is in a swarm already; if an earlier restore began there, name that node first" % ", ".join(p["begun"]))
+        old = {member["addr"] for member in p["members"]} | set([] if p["force"] else about.get("managers", []))
+        alive = [address for address in sorted(old - set(p["managers"]) - {"", p["address"]}) if answers_tls(address, str(p["port"]))]
+        if alive:
+            raise Problem("a manager still answers at %s: switch it off, or use `clusterctl cluster recover --from`" % ", ".join(alive))
+        if major(version) < major(about["version"]) and not p["force"]:
+            raise Problem("the backup comes from Docker %s, and %s would drop the settings that it does not know: set docker_version, or add --force"
+                          % (about["version"], version))
+
+    def start_over(self, folder: str) -> None:
+        if self.status_now()["state"] != "inactive":
+            self.engine.post("/swarm/leave", query={"force": "true"}, timeout=120)
+        if os.path.isdir(folder):
+            empty(folder)
+
+    def force_new_cluster(self, about: Dict[str, Any], folder: str) -> None:
+        # The engine takes these two settings from the request even if it omits them: autolock would end, and the authority would be replaced.
+        spec = {"EncryptionConfig": {"AutoLockManagers": bool(about["autolock"])}, "CAConfig": {"ForceRotate": about.get("ca_rotations", 0)}}
+        self.changes.append("started the swarm from the backup")
+        self.engine.post("/swarm/init", dict(Node(self.engine, self.params).addresses(), ForceNewCluster=True, Spec=spec), timeout=self.params["wait"] + 60)
+        own = self.status_now()["node_id"]
+        self.wait_for("this manager to lead at its own address", lambda: any(
+            member["id"] == own and member["leader"] and member["reachable"] and member["addr"] == self.params["address"] for member in self.members()))
+        if about["autolock"]:
+            self.wait_for("the manager to lock its key again", lambda: is_locked(read_bytes(os.path.join(folder, KEY))))
+
+    def drop_old_managers(self) -> None:
+        """The tokens of the backup may have been replaced since for a reason, and the lost machines know them."""
+        self.renew_tokens()
+        own, lost = self.status_now()["node_id"], [one for member in self.params["members"] for one in member["ids"]]
+        for entry in self.members():
+            if entry["id"] != own and (entry["role"] != "worker" or entry["id"] in lost):
+                self.drop(entry)

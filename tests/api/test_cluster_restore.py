@@ -1,0 +1,86 @@
+"""A restore on fresh machines, with the stand-in for Ansible: the whole way, a failure, and a killed daemon."""
+
+import pytest
+
+from harness import wait_for
+
+OLD, NEW = ["m1", "m2", "m3"], ["n1", "n2", "n3"]
+KEY = {"backup_passphrase": "a long test phrase"}
+REQUEST = {"nodes": NEW, "from_backup": "latest", "powered_off": True, "vars": KEY}
+
+
+@pytest.fixture(name="lost")
+def cluster_without_managers(cluster):
+    cluster.wait(cluster.submit("backup", vars=KEY)["id"], "succeeded")
+    for name in NEW:
+        cluster.add(name)
+    cluster.send("POST", "/v1/jobs", dict(REQUEST, kind="restore")).problem(409, "majority_answers")
+    cluster.double.orders(down=OLD)
+    cluster.wait(cluster.submit("observe")["id"])
+    return cluster
+
+
+def assert_restored(daemon):
+    assert sorted(daemon.double.members()) == NEW + ["w1"]
+    for name in NEW + ["w1"]:
+        status = daemon.node(name)["status"]
+        assert (status["lifecycle"], status["conditions"]) == ("Allocated", []), name
+    for name in OLD:
+        status = daemon.node(name)["status"]
+        assert status["lifecycle"] == "Decommissioned" and "NotCleaned" in [one["type"] for one in status["conditions"]]
+    assert not list(daemon.directory.glob("**/cluster-backups/.work/*/restored"))
+
+
+def test_fresh_machines_take_over(lost):
+    lost.send("POST", "/v1/jobs", dict(REQUEST, kind="restore", vars={})).problem(409, "backup_key_missing")
+    job = lost.wait(lost.submit("restore", **REQUEST)["id"], "succeeded")
+    assert [stage["name"] for stage in job["stages"]] == ["check", "engine", "redirect", "restore", "site", "verify", "reconnect", "site", "verify"]
+    assert_restored(lost)
+    lost.send("POST", "/v1/jobs", dict(REQUEST, kind="restore")).problem(409, "majority_answers")
+
+
+def resume(daemon, job):
+    daemon.double.orders(down=OLD)
+    daemon.wait(daemon.send("POST", "/v1/jobs/%s/resume" % job["id"], {}).ok(202)["id"], "succeeded")
+
+
+@pytest.mark.full
+def test_a_failed_restore_keeps_the_old_records_and_is_resumed(lost):
+    lost.double.orders(down=OLD, restore="fail-host:n1:swarm:the disk is full")
+    job = lost.wait(lost.submit("restore", **REQUEST)["id"], "failed")
+    assert "the disk is full" in job["error"]
+    assert [lost.lifecycle(name) for name in OLD + ["w1"]] == ["Allocated"] * 4
+    assert not [name for name in NEW if "ucarp" in lost.double.members()[name]["services"]]
+    resume(lost, job)
+    assert_restored(lost)
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("orders", [{"site": "fail-host:n3:etcd:no space"}, {"reconnect": "fail-host:w1:swarm:no engine"}], ids=["manager", "worker"])
+def test_a_node_that_fails_later_holds_up_no_other(lost, orders):
+    lost.double.orders(down=OLD, **orders)
+    job = lost.wait(lost.submit("restore", **REQUEST)["id"], "failed")
+    assert lost.lifecycle("n1") == "Allocated"
+    resume(lost, job)
+    assert len(lost.double.calls("restore")) == 1
+    assert_restored(lost)
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("playbook", ["site", "redirect", "restore", "verify", "reconnect"])
+@pytest.mark.parametrize("runs_survive", [True, False], ids=["killed", "power-cut"])
+def test_the_daemon_dies(lost, playbook, runs_survive):
+    lost.double.orders(down=OLD, **{playbook: "gate:held"})
+    job = lost.submit("restore", **REQUEST)
+    lost.double.wait_gate("held")
+    wait_for(lambda: "running" in [stage["state"] for stage in lost.job(job["id"])["stages"]], "the stage to be stored")
+    if runs_survive:
+        lost.kill()
+    else:
+        lost.power_cut()
+    lost.double.open_gate("held")
+    lost.start()
+    lost.wait(job["id"], "succeeded" if runs_survive else "interrupted")
+    if not runs_survive:
+        resume(lost, job)
+    assert_restored(lost)

@@ -1,0 +1,31 @@
+"""The stand-in's playbooks of a restore end the old memberships and start the services on the first new manager."""
+
+import os
+
+from ansible_double import QUORUM_SERVICES
+
+
+def restore(playbook):
+    playbook.events.play("Restore", playbook.targets)
+    cluster = playbook.cluster
+
+    def start(host, service):
+        if not os.path.isdir(os.path.join(playbook.var(host, "clusterctl_backup_dir", "/nowhere"), service)):
+            raise ValueError("the backup holds no data of " + service)
+        return cluster.join(host, playbook.var(host, "ansible_host", host), "manager", service)
+
+    for host in playbook.begin(playbook.targets):
+        for service in [name for name in playbook.services(host) if name in QUORUM_SERVICES]:
+            playbook.service_task([host], service, "restore", lambda host, service=service: start(host, service))
+        for member in playbook.var(host, "clusterctl_lost", []) if playbook.alive([host]) else []:
+            cluster.change(lambda nodes, name=member["name"]: nodes.pop(name, None))
+
+
+def redirect(playbook):
+    playbook.events.play("Redirect", playbook.targets)
+    playbook.service_task(playbook.begin(playbook.targets, True), "swarm", "redirect", lambda _: False)
+
+
+def reconnect(playbook):
+    playbook.events.play("Reconnect", playbook.targets)
+    playbook.service_task(playbook.begin(playbook.targets), "swarm", "reconnect", lambda _: False)
