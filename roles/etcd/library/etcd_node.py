@@ -24,6 +24,7 @@ description:
   - C(save) writes a snapshot on the node, and returns the C(paths) of its files and a C(report).
   - C(show_trust), C(trust), C(request_anew), C(try_certificate), C(use_certificate) and C(try_authority) are the steps of a rotation of the authority.
   - C(restore) makes the data of a cluster of one member from O(snapshot), and removes that file.
+  - C(assess) reports the member's data and whether it has a majority. C(recover) makes a member without a majority the only one.
   - C(wipe) stops the member and removes what the level promises.
   - Other roles run etcd clusters of their own with it. Their settings name the C(role), a unit that is wholly theirs (C(own_unit)), and whether
     members show certificates (C(secure)) and have the old interface (C(v2)).
@@ -32,9 +33,11 @@ options:
     type: str
     required: true
     choices: [check, releases, prepare, probe, found, finish_founding, converge, compare, verify, remove, distrust, wipe, save,
-    show_trust, trust, request_anew, try_certificate, use_certificate, try_authority, restore]
+    show_trust, trust, request_anew, try_certificate, use_certificate, try_authority, restore,
+    assess, recover]
   settings: {type: dict, required: true, description: Where things are and how long to wait. See the role's vars/main.yml.}
   peers: {type: list, elements: dict, default: [], description: The other managers, each with name and address.}
+  addresses: {type: list, elements: str, default: [], description: The addresses of all managers (C(assess)).}
   certificate: {type: str, default: "", description: The member's certificate (PEM).}
   authority: {type: str, default: "", description: The authority's certificate (PEM).}
   revoked: {type: str, default: "", description: "The list of revoked certificates (DER, in base64)."}
@@ -66,6 +69,7 @@ from ansible.module_utils.etcd_converge import converge
 from ansible.module_utils.etcd_found import finish_founding, found
 from ansible.module_utils.etcd_node import Node
 from ansible.module_utils.etcd_prepare import prepare
+from ansible.module_utils.etcd_recover import assess, recover
 from ansible.module_utils.etcd_releases import releases
 from ansible.module_utils.etcd_remove import remove
 from ansible.module_utils.etcd_restore import restore
@@ -89,6 +93,7 @@ OPERATIONS = {
     "save": save, "restore": restore,
     "show_trust": show_trust, "trust": trust, "request_anew": request_anew, "try_certificate": try_certificate, "use_certificate": use_certificate,
     "try_authority": try_authority,
+    "assess": assess, "recover": recover,
 }
 ARGUMENTS = dict(
     operation=dict(type="str", required=True, choices=list(OPERATIONS)),
@@ -106,6 +111,7 @@ ARGUMENTS = dict(
         dial_timeout=dict(type="int", default=2), remove_retries=dict(type="int", default=5), remove_wait=dict(type="int", default=20),
         cert_min_days=dict(type="int", default=30), min_free_mb=dict(type="int", default=1024))),
     peers=dict(type="list", elements="dict", default=[]),
+    addresses=dict(type="list", elements="str", default=[]),
     certificate=dict(type="str", default=""),
     authority=dict(type="str", default=""),
     revoked=dict(type="str", default=""),

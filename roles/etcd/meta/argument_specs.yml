@@ -155,3 +155,9 @@ argument_specs:
   restore:
     short_description: Give this node the data of a cluster of one member from a backup
     options: *options
+  assess:
+    short_description: "Read-only: report the member's data and whether it has a majority"
+    options: *options
+  recover:
+    short_description: Make the member the only one if it has no majority, and remove lost members
+    options: *options

@@ -106,3 +106,15 @@ argument_specs:
   reconnect:
     short_description: After a restore, keep a worker that connects, and let any other leave
     options: *options
+  assess:
+    short_description: "Read-only: report the manager's data and whether it has a majority"
+    options: *options
+  recover:
+    short_description: Make the manager the only one if it has no majority, and remove lost members
+    options: *options
+  redirect:
+    short_description: Send the node's connections for dead managers to the survivor, or end that
+    options: *options
+  reconnect:
+    short_description: "Read-only: wait until the other nodes have found the survivor"
+    options: *options

@@ -92,3 +92,9 @@ argument_specs:
     options: *options
   describe:
     short_description: "Read-only: describe the service on a machine that may be adopted"
+  assess:
+    short_description: "Read-only: report the member's data and whether it has a majority"
+    options: *options
+  recover:
+    short_description: Make the member the only one if it has no majority, and remove lost members
+    options: *options

@@ -1,0 +1,23 @@
+---
+- name: Make this manager the only one
+  swarm_recovery:
+    op: force
+    address: "{{ clusterctl_node.address }}"
+    port: "{{ swarm_port }}"
+    unlock_key: "{{ swarm_unlock_key }}"
+    wait: "{{ swarm_wait }}"
+  when: "'swarm' not in clusterctl_intact | default([])"
+
+# The scheduler replaces the tasks of a member as soon as it is removed.
+- name: Remove the lost members
+  ansible.builtin.import_tasks: forget.yml
+
+- name: Remove dead managers that were never adopted
+  clusterctl_swarm:
+    op: remove
+    members: "{{ swarm_strangers }}"
+    renew_tokens: true
+    wait: "{{ swarm_wait }}"
+  vars:
+    swarm_strangers: "{{ hostvars | swarm_dead_strangers(inventory_hostname) }}"
+  when: swarm_strangers | length > 0
