@@ -137,7 +137,8 @@ class Evaluation {
     }
     // A check that broke off has not shown that the earlier warnings are gone.
     if (has_findings(name) || (!cause && result_.in_stats(name))) read_check_warnings(name, change);
-    if (cleans(stage_.def)) read_cleanup_warnings(id, name);
+    if (cleans(stage_.def) || type_of(stage_.def).effect == plan::Effect::kForgets)
+      read_cleanup_warnings(id, name);
     out_.observations.push_back(std::move(change));
   }
 

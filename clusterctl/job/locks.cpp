@@ -93,7 +93,8 @@ bool disrupts_managers(const Job& job) {
 }
 
 bool urgent(const Job& job) {
-  return plan::kind_of(job.kind).leaves && job.request.force && job.request.powered_off;
+  const plan::Kind& kind = plan::kind_of(job.kind);
+  return kind.recovers || (kind.leaves && job.request.force && job.request.powered_off);
 }
 
 std::vector<std::optional<Conflict>> conflicts(const std::vector<const Job*>& jobs) {

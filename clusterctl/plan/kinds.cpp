@@ -6,6 +6,7 @@
 #include "fleet/conditions.h"
 #include "plan/backup.h"
 #include "plan/context.h"
+#include "plan/recovery.h"
 
 namespace clusterctl::plan {
 
@@ -218,6 +219,11 @@ constexpr std::array kTable{
          .events = NodeEvents{Event::kCommission, Event::kCommissioned, Event::kCommissionFailed,
                               Event::kCommissionFailed, ""},
          .adopts = true},
+    Kind{.name = "recover",
+         .make = plan_recover,
+         .takes = {Field::kFrom, Field::kPoweredOff, Field::kSkipBackup, Field::kVars},
+         .in_maintenance = true,
+         .recovers = true},
 };
 
 constexpr std::string_view kFieldNames[] = {

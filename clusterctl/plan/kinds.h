@@ -198,6 +198,9 @@ struct Kind {
   bool recovers = false;
   // The job keeps such a manager from the virtual address.
   bool releases_address = false;
+  // The job rebuilds the cluster from the survivor in Request::from (plan/recovery.h). Its `nodes`
+  // are the dead managers, `powered_off` needs no `force`, and a resume repeats all stages.
+  bool recovers = false;
   // The past participle in the refusal "nothing is drained". The shared planners
   // (plan_one_playbook, plan_availability, plan_reassign, plan_rolling) need it.
   std::string_view done = {};

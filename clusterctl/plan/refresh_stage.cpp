@@ -90,6 +90,7 @@ class StageRefresher {
 
 void refresh_stage(Stage& stage, const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                    const Request& request, const std::set<std::string>& own) {
+  if (type_of(stage).keeps_peers) return;
   const Context context(snapshot, catalog, request);
   StageRefresher(stage, context, own).renew();
 }

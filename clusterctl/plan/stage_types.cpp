@@ -77,6 +77,23 @@ constexpr std::array kStageTypes{
     StageType{.name = "ca-issue", .playbook = "authority.yml", .vital = true},
     StageType{.name = "ca-drop", .playbook = "authority.yml", .vital = true},
     StageType{.name = "ca-finish", .playbook = "authority.yml", .proof = Proof::kHealth},
+    StageType{.name = "assess",
+              .playbook = "assess.yml",
+              .effect = Effect::kReads,
+              .proof = Proof::kReport,
+              .fences = false,
+              .vital = true},
+    StageType{.name = "save",
+              .playbook = "backup.yml",
+              .effect = Effect::kReads,
+              .proof = Proof::kReport,
+              .vital = true},
+    StageType{.name = "recover",
+              .playbook = "recover.yml",
+              .effect = Effect::kForgets,
+              .keeps_peers = true,
+              .vital = true},
+    StageType{.name = "rejoin", .playbook = "site.yml", .keeps_peers = true},
 };
 
 }  // namespace

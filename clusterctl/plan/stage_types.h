@@ -62,6 +62,8 @@ struct StageType {
   bool counts_members = false;
   // The run moves all tasks off its targets, and fails if it cannot.
   bool drains = false;
+  // The stage keeps its planned peers, since the records cannot tell which managers work.
+  bool keeps_peers = false;
   // The later stages build on this one, so the job stops if any target fails in it.
   bool vital = false;
   // The run copies data to the controller and leaves its node as it was. Its failure is no fault of

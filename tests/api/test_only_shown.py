@@ -17,6 +17,7 @@ COMMANDS = {
     "node replace": "w1 --with n1", "node rm": "n1", "node update": "w1", "node verify": "m[1-3] w1",
     "node unlock": "m1 --var swarm_unlock_key=SWMKEY-1-x", "service upgrade": "docker --version 26.1",
     "cluster adopt": "m1",
+    "cluster recover": "--from m1",
 }
 
 
@@ -42,7 +43,7 @@ def test_what_is_only_shown_is_not_done(site):
     before, calls = everything(site), len(site.double.calls())
     for name, arguments in COMMANDS.items():
         done = site.cli(*name.split(), *arguments.format(file=file, failed=site.failed).split(), "--plan")
-        nothing_to_confirm = name == "node confirm-hardware"
-        assert done.returncode == (65 if nothing_to_confirm else 0), (name, done)
+        nothing_to_do = name in ("node confirm-hardware", "cluster recover")
+        assert done.returncode == (65 if nothing_to_do else 0), (name, done)
         assert everything(site) == before, name
-    assert len(site.double.calls()) == calls
+    assert set(site.double.playbooks()[calls:]) <= {"assess"}

@@ -11,6 +11,7 @@ from ansible_double import QUORUM_SERVICES, Cancelled, Cluster, Events, Given, O
 from backup_double import backup
 from authority_double import authority
 from restore_double import reconnect, redirect, restore
+from recover_double import assess, recover
 
 VERSION = "2.14.18"
 DOORS = {"check": "check", "observe": "verify", "site": "main", "verify": "verify", "cleanup": "cleanup", "forget": "forget",
@@ -20,6 +21,8 @@ DOORS = {"check": "check", "observe": "verify", "site": "main", "verify": "verif
 
 class Playbook(AdoptionMixin):
     backup = backup
+
+    assess, recover = assess, recover
 
     def __init__(self, given, cluster, events, orders):
         self.given, self.cluster, self.events, self.orders = given, cluster, events, orders

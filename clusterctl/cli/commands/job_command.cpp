@@ -83,7 +83,7 @@ Result<Json> JobCommand::request(Session& session) const {
   auto more = parse_assignments(vars_, false);
   if (!more) return more;
   vars->update(*more);
-  if (!vars->empty()) body["vars"] = std::move(*vars);
+  if (!vars->empty()) body["vars"].update(*vars);
   return body;
 }
 

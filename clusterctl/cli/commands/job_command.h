@@ -21,7 +21,7 @@ class JobCommand : public Command {
   JobCommand(const JobKind& kind, std::string summary)
       : Command(kind.command_name(), std::move(summary)), kind_name_(kind.name) {}
   // Shows the plan, or starts the job and stays attached.
-  Result<int> run(Session& session) final;
+  Result<int> run(Session& session) override;
 
  protected:
   // Returns the kind to request. A command that serves several kinds overrides this.
@@ -62,6 +62,8 @@ class JobCommand : public Command {
   void run_modes(Options& o);  // --plan, --detach, --if-busy-refuse, --yes
   void common(Options& o);     // the four groups above; most commands end with them
 
+  Result<Json> request(Session& session) const;
+  bool only_plans() const { return plan_; }
   const std::vector<std::string>& nodes() const;
   bool given(const std::string& field) const;  // for values and lists, not flags
   const std::string& given_value(const std::string& field) const;
@@ -72,7 +74,6 @@ class JobCommand : public Command {
 
  private:
   void resolve_node_names(Session& session);
-  Result<Json> request(Session& session) const;
   bool confirm(Session& session, const Json& plan) const;
 
   std::string kind_name_;

@@ -10,6 +10,7 @@
 #include "base/strings.h"
 #include "cli/commands/backup_commands.h"
 #include "cli/commands/cluster_adopt.h"
+#include "cli/commands/cluster_recover.h"
 #include "cli/commands/job_command.h"
 #include "cli/commands/job_factories.h"
 #include "cli/text.h"
@@ -127,6 +128,10 @@ constexpr std::array kJobKinds{
             .next = after_cluster_backup,
             .completes = NameKind::kCommissioned},
     JobKind{.name = "rotate-etcd-ca", .noun = "cluster", .verb = "rotate"},
+    JobKind{.name = "recover",
+            .noun = "cluster",
+            .make = make_cluster_recover,
+            .next = after_cluster_recover},
 };
 
 }  // namespace

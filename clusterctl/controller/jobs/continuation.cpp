@@ -57,9 +57,10 @@ Result<plan::Request> continuation_request(const State& now, const job::Job& old
   if (chosen.empty() && !(old.nodes.empty() && what.resume)) return nothing_matches(old, what);
   std::vector<std::string> ids;
   plan::Request request = old.request;
-  // The planners of a replacement and of a restore work out which part remains.
-  const plan::Targets targets = plan::kind_of(request.kind).targets;
-  const bool pair = targets == plan::Targets::kPair || targets == plan::Targets::kHeirs;
+  // The planner of a replacement, a restore or a recovery works out what remains.
+  const plan::Kind& kind = plan::kind_of(request.kind);
+  const bool pair = kind.targets == plan::Targets::kPair || kind.targets == plan::Targets::kHeirs ||
+                    kind.recovers;
   if (!pair) request.nodes.clear();
   request.if_busy = "queue";
   // The backup that counts is the one from before the first change.

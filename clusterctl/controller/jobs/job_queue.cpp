@@ -55,6 +55,7 @@ Status check_request_values(const Core& core, const plan::Request& request) {
 Status check_busy(const State& now, const plan::Request& request) {
   std::vector<std::string> refs = request.nodes;
   if (!request.with.empty()) refs.push_back(request.with);
+  if (!request.from.empty()) refs.push_back(request.from);
   const fleet::NameIndex index(*now.fleet);
   const auto holders = holders_of_nodes(now);
   for (const std::string& ref : refs) {

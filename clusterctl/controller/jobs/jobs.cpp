@@ -6,6 +6,7 @@
 #include "base/time.h"
 #include "controller/backups/backup_folder.h"
 #include "controller/jobs/adoptions.h"
+#include "controller/jobs/assessments.h"
 #include "controller/jobs/job_queue.h"
 #include "controller/jobs/surveys.h"
 #include "controller/state/by_prefix.h"
@@ -62,6 +63,8 @@ Result<Accepted> Jobs::create(const Json& body, const Caller& caller, const std:
   if (!request->from_backup.empty()) scan_backups(core_);  // It may just have been copied here.
   const std::string digest = request_digest("POST /v1/jobs", body);
   const auto survey = survey_for(core_, *request);
+  const auto standings = assess_for(core_, *request);
+  if (!standings) return fail(standings.error());
   Edit edit(core_, caller);
   const auto made = edit.find_key(key, digest);
   if (!made) return fail(made.error());
@@ -75,11 +78,17 @@ Result<Accepted> Jobs::create(const Json& body, const Caller& caller, const std:
   if (auto ok = check_named_version(*now->fleet, *request, if_match); !ok) return fail(ok.error());
   if (plan::kind_of(request->kind).adopts)
     return adoptions_.accept(edit, *request, {caller.name(), key, digest});
+  const bool recovers = plan::kind_of(request->kind).recovers;
+  if (recovers)
+    request = plan::settle_recovery({*now->fleet, core_.catalog(), *request}, *standings);
+  if (!request) return fail(request.error());
   if (!request->dry_run) {
     if (auto ok = check_busy(*now, *request); !ok) return fail(ok.error());
   }
   auto plan = plan_request(core_, *now, *request, survey ? &*survey : nullptr);
   if (!plan) return fail(plan.error());
+  if (recovers)
+    plan::describe_recovery({*now->fleet, core_.catalog(), *request}, *standings, *plan);
   if (request->dry_run) return Accepted{std::nullopt, plan::to_json(*plan, *now->fleet), {}, false};
   // The job keeps the nodes that are selected now, even if it starts later.
   *request = plan::pinned(*request, *plan, *now->fleet);

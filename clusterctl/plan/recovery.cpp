@@ -1,0 +1,230 @@
+// A recovery has the stages assess → [save] → recover → [rejoin] → verify.
+#include "plan/recovery.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/strings.h"
+#include "fleet/lifecycle.h"
+#include "fleet/recognize.h"
+#include "plan/kinds.h"
+
+namespace clusterctl::plan {
+namespace {
+
+class RecoveryPlanner {
+ public:
+  explicit RecoveryPlanner(const Context& context)
+      : context_(context), request_(context.request()) {}
+
+  Result<Plan> make() {
+    find_survivor();
+    if (survivor_) find_lost();
+    if (!survivor_ || !problems_.empty()) return problems_.refuse("nothing is changed");
+    add_targets();
+    add_stages();
+    add_remarks();
+    return std::move(plan_);
+  }
+
+ private:
+  void find_survivor() {
+    if (request_.from.empty() || !request_.selector.empty()) {
+      return problems_.add(Code::kInvalid,
+                           Problem{"needs_survivor", "a recovery needs the name of a survivor",
+                                   "`clusterctl cluster recover` shows which to choose", ""});
+    }
+    survivor_ = problems_.take(context_.snapshot().find(request_.from));
+    if (survivor_ && std::ranges::count(context_.managers(), survivor_) == 0) {
+      problems_.add(
+          Code::kConflict,
+          Problem{"no_survivor", fmt::format("{} is not a manager in service", survivor_->name),
+                  "`clusterctl cluster recover` shows the survivors", survivor_->name});
+    }
+    if (request_.powered_off || request_.dry_run) return;
+    problems_.add(Code::kInvalid,
+                  Problem{"needs_powered_off",
+                          "a recovery is only safe if the dead managers stay switched off",
+                          "power them off, and confirm that with --i-have-powered-it-off",
+                          "",
+                          {"powered_off"}});
+  }
+
+  void find_lost() {
+    const NodeList managers = managers_in_cluster(context_);
+    for (const Node* node : context_.named(problems_)) {
+      if (!is_commissioned(*node)) continue;  // An earlier attempt has removed it.
+      if (node != survivor_ && std::ranges::count(managers, node) > 0) {
+        lost_.push_back(node);
+        continue;
+      }
+      problems_.add(Code::kInvalid,
+                    Problem{"not_lost", fmt::format("{} is not a dead manager", node->name),
+                            "leave \"nodes\" out, and the dead managers are found", node->name});
+    }
+    for (const Node* node : managers) {
+      if (std::ranges::count(lost_, node) == 0) living_.push_back(node);
+    }
+    staying_ = context_.managers(ids_of(lost_));
+    for (const Node* node : staying_) {
+      if (auto block = fleet::identity_block(*node, false))
+        problems_.add(Code::kConflict, std::move(*block));
+    }
+  }
+
+  void add_targets() {
+    plan_.kind = request_.kind;
+    plan_.title = "recover the cluster from " + survivor_->name;
+    if (!lost_.empty()) plan_.title += " without " + some_names(lost_);
+    for (const NodeList* nodes : {&living_, &lost_}) {
+      for (const Node* node : *nodes) {
+        plan_.targets.push_back(node->id);
+        plan_.work.roles[node->id] = fleet::Role::kManager;
+      }
+    }
+    for (const Node* node : lost_) plan_.work.parts[node->id] = kind_name::kDecommission;
+    const int after = static_cast<int>(staying_.size());
+    for (const fleet::View& view : context_.views()) {
+      if (!view.of(survivor_->id)) continue;
+      const int before = view.count().total;
+      plan_.quorum[view.service] = {before, std::min(before, after), after,
+                                    fleet::Count{after, after}.tolerates()};
+    }
+  }
+
+  // Returns those of the survivor's services that satisfy `wanted`.
+  template <typename Predicate>
+  std::vector<std::string> services_where(Predicate wanted) const {
+    std::vector<std::string> out = context_.services_of(*survivor_);
+    std::erase_if(out, [&](const std::string& name) {
+      const catalog::Service* service = context_.catalog().service(name);
+      return !service || !wanted(*service);
+    });
+    return out;
+  }
+
+  Stage stage_on(const char* name, const NodeList& nodes, std::vector<std::string> services) const {
+    const Json vars = effective_vars(context_.snapshot(), context_.catalog(), *survivor_,
+                                     survivor_->status.applied->host_group, request_.vars);
+    RunVars run = context_.run_vars(staying_, nullptr, vars);
+    run.only_services = std::move(services);
+    return context_.stage(name, nodes, std::move(run), ids_of(lost_));
+  }
+
+  // It is a batch, so the dead managers are recorded as removed as soon as it has succeeded.
+  Stage recover_stage() const {
+    Stage out = stage_on("recover", {survivor_}, {});
+    out.batch = 1;
+    for (const Node* node : lost_) {
+      out.about.push_back(node->id);
+      out.vars.lost.push_back(as_lost_member(context_, *node));
+    }
+    for (const Node* node : context_.commissioned({plan_.targets.begin(), plan_.targets.end()})) {
+      if (!serves(*node) || node->status.presence == fleet::Presence::kDisappeared) continue;
+      out.peers.push_back(node->id);
+      out.services[node->id] = context_.services_of(*node);
+    }
+    return out;
+  }
+
+  void add_stages() {
+    const auto stores = services_where([](const catalog::Service& s) { return s.quorum_members; });
+    plan_.stages.push_back(assess_stage(context_, living_));
+    if (!request_.skip_backup) {
+      plan_.stages.push_back(stage_on("save", {survivor_}, stores));
+      plan_.stages.back().vars.own["clusterctl_backup_cold"] = true;
+    }
+    plan_.stages.push_back(recover_stage());
+    NodeList others = staying_;
+    std::erase(others, survivor_);
+    if (!others.empty()) {
+      const auto has_members = [&](const catalog::Service& s) {
+        const auto is_store = [&](const std::string& name) { return contains(stores, name); };
+        return !s.needs_tasks && (s.quorum_members || std::ranges::any_of(s.needs, is_store));
+      };
+      plan_.stages.push_back(stage_on("rejoin", others, services_where(has_members)));
+      plan_.stages.back().vars.peer = survivor_->name;
+    }
+    plan_.stages.push_back(
+        stage_on(stage_name::kVerify, staying_,
+                 services_where([](const catalog::Service& s) { return !s.needs_tasks; })));
+  }
+
+  void add_remarks() {
+    plan_.notes.push_back(fmt::format(
+        "Services, secrets, keys and the workers' containers stay. If the scheduler is rebuilt, "
+        "the tasks on {} restart, and so does its engine if it is locked or hangs.",
+        survivor_->name));
+    if (request_.skip_backup) plan_.notes.emplace_back("The survivor's data is not saved first.");
+    if (!lost_.empty()) {
+      plan_.warnings.push_back(
+          {"wipe_first",
+           fmt::format("{} must be wiped before being switched on again: dead managers that "
+                       "return together are the old majority",
+                       some_names(lost_)),
+           "erase or reinstall them without a connection to the network", ""});
+    }
+    for (const std::string& name :
+         services_where([](const catalog::Service& s) { return s.needs_tasks; })) {
+      plan_.warnings.push_back(
+          {"left_by_hand",
+           fmt::format("{} has stores of its own, which this job neither rebuilds nor verifies",
+                       name),
+           fmt::format("afterwards, uninstall {0} and restore its backup on {1} with the vendor's "
+                       "tool; then run `clusterctl node verify`",
+                       name, survivor_->name),
+           ""});
+    }
+    if (context_.others_take_work(ids_of(lost_))) return;
+    plan_.warnings.push_back(
+        {"gets_no_work", "no remaining node is active, so no task will run afterwards",
+         fmt::format("`clusterctl node {} {}` after the recovery",
+                     survivor_->status.maintenance ? "maintenance exit" : "activate",
+                     survivor_->name),
+         survivor_->name});
+  }
+
+  const Context& context_;
+  const Request& request_;
+  fleet::Problems problems_;
+  const Node* survivor_ = nullptr;
+  NodeList lost_, living_;
+  NodeList staying_;  // These are the living managers that are in service.
+  Plan plan_;
+};
+
+}  // namespace
+
+NodeList managers_in_cluster(const Context& context) {
+  NodeList out = context.commissioned({});
+  std::erase_if(out, [&](const Node* node) {
+    return role_of(context.catalog(), *node) != fleet::Role::kManager;
+  });
+  return out;
+}
+
+fleet::LostMember as_lost_member(const Context& context, const Node& node) {
+  fleet::LostMember out{node.name, node.spec.addr, {}};
+  for (const auto& [service, status] : node.status.services) {
+    if (!status.member_id.empty()) out.ids[service] = status.member_id;
+  }
+  for (const fleet::View& view : context.views()) {
+    const fleet::SeenMember* member = view.of(node.id);
+    if (member && !member->id.empty()) out.ids[view.service] = member->id;
+  }
+  return out;
+}
+
+Stage assess_stage(const Context& context, const NodeList& managers) {
+  const NodeList all = managers_in_cluster(context);
+  RunVars vars = context.run_vars(managers, nullptr, Json::object());
+  for (const Node* node : all) vars.own["clusterctl_manager_addresses"].push_back(node->spec.addr);
+  return context.stage(kAssessStage, managers, std::move(vars), ids_of(all));
+}
+
+Result<Plan> plan_recover(const Context& context) {
+  return RecoveryPlanner(context).make();
+}
+
+}  // namespace clusterctl::plan
