@@ -254,7 +254,8 @@ void check_restore(const Context& context, const RestoreParties& parties,
   }
   if (auto problem = check_lost_are_gone(context, parties)) {
     problems.add(Code::kConflict, std::move(*problem));
-  } else if (!parties.lost.empty() && !context.request().powered_off) {
+  } else if (!parties.lost.empty() && !context.request().powered_off &&
+             !context.request().dry_run) {
     problems.add(Code::kConflict,
                  Problem{"unreachable",
                          fmt::format("{} must be powered off for good before a restore",

@@ -39,6 +39,18 @@ def test_fresh_machines_take_over(lost):
     lost.send("POST", "/v1/jobs", dict(REQUEST, kind="restore")).problem(409, "majority_answers")
 
 
+@pytest.mark.full
+def test_the_command_plans_and_restores(lost, tmp_path):
+    (tmp_path / "phrase").write_text(KEY["backup_passphrase"] + "\n")
+    command = ["cluster", "recover", "--from-backup", "latest", "n[1-3]", "--passphrase-file", str(tmp_path / "phrase")]
+    plan = lost.cli(*command, "--plan")
+    assert plan.returncode == 0 and "n1 takes the place" in " ".join(plan.stdout.split()), plan.stderr
+    assert not lost.double.calls("restore")
+    done = lost.cli(*command, "--i-have-powered-it-off", "--yes", timeout=600)
+    assert done.returncode == 0, done.stderr
+    assert_restored(lost)
+
+
 def resume(daemon, job):
     daemon.double.orders(down=OLD)
     daemon.wait(daemon.send("POST", "/v1/jobs/%s/resume" % job["id"], {}).ok(202)["id"], "succeeded")

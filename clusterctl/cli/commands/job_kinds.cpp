@@ -132,6 +132,7 @@ constexpr std::array kJobKinds{
             .noun = "cluster",
             .make = make_cluster_recover,
             .next = after_cluster_recover},
+    JobKind{.name = "restore", .noun = "cluster", .verb = "recover"},
 };
 
 }  // namespace

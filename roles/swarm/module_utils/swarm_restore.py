@@ -11,10 +11,12 @@ import json
 import os
 import re
 import shutil
+import subprocess
 import tarfile
 
 from typing import Any, Dict, List
 
+from ansible.module_utils.clusterctl_certificate import X509
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_files import empty
 from ansible.module_utils.clusterctl_machine import read_bytes
@@ -27,7 +29,7 @@ from ansible.module_utils.clusterctl_swarm_manager import Manager
 from ansible.module_utils.clusterctl_swarm_node import Node
 from ansible.module_utils.clusterctl_transfer import discard
 from ansible.module_utils.etcd_data import protobuf
-from ansible.module_utils.swarm_identity import KEY, is_locked
+from ansible.module_utils.swarm_identity import CERTIFICATE, KEY, is_locked
 from ansible.module_utils.swarm_save import ABOUT, SEGMENTS
 from ansible.module_utils.swarm_secretbox import seal
 from ansible.module_utils.swarm_wal import append_change, message, own_member
@@ -78,6 +80,11 @@ def move_member(folder: str, key: str, address: str) -> None:
         change = message({1: 0, 2: 0, 3: raft_id, 4: message({1: raft_id, 2: node_id, 3: address.encode()})})  # id, "add", member, its record
         nonce = os.urandom(24)
         append_change(handle, message({1: SECRETBOX, 2: seal(protobuf(base64.b64decode(header.group(1)))[2], nonce, change), 3: nonce}))
+
+
+def has_expired(certificate: str) -> bool:
+    done = subprocess.run(X509 + ["-in", certificate, "-noout", "-checkend", "0"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, check=False)
+    return b"will expire" in done.stdout
 
 
 def major(version: str) -> int:
@@ -148,6 +155,7 @@ class Restorer(Manager):  # type: ignore[misc]
         own = self.status_now()["node_id"]
         self.wait_for("this manager to lead at its own address", lambda: any(
             member["id"] == own and member["leader"] and member["reachable"] and member["addr"] == self.params["address"] for member in self.members()))
+        self.wait_for("the manager to renew its certificate", lambda: not has_expired(os.path.join(folder, CERTIFICATE)))
         if about["autolock"]:
             self.wait_for("the manager to lock its key again", lambda: is_locked(read_bytes(os.path.join(folder, KEY))))
 

@@ -91,6 +91,7 @@ TEST_F(RestoreTest, ItIsRefusedWhileAnOldManagerAnswers) {
 TEST_F(RestoreTest, BadRequestsAreRefused) {
   cluster_loses_all();
   EXPECT_EQ(refused(restore({"n1"}, {{"powered_off", false}})), Codes{"unreachable"});
+  EXPECT_EQ(refused(restore({"n1"}, {{"powered_off", false}, {"dry_run", true}})), Codes{});
   EXPECT_EQ(refused({{"kind", "restore"}, {"from_backup", "latest"}}), Codes{"restore_form"});
   EXPECT_EQ(refused(restore({"n1"}, {{"from_backup", "other"}})), Codes{"no_such_backup"});
   EXPECT_EQ(refused(restore({"w1", "m1"})), (Codes{"in_use", "in_use"}));
