@@ -56,7 +56,8 @@ def test_a_swarm_is_adopted_as_it_is_and_a_missing_member_later(daemon):
     assert global_vars(daemon) == {"docker_data_root": "/srv/docker", "docker_daemon_options": OPTIONS, "etcd_provider": "none"}
     for name in NAMES[:4]:
         status = daemon.node(name)["status"]
-        assert (status["lifecycle"], status["applied"]["services"], status["conditions"]) == ("Allocated", ["base", "docker", "swarm"], []) and status["adopted"]
+        assert (status["lifecycle"], status["applied"]["services"], status["conditions"]) == ("Allocated", ["base", "docker", "swarm"], [])
+        assert status["adopted"]
     worker = daemon.node("w1")
     assert (worker["spec"]["labels"], worker["spec"]["versions"], worker["spec"]["ssh"]["host_key"]) == ({"zone": "a"}, {"docker": "24.0.7"}, host_key(4))
     assert worker["spec"]["availability"] == worker["status"]["applied"]["availability"] == "drain"
