@@ -44,7 +44,7 @@ def adopt(lab, c):
 
 
 def allocated(c):
-    return sorted(node["name"] for node in c.rest("GET", "/v1/nodes", status=200)["items"] if node["status"]["lifecycle"] == "Allocated")
+    return sorted(node["name"] for node in c.rest("GET", "/v1/nodes", status=200)["nodes"] if node["status"]["lifecycle"] == "Allocated")
 
 
 def stages(job):
@@ -90,7 +90,7 @@ def test_even_a_forced_converge_restarts_nothing(lab, c):
 
 
 def test_etcd_and_the_address_are_added_later(lab, c):
-    c.cli("global", "set", "etcd_provider=clusterctl", "vip_provider=ucarp", "service_vip=" + lab.vip)
+    c.cli("global", "set", "etcd_provider=clusterctl", "service_vip=" + lab.vip)
     with undisturbed(lab):
         assert "drain" not in stages(c.do("update", MEMBERS))
     real_cluster.both_say(lab, "node1", MANAGERS)
