@@ -129,8 +129,8 @@ class Finish {
       change.maintenance = std::optional<fleet::Maintenance>();
       change.reach(fleet::Milestone::kMaintenanceEnded);
       // The node was removed without being reached, so it must not be trusted if it returns.
-      const bool recovers = plan::kind_of(job_.kind).recovers;
-      if ((job_.request.force || job_.request.powered_off) || recovers) && !cleaned_itself(n.node)) {
+      const bool recovers = plan::kind_of(job_.kind).gives_up_managers;
+      if ((job_.request.force || recovers) && !cleaned_itself(n.node)) {
         std::erase(change.clear_conditions, fleet::condition::kNotCleaned);
         change.set_condition(fleet::condition::kNotCleaned,
                              recovers ? "removed by cluster recover without reaching it"

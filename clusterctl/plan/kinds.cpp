@@ -154,7 +154,8 @@ constexpr std::array kTable{
          .takes = kInUse | Fields{Field::kFromBackup, Field::kPoweredOff, Field::kHostGroup,
                                   Field::kVars, Field::kControllerHost},
          .targets = Targets::kHeirs,
-         .in_maintenance = true},
+         .in_maintenance = true,
+         .gives_up_managers = true},
     Kind{.name = "maintenance-enter",
          .make = plan_maintenance_enter,
          .takes = kOutOfService | Fields{Field::kUntil, Field::kFor},
@@ -223,6 +224,7 @@ constexpr std::array kTable{
          .make = plan_recover,
          .takes = {Field::kFrom, Field::kPoweredOff, Field::kSkipBackup, Field::kVars},
          .in_maintenance = true,
+         .gives_up_managers = true,
          .recovers = true},
 };
 

@@ -195,7 +195,7 @@ struct Kind {
   bool compares = false;
   // The job gives up managers that may come back with their old data, and the daemon follows them
   // from then on (controller/jobs/former_managers.h).
-  bool recovers = false;
+  bool gives_up_managers = false;
   // The job keeps such a manager from the virtual address.
   bool releases_address = false;
   // The job rebuilds the cluster from the survivor in Request::from (plan/recovery.h). Its `nodes`

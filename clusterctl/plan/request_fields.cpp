@@ -135,7 +135,8 @@ void check_request_fields(fleet::Problems& problems, const Request& r) {
   check_upgrade(problems, r);
   check_rolling(problems, r);
   check_maintenance_fields(problems, r);
-  if (r.powered_off && !r.force && kind_of(r.kind).targets != Targets::kHeirs && !kind_of(r.kind).recovers) {
+  if (r.powered_off && !r.force && kind_of(r.kind).targets != Targets::kHeirs &&
+      !kind_of(r.kind).recovers) {
     problems.add(Code::kInvalid,
                  Problem{"needs_force",
                          "\"powered_off\" needs \"force\" as well",

@@ -83,7 +83,7 @@ void note_former_managers(Edit& edit, const job::Job& job) {
   for (auto& [id, node] : edit.change.nodes) {
     if (!fleet::former_manager(node)) node.status.former.reset();
   }
-  if (kind.recovers) give_up_managers(edit, job);
+  if (kind.gives_up_managers) give_up_managers(edit, job);
   if (kind.releases_address && job::is_final(job.state)) note_returns(edit, job);
 }
 

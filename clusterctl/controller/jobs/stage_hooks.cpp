@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "controller/backups/backup_hooks.h"
-
 #include "controller/jobs/assessments.h"
 
 namespace clusterctl::controller {
@@ -16,7 +15,7 @@ const StageHook& hook_of(std::string_view stage) {
       {plan::stage_name::kOfflineBackup, prepare_backup_folder, pack_backup_folder},
       {"save", prepare_backup_folder, pack_backup_folder},
       {"restore", unpack_backup_folder, nullptr},
-  
+
       {plan::kAssessStage, nullptr, judge_assessment},
   };
   const auto it = std::ranges::find(kHooks, stage, &StageHook::stage);
