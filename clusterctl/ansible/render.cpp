@@ -110,8 +110,8 @@ Json host_vars(const Host& host, const RunInput& input) {
   if (!user.empty()) out["ansible_user"] = unsafe_text(user);
   if (!input.private_key.empty())
     out["ansible_ssh_private_key_file"] = unsafe_text(input.private_key);
-  const Connection connection{host.id, input.private_key, input.run_dir + "/known_hosts",
-                              &host.ssh};
+  const Connection connection{host.id, input.private_key, input.run_dir + "/known_hosts", &host.ssh,
+                              input.other_keys};
   out["ansible_ssh_common_args"] = unsafe_text(common_args(connection));
   out["ansible_host_key_checking"] =
       true;  // else Ansible would put StrictHostKeyChecking=no before our arguments

@@ -55,6 +55,7 @@ struct RunInput {
   // Daemon settings
   std::string default_user;                // when a node names none
   std::string private_key;                 // path, or empty for the agent and defaults of ssh
+  std::vector<std::string> other_keys;     // ssh offers these after private_key.
   std::string run_dir;                     // absolute
   std::vector<std::string> secret_values;  // for the shim's redaction; never in the inventory
                                            // unless a variable holds them

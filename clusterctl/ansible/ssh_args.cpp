@@ -31,10 +31,12 @@ std::string percent_twice(std::string_view text) {
 // An explicit command rather than ProxyJump, because that would not pass our key on. The jump
 // host's own key is learnt at first use in the daemon user's known_hosts, and a changed one is
 // refused.
-std::string jump_command(const Login& jump, const std::string& private_key) {
+std::string jump_command(const Login& jump, const Connection& connection) {
   std::string out = "ssh -W [%h]:%p -o BatchMode=yes -o StrictHostKeyChecking=accept-new";
-  if (!private_key.empty())
-    out += " -o IdentitiesOnly=yes -i " + percent_twice(shell_word(private_key));
+  if (!connection.private_key.empty())
+    out += " -o IdentitiesOnly=yes -i " + percent_twice(shell_word(connection.private_key));
+  for (const std::string& key : connection.other_keys)
+    out += " -i " + percent_twice(shell_word(key));
   if (jump.port != 0) out += " -p " + std::to_string(jump.port);
   if (!jump.user.empty()) out += " -l " + jump.user;
   return out + " -- " + percent_twice(shell_word(jump.host));
@@ -86,8 +88,10 @@ std::vector<std::string> connection_words(const Connection& connection) {
       "VerifyHostKeyDNS=no",
   };
   if (!connection.private_key.empty()) options.push_back("IdentitiesOnly=yes");
+  for (const std::string& key : connection.other_keys)
+    options.push_back("IdentityFile=" + config_path(key));
   if (const auto jump = read_login(ssh.jump))
-    options.push_back("ProxyCommand=" + jump_command(*jump, connection.private_key));
+    options.push_back("ProxyCommand=" + jump_command(*jump, connection));
   std::vector<std::string> words;
   for (const std::string& option : options) words.insert(words.end(), {"-o", option});
   words.insert(words.end(), ssh.extra_args.begin(), ssh.extra_args.end());

@@ -18,6 +18,7 @@ struct Connection {
   std::string private_key;  // path or empty
   std::string known_hosts;  // path
   const fleet::Ssh* ssh = nullptr;
+  std::vector<std::string> other_keys = {};  // ssh offers these after private_key.
 };
 
 // Checks the connection settings and reports the first problem. `who` names the node in it.

@@ -52,8 +52,8 @@ Result<ProcessSpec> ssh_command(const fleet::Node& node, const Login& login,
     out.argv.insert(out.argv.end(), {"-o", option});
   if (!user.empty()) out.argv.insert(out.argv.end(), {"-l", user});
   if (!login.private_key.empty()) out.argv.insert(out.argv.end(), {"-i", login.private_key});
-  for (std::string& word :
-       ansible::connection_words({node.id, login.private_key, known_hosts->string(), &ssh}))
+  for (std::string& word : ansible::connection_words(
+           {node.id, login.private_key, known_hosts->string(), &ssh, login.other_keys}))
     out.argv.push_back(std::move(word));
   out.argv.insert(out.argv.end(), {"--", node.spec.addr, remote_command(node, login, user)});
   return out;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "base/error.h"
 #include "base/process.h"
@@ -13,7 +14,8 @@ namespace clusterctl::look {
 
 struct Login {
   std::string default_user, private_key;
-  std::string python;  // the operator's ansible_python_interpreter, or empty
+  std::string python;                        // the operator's ansible_python_interpreter, or empty
+  std::vector<std::string> other_keys = {};  // ssh offers these after private_key.
 };
 
 // It also writes the node's pinned host key below Settings::known_hosts, unless it is there.
