@@ -63,8 +63,9 @@ class ClusterLeave final : public Command {
                             m.node)));
       }
     }
-    const auto removed =
-        remove_management({root_, m.user, m.public_key, ""}, m.made_user && m.user != "root");
+    const auto removed = remove_management(
+        {root_, m.user, m.public_key, m.cluster.empty() ? "" : "clusterctl-" + m.cluster},
+        m.made_user && m.user != "root");
     if (!removed) return fail(removed.error());
     if (auto forgotten = forget_membership(root_); !forgotten) return fail(forgotten.error());
     for (const std::string& what : *removed) session.line("removed: " + what);

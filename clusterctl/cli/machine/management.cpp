@@ -161,15 +161,17 @@ Status write_keys(const ManagementAccess& login, const std::string& text) {
   return own(folder / "authorized_keys", *account);
 }
 
-Status remove_key(const ManagementAccess& login, bool& removed) {
+// Lines that end with `comment` go too: a rotation has written them with the controller's next key.
+Status remove_key(const ManagementAccess& login, const std::string& comment, bool& removed) {
   const auto keys = read_file(home_of(login) / ".ssh/authorized_keys", 1 << 20);
-  removed = keys && keys->find(key_body(login.public_key)) != std::string::npos;
-  if (!removed) return {};
   std::string kept;
-  for (const std::string& line : split(*keys, '\n', true)) {
-    if (line.find(key_body(login.public_key)) == std::string::npos) kept += line + "\n";
+  for (const std::string& line : split(keys.value_or(""), '\n', true)) {
+    const bool ours = line.find(key_body(login.public_key)) != std::string::npos ||
+                      (!comment.empty() && line.ends_with(" " + comment));
+    removed = removed || ours;
+    if (!ours) kept += line + "\n";
   }
-  return write_keys(login, kept);
+  return removed ? write_keys(login, kept) : Status();
 }
 
 MachineStep add_key(const ManagementAccess& login, const std::string& before) {
@@ -200,7 +202,7 @@ Status check_tools(const ManagementAccess& login, const Preparation& p) {
 Status undo_key(const Preparation& p) {
   const fs::path path = home_of(p.login) / ".ssh/authorized_keys";
   bool removed = false;
-  if (auto done = remove_key(p.login, removed); !done) return done;
+  if (auto done = remove_key(p.login, "", removed); !done) return done;
   std::error_code ec;
   if (!p.had_keys && fs::is_regular_file(path, ec) && fs::file_size(path, ec) == 0)
     ::unlink(path.c_str());
@@ -286,7 +288,7 @@ Status undo_steps(const Preparation& p) {
 Result<std::vector<std::string>> remove_management(const ManagementAccess& login, bool made_user) {
   std::vector<std::string> done;
   bool removed = false;
-  if (auto ok = remove_key(login, removed); !ok) return fail(ok.error());
+  if (auto ok = remove_key(login, login.comment, removed); !ok) return fail(ok.error());
   if (removed) done.push_back("the controller's key for user " + login.user);
   if (::unlink(sudo_file(login).c_str()) == 0) done.push_back(sudo_file(login).string());
   if (made_user && find_account(login.root, login.user)) {
