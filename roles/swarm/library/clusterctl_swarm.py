@@ -135,6 +135,10 @@ options:
     description: The key of a swarm with autolock (before_drain, before_restart, unlock).
     type: str
     default: ""
+  former_keys:
+    description: Earlier unlock keys, separated by spaces, which are tried after I(unlock_key) (unlock).
+    type: str
+    default: ""
   demoted:
     description: Another manager has just taken the vote of this node (leave).
     type: bool
@@ -230,6 +234,7 @@ def main():
             accept_no_place=dict(type="bool", default=False),
             restarts=dict(type="bool", default=False),
             unlock_key=dict(type="str", default="", no_log=True),
+            former_keys=dict(type="str", default="", no_log=True),
             demoted=dict(type="bool", default=False),
             last=dict(type="bool", default=False),
             optional=dict(type="bool", default=False),

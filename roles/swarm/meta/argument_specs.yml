@@ -118,3 +118,6 @@ argument_specs:
   reconnect:
     short_description: "Read-only: wait until the other nodes have found the survivor"
     options: *options
+  rotate:
+    short_description: Take one step in the rotation of the join tokens, the CA or the unlock key
+    options: *options

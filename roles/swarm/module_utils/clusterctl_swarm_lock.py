@@ -2,7 +2,7 @@
 
 import hmac
 
-from typing import Any, Dict
+from typing import Any, Dict, List
 
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_problem import Problem
@@ -41,14 +41,23 @@ class Lock(Swarm):  # type: ignore[misc]
             return {}  # The door verify reports this.
         if self.status_now()["state"] != "locked":
             return {}
-        key = self.params["unlock_key"].strip()
-        if not key:
+        keys = self.params["unlock_key"].split() + self.params.get("former_keys", "").split()
+        if not keys:
             raise Problem("the manager is locked (autolock); " + HINT)
         if not self.check:
-            try:
-                self.engine.post("/swarm/unlock", {"UnlockKey": key}, timeout=UNLOCK_SECONDS)
-            except EngineError as error:
-                if error.status or self.status_now()["state"] not in ("pending", "active"):
-                    raise Problem("swarm_unlock_key does not unlock this manager (%s); %s" % (error, HINT)) from error
+            self.try_keys(keys)
         self.changes.append("unlocked the manager")
         return {}
+
+    def try_keys(self, keys: List[str]) -> None:
+        """A manager that was off during a rotation is still locked with a former key."""
+        errors = []
+        for key in keys:
+            try:
+                self.engine.post("/swarm/unlock", {"UnlockKey": key}, timeout=UNLOCK_SECONDS)
+                return
+            except EngineError as error:
+                if not error.status and self.status_now()["state"] in ("pending", "active"):
+                    return
+                errors.append(error)
+        raise Problem("swarm_unlock_key does not unlock this manager (%s); %s" % (errors[0], HINT))

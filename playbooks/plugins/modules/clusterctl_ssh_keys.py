@@ -1,0 +1,187 @@
+#!/usr/bin/python3
+"""Adds the controller's new SSH key to an account, or removes its old ones. All other lines stay byte for byte."""
+
+DOCUMENTATION = """
+module: clusterctl_ssh_keys
+short_description: Replace the controller's key in the authorized keys of an account
+description:
+  - Works on the files that sshd's AuthorizedKeysFile names for this login.
+options:
+  op:
+    description: C(add) copies each line of the first old key that has any, with its options, for the new key. C(remove) deletes the lines of all old keys.
+    type: str
+    required: true
+    choices: [add, remove]
+  user:
+    description: The account. Empty means the one that has logged in.
+    type: str
+    default: ""
+  new:
+    description: The new public key, without a comment.
+    type: str
+    required: true
+  old:
+    description: The old public keys, the newest first.
+    type: list
+    elements: str
+    default: []
+  comment:
+    description: The comment of the new lines.
+    type: str
+    default: clusterctl
+"""
+
+RETURN = """
+files: {description: the files that hold the new key, type: list, elements: str, returned: success}
+"""
+
+import contextlib
+import json
+import os
+import pwd
+import re
+import shlex
+import stat
+import tempfile
+
+from typing import Any, Dict, List, Optional
+
+from ansible.module_utils.basic import AnsibleModule
+from ansible.module_utils.clusterctl_problem import Problem, in_words
+
+DEFAULT_FILES = ".ssh/authorized_keys .ssh/authorized_keys2"
+# `cluster join` notes here which key `cluster leave` has to remove.
+MEMBERSHIP = "/etc/clusterctl/joined.json"
+OPTIONS = r'(?:[^\s"#]|"(?:\\"|[^"])*")(?:[^\s"]|"(?:\\"|[^"])*")*[ \t]+'
+
+
+def options_of(line: str, key: str) -> Optional[str]:
+    """Returns what precedes the key if the line lets that key log in. A key in a comment, in an option or as an authority does not."""
+    found = re.match(r"[ \t]*(%s)?%s(?:\s|$)" % (OPTIONS, r"[ \t]+".join(map(re.escape, key.split()))), line)
+    if not found:
+        return None
+    options = found.group(1) or ""
+    return None if "cert-authority" in re.split(r"[,\s]", re.sub(r'"(?:\\"|[^"])*"', "", options).lower()) else options
+
+
+def lines_of(text: str) -> List[str]:
+    return re.findall(r"[^\n]*\n|[^\n]+", text)
+
+
+def holds(text: str, key: str) -> bool:
+    return any(options_of(line, key) is not None for line in lines_of(text))
+
+
+def with_new_key(texts: Dict[str, str], old: List[str], new: str, comment: str) -> Dict[str, str]:
+    """Where no file holds an old key, the operator grants access in another way, and no line is invented."""
+    model = next((key for key in old if any(holds(text, key) for text in texts.values())), None)
+    changed = {}
+    for path, text in texts.items():
+        if model and holds(text, model) and not holds(text, new):
+            found = [options_of(line, model) for line in lines_of(text)]
+            added = "".join("%s%s %s\n" % (options, new, comment) for options in found if options is not None)
+            changed[path] = text + ("" if text.endswith("\n") else "\n") + added
+    return changed
+
+
+def without_keys(texts: Dict[str, str], old: List[str]) -> Dict[str, str]:
+    kept = {path: "".join(line for line in lines_of(text) if not any(holds(line, key) for key in old)) for path, text in texts.items()}
+    return {path: text for path, text in kept.items() if text != texts[path]}
+
+
+def read(path: str) -> str:
+    with open(path, encoding="latin-1", newline="") as file:
+        return file.read()
+
+
+def replace(path: str, text: str) -> None:
+    """sshd sees the whole old or the whole new file, with the same owner, mode, ACL and SELinux label."""
+    before = os.stat(path)
+    descriptor, draft = tempfile.mkstemp(prefix=".clusterctl-", dir=os.path.dirname(path))
+    try:
+        with open(descriptor, "w", encoding="latin-1", newline="") as file:
+            file.write(text)
+            file.flush()
+            os.fchown(descriptor, before.st_uid, before.st_gid)
+            os.fchmod(descriptor, stat.S_IMODE(before.st_mode))
+            with contextlib.suppress(OSError):
+                for name in os.listxattr(path):
+                    os.setxattr(descriptor, name, os.getxattr(path, name))
+            os.fsync(descriptor)
+        os.rename(draft, path)
+    except OSError as error:
+        os.unlink(draft)
+        error.filename = path
+        raise
+    folder = os.open(os.path.dirname(path), os.O_RDONLY)
+    try:
+        os.fsync(folder)
+    finally:
+        os.close(folder)
+
+
+def this_connection() -> List[str]:
+    """Returns the addresses and ports of this login. sudo hides them, so they come from the nearest parent that has them."""
+    process = str(os.getpid())
+    with contextlib.suppress(OSError):
+        while process != "0":
+            found = re.search(r"(?:^|\0)SSH_CONNECTION=([^\0]*)", read("/proc/%s/environ" % process))
+            if found and len(found.group(1).split()) == 4:
+                return found.group(1).split()
+            process = read("/proc/%s/stat" % process).rpartition(")")[2].split()[1]
+    return ["127.0.0.1", "0", "127.0.0.1", "22"]
+
+
+def paths_in(setting: str, account: Any) -> List[str]:
+    tokens = {"%": "%", "h": account.pw_dir, "u": account.pw_name, "U": str(account.pw_uid)}
+    names = [re.sub(r"%(.)", lambda token: tokens.get(str(token.group(1)), ""), name) for name in shlex.split(setting) if name != "none"]
+    return sorted({os.path.realpath(os.path.join(account.pw_dir, re.sub(r"^~/", "", name))) for name in names})
+
+
+def key_files(module: Any, user: str) -> List[str]:
+    """sshd says which files count for this login, also where a Match block decides it."""
+    try:
+        account = pwd.getpwnam(user)
+    except KeyError as error:
+        raise Problem("there is no user %s" % user) from error
+    client, _, server, port = this_connection()
+    sshd = module.get_bin_path("sshd")
+    settings = module.run_command([sshd, "-T", "-C", "user=%s,host=%s,addr=%s,laddr=%s,lport=%s" % (user, client, client, server, port)])[1] if sshd else ""
+    found = re.search(r"(?mi)^authorizedkeysfile (.*)$", settings)
+    return [path for path in paths_in(found.group(1) if found else DEFAULT_FILES, account) if os.path.isfile(path)]
+
+
+def with_new_membership(path: str, old: List[str], new: str) -> Dict[str, str]:
+    try:
+        membership = json.loads(read(path).encode("latin-1").decode())
+    except (FileNotFoundError, ValueError):
+        return {}
+    return {path: json.dumps(dict(membership, public_key=new), indent=2) + "\n"} if membership.get("public_key") in old else {}
+
+
+def main() -> None:
+    module = AnsibleModule(argument_spec={
+        "op": {"type": "str", "required": True, "choices": ["add", "remove"]},
+        "user": {"type": "str", "default": ""},
+        "new": {"type": "str", "required": True},
+        "old": {"type": "list", "elements": "str", "default": []},
+        "comment": {"type": "str", "default": "clusterctl"},
+    })
+    old, new = module.params["old"], module.params["new"]
+    try:
+        texts = {path: read(path) for path in key_files(module, module.params["user"] or os.environ.get("SUDO_USER", "root"))}
+        if module.params["op"] == "add":
+            changed = with_new_key(texts, old, new, module.params["comment"])
+        else:
+            changed = {**without_keys(texts, old), **with_new_membership(MEMBERSHIP, old, new)}
+        for path, text in changed.items():
+            replace(path, text)
+    except (Problem, OSError) as error:
+        module.fail_json(msg=in_words(error))
+        return
+    module.exit_json(changed=bool(changed), changes=["wrote " + path for path in changed],
+                     files=[path for path, text in texts.items() if holds(changed.get(path, text), new)])
+
+
+if __name__ == "__main__":
+    main()
