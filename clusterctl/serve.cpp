@@ -27,6 +27,7 @@
 #include "controller/jobs/log_keeper.h"
 #include "controller/nodes/presence.h"
 #include "controller/state/core.h"
+#include "controller/state/ssh_keys.h"
 #include "controller/vars/own_files.h"
 #include "controller/views/notifications.h"
 #include "daemon_config.h"
@@ -222,6 +223,8 @@ class Daemon {
     if (!config_.ssh_private_key.empty()) {
       if (auto key = ansible::public_key_of(config_.ssh_private_key)) {
         out.ssh_public_key = std::move(*key);
+        out.ssh_key_is_own =
+            controller::is_controllers_own_key(config_.ssh_private_key, config_.file);
       } else {
         log::warn("machines cannot join: {}", key.error().line());
       }

@@ -3,6 +3,7 @@
 #include "api/resources.h"
 #include "controller/cluster_settings.h"
 #include "controller/state/core.h"
+#include "controller/state/ssh_keys.h"
 #include "controller/views/cluster_views.h"
 #include "controller/views/health_view.h"
 #include "controller/views/views.h"
@@ -42,7 +43,8 @@ Response answer(const fleet::Cluster& cluster, const Controller& c) {
                          {"version", cluster.version},
                          {"host_groups", c.core().catalog().host_group_names()},
                          {"capabilities", c.core().catalog().capabilities()},
-                         {"ssh_public_key", c.core().settings().ssh_public_key}})
+                         {"ssh_public_key",
+                          controller::ssh_public_key(c.core().settings(), *c.core().state())}})
       .with("ETag", http::etag(static_cast<int64_t>(cluster.version)));
 }
 

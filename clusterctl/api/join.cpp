@@ -8,6 +8,7 @@
 #include "controller/nodes/join_requests.h"
 #include "controller/nodes/join_tokens.h"
 #include "controller/state/core.h"
+#include "controller/state/ssh_keys.h"
 #include "fleet/words.h"
 #include "http/body.h"
 #include "http/paging.h"
@@ -55,7 +56,7 @@ Result<Response> take_join(Controller& c, http::RateLimit& limit, const Request&
            {"acceptance", fleet::word(node.spec.acceptance)},
            {"user", node.spec.ssh.user.empty() ? c.core().settings().run_defaults.user
                                                : node.spec.ssh.user},
-           {"public_key", c.core().settings().ssh_public_key},
+           {"public_key", controller::ssh_public_key(c.core().settings(), *c.core().state())},
            {"cluster", {{"id", fleet->cluster.id}, {"name", fleet->cluster.name}}},
            {"next", next_command(node)}};
   if (!joined->leave_secret.empty()) out["leave_secret"] = joined->leave_secret;

@@ -23,6 +23,7 @@
 #include "controller/state/change.h"
 #include "controller/state/core.h"
 #include "controller/state/edit.h"
+#include "controller/state/ssh_keys.h"
 #include "controller/tokens.h"
 #include "fleet/snapshot.h"
 #include "job/job.h"
@@ -55,6 +56,7 @@ Status record_start(Edit& edit) {
                         fmt::format("{} nodes, {} jobs", edit.state()->fleet->nodes.size(),
                                     edit.state()->jobs.size()));
   if (edit.core().settings().restored) pause_restored_jobs(*edit.state(), edit.change);
+  if (!edit.core().settings().trial) tidy_ssh_keys(edit.core().settings(), *edit.state());
   return edit.commit();
 }
 

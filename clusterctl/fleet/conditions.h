@@ -23,6 +23,9 @@ inline constexpr std::string_view kLeaveRequested = "LeaveRequested";
 inline constexpr std::string_view kMaintenanceOverdue = "MaintenanceOverdue";
 inline constexpr std::string_view kNeedsVerification = "NeedsVerification";
 inline constexpr std::string_view kNotCleaned = "NotCleaned";
+inline constexpr std::string_view kOldSshKey = "OldSshKey";
+inline constexpr std::string_view kOldSwarmCa = "OldSwarmCa";
+inline constexpr std::string_view kOldUnlockKey = "OldUnlockKey";
 inline constexpr std::string_view kPending = "Pending";
 inline constexpr std::string_view kReplaced = "Replaced";
 }  // namespace condition

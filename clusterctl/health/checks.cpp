@@ -119,6 +119,7 @@ const std::vector<Check> kUpkeep{
 struct ConditionWords {
   std::string_view word, title, advice;
   std::vector<std::string_view> folds_under = {};
+  Fallback fallback = kInspect;
 };
 const std::vector<ConditionWords> kConditionWords{
   {fleet::condition::kFailed, "a job has failed", "remove the cause, then repeat the job"},
@@ -132,6 +133,12 @@ const std::vector<ConditionWords> kConditionWords{
   {fleet::condition::kMaintenanceOverdue, "maintenance is overdue", "end it, or enter it again with a later end"},
   {fleet::condition::kNeedsVerification, "a verification is due", "verify the node",
    {kMajorityLost, kAddressLost, kAddressHeldTwice, kDiskFull, kDisappeared, kEngineDown, kOutOfSwarm, kUnhealthy, kNodeFault}},
+  {fleet::condition::kOldSshKey, "the rotation of the SSH key is unfinished", "finish it when these nodes answer, or remove them",
+   {}, {"Finish the rotation", "clusterctl cluster rotate ssh-key", ""}},
+  {fleet::condition::kOldSwarmCa, "the rotation of the swarm's CA is unfinished", "finish it when these nodes answer, or decommission them",
+   {}, {"Finish the rotation", "clusterctl cluster rotate swarm-ca", ""}},
+  {fleet::condition::kOldUnlockKey, "the rotation of the unlock key is unfinished", "finish it when these managers answer, or decommission them",
+   {}, {"Finish the rotation", "clusterctl cluster rotate unlock-key", ""}},
   {fleet::condition::kDrifted, "the configuration has drifted", "an update applies the wanted configuration"},
 };
 // clang-format on
@@ -145,7 +152,7 @@ std::vector<Check> all_checks() {
                    .meaning = type.meaning,
                    .advice = one.advice,
                    .remedies = type.remedies,
-                   .fallback = kInspect,
+                   .fallback = one.fallback,
                    .find = &one == &kConditionWords.front() ? find_conditions : nullptr,
                    .folds_under = one.folds_under});
   }

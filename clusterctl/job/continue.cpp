@@ -23,6 +23,7 @@ bool has_passed(const StageStatus& stage, const NodeOutcome& node) {
   // A vital stage may have failed in the controller's own part, which names no node.
   const plan::StageType& type = type_of(stage.def);
   if (type.copies_data || (type.vital && stage.state == StageState::kFailed)) return false;
+  if (type_of(stage.def).any_target) return false;  // It may not have needed this node.
   return contains(stage.nodes, node.node) && node.stage != stage.def.name;
 }
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 
 #include "base/name_lists.h"
 #include "base/strings.h"
@@ -60,6 +61,10 @@ class Evaluation {
     }
     for (const std::string& id : stage_.nodes) target(id);
     for (const std::string& id : stage_.def.peers) peer(id);
+    if (type_of(stage_.def).any_target && out_.state == StageState::kSucceeded) {
+      spare_needless_targets();
+      if (!out_.reports.empty()) return std::move(out_);
+    }
     if (out_.state == StageState::kSucceeded && !out_.failures.empty())
       out_.state = StageState::kFailed;
     if (out_.state == StageState::kSucceeded && run.exit &&
@@ -71,6 +76,17 @@ class Evaluation {
   }
 
  private:
+  // Without a report, the targets that answered say better why than those that did not.
+  void spare_needless_targets() {
+    std::set<std::string> silent;
+    for (const NodeChange& seen : out_.observations) {
+      if (seen.presence == fleet::Presence::kDisappeared) silent.insert(seen.id);
+    }
+    const auto is_silent = [&](const Failure& failure) { return silent.contains(failure.node); };
+    if (!out_.reports.empty()) out_.failures.clear();
+    if (!std::ranges::all_of(out_.failures, is_silent)) std::erase_if(out_.failures, is_silent);
+  }
+
   // Records a failure of the whole run, with the line of its output that explains it.
   void broke_off(const run::RunState& run, const std::string& output, std::string_view what) {
     std::string how = "without an exit code";

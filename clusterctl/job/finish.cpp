@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
+#include "base/name_lists.h"
 #include "fleet/conditions.h"
 #include "fleet/words.h"
 #include "job/causes.h"
@@ -13,6 +15,7 @@
 #include "job/undo.h"
 #include "plan/drift.h"
 #include "plan/installed_version.h"
+#include "plan/key_rotations.h"
 #include "plan/kinds.h"
 
 namespace clusterctl::job {
@@ -48,13 +51,14 @@ class Finish {
     const std::vector<UndoEntry> before = job_.undo_steps;
     close_undo_steps(job_);
     for (const NodeOutcome& n : job_.nodes) {
-      bad += n.state != OutcomeState::kSucceeded;
+      bad += n.state != OutcomeState::kSucceeded && !was_not_needed(n);
       if (!fleet_.nodes.count(n.node)) continue;
       changes.push_back(change_of(n));
       mark_failed_undo(n, changes.back());
       note_what_stayed(before, n, changes.back());
     }
     conclude(bad);
+    warn_of_unfinished_rotation();
     tell_way_out_of_maintenance(job_, fleet_, changes);
     return changes;
   }
@@ -90,11 +94,37 @@ class Finish {
     return change;
   }
 
+  // Returns true if the job has done its work through other nodes, and has not seen this one.
+  bool was_not_needed(const NodeOutcome& n) const {
+    if (job_.stages.empty()) return false;
+    const StageStatus& last = job_.stages.back();
+    return type_of(last.def).any_target && last.state == StageState::kSucceeded &&
+           !last.reports.contains(n.node);
+  }
+
+  void warn_of_unfinished_rotation() {
+    const plan::KeyRotation* rotation = plan::key_rotation_of(job_.kind);
+    if (!rotation) return;
+    std::vector<std::string> left;
+    for (const auto& [id, node] : fleet_.nodes) {
+      if (has_condition(node.status, rotation->condition)) left.push_back(node.name);
+    }
+    std::set<std::string_view> done;
+    for (const NodeOutcome& n : job_.nodes) {
+      if (n.state == OutcomeState::kSucceeded) done.insert(n.name);
+    }
+    std::erase_if(left, [&](const std::string& name) { return done.contains(name); });
+    if (left.empty()) return;
+    job_.warnings.push_back({"rotation_waits",
+                             "the rotation is not finished on " + brief_names(left),
+                             fmt::format("`{}` finishes it", rotation->command()), ""});
+  }
+
   // Decides the outcome of a node that has none yet when the job ends.
   void settle(NodeOutcome& n, const std::string& why_stopped) const {
     const bool open = n.state == OutcomeState::kPending || n.state == OutcomeState::kRunning;
     if (open && job_.reason.empty()) {
-      n.state = OutcomeState::kSucceeded;
+      n.state = was_not_needed(n) ? OutcomeState::kUntouched : OutcomeState::kSucceeded;
     } else if (open) {
       n.state = !n.touched                   ? OutcomeState::kUntouched
                 : job_.reason == "cancelled" ? OutcomeState::kCancelled
@@ -257,6 +287,9 @@ class Finish {
 
   NodeChange without_lifecycle(const NodeOutcome& n) const {
     NodeChange change = unchanged(n);
+    const plan::KeyRotation* rotation = plan::key_rotation_of(job_.kind);
+    if (rotation && n.state == OutcomeState::kSucceeded)
+      change.clear_conditions.emplace_back(rotation->condition);
     const bool commissioned = fleet_.nodes.at(n.node).status.applied.has_value();
     if (!plan::kind_of(job_.kind).verifies_health || !commissioned) return change;
     if (n.state == OutcomeState::kSucceeded) {

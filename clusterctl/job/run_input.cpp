@@ -11,6 +11,7 @@
 #include "plan/added_services.h"
 #include "plan/adopted.h"
 #include "plan/drift.h"
+#include "plan/key_rotations.h"
 #include "plan/kinds.h"
 #include "plan/losses.h"
 #include "plan/plan.h"
@@ -119,6 +120,8 @@ class InputBuilder {
     in.pki_dir = context_.defaults.pki_dir;
     in.default_user = context_.defaults.user;
     in.private_key = context_.defaults.private_key;
+    in.other_keys = context_.defaults.other_keys;
+    if (auto status = add_former_unlock_keys(in); !status) return fail(status.error());
     in.run_dir = context_.runs.dir(run_id).string();
     for (const std::string& id : stage_.nodes) {
       if (auto status = add_host(in, id, true); !status) return fail(status.error());
@@ -147,6 +150,15 @@ class InputBuilder {
     if (applies_variables(job_, stage_.def))
       host.note =
           plan::note_for_node(*fleet_, context_.catalog, node, host.host_group, host.capabilities);
+  }
+
+  Status add_former_unlock_keys(ansible::RunInput& in) const {
+    if (!fleet_->secret_digests.contains(plan::kFormerUnlockKeys)) return {};
+    auto keys = context_.surroundings.resolve({{"secret", plan::kFormerUnlockKeys}});
+    if (!keys) return fail(keys.error());
+    in.stage_vars["clusterctl_former_unlock_keys"] = std::move(keys->vars);
+    keep_secrets(in, keys->secret_values);
+    return {};
   }
 
   Status add_host(ansible::RunInput& in, const std::string& id, bool target) {

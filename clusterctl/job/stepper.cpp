@@ -151,6 +151,7 @@ Stepper::Next Stepper::prepare(StageStatus& stage) {
     fail_stage(stage, own_vars.error());
     return Next::kContinue;
   }
+  c_.surroundings.renew_keys(c_.defaults);
   stage.run = c_.ids.ulid();
   stage.fences = fence_runs(c_, job_, stage);
   note_rendered(job_, stage, *c_.surroundings.fleet(), c_.catalog);

@@ -75,6 +75,8 @@ struct Resolved {
   std::vector<std::string> secret_values;
 };
 
+struct RunDefaults;
+
 class Surroundings {
  public:
   virtual ~Surroundings() = default;
@@ -90,6 +92,8 @@ class Surroundings {
   // The first returns further variables for the run. A restarted daemon may repeat either one.
   virtual Result<Json> before_stage(const Job&, const StageStatus&) { return Json::object(); }
   virtual Status after_stage(const Job&, const StageStatus&) { return {}; }
+  // Brings the SSH keys up to date before a run, since a rotation changes them.
+  virtual void renew_keys(RunDefaults&) const {}
 };
 
 // Settings of the daemon that runs need.
@@ -100,6 +104,7 @@ struct RunDefaults {
   std::shared_ptr<const ansible::Hints> hints = nullptr;  // known causes of failures; may be null
   // Runs name the Python that was found on a node, so that Ansible does not look for it again.
   bool name_interpreters = true;
+  std::vector<std::string> other_keys = {};  // ssh offers these after private_key.
 };
 
 struct Context {

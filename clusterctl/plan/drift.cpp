@@ -7,6 +7,7 @@
 
 #include "base/digest.h"
 #include "base/strings.h"
+#include "plan/key_rotations.h"
 #include "plan/plan.h"
 
 namespace clusterctl::plan {
@@ -126,6 +127,7 @@ class Comparison {
   }
 
   void add(const std::string& name) {
+    if (name == unlock_key_variable(catalog_)) return;  // It is written to no node.
     const std::string owner = owner_of(catalog_, name);
     const auto carries = [&](const std::string& service) {
       return wanted_.count(service) != 0 ||

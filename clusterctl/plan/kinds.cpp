@@ -7,6 +7,7 @@
 #include "plan/backup.h"
 #include "plan/context.h"
 #include "plan/recovery.h"
+#include "plan/key_rotations.h"
 
 namespace clusterctl::plan {
 
@@ -28,6 +29,10 @@ Result<Plan> plan_etcd_authority(const Context& context);
 std::vector<Problem> recheck_etcd_authority(const Context& context, const Plan& plan);
 Result<Plan> plan_adopt(const Context& context);
 Result<Plan> plan_restore(const Context& context);
+Result<Plan> plan_rotate_ssh_key(const Context& context);
+Result<Plan> plan_rotate_join_tokens(const Context& context);
+Result<Plan> plan_rotate_swarm_ca(const Context& context);
+Result<Plan> plan_rotate_unlock_key(const Context& context);
 
 namespace {
 
@@ -226,6 +231,22 @@ constexpr std::array kTable{
          .in_maintenance = true,
          .gives_up_managers = true,
          .recovers = true},
+    Kind{.name = kind_name::kRotateSshKey,
+         .make = plan_rotate_ssh_key,
+         .takes = {Field::kVars, Field::kAlways},
+         .in_maintenance = true},
+    Kind{.name = "rotate-join-tokens",
+         .make = plan_rotate_join_tokens,
+         .takes = {Field::kVars},
+         .in_maintenance = true},
+    Kind{.name = kind_name::kRotateSwarmCa,
+         .make = plan_rotate_swarm_ca,
+         .takes = {Field::kVars},
+         .in_maintenance = true},
+    Kind{.name = kind_name::kRotateUnlockKey,
+         .make = plan_rotate_unlock_key,
+         .takes = {Field::kVars, Field::kAlways},
+         .in_maintenance = true},
 };
 
 constexpr std::string_view kFieldNames[] = {

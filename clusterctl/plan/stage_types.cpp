@@ -12,6 +12,16 @@ namespace {
 constexpr std::string_view kSetsAvailability = "availability";
 constexpr std::string_view kHandsOver = "handover";
 
+// One of the managers reads or renews a key of the whole swarm.
+constexpr StageType step_of_rotation(std::string_view name, Effect effect) {
+  return {.name = name,
+          .playbook = "rotate_keys.yml",
+          .effect = effect,
+          .proof = Proof::kReport,
+          .vital = true,
+          .any_target = true};
+}
+
 constexpr std::array kStageTypes{
     StageType{.name = stage_name::kCheck,
               .playbook = "check.yml",
@@ -94,6 +104,14 @@ constexpr std::array kStageTypes{
               .keeps_peers = true,
               .vital = true},
     StageType{.name = "rejoin", .playbook = "site.yml", .keeps_peers = true},
+    StageType{.name = "renew-ssh-key", .playbook = "rotate_ssh.yml", .proof = Proof::kReport},
+    step_of_rotation("renew-tokens", Effect::kChanges),
+    step_of_rotation("read-ca", Effect::kReads),
+    step_of_rotation("renew-ca", Effect::kChanges),
+    StageType{.name = "confirm-ca", .playbook = "rotate_keys.yml", .proof = Proof::kReport},
+    step_of_rotation("read-unlock-key", Effect::kReads),
+    step_of_rotation("renew-unlock-key", Effect::kChanges),
+    StageType{.name = "confirm-unlock-key", .playbook = "rotate_keys.yml", .proof = Proof::kReport},
 };
 
 }  // namespace

@@ -69,6 +69,8 @@ struct StageType {
   // The run copies data to the controller and leaves its node as it was. Its failure is no fault of
   // the node, and a resume repeats it, because the copy is gone by then.
   bool copies_data = false;
+  // The run works through any one of its targets, so it has succeeded if one has brought a report.
+  bool any_target = false;
 };
 
 std::span<const StageType> stage_types();

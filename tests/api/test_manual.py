@@ -91,6 +91,11 @@ SCENES = {
     ("docs/backup.md", "Restore"): Scene(
         "add_cluster; clusterctl backup backup.tar; systemctl stop clusterctl; find /etc/clusterctl /var/lib/clusterctl -mindepth 1 -delete",
         after="nodes_are Allocated 'node[1-6]'"),
+    ("docs/rotate.md", "The controller's SSH key"): Scene("add_cluster; cp /etc/clusterctl/id_ed25519.pub old.pub", after="""
+        test "$(<old.pub)" != "$(</etc/clusterctl/id_ed25519.pub)"; tar -tf /var/backups/clusterctl/rotated.tar | grep state/pki/ssh/"""),
+    ("docs/rotate.md", "The swarm's join tokens and CA"): Scene("add_cluster", after="jq -e '.keys.tokens == 2 and .keys.ca == 2' double/cluster.json"),
+    ("docs/rotate.md", "The unlock key"): Scene(
+        """add_cluster; orders '{"rotate_keys": "autolock"}'""", after="answers globals '.vars.swarm_unlock_key.secret'"),
     ("docs/compat.md", "Compatibility with contiv"): Scene(shows='"node9"'),
     ("docs/datacenter.md", "Example: UCP, a registry and volumes"): Scene(
         "editor() { sed -i 's/192.0.2./10.0.0./' \"$@\"; }", after="nodes_are Allocated 'node[1-7]'", shows="(?m)^dtr "),

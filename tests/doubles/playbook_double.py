@@ -12,6 +12,7 @@ from backup_double import backup
 from authority_double import authority
 from restore_double import reconnect, redirect, restore
 from recover_double import assess, recover
+from rotation_double import rotate_keys, rotate_ssh
 
 VERSION = "2.14.18"
 DOORS = {"check": "check", "observe": "verify", "site": "main", "verify": "verify", "cleanup": "cleanup", "forget": "forget",
@@ -116,6 +117,8 @@ class Playbook(AdoptionMixin):
     authority = authority
 
     restore, redirect, reconnect = restore, redirect, reconnect
+
+    rotate_keys, rotate_ssh = rotate_keys, rotate_ssh
 
     def check(self):
         self.events.play("Check", self.targets)

@@ -11,6 +11,7 @@
 #include "cli/commands/backup_commands.h"
 #include "cli/commands/cluster_adopt.h"
 #include "cli/commands/cluster_recover.h"
+#include "cli/commands/cluster_rotate.h"
 #include "cli/commands/job_command.h"
 #include "cli/commands/job_factories.h"
 #include "cli/text.h"
@@ -133,6 +134,23 @@ constexpr std::array kJobKinds{
             .make = make_cluster_recover,
             .next = after_cluster_recover},
     JobKind{.name = "restore", .noun = "cluster", .verb = "recover"},
+    JobKind{.name = "rotate-ssh-key",
+            .noun = "cluster",
+            .verb = "rotate",
+            .make = make_cluster_rotate,
+            .next = after_ssh_key_rotation},
+    JobKind{.name = "rotate-join-tokens",
+            .noun = "cluster",
+            .verb = "rotate",
+            .next = after_token_rotation},
+    JobKind{.name = "rotate-swarm-ca",
+            .noun = "cluster",
+            .verb = "rotate",
+            .next = after_swarm_ca_rotation},
+    JobKind{.name = "rotate-unlock-key",
+            .noun = "cluster",
+            .verb = "rotate",
+            .next = after_unlock_key_rotation},
 };
 
 }  // namespace

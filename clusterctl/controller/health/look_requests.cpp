@@ -4,6 +4,7 @@
 
 #include "base/strings.h"
 #include "controller/health/under_work.h"
+#include "controller/state/ssh_keys.h"
 #include "fleet/words.h"
 #include "look/login.h"
 #include "look/merge.h"
@@ -58,8 +59,10 @@ Json peers_of(const fleet::Snapshot& fleet, const catalog::Catalog& catalog,
 Result<std::unique_ptr<look::Session>> open_session(const Core& core, const fleet::Node& node,
                                                     const Json& request) {
   const Settings& settings = core.settings();
-  const look::Login login{settings.run_defaults.user, settings.run_defaults.private_key,
-                          get_string(request["vars"], "ansible_python_interpreter").value_or("")};
+  const job::RunDefaults defaults = run_defaults(settings, *core.state());
+  const look::Login login{defaults.user, defaults.private_key,
+                          get_string(request["vars"], "ansible_python_interpreter").value_or(""),
+                          defaults.other_keys};
   auto ssh = look::ssh_command(node, login, settings.looks);
   if (!ssh) return fail(ssh.error());
   return look::Session::open(std::move(*ssh),

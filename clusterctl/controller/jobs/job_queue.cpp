@@ -7,6 +7,7 @@
 
 #include "ansible/render.h"
 #include "controller/jobs/continuation.h"
+#include "controller/jobs/stage_hooks.h"
 #include "controller/nodes/busy_hint.h"
 #include "controller/nodes/node_records.h"
 #include "controller/nodes/secret_records.h"
@@ -92,6 +93,10 @@ Result<plan::Plan> plan_request(const Core& core, const State& now, const plan::
   }
   if (auto ok = plan::foresee(*now.fleet, core.catalog(), request, survey, *plan); !ok)
     return fail(ok.error());
+  for (const plan::Stage& stage : plan->stages) {
+    const auto preview = hook_of(stage.name).preview;
+    if (auto ok = preview ? preview(core, now, *plan) : Status(); !ok) return fail(ok.error());
+  }
   for (Problem& warning : unknown_variables(request.vars, core.variables().known))
     plan->warnings.push_back(std::move(warning));
   return plan;

@@ -5,6 +5,7 @@
 
 #include "base/pause.h"
 #include "controller/state/core.h"
+#include "controller/state/ssh_keys.h"
 #include "job/run_input.h"
 
 namespace clusterctl::controller {
@@ -48,9 +49,9 @@ Result<ansible::RunInput> side_run_input(Core& core, std::shared_ptr<const fleet
                                          const job::StageStatus& stage) {
   FrozenSurroundings frozen(std::move(fleet), std::move(secrets));
   job.id = std::string(kSideRunPrefix) + core.ids().ulid();
-  return job::make_run_input(
-      {frozen, core.runs(), core.catalog(), core.clock(), core.ids(), core.settings().run_defaults},
-      job, stage, job.id);
+  return job::make_run_input({frozen, core.runs(), core.catalog(), core.clock(), core.ids(),
+                              run_defaults(core.settings(), *core.state())},
+                             job, stage, job.id);
 }
 
 Result<ansible::RunResult> side_run(Core& core, const ansible::RunInput& input,

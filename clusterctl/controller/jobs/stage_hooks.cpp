@@ -6,6 +6,9 @@
 #include "controller/backups/backup_hooks.h"
 #include "controller/jobs/assessments.h"
 
+#include "controller/jobs/ssh_key_hooks.h"
+#include "controller/jobs/swarm_key_hooks.h"
+
 namespace clusterctl::controller {
 
 const StageHook& hook_of(std::string_view stage) {
@@ -17,6 +20,14 @@ const StageHook& hook_of(std::string_view stage) {
       {"restore", unpack_backup_folder, nullptr},
 
       {plan::kAssessStage, nullptr, judge_assessment},
+  
+      {"renew-ssh-key", prepare_ssh_rotation, nullptr, preview_ssh_rotation},
+      {"read-ca", nullptr, begin_ca_rotation},
+      {"renew-ca", prepare_ca_step, nullptr},
+      {"confirm-ca", prepare_ca_step, nullptr},
+      {"read-unlock-key", prepare_unlock_step, begin_unlock_rotation},
+      {"renew-unlock-key", prepare_unlock_step, store_new_unlock_key},
+      {"confirm-unlock-key", prepare_unlock_step, nullptr},
   };
   const auto it = std::ranges::find(kHooks, stage, &StageHook::stage);
   return it == kHooks.end() ? kNoHook : *it;

@@ -12,6 +12,7 @@
 namespace clusterctl::controller {
 
 class Core;
+struct State;
 
 // An error from either function fails the stage and stops the job.
 struct StageHook {
@@ -20,6 +21,9 @@ struct StageHook {
   Result<Json> (*before)(Core&, const job::Job&, const job::StageStatus&) = nullptr;
   // Runs after the stage has succeeded, and before that is stored.
   Status (*after)(Core&, const job::Job&, const job::StageStatus&) = nullptr;
+  // Runs under the controller's lock when a request is planned. It adds notes to a plan with this
+  // stage, or refuses the request.
+  Status (*preview)(const Core&, const State&, plan::Plan&) = nullptr;
 };
 
 // Returns a row without functions if the stage has no hook.

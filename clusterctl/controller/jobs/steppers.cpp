@@ -8,6 +8,7 @@
 #include "controller/jobs/proposal.h"
 #include "controller/jobs/stage_hooks.h"
 #include "controller/state/core.h"
+#include "controller/state/ssh_keys.h"
 #include "controller/vars/secrets.h"
 #include "fleet/node.h"
 #include "job/rolling.h"
@@ -107,6 +108,10 @@ std::set<std::string> Steppers::waiting_drains() const {
 
 Result<job::Resolved> Steppers::resolve(const Json& vars) const {
   return resolve_secrets(vars, core_.state()->secrets);
+}
+
+void Steppers::renew_keys(job::RunDefaults& defaults) const {
+  defaults = run_defaults(core_.settings(), *core_.state());
 }
 
 Result<Json> Steppers::before_stage(const job::Job& job, const job::StageStatus& stage) {

@@ -47,6 +47,7 @@ class Steppers final : public job::Surroundings {
   Result<job::Resolved> resolve(const Json& vars) const override;
   Result<Json> before_stage(const job::Job& job, const job::StageStatus& stage) override;
   Status after_stage(const job::Job& job, const job::StageStatus& stage) override;
+  void renew_keys(job::RunDefaults& defaults) const override;
 
  private:
   void note_exit(const std::string& job_id);

@@ -8,6 +8,7 @@
 #include "controller/nodes/discovery_records.h"
 #include "controller/nodes/discovery_scan.h"
 #include "controller/state/core.h"
+#include "controller/state/ssh_keys.h"
 #include "fleet/input_checks.h"
 
 namespace clusterctl::controller {
@@ -21,7 +22,7 @@ constexpr size_t kKeptDiscoveries = 32;
 Result<Json> Discoveries::start(const Json& body, const Caller& caller) {
   auto request = parse_discovery(body, core_.catalog(), *core_.fleet());
   if (!request) return fail(request.error());
-  if (core_.settings().ssh_public_key.empty()) {
+  if (ssh_public_key(core_.settings(), *core_.state()).empty()) {
     return fail(Code::kConflict, "no_ssh_key", "the controller has no SSH key to log in with",
                 "set ssh.private_key in the daemon's configuration and restart it");
   }
@@ -55,7 +56,9 @@ Result<Json> Discoveries::start(const Json& body, const Caller& caller) {
 void Discoveries::run(const std::string& id, const DiscoveryRequest& request,
                       const Caller& caller) {
   const auto fleet = core_.fleet();
-  auto sights = scan_contacts(request.contacts, core_.settings(), *fleet, stop_.get_token());
+  Settings settings = core_.settings();
+  settings.run_defaults = run_defaults(core_.settings(), *core_.state());
+  auto sights = scan_contacts(request.contacts, settings, *fleet, stop_.get_token());
   if (stop_.stop_requested()) return;
   Json result = record_sights(core_, std::move(sights), caller);
   result["state"] = "ended";

@@ -105,7 +105,8 @@ class Scanner {
   // The options of a run add the jump host and the controller's key; those on host keys come late.
   scan::Destination destination(const fleet::NodeSpec& spec) const {
     return {spec.addr, spec.ssh.user.empty() ? defaults_.user : spec.ssh.user, spec.ssh.port,
-            ansible::connection_words({"unused", defaults_.private_key, "/dev/null", &spec.ssh}),
+            ansible::connection_words(
+                {"unused", defaults_.private_key, "/dev/null", &spec.ssh, defaults_.other_keys}),
             spec.ssh.jump};
   }
 

@@ -14,6 +14,7 @@
 #include "controller/state/change.h"
 #include "controller/state/core.h"
 #include "controller/state/edit.h"
+#include "controller/state/ssh_keys.h"
 #include "controller/vars/unknown_words.h"
 #include "fleet/conditions.h"
 #include "fleet/operation.h"
@@ -91,7 +92,7 @@ Result<Joined> JoinRequests::join(const Json& body) {
     return fail(ok.error());
   const auto dry_run = get_bool(body, "dry_run");
   if (!dry_run) return fail(dry_run.error());
-  if (core_.settings().ssh_public_key.empty()) {
+  if (ssh_public_key(core_.settings(), *core_.state()).empty()) {
     return fail(Code::kConflict, "no_ssh_key",
                 "the controller has no SSH key of its own for the machine to authorize",
                 "set ssh.private_key in the daemon's configuration and restart it");

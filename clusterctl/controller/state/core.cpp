@@ -1,6 +1,8 @@
 #include "controller/state/core.h"
 
 #include "controller/state/history.h"
+#include "controller/state/open_rotations.h"
+#include "controller/state/ssh_keys.h"
 
 namespace clusterctl::controller {
 
@@ -21,6 +23,8 @@ Status Core::commit(Edit& edit, Change change) {
                 "this daemon shows a trial copy of a backup and changes nothing",
                 "ask the live controller, or restore the backup without --trial");
   }
+  follow_rotations(*state(), catalog(), clock().now(), change);
+  const bool changes_keys = change.secrets.contains(kSshKeyRing);
   DerivedConditions& derived = derived_.get(edit);
   const auto pending_key = derived.derive(*state(), catalog(), clock().now(), change);
   change.history = history_of(*state(), change);
@@ -28,6 +32,7 @@ Status Core::commit(Edit& edit, Change change) {
   const auto ended = Counters::of(*state(), change);
   const bool only_times = !change.confirmed_nodes.empty() && change.nodes.empty();
   if (auto done = writer_.commit(std::move(change)); !done) return done;
+  if (changes_keys) tidy_ssh_keys(settings(), *state());
   counters_.add(ended);
   derived.note_commit(pending_key);
   if (!only_times) wakeup_.set(edit);

@@ -21,8 +21,10 @@ struct Settings {
   job::RunDefaults run_defaults;
   look::Settings looks;
   fleet::OwnHost own_host;  // the machine that the daemon runs on; empty if unknown
-  // The key that joining machines authorize, as one line ("ssh-ed25519 AAAA…"). May be empty.
+  // The public key of ssh.private_key at the start, as one line ("ssh-ed25519 AAAA…"). May be
+  // empty. A rotation replaces this key, so ssh_keys.h says which keys are in use.
   std::string ssh_public_key;
+  bool ssh_key_is_own = false;  // It is not the operator's, so a rotation may remove it.
   // The fingerprint of the API's certificate authority as 64 hex digits; empty if it has none.
   std::string ca_fingerprint;
   std::chrono::milliseconds store_retry{1000};  // delay after the store has refused a step

@@ -108,6 +108,10 @@ node unlock:
   complete: ["node unlock m"]
 cluster recover:
   refuse: ["cluster recover", "cluster recover --from m1 --yes", "cluster recover --from-backup 1"]
+cluster rotate:
+  show: ["cluster rotate join-tokens --plan", "cluster rotate swarm-ca --plan", "cluster rotate unlock-key --plan"]
+  refuse: ["cluster rotate password", "cluster rotate ssh-key", "cluster rotate swarm-ca --again --plan"]
+  complete: ["cluster rotate s"]
 node history:
   show: ["node history n1"]
   json: ["node history n1"]

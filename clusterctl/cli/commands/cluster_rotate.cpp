@@ -1,0 +1,69 @@
+// The command `cluster rotate`, which requests the kind of job "rotate-WHAT".
+#include "cli/commands/cluster_rotate.h"
+
+#include "cli/commands/job_command.h"
+
+namespace clusterctl::cli {
+namespace {
+
+class ClusterRotate final : public JobCommand {
+ public:
+  explicit ClusterRotate(const JobKind& kind)
+      : JobCommand(kind, "Replace a key, the join tokens or a CA without an outage") {
+    details = job_help(
+        "ssh-key: The key with which the controller logs in to the nodes. Your own keys stay.\n\n"
+        "join-tokens: The swarm's worker and manager tokens. For those of clusterctl cluster\n"
+        "join, see clusterctl cluster token.\n\n"
+        "swarm-ca: The swarm's certificate authority, and with it the join tokens.\n\n"
+        "etcd-ca: The certificate authority of etcd.\n\n"
+        "unlock-key: The key of a swarm with autolock. It is stored as swarm_unlock_key.\n\n"
+        "A rotation that is interrupted or misses a node locks nobody out. clusterctl status\n"
+        "then shows it, and the same command finishes it.\n\n"
+        "Examples:\n"
+        "  clusterctl cluster rotate ssh-key --plan\n"
+        "  clusterctl cluster rotate join-tokens --yes");
+  }
+
+  void options(Options& o) override {
+    o.argument("WHAT", what_, "ssh-key, join-tokens, swarm-ca, etcd-ca or unlock-key").choices = {
+        "ssh-key", "join-tokens", "swarm-ca", "etcd-ca", "unlock-key"};
+    flag(o, "always", "--again",
+         "make another ssh-key or unlock-key although the last rotation is unfinished");
+    force(o);
+    allow_outage(o);
+    common(o);
+  }
+
+ private:
+  std::string kind_name() const override { return name + "-" + what_; }
+  bool asks() const override { return true; }
+  std::string question(const std::vector<std::string>&) const override {
+    return "Rotate the " + what_ + "?";
+  }
+
+  std::string what_;
+};
+
+}  // namespace
+
+CommandPtr make_cluster_rotate(const JobKind& kind) {
+  return std::make_unique<ClusterRotate>(kind);
+}
+
+std::string after_ssh_key_rotation(Session&, const Json&, const std::vector<std::string>&) {
+  return "clusterctl backup FILE saves the controller with its new key";
+}
+
+std::string after_token_rotation(Session&, const Json&, const std::vector<std::string>&) {
+  return "docker swarm join-token worker, on a manager, shows the new token";
+}
+
+std::string after_swarm_ca_rotation(Session&, const Json&, const std::vector<std::string>&) {
+  return "clusterctl cluster backup saves the swarm with its new CA";
+}
+
+std::string after_unlock_key_rotation(Session&, const Json&, const std::vector<std::string>&) {
+  return "docker swarm unlock-key -q, on a manager, shows the key for your safe";
+}
+
+}  // namespace clusterctl::cli
