@@ -27,9 +27,11 @@ void advise_on_etcd(Adoption& adoption) {
          "`clusterctl cluster rotate etcd-ca`", ""});
   }
   if (fleet::var_text(adoption.after.globals, "etcd_provider") != "none") return;
-  adoption.later.push_back(
-      {"no_etcd", "the managers have no etcd, which the swarm itself does not need",
-       "`clusterctl global set etcd_provider=clusterctl`, then `clusterctl node update`", ""});
+  adoption.later.push_back({"no_etcd",
+                            "the managers have no etcd, which the swarm itself does not need",
+                            "`clusterctl global set etcd_provider=clusterctl`, then `clusterctl "
+                            "node update --service etcd`",
+                            ""});
 }
 
 void advise_on_address(const fleet::Snapshot& before, Adoption& adoption) {

@@ -103,7 +103,10 @@ def test_the_later_work_is_done_only_on_request(daemon):
     adopt(daemon)
     assert not any(conditions(daemon, name) for name in NAMES) and len(daemon.get("/v1/jobs").ok()["jobs"]) == 1
     run(daemon, "cluster", "update", "--drift-policy", "ask")
-    run(daemon, "global", "set", "etcd_provider=clusterctl", "service_vip=198.51.100.100")
+    run(daemon, "global", "set", "etcd_provider=clusterctl")
+    run(daemon, "node", "update", "--service", "etcd", "--yes")
+    assert "availability" not in daemon.double.playbooks() and not any(conditions(daemon, name) for name in NAMES)
+    run(daemon, "global", "set", "service_vip=198.51.100.100")
     run(daemon, "node", "update", "--yes")
     assert daemon.node("m3")["status"]["applied"]["services"] == ["base", "docker", "etcd", "ucarp", "swarm"]
 
