@@ -6,8 +6,8 @@
 #include "fleet/conditions.h"
 #include "plan/backup.h"
 #include "plan/context.h"
-#include "plan/recovery.h"
 #include "plan/key_rotations.h"
+#include "plan/recovery.h"
 
 namespace clusterctl::plan {
 

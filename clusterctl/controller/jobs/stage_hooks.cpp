@@ -5,7 +5,6 @@
 
 #include "controller/backups/backup_hooks.h"
 #include "controller/jobs/assessments.h"
-
 #include "controller/jobs/ssh_key_hooks.h"
 #include "controller/jobs/swarm_key_hooks.h"
 
@@ -20,7 +19,7 @@ const StageHook& hook_of(std::string_view stage) {
       {"restore", unpack_backup_folder, nullptr},
 
       {plan::kAssessStage, nullptr, judge_assessment},
-  
+
       {"renew-ssh-key", prepare_ssh_rotation, nullptr, preview_ssh_rotation},
       {"read-ca", nullptr, begin_ca_rotation},
       {"renew-ca", prepare_ca_step, nullptr},
