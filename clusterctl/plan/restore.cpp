@@ -172,7 +172,7 @@ class RestorePlanner {
     engine.vars.only_services = services_below_scheduler();
     add(std::move(engine), 1);
     if (!parties_.workers.empty()) add(on_workers("redirect", site), 1);
-    Stage restore = renamed(site, "restore");
+    Stage restore = renamed(site, "load-backup");
     restore.peers.assign(site.nodes.begin() + 1, site.nodes.end());
     restore.nodes.resize(1);
     for (const Node* node : parties_.lost) restore.about.push_back(node->id);

@@ -63,7 +63,7 @@ constexpr std::array kStageTypes{
               .playbook = "redirect.yml",
               .effect = Effect::kMovesWork,
               .fences = false},
-    StageType{.name = "restore", .playbook = "restore.yml", .vital = true},
+    StageType{.name = "load-backup", .playbook = "restore.yml", .vital = true},
     StageType{.name = "reconnect", .playbook = "reconnect.yml"},
     StageType{.name = "reboot", .playbook = "reboot.yml", .falls_silent = true},
     StageType{.name = "unlock", .playbook = "unlock.yml"},
@@ -128,9 +128,8 @@ const StageType& stage_type(std::string_view name) {
 
 const StageType& type_of(const Stage& stage) {
   const StageType& named = stage_type(stage.name);
-  // The stage that gives a node its availability back is called "restore" too.
-  if (!stage.availability.empty() && !named.drains) return stage_type(kSetsAvailability);
   if (!named.name.empty()) return named;
+  if (!stage.availability.empty()) return stage_type(kSetsAvailability);
   return stage.in_service ? stage_type(kHandsOver) : named;
 }
 

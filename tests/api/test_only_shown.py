@@ -17,8 +17,7 @@ COMMANDS = {
     "node replace": "w1 --with n1", "node rm": "n1", "node update": "w1", "node verify": "m[1-3] w1",
     "cluster rotate": "ssh-key",
     "node unlock": "m1 --var swarm_unlock_key=SWMKEY-1-x", "service upgrade": "docker --version 26.1",
-    "cluster adopt": "m1",
-    "cluster recover": "--from m1",
+    "cluster adopt": "m1", "cluster recover": "--from m1", "node release-address": "m1",
 }
 
 
@@ -44,7 +43,7 @@ def test_what_is_only_shown_is_not_done(site):
     before, calls = everything(site), len(site.double.calls())
     for name, arguments in COMMANDS.items():
         done = site.cli(*name.split(), *arguments.format(file=file, failed=site.failed).split(), "--plan")
-        nothing_to_do = name in ("node confirm-hardware", "cluster recover")
+        nothing_to_do = name in ("node confirm-hardware", "cluster recover", "node release-address")
         assert done.returncode == (65 if nothing_to_do else 0), (name, done)
         assert everything(site) == before, name
     assert set(site.double.playbooks()[calls:]) <= {"assess"}

@@ -188,13 +188,15 @@ LINKS = {
     "replace": "nodes=w1&with=spare", "decommission": "nodes=w1&level=packages", "service-upgrade": "services=etcd&version=3.5", "observe": "",
     "add": "name=x&addr=192.0.2.77&ssh_port=2222&labels=a=b", "label": "nodes=w1,w2&labels=a=b+unit-", "allocate": "nodes=spare&allocation=retired",
     "move": "nodes=spare&addr=192.0.2.78", "rename": "nodes=spare&name=x", "forget-hostkey": "nodes=w1", "rm": "nodes=spare", "reject": "nodes=spare",
-    "unlock": "nodes=m1",
+    "unlock": "nodes=m1", "backup": "", "rotate-ssh-key": "", "rotate-join-tokens": "", "rotate-swarm-ca": "", "rotate-etcd-ca": "", "rotate-unlock-key": "",
 }
+# These kinds need a cluster in another state, so test_cluster.py plans them.
+OTHER_KINDS = {"adopt", "recover", "restore", "release-address"}
 
 
 @pytest.mark.full
 def test_every_kind_of_work_has_a_plan_and_a_working_command(page, cluster):
-    assert set(cluster.get("/openapi.json").ok()["components"]["schemas"]["JobKind"]["enum"]) <= set(LINKS)
+    assert set(cluster.get("/openapi.json").ok()["components"]["schemas"]["JobKind"]["enum"]) <= set(LINKS) | OTHER_KINDS
     cluster.send("PATCH", "/v1/cluster", {"max_unavailable": 2}).ok()
     cluster.wait(cluster.submit("maintenance-enter", nodes=["w2"])["id"], "succeeded")
     cluster.send("PATCH", "/v1/globals", {"vars": {"swarm_unlock_key": "SWMKEY-1-x"}}).ok()

@@ -245,9 +245,7 @@ Status pack_backup_folder(Core& core, const job::Job& job, const job::StageStatu
   return {};
 }
 
-Result<Json> unpack_backup_folder(Core& core, const job::Job& job, const job::StageStatus& stage) {
-  // The stage that gives a node its availability back may have the same name.
-  if (job.request.from_backup.empty() || !stage.def.availability.empty()) return Json::object();
+Result<Json> unpack_backup_folder(Core& core, const job::Job& job, const job::StageStatus&) {
   const fs::path folder = backup_work_dir(core, job.id) / "restored";
   if (auto done = unpack_for_restore(core, job, folder); !done) return backup_failed(done.error());
   return Json{{kBackupDirVariable, folder.string()}};

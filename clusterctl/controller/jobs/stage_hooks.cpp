@@ -16,7 +16,7 @@ const StageHook& hook_of(std::string_view stage) {
       {plan::stage_name::kBackup, prepare_backup_folder, pack_backup_folder},
       {plan::stage_name::kOfflineBackup, prepare_backup_folder, pack_backup_folder},
       {"save", prepare_backup_folder, pack_backup_folder},
-      {"restore", unpack_backup_folder, nullptr},
+      {"load-backup", unpack_backup_folder, nullptr},
 
       {plan::kAssessStage, nullptr, judge_assessment},
 

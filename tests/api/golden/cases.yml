@@ -106,6 +106,8 @@ node unlock:
   show: ["node unlock --var swarm_unlock_key=SWMKEY-1-x --plan"]
   refuse: ["node unlock m1"]
   complete: ["node unlock m"]
+node release-address:
+  refuse: ["node release-address m1", "node release-address"]
 cluster recover:
   refuse: ["cluster recover", "cluster recover --from m1 --yes", "cluster recover --from-backup 1"]
 cluster rotate:

@@ -59,9 +59,9 @@ TEST_F(RestoreTest, NewManagersTakeOverAndTheWorkersFollow) {
   cluster_loses_all();
   const Plan p = accepted(restore());
   ASSERT_EQ(steps(p),
-            "check n1 n2; engine n1 n2; redirect w1; restore n1; site n1 n2; verify n1 n2; "
+            "check n1 n2; engine n1 n2; redirect w1; load-backup n1; site n1 n2; verify n1 n2; "
             "reconnect w1; site w1; verify w1");
-  EXPECT_EQ(names(stage(p, "restore")->about), (Names{"m1", "m2", "m3"}));
+  EXPECT_EQ(names(stage(p, "load-backup")->about), (Names{"m1", "m2", "m3"}));
   EXPECT_EQ(stage(p, "engine")->vars.only_services, (Names{"docker", "base"}));
   EXPECT_EQ(p.stages.back().vars.only_services, (Names{"base", "swarm"}));
   EXPECT_EQ(p.stages.back().vars.peer, "n1");
@@ -105,7 +105,7 @@ TEST_F(RestoreTest, ABackupOfAnotherClusterNeedsForceUnlessThereIsNoCluster) {
   backup_.cluster_id = "theirs";
   store();
   EXPECT_EQ(steps(accepted(restore({"n2"}, {{"powered_off", false}}))),
-            "check n2; engine n2; restore n2; site n2; verify n2");
+            "check n2; engine n2; load-backup n2; site n2; verify n2");
   cluster_loses_all();
   EXPECT_EQ(refused(restore()), Codes{"other_cluster"});
   EXPECT_EQ(refused(restore({"n1"}, {{"force", true}})), Codes{});
