@@ -134,11 +134,11 @@ const std::vector<ConditionWords> kConditionWords{
   {fleet::condition::kNeedsVerification, "a verification is due", "verify the node",
    {kMajorityLost, kAddressLost, kAddressHeldTwice, kDiskFull, kDisappeared, kEngineDown, kOutOfSwarm, kUnhealthy, kNodeFault}},
   {fleet::condition::kOldSshKey, "the rotation of the SSH key is unfinished", "finish it when these nodes answer, or remove them",
-   {}, {"Finish the rotation", "clusterctl cluster rotate ssh-key", ""}},
+   {}, {"Finish the rotation", "clusterctl cluster rotate ssh-key", "rotate-ssh-key"}},
   {fleet::condition::kOldSwarmCa, "the rotation of the swarm's CA is unfinished", "finish it when these nodes answer, or decommission them",
-   {}, {"Finish the rotation", "clusterctl cluster rotate swarm-ca", ""}},
+   {}, {"Finish the rotation", "clusterctl cluster rotate swarm-ca", "rotate-swarm-ca"}},
   {fleet::condition::kOldUnlockKey, "the rotation of the unlock key is unfinished", "finish it when these managers answer, or decommission them",
-   {}, {"Finish the rotation", "clusterctl cluster rotate unlock-key", ""}},
+   {}, {"Finish the rotation", "clusterctl cluster rotate unlock-key", "rotate-unlock-key"}},
   {fleet::condition::kDrifted, "the configuration has drifted", "an update applies the wanted configuration"},
 };
 // clang-format on

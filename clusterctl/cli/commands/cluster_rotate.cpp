@@ -50,7 +50,7 @@ CommandPtr make_cluster_rotate(const JobKind& kind) {
   return std::make_unique<ClusterRotate>(kind);
 }
 
-std::string after_ssh_key_rotation(Session&, const Json&, const std::vector<std::string>&) {
+std::string after_controller_key_rotation(Session&, const Json&, const std::vector<std::string>&) {
   return "clusterctl backup FILE saves the controller with its new key";
 }
 

@@ -4,6 +4,7 @@ import { lookUp } from "../collections.js";
 import { h } from "../dom.js";
 import { nameOrCount } from "../text.js";
 import { ACTIONS } from "../work/actions.js";
+import { CLUSTER_ACTIONS } from "../work/cluster_actions.js";
 import { commandOf } from "../work/command.js";
 import { actionLink } from "../work/links.js";
 import { copyable } from "./parts.js";
@@ -33,7 +34,10 @@ const fitting = ({ remedies }, node) => remedies.filter(one => !node || one.node
  */
 function workOf({ request, action = "", job, nodes }, node) {
   if (job) return { kind: "retry", values: { job } };
-  const { kind, ...values } = request ?? { kind: action, nodes };
+  const { kind, ...values } = request ?? {
+    kind: action,
+    nodes: action in CLUSTER_ACTIONS ? undefined : nodes,
+  };
   return { kind, values: node && values.nodes ? { ...values, nodes: node } : values };
 }
 

@@ -78,7 +78,12 @@ export const CLUSTER_ACTIONS = {
   ...Object.fromEntries(
     Object.entries(ROTATIONS).map(([what, words]) => [
       `rotate-${what}`,
-      { label: "Rotate", title: `Rotate ${words}`, command: `cluster rotate ${what}` },
+      {
+        label: "Rotate",
+        title: `Rotate ${words}`,
+        command: `cluster rotate ${what}`,
+        more: ["vars"],
+      },
     ]),
   ),
 };
