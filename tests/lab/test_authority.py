@@ -124,7 +124,7 @@ def switch_off_meanwhile(lab, c):
     c.rest("POST", f"/v1/jobs/{job}/resume", {})
     ended = c.wait(job)
     assert ended["state"] == "failed" and "node3" in ended["error"], c.explain(ended)
-    assert "rotation of its certificate authority is unfinished" in " ".join(c.cli("status", code=None).stdout.split())
+    assert "rotation of its certificate authority is unfinished" in " ".join(c.cli("status", "-o", "wide", code=None).stdout.split())
     new = (c.state / "pki/etcd/next/ca.crt").read_text()
     lab.up(4)
     c.do("verify", MANAGERS, vars={"etcd_verify_wait": 120})
