@@ -30,7 +30,7 @@
     - name: Redirect the node
       ansible.builtin.include_role:
         name: "{{ clusterctl_service }}"
-        tasks_from: redirect
+        tasks_from: detour
       loop: "{{ clusterctl_services | clusterctl_schedulers }}"
       loop_control: {loop_var: clusterctl_service}
 
@@ -68,7 +68,7 @@
     - name: Wait for the other nodes
       ansible.builtin.include_role:
         name: "{{ clusterctl_service }}"
-        tasks_from: reconnect
+        tasks_from: await_nodes
       loop: "{{ clusterctl_services | clusterctl_schedulers }}"
       loop_control: {loop_var: clusterctl_service}
 
@@ -89,7 +89,7 @@
     - name: End the redirection of the node
       ansible.builtin.include_role:
         name: "{{ clusterctl_service }}"
-        tasks_from: redirect
+        tasks_from: detour
       loop: "{{ clusterctl_services | clusterctl_schedulers }}"
       loop_control: {loop_var: clusterctl_service}
 

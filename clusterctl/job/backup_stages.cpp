@@ -32,11 +32,13 @@ std::optional<Stop> stop_before_backup(const Job& job, const StageStatus& next) 
 }
 
 void explain_failed_backup(Job& job) {
-  if (!plan::kind_of(job.kind).takes.has(plan::Field::kSkipBackup) || !backup_has_failed(job))
-    return;
-  job.error = "the backup failed, so nothing was upgraded: " + job.error;
+  const plan::Kind& kind = plan::kind_of(job.kind);
+  if (!kind.takes.has(plan::Field::kSkipBackup) || !backup_has_failed(job)) return;
+  job.error = std::string("the backup failed, so nothing was ") +
+              (kind.recovers ? "rebuilt: " : "upgraded: ") + job.error;
   job.hint += job.hint.empty() ? "" : "; ";
-  job.hint += "--skip-backup upgrades without a backup";
+  job.hint += kind.recovers ? "--skip-backup recovers without a backup"
+                            : "--skip-backup upgrades without a backup";
 }
 
 }  // namespace clusterctl::job

@@ -40,8 +40,8 @@ Status make_empty_folder(const fs::path& folder) {
 
 fleet::BackupCause cause_of_backup(const job::Job& job) {
   const plan::Kind& kind = plan::kind_of(job.kind);
-  if (kind.takes.has(plan::Field::kSkipBackup)) return fleet::BackupCause::kUpgrade;
-  if (!kind.only_saves) return fleet::BackupCause::kRecovery;
+  if (kind.recovers) return fleet::BackupCause::kRecovery;
+  if (!kind.only_saves) return fleet::BackupCause::kUpgrade;
   return job.initiator == kBackupScheduleInitiator ? fleet::BackupCause::kSchedule
                                                    : fleet::BackupCause::kManual;
 }

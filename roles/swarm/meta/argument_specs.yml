@@ -112,10 +112,10 @@ argument_specs:
   recover:
     short_description: Make the manager the only one if it has no majority, and remove lost members
     options: *options
-  redirect:
+  detour:
     short_description: Send the node's connections for dead managers to the survivor, or end that
     options: *options
-  reconnect:
+  await_nodes:
     short_description: "Read-only: wait until the other nodes have found the survivor"
     options: *options
   rotate:

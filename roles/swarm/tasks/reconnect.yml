@@ -27,12 +27,3 @@
   ansible.builtin.set_fact:
     clusterctl_report: {v: 1, joins_anew: "{{ swarm_reconnected.left }}"}
   when: swarm_reconnected.left != ''
----
-- name: Wait until the other nodes have found this manager
-  swarm_recovery:
-    op: reconnect
-  register: swarm_reconnected
-
-- name: Report the nodes that have not
-  ansible.builtin.set_fact:
-    clusterctl_warnings: "{{ clusterctl_warnings | default([]) + swarm_reconnected.notices }}"

@@ -108,6 +108,7 @@ node unlock:
   complete: ["node unlock m"]
 node release-address:
   refuse: ["node release-address m1", "node release-address"]
+  complete: ["node release-address m"]
 cluster recover:
   refuse: ["cluster recover", "cluster recover --from m1 --yes", "cluster recover --from-backup 1"]
 cluster rotate:

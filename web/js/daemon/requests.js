@@ -22,9 +22,9 @@ export function problemOf(error) {
 }
 
 /** @param {string} path @param {RequestInit} options */
-export async function request(path, options = {}) {
+export async function request(path, options = {}, timeoutMs = TIMEOUT_MS) {
   const timeout = new AbortController();
-  setTimeout(() => timeout.abort(), TIMEOUT_MS);
+  setTimeout(() => timeout.abort(), timeoutMs);
   const response = await fetch(`${BASE}v1/${path}`, {
     cache: "no-store",
     redirect: "error",
@@ -48,12 +48,12 @@ export const get = async path => (await request(path)).json();
 export const getText = async path => (await request(path)).text();
 
 /** @param {string} method @param {string} path @param {object} [body] */
-export async function send(method, path, body, idempotencyKey = "") {
+export async function send(method, path, body, idempotencyKey = "", timeoutMs = TIMEOUT_MS) {
   const headers = {
     ...(body && { "Content-Type": "application/json" }),
     ...(idempotencyKey && { "Idempotency-Key": idempotencyKey }),
   };
-  const response = await request(path, { method, headers, body: JSON.stringify(body) });
+  const response = await request(path, { method, headers, body: JSON.stringify(body) }, timeoutMs);
   return response.status === 204 ? null : response.json();
 }
 

@@ -62,6 +62,8 @@ export const CLUSTER_ACTIONS = {
     label: "Recover",
     title: "Recover from a lost majority",
     command: "cluster recover",
+    method: methods.recover,
+    waiting: "The daemon asks the managers. That takes up to 90 s.",
     fields: ["from", "powered_off"],
     more: ["skip_backup"],
     danger: true,

@@ -65,3 +65,14 @@ export const adopt = {
   preview: (kind, values) => job.preview(kind, { ...values, address: undefined }),
   start: async (kind, values, form) => job.start?.(kind, { ...values, address: undefined }, form),
 };
+
+/** The daemon first asks the managers for up to 90 s, and the dead ones do not answer. */
+const RECOVERY_MS = 100000;
+
+/** @type {Method} */
+export const recover = {
+  preview: (kind, values) =>
+    send("POST", "jobs", { ...values, kind, dry_run: true, look: true }, "", RECOVERY_MS),
+  start: (kind, values, form) =>
+    send("POST", "jobs", { ...values, kind }, form.idempotencyKey, RECOVERY_MS),
+};

@@ -1,0 +1,9 @@
+---
+- name: Wait until the other nodes have found this manager
+  swarm_recovery:
+    op: reconnect
+  register: swarm_reconnected
+
+- name: Report the nodes that have not
+  ansible.builtin.set_fact:
+    clusterctl_warnings: "{{ clusterctl_warnings | default([]) + swarm_reconnected.notices }}"
