@@ -111,6 +111,7 @@ node release-address:
   complete: ["node release-address m"]
 cluster recover:
   refuse: ["cluster recover", "cluster recover --from m1 --yes", "cluster recover --from-backup 1"]
+  complete: ["cluster recover --from m"]
 cluster rotate:
   show: ["cluster rotate join-tokens --plan", "cluster rotate swarm-ca --plan", "cluster rotate unlock-key --plan"]
   refuse: ["cluster rotate password", "cluster rotate ssh-key", "cluster rotate swarm-ca --again --plan"]
@@ -175,12 +176,14 @@ cluster update:
   refuse: ["cluster update", "cluster update --drift-policy x"]
   complete: ["cluster update --accept-policy "]
 cluster backup:
+  complete: ["cluster backup m"]
   show: ["cluster backup --plan"]
   refuse: ["cluster backup w1", "cluster backup --service ucarp"]
 cluster backups:
   refuse: ["cluster backups x", "cluster backups rm", "cluster backups check", "cluster backups expire", "cluster backups ls --keep 1"]
   complete: ["cluster backups "]
 cluster backup-policy:
+  complete: ["cluster backup-policy --no-"]
   show: ["cluster backup-policy"]
   json: ["cluster backup-policy"]
   refuse: ["cluster backup-policy --every soon", "cluster backup-policy --every 6h --at 02:30", "cluster backup-policy --recipient x"]
