@@ -325,8 +325,10 @@ void back_up_before_upgrade(const Context& context, Plan& plan) {
   }
   if (planner.sources().empty()) return;
   const std::vector<Stage> stages = planner.stages();
-  plan.stages.insert(std::ranges::find_if(plan.stages, [](const Stage& s) { return s.batch > 0; }),
-                     stages.begin(), stages.end());
+  // The observation stays directly before the first change, because a backup may take long.
+  const auto first = std::ranges::find_if(
+      plan.stages, [](const Stage& s) { return s.batch > 0 || counts_members(s); });
+  plan.stages.insert(first, stages.begin(), stages.end());
   plan.notes.push_back(fmt::format("The job first backs up {}; --skip-backup skips that. {}",
                                    planner.what(), join(planner.notes(), " ")));
 }

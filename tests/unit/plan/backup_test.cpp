@@ -84,7 +84,7 @@ TEST_F(BackupPlanTest, AnUpgradeIsNeverRefusedForItsBackup) {
   EXPECT_FALSE(stage(without, "offline-backup"));
   EXPECT_THAT(without.warnings, testing::Contains(testing::Field(&Problem::code, "no_backup")));
   swarm_backup_is("live");
-  EXPECT_THAT(stage_names(upgrade_), testing::StartsWith("check observe backup drain upgrade"));
+  EXPECT_THAT(stage_names(upgrade_), testing::StartsWith("check backup observe drain upgrade"));
   for (const Json& more : {Json{{"skip_backup", true}}, Json{{"nodes", {"w1"}}},
                            Json{{"vars", {{"swarm_backup", false}}}}}) {
     Json body = upgrade_;
