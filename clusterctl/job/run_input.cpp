@@ -147,7 +147,7 @@ class InputBuilder {
     host.adopted = node.status.adopted.has_value();
     if (!host.target) return;
     if (cleans(stage_.def) && plan::wipes_adopted(job_.request, node)) host.existing = "wipe";
-    if (applies_variables(job_, stage_.def))
+    if (applies_variables(job_, stage_.def) || stage_.def.vars.compare)
       host.note =
           plan::note_for_node(*fleet_, context_.catalog, node, host.host_group, host.capabilities);
   }

@@ -101,16 +101,6 @@ fleet::Findings tolerate_as_found(const Context& context, const fleet::Findings&
   return out;
 }
 
-bool founds_missing_service(const Context& context, const Node& node,
-                            const std::vector<std::string>& services) {
-  const NodeList managers = context.managers();
-  if (managers.empty() || managers[0] != &node) return false;
-  return std::ranges::any_of(context.views(), [&](const fleet::View& view) {
-    return view.members.empty() && contains(services, view.service) &&
-           !context.catalog().service(view.service)->members_by_capability();
-  });
-}
-
 bool refers_to_secret(const Json& value) {
   if (value.is_object() && value.size() == 1 && value.contains("secret")) return true;
   return value.is_structured() && std::any_of(value.begin(), value.end(), refers_to_secret);

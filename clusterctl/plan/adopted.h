@@ -28,11 +28,6 @@ std::optional<Problem> check_unadopted_members(const Context& context, const Nod
 // Turns into warnings the refusals that describe how an adopted node was found.
 fleet::Findings tolerate_as_found(const Context& context, const fleet::Findings& findings);
 
-// Returns true if an update gives this manager a quorum service that has no member yet. Only the
-// first manager by name does so, which keeps two updates from founding two clusters.
-bool founds_missing_service(const Context& context, const Node& node,
-                            const std::vector<std::string>& services);
-
 // Returns true if the value is, or contains, a reference to a secret.
 bool refers_to_secret(const Json& value);
 

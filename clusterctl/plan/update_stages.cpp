@@ -7,7 +7,6 @@
 #include "base/strings.h"
 #include "fleet/conditions.h"
 #include "plan/added_services.h"
-#include "plan/adopted.h"
 #include "plan/drift.h"
 #include "plan/kinds.h"
 #include "plan/no_drain.h"
@@ -115,13 +114,7 @@ std::map<std::string, Availability> UpdateStages::to_drain(const NodeList& batch
 }
 
 Stage UpdateStages::convergence(const NodeList& nodes) const {
-  Stage out = stage(request_.version.empty() ? "site" : "upgrade", nodes);
-  // An adopted cluster may get its etcd later, and no peer can tell about that one.
-  if (founds_missing_service(context_, *nodes[0], out.services[nodes[0]->id])) {
-    out.vars.initiator = nodes[0]->name;
-    out.vars.peer.clear();
-  }
-  return out;
+  return stage(request_.version.empty() ? "site" : "upgrade", nodes);
 }
 
 void UpdateStages::add(Stage stage, int batch) {

@@ -215,7 +215,8 @@ class Playbook(AdoptionMixin):
     def converge(self, host, service):
         role = self.var(host, "clusterctl_role", "worker")
         if service in QUORUM_SERVICES and not any(self.cluster.each_manager(service)):
-            if role != "manager" or self.given.vars.get("clusterctl_initiator") != host:
+            founds = self.given.vars.get("clusterctl_initiator") == host or service in self.given.vars.get("clusterctl_new_services", [])
+            if role != "manager" or not founds:
                 raise ValueError("there is no member of %s to join through" % service)
         before = self.cluster.state["nodes"].get(host, {}).get("role")
         changed = self.cluster.join(host, self.var(host, "ansible_host", host), role, service) or (service == "swarm" and before != role)
