@@ -130,7 +130,7 @@ def check_recovered(lab, c, survivor, before):
 
 
 def replace_dead(lab, c, survivor):
-    """The disks are wiped before any service can start from them, and a commission cleans the rest."""
+    """Each dead manager is wiped before the next one starts, so they never form the old majority. A commission cleans the rest."""
     dead = [name for name in MANAGERS if name != survivor]
     for name in dead:
         lab.run("start", name)
