@@ -1,0 +1,48 @@
+"""Two managers die, the cluster is recovered, and then both come back as they were."""
+
+import pytest
+
+import product
+from real_cluster import both_say, holders
+
+pytestmark = pytest.mark.full
+
+MANAGERS = ["node1", "node2", "node3"]
+DEAD = MANAGERS[1:]
+
+lab = product.running_lab("return", nodes=3)
+c = product.running_controller(commission=MANAGERS)
+
+
+def old_majority(c):
+    return [row["nodes"] for row in c.rest("GET", "/v1/health")["checks"] if row["code"] == "OldMajority"]
+
+
+def test_the_survivor_is_saved_and_recovered(lab, c):
+    for node in DEAD:
+        lab.run("kill", node)
+    print(c.cli("cluster", "recover", "--from", "node1", "--i-have-powered-it-off", "--yes").stdout)
+    print([(stage["name"], stage["started"], stage["ended"]) for stage in c.job()["stages"]])
+    both_say(lab, "node1", ["node1"])
+    saved = c.rest("GET", "/v1/backups/latest", status=200)
+    assert (saved["cause"], sorted(saved["services"])) == ("recovery", ["etcd", "swarm"])
+
+
+def test_they_never_hold_the_address_and_are_critical_together(lab, c):
+    def both_are_reported():
+        assert holders(lab, MANAGERS) == ["node1"]
+        return old_majority(c) == [DEAD]
+
+    for node in DEAD:
+        lab.run("start", node)
+    c.until(both_are_reported, 180, "the check OldMajority")
+    assert c.rest("GET", "/v1/health")["verdict"] == "critical"
+    c.until(lambda: all(lab.sh(node, "systemctl is-enabled clusterctl-ucarp", check=False) == "disabled" for node in DEAD), 180, "the release")
+    assert all(lab.sh(node, "systemctl is-active clusterctl-ucarp", check=False) != "active" for node in DEAD)
+
+
+def test_cleaning_them_ends_the_alarm_and_spares_the_new_cluster(lab, c):
+    c.do("decommission", DEAD)
+    assert old_majority(c) == []
+    both_say(lab, "node1", ["node1"])
+    assert holders(lab, MANAGERS) == ["node1"]
