@@ -125,8 +125,8 @@ def test_every_post_that_makes_something_takes_a_key(daemon):
     told_once = ("/v1/tokens", "/v1/join-tokens")  # secrets that are not kept: there is nothing to answer a second time
     for path, item in document["paths"].items():
         for method, operation in item.items():
-            # A discovery is not stored, and a second one finds the same machines as known nodes.
-            if method == "parameters" or path in (*told_once, "/v1/discoveries"):
+            # A discovery is not stored, and a second one finds the same machines as known nodes. A look at a swarm changes nothing.
+            if method == "parameters" or path in (*told_once, "/v1/discoveries", "/v1/adoptions"):
                 continue
             makes = any("Location" in (r if "$ref" not in r else document["components"]["responses"][r["$ref"].split("/")[-1]]).get("headers", {}) for r in operation["responses"].values())
             takes = {"$ref": "#/components/parameters/idempotencyKey"} in operation.get("parameters", [])
