@@ -40,7 +40,7 @@ def test_returning_managers_lose_the_address_and_two_are_critical(recovered):
     report(recovered, "m3", "discovered")
     wait_for(lambda: released(recovered) == [("m2", "succeeded"), ("m3", "succeeded")], "the release on m3")
     assert old_majority(recovered) == [("critical", ["m2", "m3"])]
-    recovered.wait(recovered.submit("decommission", nodes=["m3"])["id"], "succeeded")
+    recovered.commission("m3")
     assert old_majority(recovered) == []
     recovered.send("POST", "/v1/jobs", {"kind": "release-address", "nodes": ["m1"]}).problem(409)
     assert recovered.cli("node", "release-address", "m2").returncode == 0

@@ -133,7 +133,7 @@ SCENES = {
     ("docs/recovery.md", "The majority of the managers"): Scene(
         MAJORITY_LOST, after="nodes_are Decommissioned 'node[2-3]'; nodes_are Allocated 'node[7-8]'"),
     ("docs/recovery.md", "If a dead manager returns"): Scene(
-        RECOVERED + orders(down=["node3"]), after="nodes_are Decommissioned node2 '.status.conditions == []'"),
+        RECOVERED + orders(down=["node3"]), after="nodes_are Allocated node2 '.status.conditions == []'"),
     ("docs/recovery.md", "All managers"): Scene(
         "add_cluster; clusterctl cluster backup --yes\n" + orders(down=["node1", "node2", "node3"]),
         after="nodes_are Decommissioned 'node[1-3]'; nodes_are Allocated 'node[4-9]'"),

@@ -41,8 +41,8 @@ def test_they_never_hold_the_address_and_are_critical_together(lab, c):
     assert all(lab.sh(node, "systemctl is-active clusterctl-ucarp", check=False) != "active" for node in DEAD)
 
 
-def test_cleaning_them_ends_the_alarm_and_spares_the_new_cluster(lab, c):
-    c.do("decommission", DEAD)
+def test_a_commission_wipes_them_and_ends_the_alarm(lab, c):
+    c.do("commission", DEAD)
     assert old_majority(c) == []
-    both_say(lab, "node1", ["node1"])
-    assert holders(lab, MANAGERS) == ["node1"]
+    both_say(lab, "node1", MANAGERS)
+    assert len(holders(lab, MANAGERS)) == 1
