@@ -13,6 +13,7 @@ import re
 
 from typing import Any, Dict
 
+from ansible.module_utils import clusterctl_process  # pylint: disable=unused-import
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_description import Description, unusual
 from ansible.module_utils.clusterctl_engine import Engine, EngineError

@@ -15,6 +15,7 @@ import re
 
 from typing import Any, Dict
 
+from ansible.module_utils import clusterctl_process  # pylint: disable=unused-import
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_before import Before
 from ansible.module_utils.clusterctl_description import Description, unusual
