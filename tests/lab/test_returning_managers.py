@@ -24,7 +24,7 @@ def test_the_survivor_is_saved_and_recovered(lab, c):
     print(c.cli("cluster", "recover", "--from", "node1", "--i-have-powered-it-off", "--yes").stdout)
     print([(stage["name"], stage["started"], stage["ended"]) for stage in c.job()["stages"]])
     both_say(lab, "node1", ["node1"])
-    saved = c.rest("GET", "/v1/backups/latest", status=200)
+    saved, = c.rest("GET", "/v1/backups", status=200)["backups"]
     assert (saved["cause"], sorted(saved["services"])) == ("recovery", ["etcd", "swarm"])
 
 

@@ -22,7 +22,8 @@
     settings: "{{ etcd_settings }}"
     others: "{{ etcd_others }}"
     level: "{{ etcd_level }}"
-    dissolving: "{{ etcd_dissolving }}"
+    # If the cluster has answered above, what still lists this member is the old majority from before a recovery.
+    dissolving: "{{ etcd_dissolving | bool or (clusterctl_peer | default('') | length > 0 and etcd_removed.namesakes is defined) }}"
 
 - name: Revoke the certificate that stays on the node
   ansible.builtin.include_tasks: revoke.yml
