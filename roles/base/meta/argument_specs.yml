@@ -102,5 +102,7 @@ argument_specs:
     options: *options
   describe:
     short_description: "Read-only: describe the service on a machine that may be adopted"
+    options: {}
   adopt:
     short_description: Write the record of ownership and the note
+    options: {}

@@ -105,5 +105,7 @@ argument_specs:
     options: *options
   describe:
     short_description: "Read-only: describe the service on a machine that may be adopted"
+    options: {}
   adopt:
     short_description: Note how the engine was found, so that an update leaves it running
+    options: {}

@@ -152,6 +152,7 @@ argument_specs:
     options: *options
   describe:
     short_description: "Read-only: describe the service on a machine that may be adopted"
+    options: {}
   restore:
     short_description: Give this node the data of a cluster of one member from a backup
     options: *options

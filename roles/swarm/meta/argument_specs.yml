@@ -95,8 +95,10 @@ argument_specs:
     options: *options
   describe:
     short_description: "Read-only: describe the service on a machine that may be adopted"
+    options: {}
   before_adopt:
     short_description: "Read-only: fail unless the node is the member that is to be adopted"
+    options: {}
   restore:
     short_description: Start a swarm of one manager from a backup
     options: *options

@@ -106,5 +106,7 @@ argument_specs:
     options: *options
   describe:
     short_description: "Read-only: describe the service on a machine that may be adopted"
+    options: {}
   adopt:
     short_description: Take over the secret of a group that another controller has made
+    options: {}

@@ -142,3 +142,4 @@ argument_specs:
     options: *options
   describe:
     short_description: "Read-only: describe the service on a machine that may be adopted"
+    options: {}

@@ -92,6 +92,7 @@ argument_specs:
     options: *options
   describe:
     short_description: "Read-only: describe the service on a machine that may be adopted"
+    options: {}
   assess:
     short_description: "Read-only: report the member's data and whether it has a majority"
     options: *options

@@ -142,6 +142,7 @@ TEST_F(RightsTest, AReadOnlyTokenGetsOnlyReadingSigningInAndDryRuns) {
   for (const http::Route& route : router_.routes()) {
     if (route.method == "GET") expected.insert("GET " + route.pattern);
   }
+  expected.erase("GET /v1/backups/{b}/archive");  // It holds the secrets of the cluster.
   EXPECT_EQ(always, expected);
   const auto also = [&](const std::string& query, const std::string& body) {
     std::set<std::string> out = ask_all(reader, query, body)["ok"];

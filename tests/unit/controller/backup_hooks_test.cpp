@@ -21,6 +21,7 @@ class BackupHooksTest : public ControllerTest {
 
   // The swarm's door has found nothing to save, which does not stop a recovery.
   void save() {
+    job_.kind = "recover";
     stage_.def.vars.only_services = {"etcd", "swarm"};
     const auto vars = prepare_backup_folder(c().core(), job_, stage_);
     ASSERT_TRUE(vars);

@@ -111,6 +111,7 @@ TEST_F(Deserted, OnlyWhenNobodyAnswersAndNothingIsHeard) {
 }
 
 TEST_F(Deserted, CountsWhoIsAskedNotWhoIsMeant) {
+  job.stages[0].def.name = "drain";
   job.stages[0].def.availability["a"] = fleet::Availability::kDrain;
   job.stages[0].def.vars.peer = "node-m";
   EXPECT_TRUE(lost_nodes_overrun(job, fleet, at(800), at(200)));
@@ -119,7 +120,7 @@ TEST_F(Deserted, CountsWhoIsAskedNotWhoIsMeant) {
 }
 
 TEST_F(Deserted, ARebootTakesItsTime) {
-  job.stages[0].def.playbook = "reboot.yml";
+  job.stages[0].def.name = "reboot";
   EXPECT_FALSE(lost_nodes_overrun(job, fleet, at(9999), at(200)));
 }
 

@@ -2,7 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include "../plan/plan_fixture.h"
 #include "fakes/fleet_builder.h"
+#include "job/result_checks.h"
 
 namespace clusterctl::job {
 namespace {
@@ -25,7 +27,7 @@ class OwnHostTest : public testing::Test {
   }
   size_t refused() {
     StageOutcome outcome = outcome_;
-    refuse_own_host(job_, stage_, fleet_.snapshot(), outcome);
+    check_result(job_, stage_, fleet_.snapshot(), plan::test_catalog(), outcome);
     for (const Failure& f : outcome.failures) EXPECT_EQ(f.node, fleet_["n1"].id);
     EXPECT_EQ(outcome.state == StageState::kFailed, !outcome.failures.empty());
     return outcome.failures.size();

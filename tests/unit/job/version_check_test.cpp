@@ -2,6 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include "../plan/plan_fixture.h"
+#include "job/result_checks.h"
+
 namespace clusterctl::job {
 namespace {
 
@@ -21,7 +24,7 @@ std::vector<Failure> failures(const std::string& seen, const std::string& wanted
     change.services["docker"].version = seen;
     outcome.observations.push_back(change);
   }
-  refuse_other_version(job, stage, outcome);
+  check_result(job, stage, {}, plan::test_catalog(), outcome);
   EXPECT_EQ(outcome.state == StageState::kFailed, !outcome.failures.empty());
   return outcome.failures;
 }
