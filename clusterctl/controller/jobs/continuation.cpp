@@ -59,13 +59,12 @@ Result<plan::Request> continuation_request(const State& now, const job::Job& old
   plan::Request request = old.request;
   // The planner of a replacement, a restore or a recovery works out what remains.
   const plan::Kind& kind = plan::kind_of(request.kind);
-  const bool pair = kind.targets == plan::Targets::kPair || kind.targets == plan::Targets::kHeirs ||
-                    kind.recovers;
-  if (!pair) request.nodes.clear();
+  const bool keeps_nodes = kind.targets == plan::Targets::kPair ||
+                           kind.targets == plan::Targets::kHeirs || kind.recovers;
+  if (!keeps_nodes) request.nodes.clear();
   request.if_busy = "queue";
   // The backup that counts is the one from before the first change.
-  if (what.resume && plan::kind_of(request.kind).takes.has(plan::Field::kSkipBackup) &&
-      !job::owes_backup(old))
+  if (what.resume && kind.takes.has(plan::Field::kSkipBackup) && !job::owes_backup(old))
     request.skip_backup = true;
   if (auto ok = check_nodes_exist(old, chosen, *now.fleet); !ok) return fail(ok.error());
   if (what.limits.timeout) request.timeout = what.limits.timeout;
@@ -73,7 +72,7 @@ Result<plan::Request> continuation_request(const State& now, const job::Job& old
   for (const job::NodeOutcome* n : chosen) {
     if (!now.fleet->nodes.count(n->node)) continue;
     ids.push_back(n->node);
-    if (plan::kind_of(request.kind).targets == plan::Targets::kNodes)
+    if (!keeps_nodes && kind.targets == plan::Targets::kNodes)
       request.nodes.push_back(now.fleet->nodes.at(n->node).name);
   }
   if (auto ok = check_in_no_other_job(now, old, ids); !ok) return fail(ok.error());
