@@ -93,7 +93,7 @@ class FoundVariables {
     return out;
   }
 
-  // What was found wins over a claim. A node keeps its own value of a cluster's variable if it runs
+  // A found value wins over a claim. A node keeps its own value of a cluster's variable if it runs
   // that service.
   Json wanted_by(const MemberOutcome& node) {
     const MachineReport& report = *node.machine->report;

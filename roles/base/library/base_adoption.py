@@ -96,7 +96,7 @@ def adopt(module: Any) -> Dict[str, Any]:
         raise Problem("%s: %s" % (DAMAGED % before.path, DAMAGED_HINT))
     known = read_text(before.path)
     if not before.is_in_service():
-        # What an earlier service of the machine has left belongs to the operator now.
+        # The data that an earlier service of the machine has left belongs to the operator now.
         for path in (ENGINE_MARKER, LEFT, RECORD):
             with contextlib.suppress(FileNotFoundError):
                 os.unlink(path)
