@@ -118,7 +118,7 @@ class RecoveryPlanner {
     out.batch = 1;
     for (const Node* node : lost_) {
       out.about.push_back(node->id);
-      out.vars.lost.push_back(as_lost_member(context_, *node));
+      out.vars.lost.push_back(lost_members(context_, {node}).front());
     }
     for (const Node* node : context_.commissioned({plan_.targets.begin(), plan_.targets.end()})) {
       if (!serves(*node) || node->status.presence == fleet::Presence::kDisappeared) continue;
@@ -201,18 +201,6 @@ NodeList managers_in_cluster(const Context& context) {
   std::erase_if(out, [&](const Node* node) {
     return role_of(context.catalog(), *node) != fleet::Role::kManager;
   });
-  return out;
-}
-
-fleet::LostMember as_lost_member(const Context& context, const Node& node) {
-  fleet::LostMember out{node.name, node.spec.addr, {}};
-  for (const auto& [service, status] : node.status.services) {
-    if (!status.member_id.empty()) out.ids[service] = status.member_id;
-  }
-  for (const fleet::View& view : context.views()) {
-    const fleet::SeenMember* member = view.of(node.id);
-    if (member && !member->id.empty()) out.ids[view.service] = member->id;
-  }
   return out;
 }
 

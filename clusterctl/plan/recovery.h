@@ -29,8 +29,6 @@ Standings read_standings(const std::map<std::string, Json>& reports);
 
 // Returns the commissioned managers by name, also those whose last job has not finished.
 NodeList managers_in_cluster(const Context& context);
-// Returns the ids by which the node is known as a member.
-fleet::LostMember as_lost_member(const Context& context, const Node& node);
 Stage assess_stage(const Context& context, const NodeList& managers);
 
 Result<Plan> plan_recover(const Context& context);

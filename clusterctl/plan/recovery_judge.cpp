@@ -94,7 +94,7 @@ class Assessment {
   // Returns the node's address among the voters that `seen` lists, or "" if it has no vote.
   std::string voting_address(const Node& node, const std::string& service,
                              const Standing& seen) const {
-    const std::string id = as_lost_member(context_, node).ids[service];
+    const std::string id = lost_members(context_, {&node}).front().ids[service];
     for (const auto& [voter, address] : seen.voters) {
       if ((!id.empty() && voter == id) || address == node.spec.addr) return address;
     }

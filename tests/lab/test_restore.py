@@ -103,7 +103,7 @@ def test_the_content_is_that_of_the_backup(lab, seen):
 def test_the_workers_have_kept_what_they_had(lab, seen):
     assert processes(lab) == seen["processes"]
     assert lab.sh("node4", "docker volume ls -q") == "precious"
-    assert "CLUSTERCTL-RESTORE" not in lab.sh("node3", "iptables -t nat -S")
+    assert "clusterctl-recover" not in lab.sh("node3", "iptables -t nat -S")
 
 
 def test_a_new_task_gets_the_secret_and_finds_the_old_one(lab, c):

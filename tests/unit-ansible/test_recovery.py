@@ -6,7 +6,7 @@ import struct
 import subprocess
 
 import pytest
-from ansible.module_utils import swarm_ciphers, swarm_node_key, swarm_redirect, swarm_survivor
+from ansible.module_utils import swarm_node_key, swarm_redirect, swarm_secretbox, swarm_survivor
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.etcd_wal import position
@@ -31,7 +31,7 @@ def entry(term, index):
 def plain_and_locked_key():
     plain = subprocess.check_output("openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256".split())
     locked = subprocess.check_output("openssl pkcs8 -topk8 -v2 aes-256-cbc -v2prf hmacWithSHA1 -passout".split() + ["pass:" + SECRET.decode()], input=plain)
-    box = bytes(16) + swarm_ciphers.secretbox_decrypt(SECRET, bytes(24), bytes(16) + RAFT_KEY)
+    box = swarm_secretbox.seal(SECRET, bytes(24), RAFT_KEY)
     header = base64.b64encode(b"\x08\x01\x12\x30" + box + b"\x1a\x18" + bytes(24)).decode()
     return plain.decode(), locked.decode().replace("-----\n", f"-----\nkek-version: 92\nraft-dek: {header}\n\n", 1)
 
@@ -41,12 +41,6 @@ def test_the_position_is_that_of_the_last_whole_entry(tmp_path):
     (tmp_path / "0.wal").write_bytes(entry(2, 7) + entry(3, 8) + frame(3, bytes([8, 99])) + entry(3, 9)[:-9])
     (tmp_path / "1.wal").write_bytes(frame(1, b"") + bytes(64))
     assert position(str(tmp_path)) == {"has_data": True, "term": 3, "index": 8}
-
-
-def test_xsalsa20_gives_the_stream_of_nacl():
-    key = bytes.fromhex("1b27556473e985d462cd51197a9a46c76009549eac6474f206c4ee0844f68389")
-    nonce = bytes.fromhex("69696ee955b62b73cd62bda875fc73d68219e0036b7a0b37")
-    assert swarm_ciphers.secretbox_decrypt(key, nonce, bytes(16) + bytes.fromhex("8e993b9f48681273")).hex() == "be075fc53c81f2d5"
 
 
 def test_only_the_unlock_key_opens_the_key_file(keys):

@@ -3,9 +3,9 @@
 import base64
 import os
 import tarfile
+from unittest import mock
 
 import pytest
-from ansible.errors import AnsibleFilterError
 from ansible.module_utils import clusterctl_transfer, swarm_reconnect, swarm_restore, swarm_save, swarm_secretbox, swarm_wal
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.etcd_data import protobuf
@@ -102,16 +102,12 @@ def test_a_manager_that_lags_or_replaces_a_file_gives_no_copy(folder, monkeypatc
         copied(folder)
 
 
-def test_the_key_of_the_backup_wins_over_a_newer_one(folder, plugin):
-    open_key = plugin("filter", "swarm_backup").swarm_backup_key
-    key = open_key(copied(folder, unlock_key=UNLOCK_KEY), "SWMKEY-1-" + "B" * 43)
+def test_the_key_in_the_archive_opens_only_with_its_unlock_key(folder):
+    key = swarm_restore.opened_key(copied(folder), UNLOCK_KEY)
     assert "ENCRYPTED" not in key and "kek-version: 0\nraft-dek: %s\n\n" % base64.b64encode(message({2: LOG_KEY})).decode() in key
-    assert open_key(copied(folder), UNLOCK_KEY) == key
     for wrong in ("", "SWMKEY-1-" + "B" * 43):
-        with pytest.raises(AnsibleFilterError, match="set swarm_unlock_key"):
-            open_key(copied(folder), wrong)
-    with pytest.raises(AnsibleFilterError, match="no usable data"):
-        open_key(str(folder / "docker-state.json"), "")
+        with pytest.raises(Problem, match="swarm_unlock_key is not .* valid when it was made"):
+            swarm_restore.opened_key(copied(folder), wrong)
 
 
 def test_the_restored_manager_gets_its_own_address(folder, tmp_path):
@@ -148,7 +144,8 @@ class Engine:
     (False, {"begun": ["n2"]}, {}, "n2 is in a swarm"),
     (False, {"members": [{"addr": "192.0.2.1"}], "force": True}, {}, "still answers at 192.0.2.1:"),
     (False, {}, {"managers": ["192.0.2.1", "192.0.2.8", "192.0.2.9"]}, "still answers at 192.0.2.1:"),
-    (False, {}, {"version": "28.0.1"}, "comes from Docker 28.0.1")])
+    (False, {}, {"version": "28.0.1"}, "comes from Docker 28.0.1"),
+    (False, {"unlock_key": UNLOCK_KEY}, {"unlock_key": "SWMKEY-1-" + "B" * 43}, "valid when it was made")])
 def test_a_restore_is_refused_before_it_changes_anything(folder, tmp_path, monkeypatch, in_swarm, params, about, said):
     monkeypatch.setattr(swarm_restore, "answers_tls", lambda host, port: True)
     engine = Engine(tmp_path / "new", LocalNodeState="active" if in_swarm else "inactive")
@@ -166,17 +163,16 @@ def test_a_restore_is_refused_before_it_changes_anything(folder, tmp_path, monke
     ({"authority": "older"}, "192.0.2.1", [], "authority was replaced"),
     ({}, "192.0.2.1", [], "its call to the new managers"),
     ({}, "192.0.2.9", ["192.0.2.5"], "its overlay networks")])
-def test_a_worker_leaves_only_if_it_cannot_connect(folder, monkeypatch, manager, calls, peers, why):
-    commands = []
-    monkeypatch.setattr(swarm_reconnect, "run", lambda *words: commands.append(" ".join(words)) or "")
+def test_a_worker_leaves_only_if_it_cannot_connect(folder, manager, calls, peers, why):
+    redirects = mock.Mock()
     (folder / swarm_reconnect.AUTHORITY).write_text("ours\n")
     engine = Engine(folder.parent, peers, LocalNodeState="active", NodeID="w", RemoteManagers=[{"Addr": calls + ":2377"}])
     params = {"manager": dict({"addr": "192.0.2.9", "all": ["192.0.2.9"], "authority": "ours", "knows": True}, **manager), "address": "192.0.2.9",
               "recorded": "w", "shunned": [], "members": [{"addr": "192.0.2.1"}], "port": 2377, "gossip_port": 7946, "wait": 0}
-    left = swarm_reconnect.Reconnector(engine, params).reconnect()["left"]
+    left = swarm_reconnect.Reconnector(engine, params, redirects).reconnect()["left"]
     assert why in left and engine.posted == (["/swarm/leave"] if why else [])
-    assert commands[-1].endswith(swarm_reconnect.REMOVE)
-    assert any("-d 192.0.2.1 -p tcp --dport 7946 -j DNAT --to-destination 192.0.2.9:7946" in command for command in commands) == (not manager)
+    assert redirects.mock_calls[-1] == mock.call.remove()
+    assert (mock.call.add(["192.0.2.1"], [2377, 7946], "192.0.2.9") in redirects.mock_calls) == (not manager)
 
 
 def test_the_report_names_only_services_with_files(plugin):

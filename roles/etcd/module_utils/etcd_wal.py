@@ -1,32 +1,54 @@
-"""Finds out how far a raft log goes and which members run, without asking any member. Swarm keeps its log in etcd's format too."""
+"""Finds out how far a raft log goes and which members run, without asking any member. Swarm keeps its log in etcd's format too.
+
+A segment is a row of frames, followed by zeros. A frame is a length of eight bytes, a record and padding. Each record has a type, data, and a
+checksum that continues the one before.
+"""
 
 import glob
 import os
 import socket
 import struct
 
-from typing import Dict, List
+from typing import Any, Dict, List, NamedTuple
 
 from ansible.module_utils.etcd_client import in_parallel
 from ansible.module_utils.etcd_data import protobuf
 
-ENTRY_RECORD = b"\x08\x02"
+# These are the types of records, and the numbers of the fields that are read.
+METADATA, ENTRY, STATE = 1, 2, 3
+TYPE, CHECKSUM, DATA = 1, 2, 3
+TERM, COMMIT, INDEX = 1, 3, 3
 CONNECT_SECONDS = 2
 
+Frame = NamedTuple("Frame", [("start", int), ("size", int), ("end", int)])
 
-def last_entry(path: str) -> bytes:
-    """Returns the last whole record of this file that holds an entry."""
-    found = b""
+
+def frames_of(descriptor: int) -> List[Frame]:
+    found: List[Frame] = []
+    at = 0
+    while True:
+        head = os.pread(descriptor, 8, at)
+        length = struct.unpack("<Q", head)[0] if len(head) == 8 else 0
+        size = length & ((1 << 56) - 1)
+        end = at + 8 + size + ((length >> 56) & 7 if length >> 63 else 0)
+        if not size or end > os.fstat(descriptor).st_size:
+            return found
+        found.append(Frame(at + 8, size, end))
+        at = end
+
+
+def record_of(descriptor: int, frame: Frame) -> Dict[int, Any]:
+    try:
+        return dict(protobuf(os.pread(descriptor, frame.size, frame.start)))
+    except (IndexError, ValueError):
+        return {}
+
+
+def last_entry(path: str) -> Dict[int, Any]:
+    """Returns the last whole entry of this segment, or nothing."""
     with open(path, "rb") as file:
-        size_of_file = os.fstat(file.fileno()).st_size
-        while True:
-            length, = struct.unpack("<Q", file.read(8).ljust(8, b"\0"))
-            size, padding = length & ((1 << 56) - 1), (length >> 56) & 7 if length >> 63 else 0
-            if not 0 < size <= size_of_file - file.tell():
-                return found
-            record = file.read(size + padding)[:size]
-            if record.startswith(ENTRY_RECORD):
-                found = record
+        records = (record_of(file.fileno(), frame) for frame in reversed(frames_of(file.fileno())))
+        return next((dict(protobuf(record[DATA])) for record in records if record.get(TYPE) == ENTRY), {})
 
 
 def position(folder: str) -> Dict[str, int]:
@@ -34,8 +56,8 @@ def position(folder: str) -> Dict[str, int]:
     logs = sorted(glob.glob(os.path.join(glob.escape(folder), "*.wal")))
     for path in reversed(logs):
         try:
-            entry = protobuf(protobuf(last_entry(path))[3])
-            return {"has_data": True, "term": entry.get(2, 0), "index": entry.get(3, 0)}
+            entry = last_entry(path)
+            return {"has_data": True, "term": entry.get(2, 0), "index": entry[INDEX]}
         except (KeyError, IndexError, ValueError, OSError):
             continue  # A new file has no entry yet, and a power cut may have torn the last one.
     return {"has_data": bool(logs), "term": 0, "index": 0}

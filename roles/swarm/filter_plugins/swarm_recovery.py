@@ -1,4 +1,4 @@
-"""Filters that read the assessment of the managers for the recovery of a swarm."""
+"""These filters find the managers that live and those that are dead, for a recovery or a restore."""
 
 from typing import Any, Callable, Dict, List, Mapping
 
@@ -6,6 +6,10 @@ from typing import Any, Callable, Dict, List, Mapping
 def standings_of(variables: Mapping[str, Any]) -> Dict[str, Dict[str, Any]]:
     reports = (variables.get("clusterctl_reports") or {}).get("assess") or {}
     return {host: report["services"]["swarm"] for host, report in reports.items() if "swarm" in report.get("services", {})}
+
+
+def swarm_addresses(hostvars: Mapping[str, Any], hosts: List[str]) -> List[str]:
+    return [hostvars[name].get("ansible_host", name) for name in hosts if name in hostvars]
 
 
 def swarm_living(hostvars: Mapping[str, Any], survivor: str) -> List[str]:
@@ -27,4 +31,4 @@ def swarm_dead_strangers(hostvars: Mapping[str, Any], survivor: str) -> List[Dic
 
 class FilterModule:
     def filters(self) -> Dict[str, Callable[..., Any]]:
-        return {"swarm_living": swarm_living, "swarm_dead_strangers": swarm_dead_strangers}
+        return {"swarm_addresses": swarm_addresses, "swarm_living": swarm_living, "swarm_dead_strangers": swarm_dead_strangers}

@@ -17,7 +17,6 @@ options:
   unlock_key: {type: str, default: "", description: The key of a swarm with autolock.}
   archive: {type: str, default: "", description: The path of the archive on the node (restore).}
   sha256: {type: str, default: "", description: "Its digest, by which a second run knows the restored swarm (restore)."}
-  key: {type: str, default: "", description: "The manager's key from the archive, not locked (restore)."}
   force: {type: bool, default: false, description: "An older engine, or a manager at an address that only the backup names, is accepted (restore)."}
   begun: {type: list, elements: str, default: [], description: Names of other new managers that are in a swarm (restore).}
   address: {type: str, default: "", description: The address of the first new manager.}
@@ -38,6 +37,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_engine import Engine, EngineError
 from ansible.module_utils.clusterctl_problem import Problem, in_words
 from ansible.module_utils.swarm_reconnect import Reconnector
+from ansible.module_utils.swarm_redirect import Redirects
 from ansible.module_utils.swarm_restore import Restorer
 from ansible.module_utils.swarm_save import Saver
 
@@ -46,11 +46,11 @@ STEPS = {"save": Saver, "restore": Restorer, "redirect": Reconnector, "roll": Re
 
 def main() -> None:
     text, flag = {"type": "str", "default": ""}, {"type": "bool", "default": False}
-    secret, texts = dict(text, no_log=True), {"type": "list", "elements": "str", "default": []}
+    texts = {"type": "list", "elements": "str", "default": []}
     module = AnsibleModule(argument_spec={
         "op": {"type": "str", "required": True, "choices": list(STEPS)},
         "wait": {"type": "int", "default": 0},
-        "cold": flag, "force": flag, "unlock_key": secret, "key": secret,
+        "cold": flag, "force": flag, "unlock_key": dict(text, no_log=True),
         "archive": text, "sha256": text, "address": text, "data_address": text, "node_id": text, "recorded": text,
         "port": {"type": "int", "default": 2377},
         "gossip_port": {"type": "int", "default": 7946},
@@ -59,7 +59,8 @@ def main() -> None:
         "manager": {"type": "dict", "default": {}},
         "socket": {"type": "path", "default": "/var/run/docker.sock"},
     })
-    step = STEPS[module.params["op"]](Engine(module.params["socket"]), module.params)
+    kind, engine = STEPS[module.params["op"]], Engine(module.params["socket"])
+    step = kind(engine, module.params, Redirects(module)) if kind is Reconnector else kind(engine, module.params)
     try:
         answer = getattr(step, module.params["op"])()
     except (Problem, EngineError, OSError) as error:

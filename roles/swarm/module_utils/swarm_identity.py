@@ -12,10 +12,6 @@ from ansible.module_utils.clusterctl_transfer import discard, new_file
 KEY, CERTIFICATE, AUTHORITY = ("certificates/swarm-" + name for name in ("node.key", "node.crt", "root-ca.crt"))
 
 
-def is_locked(key: bytes) -> bool:
-    return b"ENCRYPTED" in key
-
-
 def passphrase_of(unlock_key: str) -> bytes:
     try:
         return base64.b64decode(unlock_key.strip().rpartition("-")[2] + "==")

@@ -13,7 +13,8 @@ from typing import Dict, List, Tuple
 
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.etcd_data import protobuf
-from ansible.module_utils.swarm_ciphers import aes_cbc_decrypt, secretbox_decrypt
+from ansible.module_utils.swarm_aes import aes_cbc_decrypt
+from ansible.module_utils.swarm_secretbox import unseal
 
 KEY_PREFIX = "SWMKEY-1-"
 AES_256_CBC = bytes.fromhex("60864801650304012a")
@@ -74,12 +75,17 @@ def open_raft_key(header: str, secret: bytes) -> str:
     record = protobuf(base64.b64decode(header))
     if record.get(1) != SECRETBOX:
         raise Problem(UNKNOWN_LOCK)
-    key = secretbox_decrypt(secret, record[3], record[2])
+    try:
+        key = unseal(secret, record[3], record[2])
+    except ValueError:
+        raise Problem("the key of the swarm's log is damaged") from None
     return base64.b64encode(bytes([0x12, len(key)]) + key).decode()
 
 
 def without_lock(pem: str, unlock_key: str) -> str:
     """Returns the key file as a manager without autolock has it."""
+    if not is_locked(pem):
+        return pem
     unlock_key = unlock_key.strip()
     if not unlock_key:
         raise Problem("the swarm has autolock on, and swarm_unlock_key is not set")

@@ -5,47 +5,22 @@ The worker keeps calling its old managers. For a while, rules of iptables send t
 
 import contextlib
 import os
-import subprocess
 
-from typing import Any, Dict, List
+from typing import Any, Dict
 
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_machine import read_text
-from ansible.module_utils.clusterctl_network import as_address, host_of, with_port
+from ansible.module_utils.clusterctl_network import host_of
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import Swarm
 from ansible.module_utils.swarm_identity import AUTHORITY
 
-CHAIN = "CLUSTERCTL-RESTORE"
-TIMER = "clusterctl-redirect"
-# The rules end by themselves, or else a restore that was given up would keep the worker from old managers that come back.
-LIFETIME_SECONDS = 900
-REMOVE = "for p in iptables ip6tables; do $p -w -t nat -D OUTPUT -j {0}; $p -w -t nat -F {0}; $p -w -t nat -X {0}; done; true".format(CHAIN)
-
-
-def run(*words: str) -> str:
-    """Returns the error, or "" after a success."""
-    path = os.environ.get("PATH", os.defpath) + ":/usr/sbin:/sbin"
-    try:
-        done = subprocess.run(words, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, env=dict(os.environ, PATH=path), check=False)
-    except OSError as error:
-        return "%s: %s" % (words[0], error.strerror)
-    return "%s: %s" % (words[0], done.stdout.decode("utf-8", "replace").strip()) if done.returncode else ""
-
-
-def remove_rules() -> None:
-    run("systemctl", "stop", TIMER + ".timer")
-    run("sh", "-c", REMOVE)
-
-
-def redirections(old: List[str], new: str, ports: List[int]) -> List[List[str]]:
-    table = ["ip6tables" if ":" in new else "iptables", "-w", "-t", "nat"]
-    rules = [["-A", CHAIN, "-d", address, "-p", "tcp", "--dport", str(port), "-j", "DNAT", "--to-destination", with_port(new, port)]
-             for address in old if as_address(address) and address != new and (":" in address) == (":" in new) for port in ports]
-    return [table + words for words in [["-N", CHAIN]] + rules + [["-I", "OUTPUT", "-j", CHAIN]]] if rules else []
-
 
 class Reconnector(Swarm):  # type: ignore[misc]
+    def __init__(self, engine: Any, params: Dict[str, Any], redirects: Any) -> None:
+        super().__init__(engine, params)
+        self.redirects = redirects
+
     def roll(self) -> Dict[str, Any]:
         """Runs on the manager, and returns what a worker has to know about it."""
         now = self.status_now()
@@ -57,24 +32,18 @@ class Reconnector(Swarm):  # type: ignore[misc]
     def redirect(self) -> Dict[str, Any]:
         """Gossip is redirected as well. Without it, the old workers and the new managers would form two overlay networks."""
         p, now = self.params, self.status_now()
-        remove_rules()
+        self.redirects.remove()
         if now["state"] == "inactive" or now["control"] or now["node_id"] in p["shunned"]:
             return {}
         old = {host_of(address) for address in now["managers"]} | {member["addr"] for member in p["members"]}
-        commands = redirections(sorted(old - set(p["manager"].get("all", []))), p["address"], [p["port"], p["gossip_port"]])
-        timer = ["systemd-run", "--collect", "--unit", TIMER, "--on-active", str(LIFETIME_SECONDS), "sh", "-c", REMOVE.replace("$", "$$")]
-        for words in [timer] + commands if commands else []:
-            wrong = run(*words)
-            if wrong:
-                remove_rules()
-                raise Problem("the calls to the old managers cannot be redirected: " + wrong)
+        self.redirects.add(sorted(old - {p["address"], *p["manager"].get("all", [])}), [p["port"], p["gossip_port"]], p["address"])
         return {}
 
     def reconnect(self) -> Dict[str, Any]:
         try:
             why = self.why_not_kept()
         finally:
-            remove_rules()
+            self.redirects.remove()
         if why:
             self.changes.append("left the swarm to join anew, because " + why)
             self.wait_for("this node to leave", self.has_left)

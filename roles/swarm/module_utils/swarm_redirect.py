@@ -1,4 +1,4 @@
-"""Sends a node's connections to dead managers on to the survivor, for the time of a recovery.
+"""Sends a node's connections to dead managers on to a living one, for the time of a recovery or a restore.
 
 A node tries the managers that it knows at random, and the new leader gives it only 30 s before it replaces its tasks. For the gossip of the
 overlay networks, it only ever calls the managers that it knew when it joined. The engine can be told neither without a restart.
@@ -46,6 +46,7 @@ class Redirects:
         for one in rules:
             code, _out, error = self.module.run_command([program, "-w", "-t", "nat", "-I"] + one)
             if code != 0:
+                self.remove()
                 raise Problem("iptables refuses the rule: %s" % error.strip())
         return True
 

@@ -19,7 +19,7 @@ from typing import Any, Dict, List
 from ansible.module_utils.clusterctl_certificate import X509
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_files import empty
-from ansible.module_utils.clusterctl_machine import read_bytes
+from ansible.module_utils.clusterctl_machine import read_text
 from ansible.module_utils.clusterctl_network import with_port
 from ansible.module_utils.clusterctl_notes import read_note, write_note
 from ansible.module_utils.clusterctl_problem import Problem
@@ -29,7 +29,8 @@ from ansible.module_utils.clusterctl_swarm_manager import Manager
 from ansible.module_utils.clusterctl_swarm_node import Node
 from ansible.module_utils.clusterctl_transfer import discard
 from ansible.module_utils.etcd_data import protobuf
-from ansible.module_utils.swarm_identity import CERTIFICATE, KEY, is_locked
+from ansible.module_utils.swarm_identity import CERTIFICATE, KEY
+from ansible.module_utils.swarm_node_key import SECRETBOX, is_locked, without_lock
 from ansible.module_utils.swarm_save import ABOUT, SEGMENTS
 from ansible.module_utils.swarm_secretbox import seal
 from ansible.module_utils.swarm_wal import append_change, message, own_member
@@ -37,7 +38,6 @@ from ansible.module_utils.swarm_wal import append_change, message, own_member
 # The note lies in the swarm's folder, so it goes when the node leaves the swarm.
 NOTE = "clusterctl-restored.json"
 RESTORED = re.compile(r"certificates/swarm-(node\.crt|root-ca\.crt)|raft/(wal|snap)-v3-encrypted/[0-9a-f-]+\.(wal|snap)")
-SECRETBOX = 1
 
 
 def description(path: str) -> Dict[str, Any]:
@@ -47,6 +47,18 @@ def description(path: str) -> Dict[str, Any]:
         if not content:
             raise Problem("the archive of the swarm lacks its description")
         return dict(json.loads(content.read().decode()))
+
+
+def opened_key(path: str, unlock_key: str) -> str:
+    """Returns the manager's key without its lock, because the engine cannot force a new cluster from a locked one."""
+    with tarfile.open(path, "r|gz") as archive:
+        content = next((archive.extractfile(entry) for entry in archive if entry.name == KEY), None)
+        if not content:
+            raise Problem("the archive of the swarm lacks the manager's key")
+        try:
+            return str(without_lock(content.read().decode(), unlock_key))
+        except Problem as problem:
+            raise Problem("%s; the backup needs the key that was valid when it was made" % problem) from None
 
 
 def write_private(path: str, source: Any) -> None:
@@ -110,11 +122,12 @@ class Restorer(Manager):  # type: ignore[misc]
         if note.get("done") or (not note and (self.status_now()["state"] != "inactive" or os.path.exists(os.path.join(folder, "raft")))):
             raise Problem("this machine holds another swarm; `docker swarm leave --force` on it deletes that")
         self.refuse_rivals(about)
+        key = opened_key(archive, about.get("unlock_key") or self.params["unlock_key"])
         self.start_over(folder)
         write_note(os.path.join(folder, NOTE), {"sha256": self.params["sha256"]}, durable=True)
         try:
-            unpack(archive, folder, self.params["key"])
-            move_member(folder, self.params["key"], with_port(self.params["address"], self.params["port"]))
+            unpack(archive, folder, key)
+            move_member(folder, key, with_port(self.params["address"], self.params["port"]))
             self.force_new_cluster(about, folder)
             self.drop_old_managers()
         except BaseException:
@@ -157,7 +170,7 @@ class Restorer(Manager):  # type: ignore[misc]
             member["id"] == own and member["leader"] and member["reachable"] and member["addr"] == self.params["address"] for member in self.members()))
         self.wait_for("the manager to renew its certificate", lambda: not has_expired(os.path.join(folder, CERTIFICATE)))
         if about["autolock"]:
-            self.wait_for("the manager to lock its key again", lambda: is_locked(read_bytes(os.path.join(folder, KEY))))
+            self.wait_for("the manager to lock its key again", lambda: is_locked(read_text(os.path.join(folder, KEY))))
 
     def drop_old_managers(self) -> None:
         """The tokens of the backup may have been replaced since for a reason, and the lost machines know them."""

@@ -20,7 +20,8 @@ from ansible.module_utils.clusterctl_machine import read_bytes
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import Swarm
 from ansible.module_utils.clusterctl_transfer import outgoing
-from ansible.module_utils.swarm_identity import KEY, check_key, is_locked
+from ansible.module_utils.swarm_identity import KEY, check_key
+from ansible.module_utils.swarm_node_key import is_locked
 from ansible.module_utils.swarm_wal import Tail, tail_of
 
 ABOUT = "clusterctl-backup.json"
@@ -107,7 +108,7 @@ class Saver(Swarm):  # type: ignore[misc]
     def attempt(self, folder: str, path: str) -> Dict[str, Any]:
         about = self.ask_disk() if self.params["cold"] else self.ask_swarm()
         key = read_bytes(os.path.join(folder, KEY))
-        about["autolock"] = about.get("autolock") or is_locked(key)
+        about["autolock"] = about.get("autolock") or is_locked(key.decode())
         try:
             check_key(folder, key, about["unlock_key"])
         except Problem as problem:

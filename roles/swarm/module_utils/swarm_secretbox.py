@@ -1,7 +1,6 @@
 """Implements NaCl's secretbox (XSalsa20 and Poly1305), with which a swarm encrypts its log and the key of its log.
 
-Neither Python nor OpenSSL has this cipher. It serves for a few dozen bytes in a restore. The role's filter loads this file on the control host,
-so it imports only the standard library.
+Neither Python nor OpenSSL has this cipher. It only ever gets a few dozen bytes.
 """
 
 import hmac

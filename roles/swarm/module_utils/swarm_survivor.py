@@ -13,7 +13,7 @@ from ansible.module_utils.clusterctl_problem import Problem, still_wrong
 from ansible.module_utils.clusterctl_swarm import member
 from ansible.module_utils.clusterctl_systemd import show
 from ansible.module_utils.etcd_wal import accepting, position
-from ansible.module_utils.swarm_node_key import is_locked, without_lock
+from ansible.module_utils.swarm_node_key import without_lock
 from ansible.module_utils.swarm_redirect import Redirects
 
 UNIT = "docker.service"
@@ -78,8 +78,7 @@ class Survivor:
         return {"standing": standing}
 
     def usable_key(self) -> str:
-        pem = read_text(self.folder.key_file)
-        return str(without_lock(pem, self.params["unlock_key"]) if is_locked(pem) else pem)
+        return str(without_lock(read_text(self.folder.key_file), self.params["unlock_key"]))
 
     def force(self) -> Dict[str, Any]:
         """Does nothing if the manager has a majority."""

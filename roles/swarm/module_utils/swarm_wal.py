@@ -1,7 +1,6 @@
 """Finds the part of a manager's write-ahead log that is complete, while the manager may be appending to it.
 
-A segment is a row of frames, followed by zeros. A frame is a length of eight bytes, a record and padding. Each record has a type, data, and a
-checksum that continues the one before. Only the payload of an entry is encrypted, so its index can be read.
+etcd_wal.py describes the format. Only the payload of an entry is encrypted, so its index can be read.
 """
 
 import os
@@ -11,14 +10,10 @@ from typing import Any, BinaryIO, Dict, List, NamedTuple, Tuple, Union
 
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.etcd_data import protobuf
+from ansible.module_utils.etcd_wal import CHECKSUM, COMMIT, DATA, ENTRY, INDEX, METADATA, STATE, TERM, TYPE, Frame, frames_of, record_of
 
-# These are the types of records, and the numbers of the fields that are read.
-METADATA, ENTRY, STATE = 1, 2, 3
-TYPE, CHECKSUM, DATA = 1, 2, 3
-TERM, COMMIT, INDEX = 1, 3, 3
 MEMBERSHIP = 1  # An entry of this type changes the members.
 
-Frame = NamedTuple("Frame", [("start", int), ("size", int), ("end", int)])
 # The first `size` bytes of the segment and then `ending` make a log in which all entries up to `last_index` are committed.
 Tail = NamedTuple("Tail", [("size", int), ("ending", bytes), ("last_index", int)])
 
@@ -53,27 +48,6 @@ def framed(kind: int, before: int, data: bytes) -> bytes:
     record = message({TYPE: kind, CHECKSUM: crc32c(before, data), DATA: data})
     padding = -len(record) % 8
     return struct.pack("<Q", len(record) | ((0x80 | padding) << 56 if padding else 0)) + record + bytes(padding)
-
-
-def frames_of(descriptor: int) -> List[Frame]:
-    found: List[Frame] = []
-    at = 0
-    while True:
-        head = os.pread(descriptor, 8, at)
-        length = struct.unpack("<Q", head)[0] if len(head) == 8 else 0
-        size = length & ((1 << 56) - 1)
-        end = at + 8 + size + ((length >> 56) & 7 if length >> 63 else 0)
-        if not size or end > os.fstat(descriptor).st_size:
-            return found
-        found.append(Frame(at + 8, size, end))
-        at = end
-
-
-def record_of(descriptor: int, frame: Frame) -> Dict[int, Any]:
-    try:
-        return dict(protobuf(os.pread(descriptor, frame.size, frame.start)))
-    except (IndexError, ValueError):
-        return {}
 
 
 def whole_frames(descriptor: int) -> List[Frame]:

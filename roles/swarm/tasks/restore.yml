@@ -5,33 +5,23 @@
   loop: "{{ clusterctl_managers | reject('eq', inventory_hostname) | list }}"
   register: swarm_elsewhere
 
-- name: Restore from the archive
-  vars:
-    swarm_backup_file: "{{ clusterctl_backup_dir }}/swarm/swarm.tar.gz"
-  block:
-    # This comes before the upload, so that a failure leaves no copy on the node.
-    - name: Open the manager's key
-      ansible.builtin.set_fact:
-        swarm_key_opens: "{{ swarm_backup_file | swarm_backup_key(swarm_unlock_key) | length > 0 }}"
+- name: Bring the archive to the node
+  clusterctl_fetch:
+    src: "{{ clusterctl_backup_dir }}/swarm/swarm.tar.gz"
+    to_node: true
+  register: swarm_brought
 
-    - name: Bring the archive to the node
-      clusterctl_fetch:
-        src: "{{ swarm_backup_file }}"
-        to_node: true
-      register: swarm_brought
-
-    - name: Start the swarm from the archive
-      swarm_data:
-        op: restore
-        archive: "{{ swarm_brought.path }}"
-        sha256: "{{ swarm_brought.sha256 }}"
-        key: "{{ swarm_backup_file | swarm_backup_key(swarm_unlock_key) }}"
-        unlock_key: "{{ swarm_unlock_key }}"
-        force: "{{ clusterctl_restore_forced | default(false) }}"
-        begun: "{{ swarm_elsewhere.results | rejectattr('state', 'eq', 'inactive') | map(attribute='item') | list }}"
-        address: "{{ clusterctl_node.address }}"
-        data_address: "{{ swarm_data_address }}"
-        port: "{{ swarm_port }}"
-        managers: "{{ hostvars | swarm_addresses(clusterctl_managers) }}"
-        members: "{{ clusterctl_lost | default([]) | swarm_lost }}"
-        wait: "{{ swarm_wait }}"
+- name: Start the swarm from the archive
+  swarm_data:
+    op: restore
+    archive: "{{ swarm_brought.path }}"
+    sha256: "{{ swarm_brought.sha256 }}"
+    unlock_key: "{{ swarm_unlock_key }}"
+    force: "{{ clusterctl_restore_forced | default(false) }}"
+    begun: "{{ swarm_elsewhere.results | rejectattr('state', 'eq', 'inactive') | map(attribute='item') | list }}"
+    address: "{{ clusterctl_node.address }}"
+    data_address: "{{ swarm_data_address }}"
+    port: "{{ swarm_port }}"
+    managers: "{{ hostvars | swarm_addresses(clusterctl_managers) }}"
+    members: "{{ clusterctl_lost | default([]) | swarm_lost }}"
+    wait: "{{ swarm_wait }}"

@@ -1,16 +1,12 @@
-"""Decrypts with the two ciphers that lock a manager's key: AES-256-CBC (FIPS 197) and XSalsa20.
+"""Decrypts AES-256-CBC (FIPS 197), which locks a manager's key.
 
-Python has neither, and openssl would need the key on its command line. They only ever get a few blocks, so they are written for brevity.
+Python lacks this cipher, and openssl would need the key on its command line. It only ever gets a few blocks, so it is written for brevity.
 """
 
 import functools
 import operator
-import struct
 
 from typing import List, Sequence
-
-WORD = 0xFFFFFFFF
-SALSA_QUARTERS = ((0, 4, 8, 12), (5, 9, 13, 1), (10, 14, 2, 6), (15, 3, 7, 11), (0, 1, 2, 3), (5, 6, 7, 4), (10, 11, 8, 9), (15, 12, 13, 14))
 
 
 def xor(one: Sequence[int], other: Sequence[int]) -> bytes:
@@ -62,27 +58,3 @@ def aes_cbc_decrypt(key: bytes, vector: bytes, data: bytes) -> bytes:
             state = unmixed(state) if number else state
         plain += xor(state, (vector + data)[at:at + 16])
     return plain
-
-
-def salsa_start(key: bytes, middle: bytes) -> List[int]:
-    return list(struct.unpack("<16I", b"expa" + key[:16] + b"nd 3" + middle + b"2-by" + key[16:] + b"te k"))
-
-
-def salsa_rounds(start: List[int]) -> List[int]:
-    words = list(start)
-    for quarter in SALSA_QUARTERS * 10:
-        for step, shift in enumerate((7, 9, 13, 18)):
-            total = (words[quarter[step]] + words[quarter[step - 1]]) & WORD
-            words[quarter[(step + 1) % 4]] ^= (total << shift | total >> (32 - shift)) & WORD
-    return words
-
-
-def secretbox_decrypt(key: bytes, nonce: bytes, box: bytes) -> bytes:
-    """Opens a secretbox of NaCl without checking its tag, so the caller must have proven the key in another way."""
-    mixed = salsa_rounds(salsa_start(key, nonce[:16]))
-    subkey = struct.pack("<8I", *(mixed[place] for place in (0, 5, 10, 15, 6, 7, 8, 9)))
-    stream = b""
-    while len(stream) < len(box) + 16:
-        start = salsa_start(subkey, nonce[16:] + struct.pack("<Q", len(stream) // 64))
-        stream += struct.pack("<16I", *((one + other) & WORD for one, other in zip(start, salsa_rounds(start))))
-    return xor(box[16:], stream[32:])
