@@ -109,15 +109,19 @@ Result<Response> answer_backup_removal(controller::Core& core, const Request& r)
 }
 
 Result<Response> show_backup_policy(controller::Core& core, const Request&) {
-  return Response::json(fleet::backup_policy_view(*core.fleet()));
+  const auto snapshot = core.fleet();
+  return Response::json(
+      fleet::backup_policy_view(fleet::backups_of(*snapshot).policy, snapshot->globals));
 }
 
 Result<Response> answer_policy_change(controller::Core& core, const Request& r) {
   const auto body = http::json_body(r);
   if (!body) return fail(body.error());
-  if (auto ok = controller::change_backup_policy(core, *body, caller_of(r)); !ok)
-    return fail(ok.error());
-  return show_backup_policy(core, r);
+  const auto dry_run = r.query_bool("dry_run");
+  if (!dry_run) return fail(dry_run.error());
+  const auto policy = controller::change_backup_policy(core, *body, *dry_run, caller_of(r));
+  if (!policy) return fail(policy.error());
+  return Response::json(fleet::backup_policy_view(*policy, core.fleet()->globals));
 }
 
 }  // namespace
@@ -128,7 +132,8 @@ void add_backup_routes(Router& router, controller::Controller& c) {
   };
   router.get("/v1/backups", Right::kRead, with_core(list_backups), http::paged());
   router.get("/v1/backups/policy", Right::kRead, with_core(show_backup_policy));
-  router.patch("/v1/backups/policy", Right::kManageBackups, with_core(answer_policy_change));
+  router.patch("/v1/backups/policy", Right::kManageBackups, with_core(answer_policy_change),
+               {"dry_run"});
   router.post("/v1/backups/expire", Right::kManageBackups, with_core(answer_backup_expiry));
   router.get("/v1/backups/{b}", Right::kRead, with_core(show_backup));
   router.del("/v1/backups/{b}", Right::kManageBackups, with_core(answer_backup_removal));

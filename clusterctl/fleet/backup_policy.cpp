@@ -146,12 +146,11 @@ std::vector<const Backup*> expired_backups(const Backups& backups, int keep, Tim
   return out;
 }
 
-Json backup_policy_view(const Snapshot& snapshot) {
-  const BackupPolicy& policy = backups_of(snapshot).policy;
+Json backup_policy_view(const BackupPolicy& policy, const Json& globals) {
   Json at;
   if (policy.at) at = fmt::format("{:02}:{:02}", policy.at->count() / 60, policy.at->count() % 60);
   const char* const without_recipients =
-      snapshot.globals.contains(kBackupPassphrase) ? "passphrase" : "none";
+      globals.contains(kBackupPassphrase) ? "passphrase" : "none";
   return {{"every", policy.every ? Json(policy.every->count()) : Json()},
           {"at", std::move(at)},
           {"keep", policy.keep},

@@ -32,6 +32,6 @@ std::chrono::seconds allowed_backup_age(const BackupPolicy& policy);
 // stays too, as do copies from elsewhere and recent saves of a recovery.
 std::vector<const Backup*> expired_backups(const Backups& backups, int keep, Time now);
 
-Json backup_policy_view(const Snapshot& snapshot);
+Json backup_policy_view(const BackupPolicy& policy, const Json& globals);
 
 }  // namespace clusterctl::fleet

@@ -124,6 +124,8 @@ def test_bad_requests_change_nothing(cluster):
     assert cluster.get("/v1/backups/policy").ok() == before
     for words in (["rm"], ["rm", "latest", "--keep", "1"], ["expire"], ["ls", "x"]):
         says(cluster, 64, "backups", *words)
+    assert "every 6h" in says(cluster, 0, "backup-policy", "--every", "6h", "--plan")
+    assert "every 6h" not in says(cluster, 0, "backup-policy")
     shown = says(cluster, 0, "backup-policy", "--every", "1d", "--at", "02:30")
     assert "every 1d at 02:30 UTC" in shown and cluster.restart().get("/v1/backups/policy").ok()["keep"] == 7
 

@@ -24,8 +24,7 @@ def test_small_commands_plan_and_change_nothing(fleet):
 PLANLESS = {"node ls", "node inspect", "node get", "node history", "job ls", "job inspect", "job logs", "job wait", "job cancel", "job pause", "cluster info", "global get",
             "inventory export", "inventory import", "service ls", "revision ls", "manager ls", "plan", "status", "events", "ui", "version", "completion", "serve", "cluster init", "cluster join", "cluster leave", "cluster token",
             "backup", "restore", "config get", "config set", "context ls", "context set", "context rm", "context use",
-            "node disk", "workload ls", "workload ps", "health explain", "health mute", "health unmute",
-            "cluster backup-policy"}  # This one deletes nothing by itself, and `cluster backups expire --plan` shows what a lower limit would.
+            "node disk", "workload ls", "workload ps", "health explain", "health mute", "health unmute"}
 
 
 def commands(daemon, path=()):

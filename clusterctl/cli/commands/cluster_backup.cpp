@@ -62,6 +62,7 @@ class ClusterBackupPolicy final : public Command {
     o.list("--recipient", "KEY", recipients_,
            "encrypt to this public key of age; the given ones replace all others", true);
     o.flag("--no-recipients", no_recipients_, "remove all recipients");
+    o.flag("--plan", plan_, "show the resulting policy without saving it");
   }
   Result<int> run(Session& session) override {
     if ((outage_ && no_outage_) || (no_recipients_ && !recipients_.empty())) {
@@ -74,13 +75,16 @@ class ClusterBackupPolicy final : public Command {
     if (!keep_.empty()) body["keep"] = keep_;
     if (outage_ || no_outage_) body["allow_outage"] = outage_;
     if (no_recipients_ || !recipients_.empty()) body["recipients"] = recipients_;
-    const auto policy = body.empty() ? session.get("/v1/backups/policy")
-                                     : session.call("PATCH", "/v1/backups/policy", std::move(body));
+    const std::string path = "/v1/backups/policy";
+    const auto policy = body.empty() ? session.get(path)
+                                     : session.call("PATCH", plan_ ? path + "?dry_run=true" : path,
+                                                    std::move(body));
     if (!policy) return fail(policy.error());
     if (session.structured()) {
       session.data(*policy);
     } else if (!session.names_only()) {
       show(session, *policy);
+      if (plan_) session.next("nothing was done; run it again without --plan to proceed");
     }
     return kExitOk;
   }
@@ -107,7 +111,7 @@ class ClusterBackupPolicy final : public Command {
 
   std::string every_, at_, keep_;
   std::vector<std::string> recipients_;
-  bool outage_ = false, no_outage_ = false, no_recipients_ = false;
+  bool outage_ = false, no_outage_ = false, no_recipients_ = false, plan_ = false;
 };
 
 }  // namespace

@@ -27,8 +27,8 @@ class ClusterRotate final : public JobCommand {
   void options(Options& o) override {
     o.argument("WHAT", what_, "ssh-key, join-tokens, swarm-ca, etcd-ca or unlock-key").choices = {
         "ssh-key", "join-tokens", "swarm-ca", "etcd-ca", "unlock-key"};
-    flag(o, "always", "--again",
-         "make another ssh-key or unlock-key although the last rotation is unfinished");
+    o.flag("--again", again_,
+           "make another ssh-key or unlock-key although the last rotation is unfinished");
     force(o);
     allow_outage(o);
     common(o);
@@ -36,12 +36,21 @@ class ClusterRotate final : public JobCommand {
 
  private:
   std::string kind_name() const override { return name + "-" + what_; }
+  Status check() const override {
+    if (!again_ || what_.ends_with("-key")) return {};
+    return usage("--again is only for ssh-key and unlock-key", "leave it out for " + what_);
+  }
+  Status complete(Json& body) const override {
+    if (again_) body["always"] = true;
+    return {};
+  }
   bool asks() const override { return true; }
   std::string question(const std::vector<std::string>&) const override {
     return "Rotate the " + what_ + "?";
   }
 
   std::string what_;
+  bool again_ = false;
 };
 
 }  // namespace

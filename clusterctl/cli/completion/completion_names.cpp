@@ -36,6 +36,7 @@ constexpr Place kPlaces[] = {
     {"global", "", "NAMES", NameKind::kVariables},
     {"global", "", "VARIABLES", NameKind::kAssignments},
     {"inventory", "", "--host", NameKind::kNodes},
+    {"cluster", "recover", "--from", NameKind::kCommissioned},
     {"cluster", "token", "NAMES", NameKind::kTokens},
     {"health", "mute", "CODE", NameKind::kFailingChecks},
     {"health", "unmute", "CODE", NameKind::kMutedChecks},

@@ -120,7 +120,8 @@ Result<std::vector<std::string>> expire_backups(Core& core, std::optional<int> k
   return out;
 }
 
-Status change_backup_policy(Core& core, const Json& patch, const Caller& caller) {
+Result<fleet::BackupPolicy> change_backup_policy(Core& core, const Json& patch, bool dry_run,
+                                                 const Caller& caller) {
   Edit edit(core, caller);
   const fleet::BackupPolicy before = fleet::backups_of(*edit.fleet()).policy;
   auto policy = fleet::patch_backup_policy(before, patch, edit.now());
@@ -133,10 +134,11 @@ Status change_backup_policy(Core& core, const Json& patch, const Caller& caller)
                   "`age-keygen -y FILE` prints the public key, which begins with age1");
     }
   }
-  if (*policy == before) return {};
-  edit.change.backup_policy = std::move(*policy);
+  if (dry_run || *policy == before) return policy;
+  edit.change.backup_policy = *policy;
   edit.change.add_event("cluster.updated", "", "", "the policy for backups has changed");
-  return edit.commit();
+  if (auto done = edit.commit(); !done) return fail(done.error());
+  return policy;
 }
 
 }  // namespace clusterctl::controller

@@ -27,6 +27,8 @@ Status remove_backup(Core& core, const std::string& ref, const Caller& caller);
 Result<std::vector<std::string>> expire_backups(Core& core, std::optional<int> keep, bool dry_run,
                                                 const Caller& caller);
 
-Status change_backup_policy(Core& core, const Json& patch, const Caller& caller);
+// Returns the policy after the change.
+Result<fleet::BackupPolicy> change_backup_policy(Core& core, const Json& patch, bool dry_run,
+                                                 const Caller& caller);
 
 }  // namespace clusterctl::controller
