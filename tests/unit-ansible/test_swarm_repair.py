@@ -93,3 +93,21 @@ def test_a_manager_without_a_leader_tells_which_managers_run(step):
 def test_a_manager_counts_while_a_new_leader_waits_for_its_registration(plugin, state, reachability, counts):
     entry = {"ID": "m2", "Spec": {"Role": "manager"}, "Status": {"State": state}, "ManagerStatus": {"Reachability": reachability}}
     assert plugin("filter", "clusterctl_swarm").judge.reported_member(member(entry))["reachable"] is counts
+
+
+def test_a_node_joins_through_the_leader(step):
+    follower = node("a", "manager", manager={"Reachability": "reachable", "Addr": "10.0.0.2:2377"})
+    asked = step(Manager, {("GET", "/nodes"): [follower, M], ("GET", "/swarm"): SWARM})[0].ask()
+    assert asked["managers"] == ["10.0.0.1:2377", "10.0.0.2:2377"]
+
+
+def test_a_promotion_ends_when_the_swarm_takes_changes_again(step):
+    new, answers = node("w"), [{}, (503, {"message": "context deadline exceeded"}), {}]
+
+    def update(body):
+        new.update(Spec=body, ManagerStatus={"Reachability": "reachable", "Addr": "10.0.0.9:2377"})
+        return answers.pop(0)
+
+    routes = {("GET", "/nodes"): lambda _body: [M, new], ("GET", "/nodes/id-w"): lambda _body: new, ("POST", "/nodes/id-w/update"): update}
+    step(Manager, routes, node_id="id-w", name="w", role="manager", wait=5)[0].admit()
+    assert answers == [] and new["Spec"] == {"Role": "manager", "Availability": "active", "Labels": {"keep": "me"}}

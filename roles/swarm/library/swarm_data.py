@@ -33,6 +33,8 @@ options:
 author: [clusterctl]
 """
 
+from functools import partial
+
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_engine import Engine, EngineError
 from ansible.module_utils.clusterctl_problem import Problem, in_words
@@ -41,14 +43,12 @@ from ansible.module_utils.swarm_redirect import Redirects
 from ansible.module_utils.swarm_restore import Restorer
 from ansible.module_utils.swarm_save import Saver
 
-STEPS = {"save": Saver, "restore": Restorer, "redirect": Reconnector, "roll": Reconnector, "reconnect": Reconnector}
-
 
 def main() -> None:
     text, flag = {"type": "str", "default": ""}, {"type": "bool", "default": False}
     texts = {"type": "list", "elements": "str", "default": []}
     module = AnsibleModule(argument_spec={
-        "op": {"type": "str", "required": True, "choices": list(STEPS)},
+        "op": {"type": "str", "required": True, "choices": ["save", "restore", "redirect", "roll", "reconnect"]},
         "wait": {"type": "int", "default": 0},
         "cold": flag, "force": flag, "unlock_key": dict(text, no_log=True),
         "archive": text, "sha256": text, "address": text, "data_address": text, "node_id": text, "recorded": text,
@@ -59,8 +59,9 @@ def main() -> None:
         "manager": {"type": "dict", "default": {}},
         "socket": {"type": "path", "default": "/var/run/docker.sock"},
     })
-    kind, engine = STEPS[module.params["op"]], Engine(module.params["socket"])
-    step = kind(engine, module.params, Redirects(module)) if kind is Reconnector else kind(engine, module.params)
+    reconnector = partial(Reconnector, redirects=Redirects(module))
+    steps = {"save": Saver, "restore": Restorer, "redirect": reconnector, "roll": reconnector, "reconnect": reconnector}
+    step = steps[module.params["op"]](Engine(module.params["socket"]), module.params)
     try:
         answer = getattr(step, module.params["op"])()
     except (Problem, EngineError, OSError) as error:

@@ -39,14 +39,15 @@ class Manager(Swarm):
         members = self.wait_for("a leader of the swarm", self.members)  # Managers that were just started have to elect one.
         own = self.own_entry(members)
         swarm = self.engine.get("/swarm")
-        port = self.params["port"]
+        # The engine joins through the first one. A manager that was just promoted may not know the leader yet.
+        managers = sorted((m for m in members if m["role"] != "worker" and m["reachable"] and m["addr"]), key=lambda m: not m["leader"])
         return {
             "known": own is not None,
             "settled": own is not None and self.as_wanted(own),
             "older": [m["id"] for m in self.older_entries(members)],
             "cluster_id": swarm["ID"],
             "operators": Before().has_operators_swarm(),
-            "managers": [with_port(m["addr"], port) for m in members if m["role"] != "worker" and m["reachable"] and m["addr"]],
+            "managers": [with_port(m["addr"], self.params["port"]) for m in managers],
         }
 
     def token(self) -> dict:
@@ -74,7 +75,21 @@ class Manager(Swarm):
             now = self.own_entry(self.members())
             return now if now and self.as_wanted(now) and now["voter"] == (p["role"] == "manager") else None
 
-        return {"member": self.wait_for("%s to be a reachable %s" % (p["name"], p["role"]), settled)}
+        admitted = self.wait_for("%s to be a reachable %s" % (p["name"], p["role"]), settled)
+        if admitted["voter"] and not own["voter"]:
+            self.await_writes(own["id"])
+        return {"member": admitted}
+
+    def await_writes(self, node_id: str) -> None:
+        """A new manager is listed as reachable while it still reads the log. If the majority needs it, the swarm takes no change until then.
+
+        A join in that time runs into the engine's limit of 5 s and is repeated, which leaves a member without a name behind.
+        """
+        def written() -> bool:
+            self.update("/nodes/" + segment(node_id), {})
+            return True
+
+        self.wait_for("the swarm to take changes with its new manager", written)
 
     def inherit_labels(self, node_id):
         """Gives a new entry the labels of the node's older ones, before those are removed. Its own labels win."""
