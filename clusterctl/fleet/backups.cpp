@@ -93,8 +93,8 @@ Status check_backup_key(const Snapshot& snapshot, const Backup& backup, const Js
   if (!backup.encrypted || has_key) return {};
   return fail(Code::kConflict, "backup_key_missing",
               fmt::format("backup {} is encrypted, and no key is given", backup.id),
-              "give the secret variable backup_passphrase, or backup_identity with the text of "
-              "your age key file");
+              "pass --identity or --passphrase-file, or set the secret variable backup_identity "
+              "or backup_passphrase");
 }
 
 const Backup* newest_backup_of(const Snapshot& snapshot, const std::string& service) {

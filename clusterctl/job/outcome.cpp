@@ -95,13 +95,14 @@ bool stops_job(Job& job, const StageStatus& stage, const StageOutcome& outcome) 
     return stop("node_failed", by_node ? cause_line(*failed) : outcome.error);
   }
   if (!is_check(stage.def) || !plan::kind_of(job.kind).joins) return false;
-  // The plan no longer holds without one of its managers, so stop before anything is changed.
+  // The plan no longer holds without one of its managers, so stop before anything is installed.
+  const bool changed = std::ranges::any_of(job.nodes, &NodeOutcome::touched);  // by an owed cleanup
   for (const NodeOutcome& n : job.nodes) {
     const auto role = job.work.roles.find(n.node);
     if (n.state == OutcomeState::kFailed && role != job.work.roles.end() &&
         role->second == fleet::Role::kManager) {
       job.hint = n.hint;
-      return stop("check_failed", cause_line(n) + "; nothing was changed");
+      return stop("check_failed", cause_line(n) + (changed ? "" : "; nothing was changed"));
     }
   }
   return false;

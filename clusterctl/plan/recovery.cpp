@@ -152,10 +152,10 @@ class RecoveryPlanner {
   }
 
   void add_remarks() {
-    plan_.notes.push_back(fmt::format(
-        "Services, secrets, keys and the workers' containers stay. If the scheduler is rebuilt, "
-        "the tasks on {} restart, and so does its engine if it is locked or hangs.",
-        survivor_->name));
+    plan_.notes.push_back(
+        fmt::format("Services, secrets, keys and the workers' containers stay. "
+                    "The tasks on {} may restart, and its engine does if it is locked or hangs.",
+                    survivor_->name));
     if (request_.skip_backup) plan_.notes.emplace_back("The survivor's data is not saved first.");
     if (!lost_.empty()) {
       plan_.warnings.push_back(

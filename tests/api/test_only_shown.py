@@ -17,7 +17,7 @@ COMMANDS = {
     "node replace": "w1 --with n1", "node rm": "n1", "node update": "w1", "node verify": "m[1-3] w1",
     "cluster rotate": "ssh-key",
     "node unlock": "m1 --var swarm_unlock_key=SWMKEY-1-x", "service upgrade": "docker --version 26.1",
-    "cluster adopt": "m1", "cluster recover": "--from m1", "node release-address": "m1",
+    "cluster adopt": "m1", "cluster backup-policy": "--every 1d", "cluster recover": "--from m1", "node release-address": "m1",
 }
 
 

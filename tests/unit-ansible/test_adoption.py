@@ -117,6 +117,13 @@ def test_a_decommission_ends_the_membership_and_deletes_what_the_survey_says(plu
     assert record.spared("volumes") == volumes and record.Before().keeps_engine_settings() == stays
 
 
+@pytest.mark.parametrize("existing", ["refuse", "keep"])
+def test_an_adopted_node_that_was_removed_as_dead_keeps_its_volumes_when_it_returns(existing):
+    recorded(dict(BY_HAND, controller="c1"))
+    params = {"order": "j2", "controller": "c1", "undo": False, "existing": existing, "level": "state", "services": ["docker", "swarm"], "returning": True}
+    assert clusterctl_tenure.Tenure(types.SimpleNamespace(params=params)).begin_cleanup()["engine_stays"]
+
+
 def test_the_note_is_rewritten_only_when_it_differs(folder):
     notes.leave_note({"name": "n1"})
     first = os.stat(folder / "note.json")

@@ -11,6 +11,8 @@ import yaml
 
 # Their action plugins let only known names through. Wrong values do the same, and harm as little.
 WRONG = {"clusterctl_node": {"fence_wait": "wrong"}, "clusterctl_reboot": {"delay": "wrong"}}
+# The action of this name sends the module only arguments of its own.
+BEHIND_ACTION = {"clusterctl_fetch"}
 # Operators' roles use these without loading the role that holds them.
 PUBLIC_MODULES = ["clusterctl_" + name for name in ("engine", "node", "packages", "reboot", "swarm", "unit")]
 PUBLIC_FILTERS = ["base_hosts", "docker_proxy", "swarm_peer", "clusterctl_no_proxy"]
@@ -28,7 +30,8 @@ def installed(top, tmp_path_factory):
 
 @pytest.mark.full
 def test_every_module_finds_what_it_imports(installed, tmp_path):
-    modules = sorted(path.stem for folder in ("playbooks/plugins/modules", "roles/*/library") for path in installed.glob(folder + "/*.py"))
+    modules = sorted(path.stem for folder in ("playbooks/plugins/modules", "roles/*/library") for path in installed.glob(folder + "/*.py")
+                     if path.stem not in BEHIND_ACTION)
     roles = sorted(path.parent.name for path in installed.glob("roles/*/library"))
     tasks = [{"name": "Only load " + role, "ansible.builtin.import_role": {"name": role}, "when": False, "tags": ["never"]} for role in roles]
     assert len(modules) >= 9

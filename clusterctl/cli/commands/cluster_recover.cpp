@@ -59,6 +59,7 @@ class ClusterRecover final : public JobCommand {
     o.value("--identity", "FILE", identity_file_, "the age key file that opens the backup");
     o.value("--passphrase-file", "FILE", passphrase_file_,
             "the file whose first line opens the backup; default: ask on the terminal");
+    machines_in_use(o);
     force(o);
     common(o);
   }

@@ -64,7 +64,8 @@ std::string all_that_is_deleted(const Json& nodes) {
 }
 
 std::string level_advice(const Json& plan) {
-  return text(plan, "kind") == "commission" ? "" : "; --level membership keeps them";
+  const bool has_level = text(plan, "kind") != "commission" && text(plan, "kind") != "restore";
+  return has_level ? "; --level membership keeps them" : "";
 }
 
 }  // namespace

@@ -58,6 +58,8 @@ class Examination:
         return [Finding("swarm", "foreign_cluster", what, self.swarm_obstacle(managers or []), self.ways_to_take_over())]
 
     def ways_to_take_over(self) -> str:
+        if self.params["returning"] and Before().last.get("controller") == self.params["controller"]:
+            return "this node was removed without a cleanup, and its commission ends the old membership first"
         adopt = ADOPT % (self.engine.get("swarm_managers") or ["ADDRESS"])[0]
         return "; ".join(([adopt] if self.engine["swarm"] else []) + ([RESTORE] if has_traces() else []))
 

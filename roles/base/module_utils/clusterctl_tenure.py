@@ -99,9 +99,10 @@ class Tenure:
         return {"level": level, "spared": SWARM_SERVICES if stays else [], "had_swarm": had_swarm, "stays_in_swarm": stays}
 
     def ends_adoption(self) -> bool:
-        """The undo of a commission, and the cleanup with which one begins, follow their own rules unless they wipe."""
-        is_adopted = self.before.spares_engine(self.params.get("adopted", False), wipe=False)
-        return is_adopted and not self.params["undo"] and self.params["existing"] in ("", "wipe")
+        """The undo of a commission, and the cleanup with which one begins, follow their own rules unless they wipe or end a decommission."""
+        last, is_adopted = self.before.last, self.before.spares_engine(self.params.get("adopted", False), wipe=False)
+        is_owed = self.params["returning"] and not last.get("ended") and last.get("controller") == self.params["controller"]
+        return bool(is_adopted and not self.params["undo"] and (self.params["existing"] in ("", "wipe") or is_owed))
 
     def begin_cleanup_of_adopted(self) -> Dict[str, Any]:
         """The node leaves its swarm. Its engine stays with all that it holds, unless it is wiped."""
