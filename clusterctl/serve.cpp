@@ -167,11 +167,14 @@ class Daemon {
       for (const auto& [variable, words] : catalog_->choices())
         controller::add_choices(out->types, variable, words);
       // The packages of any service can be replaced (plugins/filter/clusterctl.py).
-      for (const catalog::Service& s : catalog_->services())
+      std::vector<std::string> host_files;
+      for (const catalog::Service& s : catalog_->services()) {
         out->known.insert(s.name + "_packages");
+        host_files.insert(host_files.end(), s.host_files.begin(), s.host_files.end());
+      }
       out->known.insert("ansible_python_interpreter");
       controller::add_backup_variables(*out);
-      controller::guard_own_files(secret_paths(config_), out->types);
+      controller::guard_own_files(secret_paths(config_), out->types, std::move(host_files));
     }
     return out;
   }

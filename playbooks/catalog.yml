@@ -9,6 +9,7 @@
 #   registry       controller | replica: a node with it is of the registry, and so a worker whatever its group
 #                  forbidden: it may not stand beside one of these
 # choices.<variable>    the only words that the variable may hold
+# leaders          the services whose leader is shown as the cluster's; the first that has one counts
 # defaults         what a variable of `when:` is taken for when nobody set it (equal to the role's own default)
 # services.<name>
 #   "on" (quoted: YAML 1.1 reads a bare on as true)
@@ -35,6 +36,15 @@
 #   memory         the least memory it needs, or {manager: …, worker: …}
 #   observed       true: looked at together with the members (playbook observe.yml), because it moves by itself
 #   hands_over     true: it moves to another node on request (door `handover`), before its node goes into maintenance
+#   withdraws      true: its door `handover` runs before its node is drained, restarted or removed
+#   address        the variable with the virtual address that it holds
+#   labels         true: it gives nodes their labels (door `labels`)
+#   fetches        true: an upgrade downloads its packages on all nodes first, and keeps the former ones
+#   rollback       none (default) | patch | any: the upgrades after which a failed node gets those back; patch keeps the minor version
+#   host_files     its variables that name files of the control host; they may not lead to the controller's own
+#   reads          variables of other services that it depends on
+#   knows          services whose nodes its doors get in `clusterctl_carriers`
+#   follows        true: the daemon updates it when those nodes change
 #   schedules      true: it places work on nodes and keeps their availability (door `availability`)
 #   ports          {variable: port}: the variable that moves the port -> its default, or {port: …, role: manager} when only managers
 #                  open it. "" as variable: fixed ports, one or a list
@@ -60,6 +70,8 @@ choices:
   vip_provider: [ucarp, keepalived, external, none]
   etcd_provider: [clusterctl, external, none]
 
+leaders: [swarm, ucp, etcd]
+
 defaults:
   scheduler_provider: swarm-mode
   registry_provider: dtr
@@ -77,6 +89,9 @@ services:
     needs: [base]
     needs_cluster: false
     version: docker_version
+    fetches: true
+    rollback: any
+    host_files: [docker_packages_dir, docker_repository_key_file]
     least: {ucp: {"29": "3.8.11"}}  # Engine 29 refuses the old versions of its API.
     memory: 256M
     disrupts: node
@@ -85,6 +100,7 @@ services:
     when: registry_address
     needs: [docker]
     needs_cluster: false
+    host_files: [registry_ca_file]
     disrupts: nothing
   etcd:
     backup: live
@@ -93,6 +109,9 @@ services:
     when: {etcd_provider: clusterctl}
     needs: [base]
     version: etcd_version
+    fetches: true
+    rollback: patch
+    host_files: [etcd_archive]
     limits: {etcd: {from: "3.4", because: it has no learners and no manager could be added}}
     quorum: members
     memory: 256M
@@ -106,6 +125,7 @@ services:
     when: volplugin_version
     needs: [docker, etcd]
     version: volplugin_version
+    host_files: [volplugin_archive]
     limits: {etcd: {below: "3.6", because: it no longer has the v2 API}}
     memory: 128M
     disrupts: service
@@ -123,6 +143,7 @@ services:
     disrupts: nothing
     observed: true
     hands_over: true
+    address: service_vip
   swarm:
     backup: live
     "on": all
@@ -130,6 +151,7 @@ services:
     needs: [docker]
     quorum: members
     schedules: true
+    labels: true
     memory: 128M
     disrupts: service
     ports: {swarm_port: {port: 2377, role: manager}, swarm_gossip_port: 7946, swarm_data_port: 4789}
@@ -139,6 +161,7 @@ services:
     when: {scheduler_provider: ucp-swarm}
     needs: [swarm]
     version: ucp_version
+    host_files: [ucp_admin_password_file, ucp_license_file, image_archives]
     version_required: true
     version_whole: true
     least:
@@ -162,6 +185,7 @@ services:
     needs: [ucp]
     needs_when: {dtr_storage: {volplugin: volplugin}}
     version: dtr_version
+    host_files: [dtr_certificate_file, dtr_key_file, image_archives]
     version_required: true
     version_whole: true
     least: {ucp: {"2.4": "2.2", "2.7": "3.2", "2.10": "3.6"}}

@@ -1,6 +1,6 @@
 ---
-# What moves by itself from node to node (services marked `hands_over`) leaves every target, or may come back: door `handover`, by
-# `clusterctl_in_service`. A host fails when nobody else took over what it had.
+# Opens the door `handover` of the services marked `hands_over` or `withdraws`. By `clusterctl_in_service`, each target gives up its addresses
+# and its place behind load balancers, or takes part again. A host fails if nobody has taken over the managers' address.
 - name: Handover
   hosts: clusterctl_targets
   strategy: linear
@@ -22,5 +22,5 @@
       ansible.builtin.include_role:
         name: "{{ clusterctl_service }}"
         tasks_from: handover
-      loop: "{{ clusterctl_services | clusterctl_handing_over }}"
+      loop: "{{ clusterctl_services | clusterctl_marked('hands_over', 'withdraws') | clusterctl_select(clusterctl_only_services | default([])) }}"
       loop_control: {loop_var: clusterctl_service}

@@ -111,6 +111,8 @@ class RunResult {
 // must never count as healthy.
 Result<fleet::ServiceStatus> decode_service_fact(const Json& fact, Time observed);
 Result<fleet::Hardware> decode_hardware_fact(const Json& fact);
+// Returns nothing if the fact clusterctl_labelled only says why no labels were sent.
+std::optional<fleet::SentLabels> decode_labels_fact(const Json& fact);
 
 // Returns the path of the node's Python from a hardware fact, or "" if there is no usable one.
 std::string interpreter_of(const Json& fact);

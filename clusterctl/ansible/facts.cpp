@@ -11,6 +11,7 @@ constexpr size_t kMaxMembers = 1000;
 constexpr size_t kMaxWord = 256;
 constexpr size_t kMaxMessage = 4000;
 constexpr size_t kMaxCards = 64;
+constexpr size_t kMaxOffered = 20;
 
 // "02:42:0a:00:00:0b"
 bool valid_mac(const std::string& text) {
@@ -73,6 +74,19 @@ Status decode_members(const Json& fact, std::vector<fleet::Member>& out) {
   return {};
 }
 
+// A malformed list is left out, because it says nothing about the health of the service.
+std::map<std::string, std::vector<std::string>> decode_offered(const Json& offered) {
+  std::map<std::string, std::vector<std::string>> out;
+  for (const auto& [service, entry] : offered.items()) {
+    auto versions = get_strings(offered, service);
+    if (!versions || service.size() > kMaxWord || out.size() >= kMaxOffered) continue;
+    versions->resize(std::min(versions->size(), kMaxOffered));
+    for (const std::string& version : *versions)
+      out[service].push_back(truncate_utf8(one_line(version), kMaxWord));
+  }
+  return out;
+}
+
 }  // namespace
 
 Result<fleet::ServiceStatus> decode_service_fact(const Json& fact, Time observed) {
@@ -96,12 +110,23 @@ Result<fleet::ServiceStatus> decode_service_fact(const Json& fact, Time observed
   }
   if (out.healthy) out.cause.clear();
   if (auto ok = decode_members(fact, out.members); !ok) return fail(ok.error());
+  if (const auto offered = fact.find("offered"); offered != fact.end() && offered->is_object())
+    out.offered = decode_offered(*offered);
   const auto ends = text(fact, "certificate_ends");
   if (!ends) return fail(ends.error());
   if (!ends->empty()) {
     const auto time = parse_time(*ends);
     if (!time) return fail(time.error());
     out.certificate_ends = *time;
+  }
+  return out;
+}
+
+std::optional<fleet::SentLabels> decode_labels_fact(const Json& fact) {
+  fleet::SentLabels out;
+  for (const auto& [key, labels] : {std::pair{"asked", &out.asked}, {"given", &out.given}}) {
+    if (!fact.contains(key) || !fact[key].is_object()) return std::nullopt;
+    for (const auto& [name, value] : fact[key].items()) (*labels)[name] = plain_text(value);
   }
   return out;
 }

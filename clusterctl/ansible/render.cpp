@@ -128,6 +128,7 @@ Json host_vars(const Host& host, const RunInput& input) {
   if (host.returning) out["clusterctl_returning"] = true;
   if (host.adopted) out["clusterctl_adopted"] = true;
   if (!host.note.empty()) out["clusterctl_note"] = unsafe_value(host.note);
+  if (!host.labels.is_null()) out["clusterctl_scheduler_labels"] = unsafe_value(host.labels);
   if (host.in_service) out["clusterctl_in_service"] = *host.in_service;
   return out;
 }

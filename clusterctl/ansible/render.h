@@ -24,6 +24,7 @@ struct Host {
   fleet::Role role = fleet::Role::kWorker;
   fleet::Availability availability = fleet::Availability::kActive;
   std::optional<bool> in_service;  // in a handover: whether movable services may come here
+  Json labels = {};                // plan::labels_variable, or null
   // A commission treats a machine in use as this word says: "refuse", "keep" or "wipe". It is empty
   // for a node that is not about to be commissioned.
   std::string existing;

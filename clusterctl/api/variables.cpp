@@ -25,6 +25,7 @@ std::set<std::string> planned_variables(const catalog::Catalog& catalog) {
     for (const catalog::Port& port : service.ports) out.insert(port.variable);
     out.insert(service.version_variable);
     out.insert(service.keeps_last);
+    out.insert(service.address);
   }
   out.erase("");
   return out;

@@ -76,23 +76,34 @@ bool Catalog::all_hold(const Conditions& conditions, const Json& vars) const {
   });
 }
 
-std::vector<std::string> Catalog::services_for(std::string_view group,
-                                               const std::vector<std::string>& capabilities,
-                                               const Json& vars,
-                                               std::optional<fleet::Role> given) const {
-  const fleet::Role mine = given.value_or(role(group, capabilities));
+bool Catalog::places(const Service& service, std::string_view group,
+                     const std::vector<std::string>& capabilities, const Json& vars,
+                     std::optional<fleet::Role> given) const {
+  const fleet::Role mine = given ? *given : role(group, capabilities);
   const auto is_here = [&](const Place& p) {
     const bool fits = p.all || (p.role && *p.role == mine) ||
                       any_of(p.host_groups, {std::string(group)}) ||
                       any_of(p.capabilities, capabilities);
     return fits && all_hold(p.when, vars);
   };
+  return all_hold(service.when, vars) && std::ranges::any_of(service.on, is_here);
+}
+
+std::vector<std::string> Catalog::services_for(std::string_view group,
+                                               const std::vector<std::string>& capabilities,
+                                               const Json& vars,
+                                               std::optional<fleet::Role> given) const {
+  const fleet::Role mine = given.value_or(role(group, capabilities));
   std::vector<std::string> out;
   for (const Service& s : services_) {
-    if (std::any_of(s.on.begin(), s.on.end(), is_here) && all_hold(s.when, vars))
-      out.push_back(s.name);
+    if (places(s, group, capabilities, vars, mine)) out.push_back(s.name);
   }
   return out;
+}
+
+std::string Catalog::address_service() const {
+  const auto it = std::ranges::find(services_, kManagersAddress, &Service::address);
+  return it == services_.end() ? "" : it->name;
 }
 
 std::vector<std::string> Catalog::quorum_services() const {
@@ -114,6 +125,14 @@ std::vector<const Service*> Catalog::registry_services() const {
     if (std::all_of(s.on.begin(), s.on.end(), is_of_registry)) out.push_back(&s);
   }
   return out;
+}
+
+const Service* Catalog::registry_for(const Json& vars) const {
+  const auto all = registry_services();
+  const auto chosen =
+      std::ranges::find_if(all, [&](const Service* s) { return all_hold(s->when, vars); });
+  if (chosen != all.end()) return *chosen;
+  return all.empty() ? nullptr : all[0];
 }
 
 std::vector<std::string> Catalog::needs_of(const Service& s, const Json& vars) const {

@@ -61,10 +61,20 @@ class Catalog {
                                         const std::vector<std::string>& capabilities,
                                         const Json& vars,
                                         std::optional<fleet::Role> role = std::nullopt) const;
+  // Returns true if the service is one of those that services_for() returns.
+  bool places(const Service& service, std::string_view host_group,
+              const std::vector<std::string>& capabilities, const Json& vars,
+              std::optional<fleet::Role> role = std::nullopt) const;
+  // Returns the name of the service that holds the managers' virtual address, or "".
+  std::string address_service() const;
+  // Returns the services whose leader is shown as the cluster's. The first that has one counts.
+  const std::vector<std::string>& leaders() const { return leaders_; }
   // Returns the names of the services that need a quorum, in provisioning order.
   std::vector<std::string> quorum_services() const;
   // Returns the services that are placed only by registry capabilities, in provisioning order.
   std::vector<const Service*> registry_services() const;
+  // Returns the one of them that these variables select, or else the first, or nullptr.
+  const Service* registry_for(const Json& vars) const;
   // Returns the dependencies of `service`: `needs` plus the entries of `needs_when` that apply.
   std::vector<std::string> needs_of(const Service& service, const Json& vars) const;
   // Returns the variables whose condition in the service's `when` is not met.
@@ -80,6 +90,7 @@ class Catalog {
   fleet::RegistryCapabilities registry_;
   std::map<std::string, std::vector<std::string>> choices_;
   std::vector<Service> services_;
+  std::vector<std::string> leaders_;
   Json defaults_ = Json::object();
   std::string version_;
 };

@@ -14,8 +14,8 @@
 namespace clusterctl::catalog {
 namespace {
 
-const std::vector<std::string> kTopKeys{"host_groups", "capabilities", "choices", "defaults",
-                                        "services"};
+const std::vector<std::string> kTopKeys{"host_groups", "capabilities", "choices",
+                                        "defaults",    "leaders",      "services"};
 const std::vector<std::string> kGroupKeys{"manager", "capabilities", "vars"};
 
 // The default for older catalogs that have no `capabilities`. The playbooks' filter plugin has the
@@ -172,6 +172,7 @@ class Reader {
     if (auto fine = check_references(services, order); !fine)
       return in(what_, "services", fine.error());
     for (const std::string& name : order) out.services_.push_back(services[name]);
+    if (auto fine = read_leaders(document, out); !fine) return fail(fine.error());
     out.version_ = sha256_hex(dump_json(document) + "\n" + join(order, ",")).substr(0, 16);
     return out;
   }
@@ -186,6 +187,23 @@ class Reader {
         return in(what_, "capability " + fleet::shown(name), fine.error());
       out.capabilities_.insert(name);
     }
+    return {};
+  }
+
+  // Without the key, schedulers come first, and then the other services that have members.
+  Status read_leaders(const Json& document, Catalog& out) const {
+    auto names = get_strings(document, "leaders");
+    if (!names) return in(what_, "leaders", names.error());
+    for (const std::string& name : *names) {
+      if (!out.service(name))
+        return in(what_, "leaders",
+                  bad(fmt::format("{} is no service", fleet::shown(name))).value());
+    }
+    out.leaders_ = std::move(*names);
+    if (document.contains("leaders")) return {};
+    out.leaders_ = out.quorum_services();
+    std::ranges::stable_partition(out.leaders_,
+                                  [&](const auto& name) { return out.service(name)->schedules; });
     return {};
   }
 

@@ -263,6 +263,18 @@ const std::vector<Field>& fields() {
       {"observed", [](J e, S) { return check_flag(e, "observed"); }},
       {"schedules", [](J e, S s) { return take(get_bool(e, "schedules"), s.schedules); }},
       {"hands_over", [](J e, S s) { return take(get_bool(e, "hands_over"), s.hands_over); }},
+      {"labels", [](J e, S s) { return take(get_bool(e, "labels"), s.labels); }},
+      {"withdraws", [](J e, S s) { return take(get_bool(e, "withdraws"), s.withdraws); }},
+      {"fetches", [](J e, S s) { return take(get_bool(e, "fetches"), s.fetches); }},
+      {"address", [](J e, S s) { return take(get_string(e, "address"), s.address); }},
+      {"rollback",
+       [](J e, S s) {
+         return take(get_choice(e, "rollback", {"none", "patch", "any"}), s.rollback);
+       }},
+      {"host_files", [](J e, S s) { return take(get_strings(e, "host_files"), s.host_files); }},
+      {"reads", [](J e, S s) { return take(get_strings(e, "reads"), s.reads); }},
+      {"knows", [](J e, S s) { return take(get_strings(e, "knows"), s.knows); }},
+      {"follows", [](J e, S s) { return take(get_bool(e, "follows"), s.follows); }},
       {"backup", read_backup_mode},
       {"backup_live_from",
        [](J e, S s) { return take(get_string(e, "backup_live_from"), s.backup_live_from); }},
@@ -299,6 +311,8 @@ Result<Service> read_service(const std::string& name, const Json& entry) {
     if (!entry.contains(field.key)) continue;
     if (auto fine = field.read(entry, out); !fine) return fail(fine.error());
   }
+  // Older catalogs do not say which service holds the managers' address.
+  if (out.address.empty() && out.when.contains(kManagersAddress)) out.address = kManagersAddress;
   return out;
 }
 

@@ -11,6 +11,9 @@
 
 namespace clusterctl::catalog {
 
+// This variable holds the virtual address of the managers.
+inline constexpr const char* kManagersAddress = "service_vip";
+
 // Maps a variable to its required value. nullopt accepts any value that is not empty.
 using Conditions = std::map<std::string, std::optional<std::string>>;
 
@@ -63,6 +66,15 @@ struct Service {
   std::string disrupts = "nothing";  // "nothing", "service", "node"
   bool hands_over = false;           // it moves to another node on request (door `handover`)
   bool schedules = false;            // it applies node availability (door `availability`)
+  bool labels = false;               // it gives nodes their labels (door `labels`)
+  bool withdraws = false;  // its door `handover` runs before the node is drained or restarted
+  bool fetches = false;    // an upgrade downloads what it needs first (fetch.yml)
+  std::string address;     // the variable with the virtual address that it holds
+  std::string rollback = "none";        // the failed upgrades that it can take back: "patch", "any"
+  std::vector<std::string> host_files;  // variables that name files of the control host
+  std::vector<std::string> reads;       // variables of other services that it depends on
+  std::vector<std::string> knows;       // services whose nodes its runs are told
+  bool follows = false;                 // it is converged again when those nodes change
   BackupMode backup = BackupMode::kNone;
   std::string backup_live_from;  // from this version on, the backup stops nothing
   std::vector<Port> ports;

@@ -78,12 +78,12 @@ struct Controller::Parts {
   Plans plans{core};
   Adoptions adoptions{core};
   Jobs jobs{core, adoptions};
-  Steppers steppers{core};
-  JobControl job_control{core, jobs, steppers};
-  Scheduler scheduler{core, presence, steppers};
   FullLooks full_looks{core};
   Looks looks{core, full_looks};
   Health health{core, looks};
+  Steppers steppers{core, [this] { return health.outages(); }};
+  JobControl job_control{core, jobs, steppers};
+  Scheduler scheduler{core, presence, steppers};
 };
 
 Controller::Controller(Deps deps) : parts_(std::make_unique<Parts>(std::move(deps))) {}

@@ -92,6 +92,8 @@ struct ServiceStatus {
   std::optional<Time> certificate_ends;  // expiry of the service's certificate, if it has one
   std::string cause = {};  // a word for why it is unhealthy (service_causes.h), or empty
   bool looked = false;     // A quick look has found it unhealthy, so the next may take that back.
+  // The machine's own service lists the versions that its repositories have of each service.
+  std::optional<std::map<std::string, std::vector<std::string>>> offered = std::nullopt;
   bool operator==(const ServiceStatus&) const = default;
 };
 
@@ -107,6 +109,14 @@ struct Warning {
 struct WarningReport {
   std::string service, door;
   std::vector<Warning> warnings;
+  std::vector<std::string> unseen = {};  // The door has not looked for these codes, so they stay.
+};
+
+// The labels that have gone out to the scheduler (plan/labels.h).
+struct SentLabels {
+  std::map<std::string, std::string> asked;  // the labels of the spec at that time
+  std::map<std::string, std::string> given;  // those of them that nobody else had set
+  bool operator==(const SentLabels&) const = default;
 };
 
 struct Hardware {
@@ -208,6 +218,8 @@ struct NodeStatus {
   std::string interpreter;
   std::optional<MonitorName> monitor_name;  // Only contiv's routes show it.
   std::optional<FormerManager> former;      // It is stored and never shown.
+  // It is stored and never shown. A node of an earlier release has none until a job sends labels.
+  std::optional<SentLabels> labels;
   // Aborted runs that may have left processes on the node. These are killed before any other work.
   std::vector<std::string> fence_runs;  // sorted, the newest last
   bool operator==(const NodeStatus&) const = default;

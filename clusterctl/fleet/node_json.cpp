@@ -149,6 +149,12 @@ ServiceStatus read_service(Reader& r, const Json& o) {
   s.certificate_ends = r.time(o, "certificate_ends");
   s.cause = r.text(o, "cause");
   s.looked = r.flag(o, "looked");
+  if (o.contains("offered")) {
+    const Json offered = r.object(o, "offered");
+    s.offered.emplace();
+    for (const auto& [name, versions] : offered.items())
+      (*s.offered)[name] = r.texts(offered, name);
+  }
   return s;
 }
 
@@ -251,6 +257,10 @@ NodeStatus read_status(Reader& r, const Json& o) {
     s.monitor_name = {r.text(name, "label"), r.text(name, "serial")};
   }
   if (o.contains("former")) s.former = read_former(r, r.object(o, "former"));
+  if (o.contains("labels")) {
+    const Json labels = r.object(o, "labels");
+    s.labels = {r.text_map(labels, "asked"), r.text_map(labels, "given")};
+  }
   s.fence_runs = r.texts(o, "fence_runs");
   return s;
 }
@@ -272,6 +282,7 @@ Json to_json(const ServiceStatus& s) {
   if (s.certificate_ends) out["certificate_ends"] = format_time(*s.certificate_ends);
   if (!s.cause.empty()) out["cause"] = s.cause;
   if (s.looked) out["looked"] = true;
+  if (s.offered) out["offered"] = *s.offered;
   return out;
 }
 
@@ -384,6 +395,8 @@ Json to_store(const Node& node) {
         {"voters", former->voters},     {"address_services", former->address_services},
         {"returned", former->returned}, {"released", former->released}};
   }
+  if (const auto& labels = node.status.labels)
+    out["status"]["labels"] = {{"asked", labels->asked}, {"given", labels->given}};
   if (const auto& name = node.status.monitor_name)
     out["status"]["monitor_name"] = {{"label", name->label}, {"serial", name->serial}};
   if (const auto& requested = node.status.requested)

@@ -166,6 +166,7 @@ bool set_maintenance(Node& node, std::optional<Maintenance> maintenance) {
 bool clear_applied(Node& node) {
   const bool changed = node.status.applied.has_value() || !node.status.services.empty();
   node.status.applied.reset();
+  node.status.labels.reset();
   node.status.services.clear();
   return bump(node, changed);
 }
@@ -178,6 +179,7 @@ bool record_service(Node& node, const std::string& service, ServiceStatus status
   }
   ServiceStatus& old = it->second;
   if (status.member_id.empty() && !status.healthy) status.member_id = old.member_id;
+  if (!status.offered) status.offered = old.offered;
   const Time observed = status.observed;
   status.observed = old.observed;
   const bool changed = !(old == status);

@@ -91,6 +91,7 @@ struct Placement {
   std::vector<std::string> registry_services = {};  // services that those capabilities select
   std::map<std::string, std::vector<std::string>> choices = {};  // variable -> allowed values
   bool own_host_allowed = false;  // the operator allows the controller's own machine as a target
+  bool registry_votes = true;     // the registry's nodes need a majority
   bool just_checked = false;      // `check` has just inspected the candidates' machines
 };
 

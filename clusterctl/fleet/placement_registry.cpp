@@ -258,7 +258,7 @@ void check_registry_count(const Placement& p, Findings& out) {
   int fresh = 0;
   for (const Candidate& c : p.candidates) fresh += p.registry.carried(c.capabilities) ? 1 : 0;
   const int total = static_cast<int>(existing_registry(p).size()) + fresh;
-  if (fresh == 0 || total % 2 != 0) return;
+  if (fresh == 0 || total % 2 != 0 || !p.registry_votes) return;
   out.warn("even_registry", "",
            fmt::format("{} registry nodes are no safer than {}: in both cases {} may fail", total,
                        total - 1, total == 2 ? "none" : fmt::format("only {}", (total - 1) / 2)),

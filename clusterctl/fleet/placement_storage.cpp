@@ -54,7 +54,10 @@ bool is_blade(const Node& node) {
 }
 
 // Checks storage on the node's own disk. `total` is the resulting number of registry nodes.
-void check_local(const Candidate& c, size_t total, Findings& out) {
+void check_local(const Placement& p, const Candidate& c, size_t total, Findings& out) {
+  const bool installed = std::ranges::any_of(p.registry_services, [&](const std::string& name) {
+    return c.node->status.services.contains(name);
+  });
   const std::string machine = c.node->name + seen_machine(*c.node);
   if (is_blade(*c.node)) {
     out.refuse(
@@ -68,7 +71,7 @@ void check_local(const Candidate& c, size_t total, Findings& out) {
                fmt::format("{}: {} registry nodes need shared storage, but dtr_storage is local",
                            c.node->name, total),
                kShared);
-  } else if (!c.node->status.services.contains("dtr")) {  // An installation fixes the storage.
+  } else if (!installed) {  // An installation fixes the storage.
     out.warn("local_storage", c.node->name,
              fmt::format("{} keeps the images on its own disk: they are lost with it, and no "
                          "replica can be added",
@@ -125,7 +128,7 @@ void check_registry_storage(const Placement& p, Findings& out) {
                              other, before),
                  "set dtr_storage once for all nodes of the registry, as a global");
     } else if (!storage->shared) {
-      check_local(*c, existing.size() + fresh.size(), out);
+      check_local(p, *c, existing.size() + fresh.size(), out);
     } else if (word == "volplugin") {
       check_unlocked(*c, !existing.empty(), out);
     }

@@ -18,6 +18,11 @@ bool is_set(const Json& vars, std::string_view name) {
   return it != vars.end() && !it->is_null() && *it != Json("") && *it != false;
 }
 
+// The address of a load balancer may lie anywhere, and may be that of a node which runs it.
+bool is_external(const Json& vars) {
+  return var_text(vars, "vip_provider") == "external";
+}
+
 const std::string kSet = "`clusterctl global set service_vip=ADDRESS`";
 const std::string kSetFree = "choose a free address: " + kSet;
 
@@ -48,6 +53,7 @@ void check_address(const Placement& p, const Candidate& c, const std::string& vi
         "bad_vip", c,
         fmt::format("{}: service_vip {} is not an IP address", c.node->name, shown(vip)), kSet);
   }
+  if (is_external(c.vars)) return;
   if (const Node* owner = p.snapshot->by_addr(vip)) refuse_taken(c, vip, *owner, out);
   if (!is_set(c.vars, "control_subnet")) return;
   const std::string cidr = var_text(c.vars, "control_subnet");
@@ -107,14 +113,14 @@ void check_vip(const Placement& p, Findings& out) {
   for (const Candidate& c : p.candidates) {
     if (c.role != Role::kManager) {
       const std::string vip = var_text(c.vars, "service_vip");
-      if (!vip.empty() && canonical_addr(c.node->spec.addr) == canonical_addr(vip))
+      if (!vip.empty() && !is_external(c.vars) &&
+          canonical_addr(c.node->spec.addr) == canonical_addr(vip))
         refuse_taken(c, vip, *c.node, out);
       continue;
     }
     if (is_set(c.vars, "service_vip")) {
       check_address(p, c, var_text(c.vars, "service_vip"), out);
-    } else if (managers > 1 && var_text(c.vars, "vip_provider") != "external" &&
-               !runs_without_address(p, c)) {
+    } else if (managers > 1 && !is_external(c.vars) && !runs_without_address(p, c)) {
       out.refuse("vip_required", c,
                  fmt::format("{}: {} managers need a shared address, but service_vip is not set",
                              c.node->name, managers),
@@ -135,8 +141,10 @@ void check_vip(const Placement& p, Findings& out) {
 
 std::set<std::string> virtual_addrs(const Snapshot& fleet) {
   std::set<std::string> out;
-  const auto add = [&out](const Json& vars) {
-    if (is_set(vars, "service_vip")) out.insert(canonical_addr(var_text(vars, "service_vip")));
+  const bool external = is_external(fleet.globals);
+  const auto add = [&](const Json& vars) {
+    if (is_set(vars, "service_vip") && !external)
+      out.insert(canonical_addr(var_text(vars, "service_vip")));
   };
   add(fleet.globals);
   for (const auto& [id, node] : fleet.nodes) add(node.spec.vars);
@@ -144,25 +152,27 @@ std::set<std::string> virtual_addrs(const Snapshot& fleet) {
 }
 
 Status check_new_vip(const Snapshot& fleet, const Json& vars) {
-  if (!is_set(vars, "service_vip")) return {};
+  if (!is_set(vars, "service_vip") ||
+      is_external(vars.contains("vip_provider") ? vars : fleet.globals))
+    return {};
   const std::string vip = var_text(vars, "service_vip");
   const Node* owner = fleet.by_addr(vip);
   if (owner) return fail(Code::kConflict, "vip_taken", taken(vip, *owner), kSetFree);
   return {};
 }
 
-std::vector<const Node*> vip_holders(const Snapshot& fleet) {
+std::vector<const Node*> vip_holders(const Snapshot& fleet, const std::string& service) {
   std::vector<const Node*> out, sharing;
   Time newest{};
   for (const auto& [id, node] : fleet.nodes) {
-    const auto ucarp = node.status.services.find("ucarp");
-    if (ucarp == node.status.services.end() || ucarp->second.role != "holder" ||
+    const auto report = node.status.services.find(service);
+    if (report == node.status.services.end() || report->second.role != "holder" ||
         node.status.presence == Presence::kDisappeared)
       continue;
-    if (ucarp->second.cause == cause::kAddressShared) sharing.push_back(&node);
-    if (ucarp->second.observed < newest) continue;
-    if (ucarp->second.observed > newest) out.clear();
-    newest = ucarp->second.observed;
+    if (report->second.cause == cause::kAddressShared) sharing.push_back(&node);
+    if (report->second.observed < newest) continue;
+    if (report->second.observed > newest) out.clear();
+    newest = report->second.observed;
     out.push_back(&node);
   }
   if (sharing.size() > 1) out = std::move(sharing);

@@ -20,9 +20,9 @@ std::set<std::string> virtual_addrs(const Snapshot& fleet);
 // Checks new global or node variables. Fails with kConflict "vip_taken" if their service_vip is the
 // address of a node.
 Status check_new_vip(const Snapshot& fleet, const Json& vars);
-// Returns the holders of the virtual address, sorted by name. Only the newest observation counts,
+// Returns the holders of a service's address, sorted by name. Only the newest observation counts,
 // and nodes that have disappeared are skipped. Several results mean that several really hold it.
-std::vector<const Node*> vip_holders(const Snapshot& fleet);
+std::vector<const Node*> vip_holders(const Snapshot& fleet, const std::string& service);
 // Fails with kConflict "addr_taken" if `addr` is one of `virtual_addrs`.
 Status check_own_addr(const std::set<std::string>& virtual_addrs, const std::string& addr);
 

@@ -18,7 +18,8 @@ bool replace_warnings(Node& node, std::vector<Warning> warnings) {
 bool record_warnings(Node& node, const WarningReport& report) {
   std::vector<Warning> all = report.warnings;
   for (const Warning& old : node.status.warnings) {
-    if (old.service != report.service || (old.door != report.door && old.door != "both"))
+    if (old.service != report.service || (old.door != report.door && old.door != "both") ||
+        std::ranges::count(report.unseen, old.code) > 0)
       all.push_back(old);
   }
   const auto finding = [](const Warning& w) { return std::tie(w.service, w.code, w.message); };

@@ -15,6 +15,10 @@ inline constexpr std::string_view kDriftedWarning = "drifted";
 inline constexpr std::string_view kOtherVersionWarning = "other_version";
 // Less space is free than the service should have.
 inline constexpr std::string_view kDiskSpaceWarning = "disk_space";
+// The repositories have security updates that `node patch` would install.
+inline constexpr std::string_view kSecurityUpdatesWarning = "security_updates";
+// Installed updates take effect only after a reboot.
+inline constexpr std::string_view kRebootDueWarning = "reboot_due";
 // The controller has no key of the service's authority, so an update renews no certificate.
 inline constexpr std::string_view kAuthorityLostWarning = "authority_lost";
 // A rotation of the service's authority has begun and not ended.

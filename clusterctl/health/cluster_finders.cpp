@@ -158,13 +158,15 @@ void find_majorities(const Facts& facts, Findings& out) {
 
 void find_address(const Facts& facts, Findings& out) {
   for (const catalog::Service& service : facts.catalog.services()) {
-    const Carriers carriers = service.hands_over ? carriers_of(facts, service.name) : Carriers();
+    const Carriers carriers = service.hands_over || !service.address.empty()
+                                  ? carriers_of(facts, service.name)
+                                  : Carriers();
     const std::string_view trouble = address_trouble(carriers);
     for (const auto& [node, report] : carriers) {
       if (trouble.empty() || !is_on_duty(facts, *node)) continue;
       const char* who =
           trouble == code::kAddressLost ? "no machine answers" : "more than one answers";
-      const std::string address = get_string(facts.fleet.globals, "service_vip").value_or("");
+      const std::string address = get_string(facts.fleet.globals, service.address).value_or("");
       out.push_back({trouble, node, fmt::format("{} for {}", who, address.empty() ? "it" : address),
                      "", service.name});
     }

@@ -219,6 +219,10 @@ void find_warnings(const Facts& facts, Findings& out) {
         finding.advice = w.hint;
       } else if (w.code == fleet::kDiskSpaceWarning) {
         finding.code = code::kDiskLow;
+      } else if (w.code == fleet::kSecurityUpdatesWarning) {
+        finding.code = code::kSecurityUpdates;
+      } else if (w.code == fleet::kRebootDueWarning) {
+        finding.code = code::kRebootDue;
       } else if (w.code == fleet::kDriftedWarning && !drift_is_told) {
         finding.code = fleet::condition::kDrifted;
       } else {

@@ -82,6 +82,12 @@ const fleet::Node* unfinished_node(const NodeOutcome& n, const fleet::Snapshot& 
   return it != fleet.nodes.end() && it->second.status.applied ? &it->second : nullptr;
 }
 
+size_t check_index(const Job& job) {
+  const auto check =
+      std::ranges::find_if(job.stages, [](const StageStatus& s) { return is_check(s.def); });
+  return static_cast<size_t>(check - job.stages.begin());
+}
+
 }  // namespace
 
 void record_comparison(Job& job, const StageStatus& stage, const fleet::Snapshot& fleet,
@@ -109,15 +115,16 @@ void record_comparison(Job& job, const StageStatus& stage, const fleet::Snapshot
 }
 
 bool has_just_compared(const Job& job) {
-  return job.stages.size() > 1 && job.stages[1].state == StageState::kPending &&
-         job.reason.empty() && std::ranges::any_of(job.nodes, [](const NodeOutcome& n) {
-           return n.comparison.has_value();
-         });
+  const size_t next = check_index(job) + 1;
+  return next < job.stages.size() && job.stages[next].state == StageState::kPending &&
+         job.reason.empty() &&
+         std::ranges::any_of(
+             job.nodes, [](const NodeOutcome& n) { return n.comparison.has_value(); });
 }
 
 std::vector<NodeChange> finish_up_to_date(Job& job, const fleet::Snapshot& fleet,
                                           const catalog::Catalog& catalog) {
-  const plan::Stage& check = job.stages.front().def;
+  const plan::Stage& check = job.stages[check_index(job)].def;
   std::vector<NodeChange> out;
   for (NodeOutcome& n : job.nodes) {
     const fleet::Node* node = unfinished_node(n, fleet);
@@ -146,7 +153,7 @@ bool plan_differing(Job& job, const fleet::Snapshot& fleet, const catalog::Catal
   for (const NodeOutcome& n : job.nodes) {
     if (const fleet::Node* node = unfinished_node(n, fleet)) nodes.push_back(node);
   }
-  job.stages.resize(1);
+  job.stages.resize(check_index(job) + 1);
   job.work.later.clear();
   std::erase_if(job.warnings, [](const Problem& w) { return w.code == "not_drained"; });
   if (nodes.empty()) return false;

@@ -140,6 +140,7 @@ class Evaluation {
     NodeChange change = observe(id, name);
     const auto cause = result_.cause(name);
     read_report(id, name);
+    read_labels(name, change);
     if (is_check(stage_.def) && has_findings(name)) {
       require_no_problems(id, name);  // The findings say more than the failed task.
     } else if (cause) {
@@ -185,6 +186,14 @@ class Evaluation {
       out_.reports[id] = *fact;
   }
 
+  void read_labels(const std::string& name, NodeChange& change) {
+    const Json* fact = result_.fact(name, "clusterctl_labelled");
+    if (!fact || !fact->is_object()) return;
+    change.labels = ansible::decode_labels_fact(*fact);
+    for (const fleet::Warning& w : verify_warnings(*fact, nullptr, "").warnings)
+      out_.warnings.push_back({w.code, w.message, w.hint, name});
+  }
+
   void read_check_warnings(const std::string& name, NodeChange& change) const {
     const Json* fact = result_.fact(name, "clusterctl_warnings");
     if (!fact || !is_check(stage_.def)) return;
@@ -222,7 +231,7 @@ class Evaluation {
     NodeChange change;
     change.id = id;
     // The run talked to a manager, so it does not show whether this host answers.
-    if (stage_.def.availability.count(id)) return change;
+    if (stage_.def.availability.count(id) || type_of(stage_.def).sends_labels) return change;
     const auto counts = result_.hosts().find(name);
     const auto cause = result_.cause(name);
     const auto answered = result_.answered(name);

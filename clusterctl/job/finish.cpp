@@ -10,6 +10,7 @@
 #include "fleet/words.h"
 #include "job/causes.h"
 #include "job/maintenance.h"
+#include "job/rollback.h"
 #include "job/rolling.h"
 #include "job/survey.h"
 #include "job/undo.h"
@@ -148,6 +149,8 @@ class Finish {
     if (!stays) change.event = kind.events->success;
     change.reach(fleet::Milestone::kWorkSucceeded);
     if (kind.leaves || (kind.joins && job_.request.wipe)) change.adopted = false;
+    // A node that has joined without labels has been sent all that it has.
+    if (kind.joins && !fleet_.nodes.at(n.node).status.labels) change.labels.emplace();
     if (!kind.leaves) {
       change.applied = plan::applied_after(fleet_, catalog_, plan_, fleet_.nodes.at(n.node));
       forget_if_changed(n.node, **change.applied);
@@ -211,9 +214,10 @@ class Finish {
   // The node is still a member, so it is not cleaned.
   NodeChange rolling_failure(const NodeOutcome& n, const Kind& kind) const {
     NodeChange change = unchanged(n);
-    if (n.begun)
-      change.event = n.touched || n.was_out ? kind.events->failure : kind.events->untouched;
-    const bool blameless = was_refused(n) || plan::stage_type(n.stage).copies_data;
+    const bool broken = n.touched && n.cleanup != kRolledBack;
+    if (n.begun) change.event = broken || n.was_out ? kind.events->failure : kind.events->untouched;
+    const plan::StageType& failed_in = plan::stage_type(n.stage);
+    const bool blameless = was_refused(n) || failed_in.copies_data || failed_in.downloads;
     const bool bad = (n.state == OutcomeState::kFailed && !blameless) || n.touched;
     if (bad) change.set_condition(fleet::condition::kFailed, n.message, job_.id, now_);
     if (bad && job_.reason == "interrupted")

@@ -82,8 +82,9 @@ struct NodeOutcome {
   std::string task;
   std::string message;  // the module's own message, one line
   std::string hint;
-  std::string code;     // known cause: its word in hints.yml, or the code of the check's finding
-  std::string cleanup;  // after a failure: "", "cleaned", "failed: <message>", "kept"
+  std::string code;  // known cause: its word in hints.yml, or the code of the check's finding
+  std::string
+      cleanup;  // after a failure: "", "cleaned", "rolled back", "failed: <message>", "kept"
   std::optional<Comparison> comparison = std::nullopt;
 };
 // Returns true if the node has succeeded without being worked on.
@@ -172,6 +173,8 @@ struct Job {
   // The fingerprint (plan/drift.h) of the variables that each node was converged with, by node id.
   // Variables may change while the job runs.
   std::map<std::string, std::string> rendered;
+  // The keys of the outages that the cluster had when the job began (verdict_gate.h).
+  std::optional<std::set<std::string>> troubles_before;
   std::vector<Problem> problems;  // findings of the check stage, per node
   std::vector<Problem> warnings;
   Time created{};

@@ -119,19 +119,21 @@ Json availability_json(const std::map<std::string, fleet::Availability>& wanted)
 }
 
 Json def_json(const plan::Stage& s) {
-  return {{"name", s.name},
-          {"playbook", s.playbook},
-          {"nodes", s.nodes},
-          {"peers", s.peers},
-          {"one_by_one", s.one_by_one},
-          {"availability", availability_json(s.availability)},
-          {"in_service", s.in_service ? Json(*s.in_service) : Json()},
-          {"restores", s.restores},
-          {"batch", s.batch},
-          {"as_before", s.as_before},
-          {"about", s.about},
-          {"services", services_json(s.services)},
-          {"vars", vars_json(s.vars)}};
+  Json out{{"name", s.name},
+           {"playbook", s.playbook},
+           {"nodes", s.nodes},
+           {"peers", s.peers},
+           {"one_by_one", s.one_by_one},
+           {"availability", availability_json(s.availability)},
+           {"in_service", s.in_service ? Json(*s.in_service) : Json()},
+           {"restores", s.restores},
+           {"batch", s.batch},
+           {"as_before", s.as_before},
+           {"about", s.about},
+           {"services", services_json(s.services)},
+           {"vars", vars_json(s.vars)}};
+  if (!s.only_if.empty()) out["only_if"] = s.only_if;
+  return out;
 }
 
 plan::Stage def_from(const Json& j) {
@@ -147,6 +149,7 @@ plan::Stage def_from(const Json& j) {
   if (const Json side = j.value("in_service", Json()); !side.is_null())
     s.in_service = side.get<bool>();
   s.batch = j.value("batch", 0);
+  s.only_if = j.value("only_if", "");
   s.as_before = j.value("as_before", false);
   s.about = j.value("about", std::vector<std::string>());
   const Json availability = j.value("availability", Json::object());
@@ -307,6 +310,7 @@ Job decode(const Json& j) {
   }
   job.work.parts = j.value("parts", std::map<std::string, std::string>());
   job.work.later = j.value("later", std::vector<std::string>());
+  if (j.contains("troubles")) job.troubles_before = j.at("troubles").get<std::set<std::string>>();
   job.problems = problems_from(j.at("problems"));
   job.warnings = problems_from(j.at("warnings"));
   job.created = time_from(j.at("created")).value_or(Time{});
@@ -346,6 +350,7 @@ Json to_record(const Job& job) {
   if (!job.chain.plan.empty())
     j["chain"] = {
         {"plan", job.chain.plan}, {"after", job.chain.after}, {"removes", job.chain.removes}};
+  if (job.troubles_before) j["troubles"] = *job.troubles_before;
   if (!job.work.parts.empty()) j["parts"] = job.work.parts;
   if (!job.work.later.empty()) j["later"] = job.work.later;
   for (const auto& [id, stages] : job.work.undo_stages) {

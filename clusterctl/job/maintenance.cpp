@@ -28,6 +28,17 @@ bool was_verified(const Job& job, const NodeOutcome& n) {
   });
 }
 
+// A patch changes a node before it knows whether to reboot it.
+bool was_only_patched(const Job& job, const NodeOutcome& n) {
+  bool patches = false, reboots = false;
+  for (const StageStatus& s : job.stages) {
+    patches = patches || type_of(s.def).patches;
+    reboots = reboots || (type_of(s.def).falls_silent && !s.run.empty() &&
+                          std::ranges::count(s.nodes, n.node) > 0);
+  }
+  return patches && !reboots;
+}
+
 void over(NodeChange& change) {
   change.maintenance = std::optional<fleet::Maintenance>();
   change.reach(fleet::Milestone::kMaintenanceEnded);
@@ -63,6 +74,7 @@ void returned(const fleet::Node& node, NodeChange& change) {
 
 void rebooted(const Job& job, const NodeOutcome& n, const fleet::Node& node, NodeChange& change) {
   const auto& stay = node.status.maintenance;
+  if (!n.begun) return;                       // A patch had nothing to do there.
   if (stay && !plan::is_for_reboot(*stay)) {  // An operator's maintenance continues.
     change.reach(fleet::Milestone::kVerified);
     return;
@@ -128,7 +140,7 @@ bool has_handed_over(const Job& job, const fleet::Node& node) {
 
 bool stays_in_maintenance(const Job& job, const NodeOutcome& n) {
   return plan::kind_of(job.kind).maintenance == MaintenanceAction::kReboot && n.touched &&
-         n.state != OutcomeState::kSucceeded && !was_verified(job, n);
+         n.state != OutcomeState::kSucceeded && !was_verified(job, n) && !was_only_patched(job, n);
 }
 
 void tell_way_out_of_maintenance(Job& job, const fleet::Snapshot& fleet,
@@ -166,7 +178,8 @@ NodeChange maintenance_change(const Job& job, const NodeOutcome& n, const fleet:
   } else if (done) {
     returned(node, change);
   }
-  if (!done && !was_refused(n)) add_marks(job, n, change, now);
+  if (!done && !was_refused(n) && !plan::stage_type(n.stage).downloads)
+    add_marks(job, n, change, now);
   return change;
 }
 

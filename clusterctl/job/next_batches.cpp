@@ -75,7 +75,7 @@ Status plan_next_batches(Job& job, const fleet::Snapshot& fleet, const catalog::
     if (s.def.batch > 0 && is_final(s.state)) drop_peers(s.def);
   }
   for (plan::Stage& def : plan->stages) {
-    if (is_check(def)) continue;  // All nodes were checked at the start.
+    if (is_check(def) || type_of(def).downloads) continue;  // All nodes did that at the start.
     def.batch = last + std::max(1, def.batch);
     job.stages.emplace_back().def = std::move(def);
   }

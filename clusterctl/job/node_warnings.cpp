@@ -51,6 +51,7 @@ fleet::WarningReport verify_warnings(const Json& fact, const Json* listed,
                                      const std::string& service) {
   fleet::WarningReport report{service, "verify", check_warnings(listed, service).warnings};
   std::erase_if(report.warnings, [](const fleet::Warning& w) { return w.door == "check"; });
+  report.unseen = get_strings(fact, "unseen").value_or(std::vector<std::string>());
   const auto entries = fact.find("warnings");
   if (entries == fact.end() || !entries->is_array()) return report;
   for (const Json& entry : *entries) add_warning(report, entry, report.door);

@@ -4,6 +4,7 @@
 
 #include "base/strings.h"
 #include "job/causes.h"
+#include "job/rollback.h"
 #include "plan/kinds.h"
 
 namespace clusterctl::job {
@@ -57,8 +58,10 @@ void record_outcome(Job& job, const StageStatus& stage, const StageOutcome& outc
   }
   for (const std::string& id : stage.nodes) {
     NodeOutcome* n = job.outcome(id);
-    if (n && undoing && n->cleanup.empty())
-      n->cleanup = job.work.undo_stages.count(id) ? "put back" : "cleaned";
+    if (!n || !undoing || !n->cleanup.empty()) continue;
+    n->cleanup = job.work.undo_stages.count(id) ? "put back"
+                 : verifies(stage.def)          ? kRolledBack
+                                                : "cleaned";
   }
   for (const Failure& failure : outcome.failures) {
     NodeOutcome* n = job.outcome(failure.node);

@@ -43,7 +43,8 @@ std::optional<StageStatus> observation_before(const Job& job, const StageStatus&
   const StageStatus* last = nullptr;
   for (const StageStatus& s : job.stages) {
     if (&s == &stage) break;
-    if (counts_members(s.def)) last = &s;
+    const bool was_needless = s.state == StageState::kSkipped && !s.def.only_if.empty();
+    if (counts_members(s.def) && !was_needless) last = &s;
   }
   if (!last || last->state == StageState::kSkipped)
     return std::nullopt;  // No manager can be asked.
@@ -53,6 +54,7 @@ std::optional<StageStatus> observation_before(const Job& job, const StageStatus&
   StageStatus out;
   out.def = last->def;
   out.def.batch = stage.def.batch;
+  out.def.only_if.clear();
   return out;
 }
 

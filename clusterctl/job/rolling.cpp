@@ -9,6 +9,7 @@
 
 #include "fleet/conditions.h"
 #include "job/causes.h"
+#include "job/conditional.h"
 #include "job/finish.h"
 #include "job/maintenance.h"
 #include "job/survey.h"
@@ -21,8 +22,10 @@ namespace {
 std::vector<std::string> nodes_of(const Job& job, int batch) {
   std::set<std::string> named;
   for (const StageStatus& s : job.stages) {
-    if (s.def.batch == batch && !counts_members(s.def))
-      named.insert(s.def.nodes.begin(), s.def.nodes.end());
+    if (s.def.batch != batch || counts_members(s.def)) continue;
+    for (const std::string& id : s.def.nodes) {
+      if (meets_condition(job, s.def, id)) named.insert(id);
+    }
   }
   std::vector<std::string> out;
   for (const NodeOutcome& n : job.nodes) {
@@ -111,7 +114,8 @@ bool completes_batch(const Job& job, const StageStatus& stage) {
   if (stage.def.batch == 0 || !verifies(stage.def)) return false;
   return std::all_of(job.stages.begin(), job.stages.end(), [&](const StageStatus& s) {
     return s.def.batch != stage.def.batch || &s >= &stage || s.state == StageState::kSucceeded ||
-           s.state == StageState::kFailed;
+           s.state == StageState::kFailed ||
+           (s.state == StageState::kSkipped && !s.def.only_if.empty());
   });
 }
 

@@ -5,14 +5,17 @@
 #include <algorithm>
 #include <tuple>
 
+#include "base/strings.h"
 #include "fleet/backups.h"
 #include "job/early_verify.h"
 #include "job/undo.h"
 #include "plan/added_services.h"
 #include "plan/adopted.h"
+#include "plan/carriers.h"
 #include "plan/drift.h"
 #include "plan/key_rotations.h"
 #include "plan/kinds.h"
+#include "plan/labels.h"
 #include "plan/losses.h"
 #include "plan/plan.h"
 
@@ -82,11 +85,14 @@ Json drain_vars(const Job& job, const plan::Stage& stage) {
   return out;
 }
 
-// Returns the reports that the job has so far, by the names of stage and node.
-Json earlier_reports(const Job& job, const fleet::Snapshot& fleet) {
+// Returns the reports that the job has so far, by the names of stage and node. A batch gets only
+// those of its own nodes if each node of the job has one.
+Json earlier_reports(const Job& job, const StageStatus& reader, const fleet::Snapshot& fleet) {
   Json out = Json::object();
   for (const StageStatus& stage : job.stages) {
     for (const auto& [id, report] : stage.reports) {
+      const plan::StageType& type = type_of(stage.def);
+      if ((type.downloads || type.patches) && !contains(reader.nodes, id)) continue;
       const auto node = fleet.nodes.find(id);
       if (node != fleet.nodes.end()) out[stage.def.name][node->second.name] = report;
     }
@@ -105,10 +111,15 @@ class InputBuilder {
     in.also_verify = verify_within(job_, stage_).has_value();
     in.stage_vars = drain_vars(job_, stage_.def);
     in.stage_vars.update(stage_.def.vars.own);
-    if (Json reports = earlier_reports(job_, *fleet_); !reports.empty())
+    if (Json reports = earlier_reports(job_, stage_, *fleet_); !reports.empty())
       in.stage_vars["clusterctl_reports"] = std::move(reports);
     if (auto names = plan::services_to_found(*fleet_, context_.catalog, stage_.def); !names.empty())
       in.stage_vars["clusterctl_new_services"] = std::move(names);
+    if (Json known = known_nodes(); !known.empty())
+      in.stage_vars["clusterctl_carriers"] = std::move(known);
+    if (plan::kind_of(job_.kind).asks_for_updates && verifies(stage_.def))
+      in.stage_vars["clusterctl_asks_for_updates"] = true;
+    if (job_.request.no_reboot) in.stage_vars["clusterctl_no_reboot"] = true;
     in.run_id = run_id;
     in.cluster_name = fleet_->cluster.name;
     in.controller_id = fleet_->cluster.id;
@@ -141,6 +152,15 @@ class InputBuilder {
  private:
   static void keep_secrets(ansible::RunInput& in, const std::vector<std::string>& values) {
     in.secret_values.insert(in.secret_values.end(), values.begin(), values.end());
+  }
+
+  Json known_nodes() const {
+    std::set<std::string> services;
+    for (const std::string& id : stage_.nodes) {
+      const auto own = stage_.def.services.find(id);
+      if (own != stage_.def.services.end()) services.insert(own->second.begin(), own->second.end());
+    }
+    return plan::known_nodes(*fleet_, context_.catalog, services);
   }
 
   void add_ownership(ansible::Host& host, const fleet::Node& node) const {
@@ -186,6 +206,8 @@ class InputBuilder {
       host.existing = request.wipe ? "wipe" : request.keep_existing ? "keep" : "refuse";
       host.returning = was_decommissioned(node.status);
     }
+    if (target && (converges(stage_.def) || type_of(stage_.def).sends_labels))
+      host.labels = plan::labels_variable(node, !converges(stage_.def) || is_newcomer(node, job_));
     add_ownership(host, node);
     if (const auto services = stage_.def.services.find(id); services != stage_.def.services.end()) {
       host.services = services->second;

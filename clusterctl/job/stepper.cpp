@@ -5,18 +5,22 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "base/pause.h"
 #include "base/strings.h"
 #include "fleet/conditions.h"
 #include "job/backup_stages.h"
 #include "job/comparison.h"
+#include "job/conditional.h"
 #include "job/fence.h"
 #include "job/identity.h"
 #include "job/next_batches.h"
 #include "job/outcome.h"
 #include "job/quorum_guard.h"
+#include "job/rollback.h"
 #include "job/rolling.h"
 #include "job/run_input.h"
 #include "job/undo.h"
+#include "job/verdict_gate.h"
 #include "plan/kinds.h"
 
 namespace clusterctl::job {
@@ -27,8 +31,14 @@ void Stepper::run(std::stop_token stop) {
 }
 
 void Stepper::run_stages(std::stop_token stop) {
+  if (plan::kind_of(job_.kind).asks_verdict && !job_.troubles_before) {
+    job_.troubles_before.emplace();
+    for (const Trouble& trouble : c_.surroundings.troubles())
+      job_.troubles_before->insert(trouble.key);
+  }
   for (;;) {
-    if (!act_on_comparison() || !advance_batches()) return;
+    insert_rollback();
+    if (!act_on_comparison() || !advance_batches(stop)) return;
     const auto next = std::find_if(job_.stages.begin(), job_.stages.end(),
                                    [](const StageStatus& s) { return !is_final(s.state); });
     if (next == job_.stages.end() && job_.reason.empty() && !job_.work.later.empty()) {
@@ -52,6 +62,31 @@ void Stepper::run_stages(std::stop_token stop) {
   }
 }
 
+void Stepper::insert_rollback() {
+  const auto next =
+      std::ranges::find_if(job_.stages, [](const StageStatus& s) { return !is_final(s.state); });
+  if (next != job_.stages.end() && !next->run.empty()) return;
+  if (auto rollback = rollback_stage(job_, c_.catalog))
+    job_.stages.insert(next, std::move(*rollback));
+}
+
+// Waits for the cluster to be as well as it was, and gives up otherwise. Returns false on `stop`.
+bool Stepper::await_verdict(std::stop_token stop) {
+  constexpr std::chrono::milliseconds kRound(250);
+  for (auto left = c_.defaults.verdict_patience; job_.troubles_before; left -= kRound) {
+    const auto troubles = new_troubles(job_, c_.surroundings.troubles());
+    if (troubles.empty() || cancel_wanted()) break;
+    if (left < kRound) {
+      Stop why = stop_for_troubles(job_, troubles);
+      give_up(std::move(why.reason), std::move(why.error));
+      job_.hint = std::move(why.hint);
+      break;
+    }
+    if (!pause_for(kRound, stop)) return false;
+  }
+  return true;
+}
+
 // Narrows the job to the nodes that differ. Returns false if that could not be stored.
 bool Stepper::act_on_comparison() {
   if (!has_just_compared(job_)) return true;
@@ -67,7 +102,7 @@ bool Stepper::act_on_comparison() {
 
 // Finishes ended batches and checks whether the next one may start. Returns false if a step could
 // not be stored.
-bool Stepper::advance_batches() {
+bool Stepper::advance_batches(std::stop_token stop_token) {
   auto done = finish_batches(job_, *c_.surroundings.fleet(), c_.catalog);
   if (!done.empty() && !propose(std::move(done), "job.stage", outcome_counts(job_))) return false;
   const auto next = std::find_if(job_.stages.begin(), job_.stages.end(),
@@ -80,6 +115,11 @@ bool Stepper::advance_batches() {
   if (is_final(next->state) || !opens_batch(job_, *next)) return true;
   // A cancel or a pause comes first, so that the job does not fail at the gate instead.
   if (cancel_reaches(*next) || (!next->undoes() && pause_wanted())) return true;
+  if (!too_many_failures(job_)) {
+    if (ends_canaries(job_)) return pause(*next, true) != Next::kDetached;
+    if (!await_verdict(stop_token)) return false;
+    if (!job_.reason.empty()) return true;
+  }
   if (auto stop = pass_gate(job_, *next, *c_.surroundings.fleet(), c_.catalog,
                             c_.surroundings.waiting_drains())) {
     give_up(std::move(stop->reason), std::move(stop->error));
@@ -98,6 +138,11 @@ Stepper::Next Stepper::step(StageStatus& stage, std::stop_token stop) {
     // Rolling work pauses only between batches, so that no node is left half done.
     const bool gate = stage.def.batch == 0 || opens_batch(job_, stage);
     if (!stage.undoes() && gate && pause_wanted()) return pause(stage);
+    const auto is_due = [&](const std::string& id) { return meets_condition(job_, stage.def, id); };
+    if (!stage.def.only_if.empty() && std::ranges::none_of(stage.def.nodes, is_due)) {
+      stage.state = StageState::kSkipped;
+      return Next::kContinue;
+    }
     if (observes_first(stage)) return Next::kContinue;
     if (auto stop = leave_out_doubtful(job_, stage, *c_.surroundings.fleet())) {
       give_up(stop->code, stop->message);
@@ -138,10 +183,10 @@ Stepper::Next Stepper::step(StageStatus& stage, std::stop_token stop) {
 }
 
 // The thread ends here; the controller starts another one when the job is resumed.
-Stepper::Next Stepper::pause(const StageStatus& stage) {
+Stepper::Next Stepper::pause(const StageStatus& stage, bool by_itself) {
   job_.state = State::kPaused;
   job_.pause.since = c_.clock.now();
-  propose({}, "job.paused", fmt::format("before {}", stage.def.name));
+  (void)store({job_, {}, "job.paused", fmt::format("before {}", stage.def.name), false, by_itself});
   return Next::kDetached;
 }
 
@@ -235,7 +280,8 @@ void Stepper::choose_targets(StageStatus& stage) const {
     const NodeOutcome* n = job_.outcome(id);
     const bool out = n && has_failed(*n) &&
                      !(all && plan::stage_type(n->stage).effect == plan::Effect::kUpgrades);
-    if (!out || stage.added_to_undo) stage.nodes.push_back(id);
+    if ((!out || stage.added_to_undo) && meets_condition(job_, stage.def, id))
+      stage.nodes.push_back(id);
   }
 }
 

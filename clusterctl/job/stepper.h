@@ -27,7 +27,7 @@ class Stepper {
   void run_stages(std::stop_token stop);
   bool break_off(std::stop_token stop);
   Next step(StageStatus& stage, std::stop_token stop);
-  Next pause(const StageStatus& stage);
+  Next pause(const StageStatus& stage, bool by_itself = false);
   std::optional<Next> take_out(const StageStatus& stage);
   Next prepare(StageStatus& stage);
   Next follow(StageStatus& stage, std::stop_token stop);
@@ -35,7 +35,9 @@ class Stepper {
   bool conclude_early_verify(const StageStatus& site, const run::RunState& state,
                              const ansible::RunResult& result);
   bool act_on_comparison();
-  bool advance_batches();
+  bool advance_batches(std::stop_token stop);
+  bool await_verdict(std::stop_token stop);
+  void insert_rollback();
   std::set<std::string> own_nodes() const;
   void choose_targets(StageStatus& stage) const;
   void check_quorum(const StageStatus& stage);

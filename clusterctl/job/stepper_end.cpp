@@ -13,7 +13,7 @@ namespace clusterctl::job {
 void Stepper::skip_planned() {
   job_.work.later.clear();
   for (StageStatus& s : job_.stages) {
-    if (is_final(s.state)) continue;
+    if (is_final(s.state) || (s.added_to_undo && s.def.batch > 0)) continue;
     // A run that an earlier daemon prepared but did not start is skipped too.
     if (!s.run.empty() &&
         (s.state != StageState::kPrepared || c_.runs.look(s.run).phase != run::Phase::kPrepared))
@@ -64,6 +64,7 @@ void Stepper::finish() {
   if (broke_off && job_.hint.empty())
     job_.hint = fmt::format("clusterctl job resume {}{} continues from where it stopped{}", job_.id,
                             more, more.empty() ? "" : ", with a longer limit");
+  std::erase_if(job_.warnings, [](const Problem& w) { return w.code == "canary"; });
   explain_failed_backup(job_);
   add_node_warnings(job_, *c_.surroundings.fleet());
   auto changes = finish_job(job_, *c_.surroundings.fleet(), c_.catalog, c_.clock.now());

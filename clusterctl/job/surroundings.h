@@ -34,6 +34,7 @@ struct NodeChange {
   std::optional<std::optional<fleet::Applied>> applied;
   std::optional<fleet::Availability> applied_availability;
   std::optional<std::optional<fleet::Maintenance>> maintenance;
+  std::optional<fleet::SentLabels> labels;
   std::optional<bool> adopted;           // False removes the mark, which only an adoption sets.
   std::optional<std::string> successor;  // id of the node that replaces it
   std::map<std::string, fleet::ServiceStatus> services;  // added or replaced
@@ -68,11 +69,19 @@ struct Proposal {
   // The nodes leave service. The commit itself checks the budget and may fail with kConflict
   // "budget", so two jobs cannot both take the last free place.
   bool takes_out = false;
+  bool asks_for_pause = false;  // The job stays paused until somebody resumes it.
 };
 
 struct Resolved {
   Json vars;
   std::vector<std::string> secret_values;
+};
+
+// One finding of a health check that is an outage.
+struct Trouble {
+  std::string key;   // It stays the same as long as the finding lasts.
+  std::string node;  // the id, or empty
+  std::string line;
 };
 
 struct RunDefaults;
@@ -92,6 +101,8 @@ class Surroundings {
   // The first returns further variables for the run. A restarted daemon may repeat either one.
   virtual Result<Json> before_stage(const Job&, const StageStatus&) { return Json::object(); }
   virtual Status after_stage(const Job&, const StageStatus&) { return {}; }
+  // Returns the outages of the present verdict that are not muted.
+  virtual std::vector<Trouble> troubles() const { return {}; }
   // Brings the SSH keys up to date before a run, since a rotation changes them.
   virtual void renew_keys(RunDefaults&) const {}
 };
@@ -105,6 +116,8 @@ struct RunDefaults {
   // Runs name the Python that was found on a node, so that Ansible does not look for it again.
   bool name_interpreters = true;
   std::vector<std::string> other_keys = {};  // ssh offers these after private_key.
+  // After a batch, the looks at the other nodes need a while to see that its nodes are back.
+  std::chrono::milliseconds verdict_patience = std::chrono::seconds(60);
 };
 
 struct Context {

@@ -64,6 +64,24 @@ std::optional<plan::Contents> contents_in(const Json& fact) {
   return plan::Contents{std::move(*containers), std::move(*volumes), container_count, volume_count};
 }
 
+plan::Updates updates_in(const Json& fact) {
+  constexpr size_t kMaxPackages = 500;
+  const auto amount = [&](const char* key) {
+    return static_cast<size_t>(std::max<int64_t>(0, get_int(fact, key).value_or(0)));
+  };
+  plan::Updates out{{},
+                    amount("count"),
+                    amount("security"),
+                    get_bool(fact, "needs_reboot").value_or(false),
+                    get_bool(fact, "fresh").value_or(false)};
+  for (const std::string& name :
+       get_strings(fact, "packages").value_or(std::vector<std::string>())) {
+    if (out.packages.size() < kMaxPackages)
+      out.packages.push_back(truncate_utf8(one_line(name), 200));
+  }
+  return out;
+}
+
 }  // namespace
 
 plan::Survey read_survey(const ansible::RunResult& result, const std::vector<std::string>& hosts,
@@ -83,14 +101,19 @@ plan::Survey read_survey(const ansible::RunResult& result, const std::vector<std
     }
     if (const Json* fact = result.fact(host, "clusterctl_warnings"); fact && fact->is_array())
       out.wiped[host] = wiped_in(*fact);
+    if (const Json* fact = object_fact(result, host, "clusterctl_updates"))
+      out.updates[host] = updates_in(*fact);
     if (const Json* fact = object_fact(result, host, "clusterctl_restart_problem")) {
       out.restart_problems[host] = {line_in(*fact, "code"), line_in(*fact, "message"),
                                     line_in(*fact, "hint"), host};
     }
   }
-  const Json* drains = object_fact(result, peer, "clusterctl_drain_findings");
-  if (drains && drains->contains("findings") && drains->at("findings").is_array())
-    out.drains = findings_in(drains->at("findings"));
+  for (const auto& [name, findings] : {std::pair{"clusterctl_drain_findings", &out.drains},
+                                       {"clusterctl_label_findings", &out.labels}}) {
+    const Json* fact = object_fact(result, peer, name);
+    if (fact && fact->contains("findings") && fact->at("findings").is_array())
+      *findings = findings_in(fact->at("findings"));
+  }
   return out;
 }
 

@@ -43,6 +43,7 @@ std::optional<Failure> differs_after_converge(const Job& job, const NodeChange& 
 }  // namespace
 
 void refuse_other_version(const Job& job, const StageStatus& stage, StageOutcome& outcome) {
+  if (stage.added_to_undo) return;  // A rollback brings the former version.
   for (const NodeChange& seen : outcome.observations) {
     auto failure = differs_from_request(job, seen);
     if (!failure) failure = differs_after_converge(job, seen);

@@ -70,6 +70,11 @@ bool only_adds_services(const fleet::Snapshot& snapshot, const catalog::Catalog&
     if (had != contains(after, service.name) && (had || service.disrupts == "node")) return false;
   }
   const auto changed = variables_changed_on(snapshot, catalog, node);
+  for (const catalog::Service& service : catalog.services()) {
+    const auto has_changed = [&](const std::string& name) { return changed.contains(name); };
+    if (contains(applied.services, service.name) && std::ranges::any_of(service.reads, has_changed))
+      return false;
+  }
   const auto selects = [&](const std::string& name) { return selects_a_service(catalog, name); };
   return std::ranges::any_of(changed, selects) &&
          std::ranges::all_of(changed, [&](const std::string& name) {

@@ -51,8 +51,9 @@ fleet::Applied partly_applied(const fleet::Snapshot& snapshot, const catalog::Ca
   out.catalog = merged(before.catalog, entries, only, itself);
   if (before.vars_fingerprint.empty()) return out;  // the applied variables are unknown
   const auto now = variable_digests(snapshot, catalog, node, out.host_group);
-  out.vars = merged(before.vars, now, only,
-                    [&](const std::string& variable) { return owner_of(catalog, variable); });
+  out.vars = merged(before.vars, now, only, [&](const std::string& variable) {
+    return owner_among(catalog, variable, out.services);
+  });
   if (out.vars == now && out.catalog == entries)
     out.vars_fingerprint = vars_fingerprint(snapshot, catalog, node, out.host_group);
   return out;

@@ -34,10 +34,8 @@ void add_catalog_facts(const catalog::Catalog& catalog, fleet::Candidate& c) {
     c.memory_mb += s.memory.of(c.role);
   }
   if (catalog.registry().carried(c.capabilities)) {
-    for (const catalog::Service* s : catalog.registry_services()) {
-      for (std::string& variable : catalog.unmet(*s, c.vars))
-        c.registry_unmet.push_back(std::move(variable));
-    }
+    if (const catalog::Service* registry = catalog.registry_for(c.vars))
+      c.registry_unmet = catalog.unmet(*registry, c.vars);
   }
   for (const auto& [name, version] : c.node->spec.versions) {
     const catalog::Service* s = catalog.service(name);
@@ -71,9 +69,12 @@ fleet::Placement placement_for(const Context& context,
   placement.registry = catalog.registry();
   for (const catalog::Service* s : catalog.registry_services())
     placement.registry_services.push_back(s->name);
+  const catalog::Service* registry =
+      candidates.empty() ? nullptr : catalog.registry_for(candidates[0].vars);
+  placement.registry_votes = !registry || registry->quorum_members;
   placement.choices = catalog.choices();
   for (const catalog::Service& s : catalog.services()) {
-    if (s.when.count("service_vip")) placement.vip_services.insert(s.name);
+    if (s.address == catalog::kManagersAddress) placement.vip_services.insert(s.name);
     if (s.quorum_members || s.upgrade == "cluster-then-workers")
       placement.managed_services.insert(s.name);
   }

@@ -288,6 +288,21 @@ Problem too_many_nodes(size_t nodes) {
           "split the work into several jobs, for example with --selector", ""};
 }
 
+void cut_at_canary(const Request& request, std::vector<NodeList>& batches, Plan& plan) {
+  if (request.canary == 0 || request.compared) return;
+  std::ptrdiff_t left = request.canary;
+  auto batch = batches.begin();
+  for (; batch != batches.end() && std::ssize(*batch) <= left; ++batch) left -= std::ssize(*batch);
+  if (batch == batches.end()) return;
+  if (left > 0) {
+    NodeList rest(batch->begin() + left, batch->end());
+    batch->resize(static_cast<size_t>(left));
+    batches.insert(batch + 1, std::move(rest));
+  }
+  plan.notes.push_back(fmt::format("The job pauses after {} {}, until `clusterctl job resume`.",
+                                   request.canary, request.canary == 1 ? "node" : "nodes"));
+}
+
 void leave_for_later(std::vector<NodeList>& batches, Plan& plan) {
   for (size_t i = kBatchesAtOnce; i < batches.size(); ++i) {
     for (const Node* node : batches[i]) plan.work.later.push_back(node->id);

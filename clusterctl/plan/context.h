@@ -99,6 +99,8 @@ Problem does_not_answer(const Node& node);
 // Warns that the node will be in service but drained or paused.
 Problem gets_no_work(const Node& node, fleet::Availability desired);
 Problem too_many_nodes(size_t nodes);
+// Ends a batch after the request's first `canary` nodes, and notes the pause in the plan.
+void cut_at_canary(const Request& request, std::vector<NodeList>& batches, Plan& plan);
 // Removes the batches beyond kBatchesAtOnce and records their nodes in NodeWork::later.
 void leave_for_later(std::vector<NodeList>& batches, Plan& plan);
 

@@ -14,6 +14,8 @@
 #include "plan/context.h"
 #include "plan/kinds.h"
 #include "plan/majority.h"
+#include "plan/update_stages.h"
+#include "plan/withdrawal.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -224,6 +226,11 @@ void Decommission::add_live_stages(const RunVars& vars) {
     sort_by_name(all);
     plan_.stages.push_back(context_.stage(stage_name::kObserve, all, vars));
   }
+  NodeList intact = targets_;
+  std::erase_if(intact,
+                [&](const Node* node) { return node->status.maintenance || !is_intact(node); });
+  if (auto withdraw = withdraw_stage(context_, intact))
+    plan_.stages.push_back(std::move(*withdraw));
   add_drain();
   Stage cleanup = context_.stage(stage_name::kCleanup, targets_, leaving);
   for (const Node* node : targets_) {

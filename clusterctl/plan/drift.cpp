@@ -7,7 +7,9 @@
 
 #include "base/digest.h"
 #include "base/strings.h"
+#include "plan/carriers.h"
 #include "plan/key_rotations.h"
+#include "plan/labels.h"
 #include "plan/plan.h"
 
 namespace clusterctl::plan {
@@ -75,6 +77,8 @@ class Comparison {
   std::vector<std::string> items() {
     services();
     variables();
+    if (labels_drift(node_) && takes_labels(catalog_, applied_.services))
+      items_.emplace_back("labels");
     for (const std::string& name : applied_.moved_managers)
       items_.push_back(fmt::format("address of {} in /etc/hosts", name));
     return std::move(items_);
@@ -128,13 +132,18 @@ class Comparison {
 
   void add(const std::string& name) {
     if (name == unlock_key_variable(catalog_)) return;  // It is written to no node.
-    const std::string owner = owner_of(catalog_, name);
+    const std::string owner = owner_among(catalog_, name, applied_.services);
     const auto carries = [&](const std::string& service) {
       return wanted_.count(service) != 0 ||
              std::find(applied_.services.begin(), applied_.services.end(), service) !=
                  applied_.services.end();
     };
     if (!owner.empty() && !carries(owner)) return;
+    if (name == followed_variable(owner)) {
+      if (contains(applied_.services, owner) && wanted_.contains(owner))
+        items_.push_back(followed_item(owner));
+      return;
+    }
     for (const catalog::Service& service : catalog_.services()) {
       if (service.version_variable != name) continue;
       items_.push_back(fmt::format("version of service {}", service.name));
@@ -156,10 +165,25 @@ class Comparison {
 std::string owner_of(const catalog::Catalog& catalog, const std::string& variable) {
   std::string owner;
   for (const catalog::Service& service : catalog.services()) {
-    if (variable.starts_with(service.name + "_") && service.name.size() > owner.size())
-      owner = service.name;
+    const bool fits = variable == service.name || variable.starts_with(service.name + "_");
+    if (fits && service.name.size() > owner.size()) owner = service.name;
   }
   return owner;
+}
+
+std::string owner_among(const catalog::Catalog& catalog, const std::string& variable,
+                        const std::vector<std::string>& services) {
+  std::string owner = owner_of(catalog, variable);
+  if (owner.empty() || contains(services, owner)) return owner;
+  for (const std::string& name : services) {
+    const catalog::Service* service = catalog.service(name);
+    if (service && contains(service->reads, variable)) return name;
+  }
+  return owner;
+}
+
+std::string followed_item(const std::string& service) {
+  return "the nodes behind " + service;
 }
 
 std::map<std::string, std::string> variable_digests(const fleet::Snapshot& snapshot,
@@ -170,6 +194,13 @@ std::map<std::string, std::string> variable_digests(const fleet::Snapshot& snaps
   const Json vars = operator_vars(snapshot, catalog, node, host_group);
   for (const auto& [name, value] : vars.items())
     out[name] = short_digest(with_secret_digests(snapshot, value));
+  const auto& given =
+      node.status.applied ? node.status.applied->capabilities : node.spec.capabilities;
+  for (const catalog::Service& s : catalog.services()) {
+    if (s.follows &&
+        catalog.places(s, host_group, catalog.capabilities_for(host_group, given), vars))
+      out[followed_variable(s.name)] = short_digest(known_nodes(snapshot, catalog, {s.name}));
+  }
   return out;
 }
 

@@ -1,9 +1,10 @@
 // Detects drift: differences between a node's applied configuration and the desired one.
 // Pure; any thread.
 //
-// Only the operator's settings and the catalog entries of the node's services count, not values
-// derived from other nodes. A variable with a service's prefix (`etcd_…`) affects only nodes that
-// run this service. Values are compared by digest; the snapshot supplies the digests of secrets.
+// Only the operator's settings and the catalog entries of the node's services count. Other nodes
+// matter only to a service that follows them. A variable with a service's prefix (`etcd_…`) affects
+// only nodes that run this service. Values are compared by digest; the snapshot supplies the
+// digests of secrets.
 #pragma once
 
 #include <map>
@@ -23,6 +24,13 @@ Json operator_vars(const fleet::Snapshot& snapshot, const catalog::Catalog& cata
 
 // Returns the service with the longest name that prefixes `variable`, or "" if there is none.
 std::string owner_of(const catalog::Catalog& catalog, const std::string& variable);
+// Returns that owner, unless it is not among a node's `services` and one of them reads the
+// variable.
+std::string owner_among(const catalog::Catalog& catalog, const std::string& variable,
+                        const std::vector<std::string>& services);
+
+// Returns the item of drift_of() that says that the nodes which this service follows have changed.
+std::string followed_item(const std::string& service);
 
 // Returns the digest of each value of operator_vars, by variable name.
 std::map<std::string, std::string> variable_digests(const fleet::Snapshot& snapshot,

@@ -69,6 +69,9 @@ enum class Field : uint8_t {
   kSkipBackup,
   kFrom,
   kFromBackup,
+  kCanary,
+  kNoReboot,
+  kUnasked,
   kForce,
   kAllowOutage
 };
@@ -209,6 +212,12 @@ struct Kind {
   // The job only saves the cluster's data. It keeps no failed job from being resumed, and it takes
   // only read locks unless it stops a member.
   bool only_saves = false;
+  // The job stops before a batch if the cluster has an outage that it did not have at the start.
+  bool asks_verdict = false;
+  // Its verify stages also look for pending updates, which costs each node about a second.
+  bool asks_for_updates = false;
+  // A request that names and selects no nodes means all. Only maintenance_targets reads this.
+  bool defaults_to_all = false;
 };
 
 // Returns all kinds in table order.

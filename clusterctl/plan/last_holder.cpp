@@ -27,7 +27,9 @@ HolderChanges holder_changes(const Context& context, const Plan& plan, const std
       if (services == stage.services.end() || !contains(services->second, service)) continue;
       const bool has_it = contains(context.services_of(context.snapshot().nodes.at(id)), service);
       if (cleans(stage)) out.removed.insert(id);
-      if (stage.in_service == false) out.stopped.insert(id);
+      const auto& only = stage.vars.only_services;
+      if (stage.in_service == false && (only.empty() || contains(only, service)))
+        out.stopped.insert(id);
       out.added = out.added || (converges(stage) && !has_it);
     }
   }

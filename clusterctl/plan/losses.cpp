@@ -9,6 +9,7 @@
 #include "plan/adopted.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
+#include "plan/update_notes.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -42,7 +43,7 @@ enum class Restart { kNo, kMaybe, kYes };
 
 Restart restart_in(const catalog::Catalog& catalog, const Request& request, const Stage& stage) {
   const MaintenanceAction action = kind_of(request.kind).maintenance;
-  if (type_of(stage).falls_silent) return Restart::kYes;
+  if (type_of(stage).falls_silent) return stage.only_if.empty() ? Restart::kYes : Restart::kMaybe;
   if (drains(stage) && action == MaintenanceAction::kEnter) return Restart::kMaybe;
   const auto& only = stage.vars.only_services;
   if (!converges(stage) || !(only.empty() || has_engine(catalog, only))) return Restart::kNo;
@@ -101,8 +102,12 @@ class Foresight {
     for (std::string& note : notes_on_adopted(snapshot_, request_, plan_))
       plan_.notes.push_back(std::move(note));
     if (survey_ && survey_->asked_newcomers) note_firewalls();
-    // The drains of an update that compares first, or of a replacement, may turn out differently.
-    const bool compares = !plan_.stages.empty() && plan_.stages[0].vars.compare;
+    // The drains of a patch, a replacement or an update that compares may turn out differently.
+    const bool compares =
+        compares_first(plan_) || std::ranges::any_of(plan_.stages, [](const Stage& s) {
+          return drains(s) && !s.only_if.empty();
+        });
+    if (survey_) note_changes(snapshot_, *survey_, plan_);
     if (survey_) note_drains(compares, more_room || !plan_.work.parts.empty());
     if (!problems_.empty()) return problems_.refuse("nothing is done");
     if (warnings_ > kMostWarnings) {
@@ -242,6 +247,9 @@ void add_questions(const fleet::Snapshot& snapshot, const catalog::Catalog& cata
       if (cleans_engine(catalog, stage, id) && stage.vars.cleanup_level != "membership" &&
           !keeps_adopted_engine(request, plan, node))
         questions.cleaned.insert(id);
+      if (type_of(stage).sends_labels) questions.labelled.insert(id);
+      if (type_of(stage).patches && questions.patched.size() < kMostNewcomers)
+        questions.patched.insert(id);
       if (cleans(stage) && wipes_adopted(request, node)) questions.wiped.insert(id);
       if (restarts && serves(node) && role_of(catalog, node) == fleet::Role::kManager)
         questions.restarted.insert(id);
@@ -271,7 +279,9 @@ Stage survey_stage(const fleet::Snapshot& snapshot, const catalog::Catalog& cata
   ids.insert(questions.wiped.begin(), questions.wiped.end());
   ids.insert(questions.restarted.begin(), questions.restarted.end());
   for (const auto& [id, newcomer] : questions.newcomers) ids.insert(id);
-  const Node* peer = questions.drains.empty() ? nullptr : context.peer({});
+  ids.insert(questions.patched.begin(), questions.patched.end());
+  const Node* peer =
+      questions.drains.empty() && questions.labelled.empty() ? nullptr : context.peer({});
   if (peer) ids.insert(peer->id);
   NodeList nodes;
   for (const std::string& id : ids) {

@@ -26,9 +26,11 @@ struct Questions {
   std::set<std::string> restarted;               // managers whose engine may restart
   std::vector<std::vector<std::string>> drains;  // nodes that are drained at the same time
   std::map<std::string, Newcomer> newcomers;     // a commission may open ports in their firewall
+  std::set<std::string> labelled;                // their labels change, which may displace tasks
+  std::set<std::string> patched;                 // they get the operating system's updates
   bool empty() const {
     return cleaned.empty() && wiped.empty() && restarted.empty() && drains.empty() &&
-           newcomers.empty();
+           newcomers.empty() && labelled.empty() && patched.empty();
   }
 };
 void add_questions(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
@@ -48,12 +50,22 @@ struct DrainFinding {
   bool alone = false;  // no other node is active
 };
 
+// The fact clusterctl_updates, which says what a patch would do on one node.
+struct Updates {
+  std::vector<std::string> packages;  // The list may be shortened.
+  size_t count = 0, security = 0;
+  bool reboot = false;  // One is due already, or the packages will need one.
+  bool fresh = false;   // The package lists were read anew for this answer.
+};
+
 // The answers to the questions. The maps are keyed by node name.
 struct Survey {
   std::map<std::string, Contents> contents;
   std::map<std::string, std::vector<std::string>> wiped;  // one sentence for each kind of thing
   std::optional<std::vector<DrainFinding>> drains;        // absent if no manager could tell
   std::map<std::string, Problem> restart_problems;
+  std::optional<std::vector<DrainFinding>> labels;  // absent if no manager could tell
+  std::map<std::string, Updates> updates;
   bool asked_newcomers = false;
   std::map<std::string, std::vector<Problem>> firewalls;  // has every node that answered
   std::map<std::string, std::string> failures;            // why a node gave no answer

@@ -51,7 +51,7 @@ NodeList maintenance_targets(const Context& context, const std::set<Lifecycle>& 
   NodeList found;
   if (!r.nodes.empty()) {
     found = context.named(problems);
-  } else if (r.selector.empty() && r.host_group.empty()) {
+  } else if (r.selector.empty() && r.host_group.empty() && !kind_of(r.kind).defaults_to_all) {
     problems.add(Code::kInvalid,
                  Problem{"no_nodes", "no nodes are named",
                          fmt::format("`clusterctl node {} NAME…`", command_words(r.kind)), ""});

@@ -1,5 +1,6 @@
-// maintenance-enter: [observe] → [pause all] → batches of drain → [handover → observe].
-// maintenance-exit: [unlock] → verify → [takeback] → return, which gives the availability back.
+// maintenance-enter: [observe] → [pause all] → batches of [withdraw] → drain → [handover →
+// observe]. maintenance-exit: [unlock] → verify → [takeback] → return, which gives the availability
+// back.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -9,6 +10,7 @@
 #include "fleet/words.h"
 #include "plan/maintenance.h"
 #include "plan/no_drain.h"
+#include "plan/withdrawal.h"
 
 namespace clusterctl::plan {
 
@@ -49,6 +51,7 @@ Result<Plan> plan_maintenance_enter(const Context& context) {
       stage.batch = n;
       plan.stages.push_back(std::move(stage));
     };
+    if (auto withdraw = withdraw_stage(context, batch)) add(std::move(*withdraw));
     add(outage.availability(stage_name::kDrain, batch, Availability::kDrain));
     const NodeList handing = outage.handing_over(batch);
     if (!handing.empty()) {
@@ -65,7 +68,7 @@ namespace {
 
 bool comes_back(const Context& context, const Node& node) {
   const OutagePlanner one(context, {&node}, true);
-  return !one.handing_over({&node}).empty();
+  return !one.handing_over({&node}).empty() || !withdrawing(context, {&node}).empty();
 }
 
 void check_returning(const NodeList& targets, fleet::Problems& problems) {

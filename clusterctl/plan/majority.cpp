@@ -52,15 +52,14 @@ bool has_stopped_engine(const Context& context, const Node& node) {
 
 // Returns the unfinished targets whose availability the plan sets.
 NodeList rescheduled_targets(const Context& context, const Plan& plan) {
-  const bool compares_first =
-      !context.request().compared && !plan.stages.empty() && plan.stages[0].vars.compare;
+  const bool compares = !context.request().compared && compares_first(plan);
   std::set<std::string> scheduled;
   for (const Stage& stage : plan.stages) {
     for (const auto& [id, availability] : stage.availability) scheduled.insert(id);
   }
   NodeList out = known_targets(context, plan);
   std::erase_if(out, [&](const Node* node) {
-    return !scheduled.contains(node->id) || (compares_first && has_stopped_engine(context, *node));
+    return !scheduled.contains(node->id) || (compares && has_stopped_engine(context, *node));
   });
   return out;
 }

@@ -27,6 +27,8 @@ inline constexpr std::array kPlainFields{
     PlainField{.field = Field::kSkipBackup, .flag = &Request::skip_backup},
     PlainField{.field = Field::kFrom, .text = &Request::from},
     PlainField{.field = Field::kFromBackup, .text = &Request::from_backup},
+    PlainField{.field = Field::kNoReboot, .flag = &Request::no_reboot},
+    PlainField{.field = Field::kUnasked, .flag = &Request::unasked},
 };
 
 }  // namespace clusterctl::plan

@@ -35,6 +35,7 @@ Json stage_json(const Stage& stage, const fleet::Snapshot& snapshot) {
            {"changes", !is_read_only(stage)},
            {"parallel", stage.one_by_one ? "one-by-one" : "all"}};
   if (stage.batch > 0) out["batch"] = stage.batch;
+  if (!stage.only_if.empty()) out["only_if"] = stage.only_if;
   if (converges(stage) && !stage.about.empty()) {
     for (const std::string& id : stage.about) out["about"].push_back(name_of(snapshot, id));
   }
@@ -66,6 +67,10 @@ Json cleanup_json(const Cleanup& cleanup) {
 }
 
 }  // namespace
+
+bool compares_first(const Plan& plan) {
+  return std::ranges::any_of(plan.stages, [](const Stage& s) { return s.vars.compare; });
+}
 
 Json to_json(const Plan& plan, const fleet::Snapshot& snapshot) {
   Json stages = Json::array(), quorum = Json::object(), warnings = Json::array();

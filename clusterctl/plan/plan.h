@@ -56,6 +56,7 @@ struct Request {
   std::optional<std::chrono::seconds> timeout, silence_timeout;
   std::string max_unavailable;   // update, drain: "2" or "10%" of the workers; empty: the cluster's
   int max_failures = 1;          // update: no further batch starts after this many failures
+  int canary = 0;                // service-upgrade: it pauses after so many nodes
   std::string drain = "auto";    // update: "auto", "always", "never"
   bool accept_downtime = false;  // a drain may stop tasks that cannot move
   bool look = false;             // the nodes are surveyed first (losses.h); it is not stored
@@ -69,6 +70,8 @@ struct Request {
   bool trust_notes = false;           // adopt: the claims of the nodes' notes are used
   std::string swarm_id;               // adopt: the swarm that the findings describe
   bool skip_backup = false;           // service-upgrade: no backup is made first
+  bool no_reboot = false;             // patch: a reboot that is due is only reported
+  bool unasked = false;               // update: the daemon has started it by itself
   std::string from;                   // recover: the surviving manager
   std::string from_backup;            // restore: the id of the backup
   // The maintenance record stores the reason, the owner and (maintenance-enter) the expected end.
@@ -114,6 +117,8 @@ struct Stage {
   // In rolling work, stages with the same number form a batch. The job checks before each batch
   // whether it may continue (job/rolling.h).
   int batch = 0;
+  // The stage runs only on nodes whose latest report with this key has it set (job/conditional.h).
+  std::string only_if;
   // The inventory gives the targets their applied role and group instead of the desired ones.
   bool as_before = false;
   // Ids of nodes that the stage changes indirectly: by `forget`, or through a vendor's upgrade
@@ -218,6 +223,8 @@ struct Plan {
   std::vector<std::string> notes;
   std::optional<Cleanup> cleanup;  // set by foresee (losses.h)
 };
+// Returns true if the plan's check compares the nodes, which may change the stages after it.
+bool compares_first(const Plan& plan);
 Json to_json(const Plan& plan, const fleet::Snapshot& snapshot);
 
 // Plans the request, or refuses it with all problems of all nodes. The most severe problem decides

@@ -1,6 +1,8 @@
-// reboot: [observe] → batches of [observe] → drain → [handover → observe] → reboot → verify →
-// [takeback] → restore. A node that somebody has taken into maintenance is rebooted and verified,
-// and stays there.
+// Plans reboot and patch, which work on nodes batch by batch and may restart them.
+// reboot: [observe] → batches of [observe] → [withdraw] → drain → [handover → observe] → reboot →
+// verify → [takeback] → restore. A node that somebody has taken into maintenance stays there.
+// patch fetches on all nodes first, and begins each batch with the stage `patch`. Only the nodes
+// that need a reboot afterwards go through the other stages, except for verify.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -9,6 +11,7 @@
 #include "plan/kinds.h"
 #include "plan/maintenance.h"
 #include "plan/no_drain.h"
+#include "plan/withdrawal.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -16,14 +19,20 @@ namespace {
 using fleet::Availability;
 using fleet::Lifecycle;
 
+// These are keys of the reports of fetch.yml and patch.yml.
+constexpr const char* kHasWork = "work";
+constexpr const char* kNeedsReboot = "needs_reboot";
+
 bool stays_in_maintenance(const Node& node) {
   return node.status.maintenance && !is_for_reboot(*node.status.maintenance);
 }
 
 class Reboot {
  public:
-  explicit Reboot(const Context& context)
+  Reboot(const Context& context, bool patches)
       : context_(context),
+        patches_(patches),
+        reboots_(!context.request().no_reboot),
         targets_(maintenance_targets(context, {Lifecycle::kAllocated, Lifecycle::kMaintenance},
                                      problems_)),
         outage_(context, targets_, false) {}
@@ -33,22 +42,30 @@ class Reboot {
     if (problems_.empty()) {
       check_manager_access(context_, targets_, problems_);
       check_reachable();
-      outage_.check_risks(problems_, warnings_, quorum_);
+      if (reboots_) outage_.check_risks(problems_, warnings_, quorum_);
     }
     auto batches = cut();
-    if (!problems_.empty()) return problems_.refuse("nothing is rebooted");
-    plan_ = maintenance_plan(context_, targets_, "reboot");
+    if (!problems_.empty())
+      return problems_.refuse(patches_ ? "nothing is patched" : "nothing is rebooted");
+    plan_ = maintenance_plan(context_, targets_, patches_ ? "patch" : "reboot");
     plan_.warnings = std::move(warnings_);
     plan_.quorum = std::move(quorum_);
+    cut_at_canary(context_.request(), batches, plan_);
     leave_for_later(batches, plan_);
+    if (patches_ && reboots_)
+      plan_.notes.emplace_back(
+          "A node is drained only if it needs a reboot; otherwise it skips the stages in "
+          "brackets.");
+    if (patches_) plan_.stages.push_back(on_nodes(stage_name::kFetch, targets_));
     bool seen = !outage_.managers().empty();  // the first batch follows an observation
     if (seen) plan_.stages.push_back(outage_.observe());
     for (const NodeList& batch : batches) {
       ++number_;
       const bool manager = plan_.work.roles[batch[0]->id] == fleet::Role::kManager;
-      if (manager && !seen) add(outage_.observe());
+      if (manager && !seen) add(outage_.observe(), kHasWork);
       seen = false;
-      add_batch(batch);
+      if (patches_) add(on_nodes("patch", batch), kHasWork);
+      reboots_ ? add_batch(batch) : add(on_nodes(stage_name::kVerify, batch), kHasWork);
     }
     return std::move(plan_);
   }
@@ -79,8 +96,9 @@ class Reboot {
     return out;
   }
 
-  void add(Stage stage) {
+  void add(Stage stage, const char* condition = kNeedsReboot) {
     stage.batch = number_;
+    if (patches_) stage.only_if = condition;
     plan_.stages.push_back(std::move(stage));
   }
 
@@ -105,6 +123,8 @@ class Reboot {
       if (active) drain.availability[node->id] = Availability::kActive;
       plan_.warnings.push_back(std::move(*warning));
     }
+    const NodeList withdrawn = stays ? NodeList{} : withdrawing(context_, batch);
+    if (auto withdraw = withdraw_stage(context_, withdrawn)) add(std::move(*withdraw));
     if (!stays) add(std::move(drain));
     if (!handing.empty()) {
       add(handover_stage(context_.snapshot(), context_.catalog(), "handover", ids_of(handing),
@@ -112,10 +132,12 @@ class Reboot {
       add(outage_.observe());
     }
     add(on_nodes("reboot", batch));
-    add(on_nodes(stage_name::kVerify, batch));
-    if (!handing.empty()) {
-      Stage back = handover_stage(context_.snapshot(), context_.catalog(), "takeback",
-                                  ids_of(handing), true);
+    add(on_nodes(stage_name::kVerify, batch), kHasWork);
+    std::set<std::string> returning = ids_of(handing);
+    returning.merge(ids_of(withdrawn));
+    if (!returning.empty()) {
+      Stage back =
+          handover_stage(context_.snapshot(), context_.catalog(), "takeback", returning, true);
       back.restores = true;
       add(std::move(back));
     }
@@ -129,6 +151,7 @@ class Reboot {
   }
 
   const Context& context_;
+  const bool patches_, reboots_;
   fleet::Problems problems_;
   std::vector<Problem> warnings_;
   std::map<std::string, QuorumView> quorum_;
@@ -141,7 +164,15 @@ class Reboot {
 }  // namespace
 
 Result<Plan> plan_reboot(const Context& context) {
-  return Reboot(context).make();
+  return Reboot(context, false).make();
+}
+
+Result<Plan> plan_patch(const Context& context) {
+  return Reboot(context, true).make();
+}
+
+std::vector<Problem> recheck_patch(const Context& context, const Plan& plan) {
+  return context.request().no_reboot ? std::vector<Problem>() : recheck_stopping(context, plan);
 }
 
 }  // namespace clusterctl::plan

@@ -62,7 +62,10 @@ const std::vector<std::string> kKeys{"keep_existing",
                                      "swarm_id",
                                      "skip_backup",
                                      "from",
-                                     "from_backup"};
+                                     "from_backup",
+                                     "canary",
+                                     "no_reboot",
+                                     "unasked"};
 const std::vector<std::string> kLevels{"membership", "state", "packages", "images"};
 
 void one_of(fleet::Problems& problems, const std::string& value,
@@ -120,11 +123,14 @@ void read_rolling(fleet::Problems& problems, const Json& body, Request& r) {
     if (!budget(r.max_unavailable, 100))
       bad("max_unavailable", "a number of at least 1, or a percentage such as \"10%\"");
   }
-  if (const auto given = body.find("max_failures"); given != body.end()) {
+  for (const auto& [key, count] :
+       {std::pair{"max_failures", &r.max_failures}, {"canary", &r.canary}}) {
+    const auto given = body.find(key);
+    if (given == body.end()) continue;
     const int64_t number = whole_number_of(*given).value_or(0);
     const bool fits = number >= 1 && number <= static_cast<int64_t>(kMaxNodes);
-    if (fits) r.max_failures = static_cast<int>(number);
-    if (!fits) bad("max_failures", fmt::format("a whole number from 1 to {}", kMaxNodes));
+    if (fits) *count = static_cast<int>(number);
+    if (!fits) bad(key, fmt::format("a whole number from 1 to {}", kMaxNodes));
   }
   r.accept_downtime = problems.take(get_bool(body, "accept_downtime"));
   r.always = problems.take(get_bool(body, "always"));
@@ -298,6 +304,7 @@ Json to_json(const Request& r) {
   if (r.silence_timeout) out["silence_timeout"] = r.silence_timeout->count();
   if (!r.max_unavailable.empty()) out["max_unavailable"] = r.max_unavailable;
   if (r.max_failures != 1) out["max_failures"] = r.max_failures;
+  if (r.canary > 0) out["canary"] = r.canary;
   if (r.drain != "auto") out["drain"] = r.drain;
   if (r.accept_downtime) out["accept_downtime"] = true;
   if (r.always) out["always"] = true;

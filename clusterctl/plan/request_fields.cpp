@@ -51,6 +51,7 @@ void check_rolling(fleet::Problems& problems, const Request& r) {
   const Kind& kind = kind_of(r.kind);
   check_field(problems, r, !r.max_unavailable.empty(), Field::kMaxUnavailable);
   check_field(problems, r, r.max_failures != 1, Field::kMaxFailures);
+  check_field(problems, r, r.canary > 0, Field::kCanary);
   check_field(problems, r, r.always, Field::kAlways);
   check_field(problems, r, r.drain != "auto", Field::kDrain);
   check_field(problems, r, !r.services.empty(), Field::kServices,

@@ -45,6 +45,7 @@ class ServiceUpgrade {
     check_variable();
     if (service_ && problems_.empty()) check_steps();
     if (service_ && service_->needs_tasks) check_active();
+    if (service_ && service_->upgrade != "node") check_whole();
     Request request = request_;
     request.vars = vars_of(context_.catalog(), request_);
     auto plan = plan_rolling(Context(context_.snapshot(), context_.catalog(), request));
@@ -60,6 +61,7 @@ class ServiceUpgrade {
   void check_variable();
   void check_steps();
   void check_active();
+  void check_whole();
   void check_installed(const Plan& plan);
   void finish(Plan& plan) const;
 
@@ -146,6 +148,18 @@ void ServiceUpgrade::check_active() {
                                       away ? "maintenance exit" : "activate", node->name),
                           node->name});
   }
+}
+
+// The service's own tool changes many nodes with one command.
+void ServiceUpgrade::check_whole() {
+  if (request_.canary == 0) return;
+  problems_.add(
+      Code::kInvalid,
+      Problem{
+          "not_for_kind",
+          fmt::format("{} cannot wait after the first nodes, because its own tool upgrades them",
+                      name_),
+          "leave out --canary", ""});
 }
 
 // A version variable may also be the one that enables its service, but the door `upgrade` expects

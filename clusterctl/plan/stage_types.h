@@ -22,6 +22,8 @@ inline constexpr const char* kForget = "forget";
 inline constexpr const char* kDrain = "drain";
 inline constexpr const char* kBackup = "backup";
 inline constexpr const char* kOfflineBackup = "offline-backup";
+inline constexpr const char* kFetch = "fetch";
+inline constexpr const char* kRollback = "rollback";
 }  // namespace stage_name
 
 // Says what a stage does to its targets.
@@ -71,6 +73,12 @@ struct StageType {
   bool copies_data = false;
   // The run works through any one of its targets, so it has succeeded if one has brought a report.
   bool any_target = false;
+  // The run only downloads what a later stage installs, so its failure is no fault of the node.
+  bool downloads = false;
+  // The run gives the scheduler the labels of its targets (plan/labels.h).
+  bool sends_labels = false;
+  // The run installs the operating system's updates.
+  bool patches = false;
 };
 
 std::span<const StageType> stage_types();

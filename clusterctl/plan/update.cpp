@@ -322,6 +322,7 @@ void Update::fill() {
       plan_.work.roles[node->id] = role_of(catalog_, *node).value_or(Role::kWorker);
     }
   }
+  if (!by_tool_) cut_at_canary(request_, batches_, plan_);
   leave_for_later(batches_, plan_);
   UpdateStages stages(context_, services_, plan_);
   if (!installed_.empty()) stages.confirm_version(installed_);

@@ -9,8 +9,10 @@
 #include "plan/added_services.h"
 #include "plan/drift.h"
 #include "plan/kinds.h"
+#include "plan/labels.h"
 #include "plan/no_drain.h"
 #include "plan/repair.h"
+#include "plan/withdrawal.h"
 
 namespace clusterctl::plan {
 
@@ -35,9 +37,17 @@ void UpdateStages::confirm_version(const NodeList& nodes) {
 }
 
 void UpdateStages::begin(const NodeList& targets) {
+  const bool is_first_plan = !request_.compared;
+  if (kind_of(request_.kind).compares && is_first_plan) {
+    if (auto labels = labels_stage(context_, targets)) plan_.stages.push_back(std::move(*labels));
+  }
   plan_.stages.push_back(stage(stage_name::kCheck, targets));
   const bool every_node = request_.always || request_.drain == "always";
   plan_.stages.back().vars.compare = kind_of(request_.kind).compares && !every_node;
+  const catalog::Service* upgraded =
+      request_.version.empty() ? nullptr : context_.catalog().service(request_.services[0]);
+  if (upgraded && upgraded->fetches && is_first_plan)
+    plan_.stages.push_back(stage(stage_name::kFetch, targets));
   plan_.stages.push_back(stage(stage_name::kObserve, context_.managers()));
 }
 
@@ -49,21 +59,19 @@ bool UpdateStages::should_drain(const Node& node) const {
   if (request_.drain != "always" && skips_drain(context_, node)) return false;
   if (request_.drain == "always" || request_.disrupted.count(node.id)) return true;
   const auto services = services_.after(node);
-  const bool disrupts = std::any_of(services.begin(), services.end(), [&](const std::string& s) {
-    return services_.covers(s) && context_.catalog().service(s)->disrupts == "node";
-  });
+  const bool disrupts = services_.disrupts(node, "node");
   // The comparison asks for a drain if an added service changes the engine after all.
   const bool compares = kind_of(request_.kind).compares && !request_.always;
   if (compares && request_.vars.empty() && is_intact(&node) &&
       only_adds_services(context_.snapshot(), context_.catalog(), node, services))
     return false;
   const fleet::Applied& applied = *node.status.applied;
-  // The new address of a manager is only a line in the hosts file, and needs no drain.
-  const size_t moves = applied.moved_managers.size();
-  const bool marked = moves > 0 ? !is_intact(&node) : !node.status.conditions.empty();
+  // Labels need no drain, nor does the new address of a manager, which is a line in the hosts file.
+  const size_t harmless = applied.moved_managers.size() + (labels_drift(node) ? 1 : 0);
+  const bool marked = harmless > 0 ? !is_intact(&node) : !node.status.conditions.empty();
   const bool differs = !request_.vars.empty() || marked || applied.versions != node.spec.versions ||
                        applied.services != services || applied.vars_fingerprint.empty() ||
-                       drift_of(context_.snapshot(), context_.catalog(), node).size() > moves;
+                       drift_of(context_.snapshot(), context_.catalog(), node).size() > harmless;
   return disrupts && differs;
 }
 
@@ -93,7 +101,7 @@ std::map<std::string, Availability> UpdateStages::to_drain(const NodeList& batch
   for (const Node* node : batch) {
     // An upgrade of the engine alone does not start the other services.
     if (last_availability(*node) != Availability::kActive && !request_.services.empty() &&
-        services_.covers("docker")) {
+        services_.disrupts(*node, "node")) {
       if (auto warning = needs_start_by_update(context_, *node))
         plan_.warnings.push_back(std::move(*warning));
     }
@@ -110,6 +118,18 @@ std::map<std::string, Availability> UpdateStages::to_drain(const NodeList& batch
            "", node->name});
     }
   }
+  return out;
+}
+
+// A node in maintenance has withdrawn already, and has to stay so.
+NodeList UpdateStages::disturbed_nodes(const NodeList& batch,
+                                       const std::map<std::string, Availability>& drained) const {
+  NodeList out = withdrawing(context_, batch);
+  std::erase_if(out, [&](const Node* node) {
+    const bool stops = drained.contains(node->id) || services_.disrupts(*node, "node") ||
+                       services_.disrupts(*node, "service");
+    return !stops || node->status.maintenance || needs_repair(context_, *node);
+  });
   return out;
 }
 
@@ -140,6 +160,8 @@ void UpdateStages::add_batch(const NodeList& batch, bool observe_first) {
   const int number = next_batch();
   if (observe_first) add(stage(stage_name::kObserve, context_.managers()), number);
   const auto drain = to_drain(batch);
+  const NodeList disturbed = disturbed_nodes(batch, drain);
+  if (auto withdraw = withdraw_stage(context_, disturbed)) add(std::move(*withdraw), number);
   if (!drain.empty()) {
     Stage s =
         availability_stage(context_.snapshot(), context_.catalog(), stage_name::kDrain, drain);
@@ -157,6 +179,7 @@ void UpdateStages::add_batch(const NodeList& batch, bool observe_first) {
   }
   add(convergence(batch), number);
   add(stage(stage_name::kVerify, batch), number);
+  if (auto back = reenter_stage(context_, disturbed)) add(std::move(*back), number);
   if (drain.empty()) return;
   std::map<std::string, Availability> before;
   for (const auto& [id, to] : drain)

@@ -1,6 +1,7 @@
 // Builds the stages of a rolling update or service upgrade.
-// After check and observe, each batch runs [drain] → site or upgrade → verify → [restore]. Internal
-// to this room; used only during the planning call.
+// After [labels], check, [fetch] and observe, each batch runs [withdraw] → [drain] → site or
+// upgrade → verify → [takeback] → [restore]. Internal to this room; used only during the planning
+// call.
 #pragma once
 
 #include <map>
@@ -35,6 +36,8 @@ class UpdateStages {
   int next_batch() const { return plan_.stages.empty() ? 1 : plan_.stages.back().batch + 1; }
   bool should_drain(const Node& node) const;
   std::map<std::string, fleet::Availability> to_drain(const NodeList& batch);
+  NodeList disturbed_nodes(const NodeList& batch,
+                           const std::map<std::string, fleet::Availability>& drained) const;
 
   const Context& context_;
   const Request& request_;

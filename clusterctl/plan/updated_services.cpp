@@ -18,6 +18,12 @@ bool UpdatedServices::concerns(const Node& node) const {
          std::any_of(later.begin(), later.end(), covered);
 }
 
+bool UpdatedServices::disrupts(const Node& node, std::string_view what) const {
+  return std::ranges::any_of(after(node), [&](const std::string& name) {
+    return covers(name) && context_.catalog().service(name)->disrupts == what;
+  });
+}
+
 Json UpdatedServices::vars(const Node& node) const {
   return effective_vars(context_.snapshot(), context_.catalog(), node,
                         node.status.applied->host_group, context_.request().vars);

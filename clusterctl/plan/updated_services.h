@@ -18,6 +18,8 @@ class UpdatedServices {
   bool covers(const std::string& service) const;
   // Returns true if the node runs a covered service before or after the update.
   bool concerns(const Node& node) const;
+  // Returns true if a covered service of the node stops `what`, a value of Service::disrupts.
+  bool disrupts(const Node& node, std::string_view what) const;
   // Returns the node's effective variables, including those of the request.
   Json vars(const Node& node) const;
   // Returns the node's services after a full update. Changed variables may have added or removed

@@ -116,6 +116,23 @@ class Node:
             return 127, "", "%s: %s" % (words[0], error.strerror)
         return done.returncode, done.stdout.decode("utf-8", "replace"), done.stderr.decode("utf-8", "replace")
 
+    def http_status(self, url: str) -> int:
+        """Returns the status of a GET, or 0 if nothing answers. It uses no proxy, and leaves the certificate to `verify`."""
+        import http.client  # Most looks do without these, and their import takes time.
+        import ssl
+        scheme, _slashes, place, path = (url + "/").split("/", 3)
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+        connection = (http.client.HTTPSConnection(place, timeout=self.left(3), context=context) if scheme == "https:"
+                      else http.client.HTTPConnection(place, timeout=self.left(3)))
+        try:
+            connection.request("GET", "/" + path[:-1])
+            return connection.getresponse().status
+        except (OSError, http.client.HTTPException):
+            return 0
+        finally:
+            connection.close()
+
     def unit(self, name: str) -> Dict[str, str]:
         """Returns systemd's properties of the unit as they are now."""
         names = self.units if name in self.units else [name]

@@ -15,7 +15,7 @@ COMMANDS = {
     "node demote": "m3", "node drain": "w1", "node forget-hostkey": "w1", "node label": "w1 rack=r1", "node maintenance": "enter w1",
     "node move": "n1 192.0.2.98", "node pause": "w1", "node promote": "w1", "node reboot": "w1", "node reject": "pending", "node rename": "n1 n9",
     "node replace": "w1 --with n1", "node rm": "n1", "node update": "w1", "node verify": "m[1-3] w1",
-    "cluster rotate": "ssh-key",
+    "cluster rotate": "ssh-key", "node patch": "--all",
     "node unlock": "m1 --var swarm_unlock_key=SWMKEY-1-x", "service upgrade": "docker --version 26.1",
     "cluster adopt": "m1", "cluster backup-policy": "--every 1d", "cluster recover": "--from m1", "node release-address": "m1",
 }

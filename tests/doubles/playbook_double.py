@@ -13,6 +13,7 @@ from authority_double import authority
 from restore_double import reconnect, redirect, restore
 from recover_double import assess, recover
 from rotation_double import rotate_keys, rotate_ssh
+from upkeep_double import fetch, labels, patch, rollback, send_labels, survey_upkeep
 
 VERSION = "2.14.18"
 DOORS = {"check": "check", "observe": "verify", "site": "main", "verify": "verify", "cleanup": "cleanup", "forget": "forget",
@@ -120,6 +121,8 @@ class Playbook(AdoptionMixin):
 
     rotate_keys, rotate_ssh = rotate_keys, rotate_ssh
 
+    fetch, labels, patch, rollback = fetch, labels, patch, rollback
+
     def check(self):
         self.events.play("Check", self.targets)
         hosts = self.begin(self.targets)
@@ -176,6 +179,8 @@ class Playbook(AdoptionMixin):
         if (host, service) in self.orders.about("certificate"):
             fact["certificate_ends"] = self.orders.about("certificate")[(host, service)]
         fact["warnings"] = [warning for warning in self.warnings("warning", host) if warning["service"] == service]
+        if service == "base" and self.orders.has("offered"):
+            fact["offered"] = {words[0]: words[1:] for words in self.orders.all("offered")}
         self.events.fact(host, "clusterctl_service_" + service, fact)
         return fact
 
@@ -222,6 +227,7 @@ class Playbook(AdoptionMixin):
         changed = self.cluster.join(host, self.var(host, "ansible_host", host), role, service) or (service == "swarm" and before != role)
         if service == "swarm":
             changed = self.cluster.set_availability(host, self.var(host, "clusterctl_availability", "active")) or changed
+            send_labels(self, host)
         return changed
 
     def site(self):
@@ -303,8 +309,9 @@ class Playbook(AdoptionMixin):
             elif [host] in self.orders.all("firewall") and self.var(host, "clusterctl_existing"):
                 opens = "the commission opens the ports of " + ", ".join(self.var(host, "clusterctl_services"))
                 self.events.fact(host, "clusterctl_warnings", [{"code": "firewall_ports", "message": opens}])
+            survey_upkeep(self, host)
             if host == self.given.vars.get("clusterctl_peer"):
-                found = [one for group in self.given.vars["clusterctl_drains"] for member in group for one in self.findings(member["name"])]
+                found = [one for group in self.given.vars.get("clusterctl_drains", []) for member in group for one in self.findings(member["name"])]
                 self.events.fact(host, "clusterctl_drain_findings", {"v": 1, "findings": found})
             if self.orders.has("autolock") and self.var(host, "clusterctl_role") == "manager" and not self.var(host, "swarm_unlock_key"):
                 self.events.fact(host, "clusterctl_restart_problem", {

@@ -59,7 +59,7 @@ def test_what_schedules_has_the_door_availability():
 
 def test_what_hands_over_has_the_door_handover():
     services = read(TOP / "playbooks" / "catalog.yml")["services"]
-    named = [name for name, service in services.items() if service.get("hands_over")]
+    named = [name for name, service in services.items() if service.get("hands_over") or service.get("withdraws")]
     assert named
     assert [role.name for role in ROLES if (role / "tasks" / "handover.yml").exists()] == sorted(named)
 
@@ -142,8 +142,8 @@ def test_every_delegate_is_a_host_name():
 
 
 def test_every_variable_that_names_a_file_of_the_control_host_is_guarded():
-    """The controller refuses its own files in these variables, and has a list of them."""
-    guarded = set(re.findall(r'"(\w+)"', re.search(r"kHostFiles\{(.*?)\};", (TOP / "clusterctl/controller/vars/own_files.cpp").read_text(), re.S)[1]))
+    """The controller refuses its own files in these variables, and the catalog names them."""
+    guarded = {name for entry in read(TOP / "playbooks/catalog.yml")["services"].values() for name in entry.get("host_files", [])}
     declared = {name for role in ROLES for door in specs(role).values() for name in door.get("options", {})}
     text = "\n".join(path.read_text() for path in TOP.glob("roles/*/*/*.yml"))
     read_here = set(re.findall(r"lookup\('ansible\.builtin\.\w+', (\w+)", text))

@@ -47,7 +47,7 @@ def test_only_an_engine_that_says_so_is_in_no_swarm(plugin):
 
 
 def test_all_managers_get_one_secret(plugin, tmp_path):
-    stored, path = plugin("filter", "ucarp_secret").ucarp_stored_secret, tmp_path / "ucarp" / "secret"
+    stored, path = plugin("filter", "clusterctl_secrets").clusterctl_stored_secret, tmp_path / "ucarp" / "secret"
     with concurrent.futures.ThreadPoolExecutor(8) as pool:
         secret, = set(pool.map(stored, [str(path)] * 8))
     assert re.fullmatch(r"[A-Za-z0-9]{16}", secret) and list(path.parent.iterdir()) == [path] and path.stat().st_mode & 0o777 == 0o600

@@ -189,6 +189,7 @@ interface Service {
   unhealthy: { name: string }[];
   quorum?: Members | null;
   upgradable: boolean;
+  offered?: string[];
 }
 
 interface HistoryEntry {
@@ -280,6 +281,7 @@ interface TaskEvent {
 }
 
 interface PlanStage {
+  only_if?: string;
   name: string;
   nodes: string[];
   batch?: number;

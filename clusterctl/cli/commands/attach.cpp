@@ -182,6 +182,17 @@ Result<int> show_outcome(Session& session, const Json& job, size_t used) {
   return fail(Code::kJobFailed, text(job, "reason"), error, hint.empty() ? log : hint);
 }
 
+bool has_paused_after_canaries(const Json& job) {
+  return std::ranges::any_of(field(job, "warnings"),
+                             [](const Json& w) { return text(w, "code") == "canary"; });
+}
+
+int show_pause(Session& session, const Json& job) {
+  if (session.structured()) session.data(job);
+  if (session.names_only()) session.line(text(job, "id"));
+  return has_paused_after_canaries(job) ? kExitOk : detached(session, text(job, "id"));
+}
+
 Result<int> follow_job(Session& session, const std::string& id, const std::string& path,
                        const Json& job, bool resumed) {
   std::vector<std::string> names;
@@ -194,6 +205,10 @@ Result<int> follow_job(Session& session, const std::string& id, const std::strin
     view.say("queued: " + waits);
   if (state == "paused" && !resumed)
     view.say(fmt::format("paused; clusterctl job resume {} continues it", id));
+  // The command ends where the job waits for its user. Whoever attaches later follows it to its
+  // end.
+  const bool has_canaries =
+      field(job, "request").contains("canary") && !resumed && !has_paused_after_canaries(job);
   Watch watch(session.terminal);
   client::Follow what;
   what.request.path = path + "/events";
@@ -201,7 +216,7 @@ Result<int> follow_job(Session& session, const std::string& id, const std::strin
   what.give_up_after = kReconnectTimeout;
   what.on_message = [&](const client::SseMessage& m) {
     view.message(m);
-    return !progress.ended();
+    return !progress.ended() && !(has_canaries && progress.paused());
   };
   what.keep_going = [&] {
     view.draw(false);
@@ -222,6 +237,7 @@ Result<int> follow_job(Session& session, const std::string& id, const std::strin
   auto final_job = get_with_retry(session, path);
   if (!final_job) return fail(final_job.error());
   const size_t used = show_job_warnings(session, *final_job, field(job, "warnings"));
+  if (has_canaries && !progress.ended()) return show_pause(session, *final_job);
   return show_outcome(session, *final_job, used);
 }
 

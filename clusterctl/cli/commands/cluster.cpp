@@ -12,6 +12,7 @@
 #include "cli/commands/cluster_commands.h"
 #include "cli/commands/health_requests.h"
 #include "cli/commands/job_kinds.h"
+#include "cli/commands/job_request.h"
 #include "cli/session.h"
 #include "cli/text.h"
 #include "cli/views/job_view.h"
@@ -19,8 +20,6 @@
 
 namespace clusterctl::cli {
 namespace {
-
-constexpr std::chrono::milliseconds kObservePoll{200};
 
 // Returns the newest observe job, or an empty object.
 Result<Json> running_observation(Session& session, const std::string& kind) {
@@ -35,13 +34,9 @@ Status observe(Session& session) {
   const std::string kind(job_kind_of_command("manager", "ls")->name);
   auto job = session.call("POST", "/v1/jobs", {{"kind", kind}});
   if (!job && job.error().reason == "duplicate") job = running_observation(session, kind);
+  if (job) job = await_quietly(session, std::move(*job));
   if (!job) return fail(job.error());
   const std::string id = text(*job, "id");
-  while (!id.empty() && !is_final_state(text(*job, "state"))) {
-    session.timer.sleep(kObservePoll);
-    job = session.get("/v1/jobs/" + id);
-    if (!job) return fail(job.error());
-  }
   if (id.empty() || text(*job, "state") == "succeeded") return {};
   return fail(Code::kJobFailed, "observe_failed",
               fmt::format("the managers could not be asked: {}", text(*job, "error")),

@@ -165,6 +165,10 @@ void JobCommand::deadline(Options& o) {
        "drain even if that stops tasks that cannot move to another node");
 }
 
+void JobCommand::canary(Options& o) {
+  value(o, "canary", "--canary", "N", "pause after the first N nodes, until clusterctl job resume");
+}
+
 void JobCommand::force(Options& o) {
   flag(o, "force", "--force",
        "proceed despite a refusal that offers --force, e.g. for a missing member");

@@ -54,6 +54,7 @@ class JobCommand : public Command {
   void removal(Options& o);
   void max_unavailable(Options& o);
   void deadline(Options& o);  // also --accept-downtime
+  void canary(Options& o);
   void force(Options& o);
   void allow_outage(Options& o);
   void vars(Options& o);

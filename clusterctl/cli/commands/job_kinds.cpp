@@ -106,6 +106,7 @@ constexpr std::array kJobKinds{
     JobKind{.name = "maintenance-enter", .verb = "maintenance", .make = make_node_maintenance},
     JobKind{.name = "maintenance-exit", .verb = "maintenance"},
     JobKind{.name = "reboot", .make = make_node_reboot},
+    JobKind{.name = "patch", .make = make_node_patch, .completes = NameKind::kCommissioned},
     JobKind{.name = "unlock",
             .summary = "Unlock managers that autolock has locked, and verify them",
             .details =

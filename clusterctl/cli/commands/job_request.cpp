@@ -120,4 +120,21 @@ Result<int> start_job(Session& session, const Json& body, bool detach, const Jso
   return kExitOk;
 }
 
+Result<Json> run_quietly(Session& session, const Json& body) {
+  auto job = session.call("POST", "/v1/jobs", body);
+  return job ? await_quietly(session, std::move(*job)) : job;
+}
+
+Result<Json> await_quietly(Session& session, Json job) {
+  constexpr std::chrono::milliseconds kPoll(200);
+  const std::string id = text(job, "id");
+  while (!id.empty() && !is_final_state(text(job, "state"))) {
+    session.timer.sleep(kPoll);
+    auto newer = session.get("/v1/jobs/" + id);
+    if (!newer) return newer;
+    job = std::move(*newer);
+  }
+  return job;
+}
+
 }  // namespace clusterctl::cli

@@ -15,5 +15,9 @@ Result<int> show_plan(Session& session, Json body);
 // idempotency key, so a lost response cannot start the job twice. Warnings that the user was `told`
 // before are not repeated. Returns the exit code.
 Result<int> start_job(Session& session, const Json& body, bool detach, const Json& told = Json());
+// Starts the job and returns it when it has ended. It shows nothing.
+Result<Json> run_quietly(Session& session, const Json& body);
+// Returns the job when it has ended.
+Result<Json> await_quietly(Session& session, Json job);
 
 }  // namespace clusterctl::cli

@@ -1,4 +1,4 @@
-// The commands `node maintenance enter|exit` and `node reboot`.
+// The commands `node maintenance enter|exit`, `node reboot` and `node patch`.
 #include <fmt/format.h>
 
 #include "base/name_lists.h"
@@ -108,8 +108,53 @@ class Reboot final : public OutOfService {
   }
 };
 
+class Patch final : public OutOfService {
+ public:
+  explicit Patch(const JobKind& kind)
+      : OutOfService(kind, "Install the operating system's updates, node by node") {
+    details = job_help(
+        "Downloads the updates on all nodes, then installs them on one manager at a time, and on\n"
+        "at most --max-unavailable workers at once. Only a node that needs a reboot afterwards\n"
+        "is drained and rebooted. Docker and etcd are left to clusterctl service upgrade.\n\n"
+        "The job stops if the cluster gets worse. --plan lists the packages.\n\n"
+        "Examples:\n"
+        "  clusterctl node patch --all --plan\n"
+        "  clusterctl node patch --host-group=service-worker --canary 1");
+  }
+
+  void options(Options& o) override {
+    targets(o);
+    o.flag("--all", all_, "patch every commissioned node");
+    flag(o, "no_reboot", "--no-reboot",
+         "never drain or reboot; a reboot that is due becomes a health check");
+    canary(o);
+    value(o, "max_failures", "--max-failures", "N",
+          "start no more batches once this many nodes have failed; default: 1");
+    leaving(o);
+    vars(o);
+    general(o);
+  }
+
+ private:
+  Status check() const override {
+    if (has_no_targets() == all_) return {};
+    return usage(
+        all_ ? "--all cannot be combined with a choice of nodes" : "name the nodes to patch",
+        "clusterctl node patch NAME…, or --selector, --host-group or --all");
+  }
+  bool asks() const override { return true; }
+  std::string question(const std::vector<std::string>& nodes) const override {
+    return fmt::format("Patch {} ({})?", count(nodes.size(), "node"), brief_names(nodes, 40));
+  }
+
+  bool all_ = false;
+};
+
 }  // namespace
 
+CommandPtr make_node_patch(const JobKind& kind) {
+  return std::make_unique<Patch>(kind);
+}
 CommandPtr make_node_maintenance(const JobKind& kind) {
   return std::make_unique<Maintenance>(kind);
 }

@@ -14,6 +14,7 @@
 #include "cli/commands/job_command.h"
 #include "cli/commands/job_factories.h"
 #include "cli/commands/job_kinds.h"
+#include "cli/commands/job_request.h"
 #include "cli/session.h"
 #include "cli/text.h"
 #include "cli/views/node_row.h"
@@ -83,9 +84,16 @@ class ServiceLs final : public Command {
         "Columns:\n"
         "  VERSION  the last reported version, with node counts if versions differ\n"
         "  HEALTHY  how many nodes report it healthy; those whose facts are old are unknown\n"
-        "  MEMBERS  how many quorum members are reachable";
+        "  MEMBERS  how many quorum members are reachable\n"
+        "  OFFERED  the newest version in the package lists of all its nodes; -o wide has all";
+  }
+  void options(Options& o) override {
+    o.flag("--refresh", refresh_, "let the nodes read their package lists anew, and verify them");
   }
   Result<int> run(Session& session) override {
+    if (refresh_) {
+      if (auto done = refresh(session); !done) return fail(done.error());
+    }
     auto services = session.get_all("/v1/services", {}, "services");
     if (!services) return fail(services.error());
     if (session.structured()) {
@@ -107,11 +115,26 @@ class ServiceLs final : public Command {
   }
 
  private:
+  // A failed verify has still recorded what the nodes told, and the list shows what is unhealthy.
+  static Status refresh(Session& session) {
+    const auto job = run_quietly(session, {{"kind", job_kind_of_command("node", "verify")->name},
+                                           {"vars", {{"base_refresh_package_lists", true}}}});
+    if (!job) return fail(job.error());
+    if (text(*job, "state") != "succeeded")
+      session.note(
+          fmt::format("job {} {}: {}", text(*job, "id"), text(*job, "state"), text(*job, "error")));
+    return {};
+  }
+
   static Table table(const Json& services, const FleetHealth& health, const Json& old_nodes,
                      bool wide) {
     std::vector<std::string> headers{"NAME", "VERSION", "NODES", "HEALTHY", "MEMBERS"};
     if (wide) headers.insert(headers.end(), {"TOLERATES", "LEADER", "AT", "OBSERVED"});
-    Table out(headers, {.give_way = {"VERSION", "NODES"}, .kept_below = {"VERSION"}});
+    const bool offers =
+        std::ranges::any_of(services, [](const Json& s) { return s.contains("offered"); });
+    if (offers) headers.emplace_back("OFFERED");
+    Table out(headers,
+              {.give_way = {"OFFERED", "VERSION", "NODES"}, .kept_below = {"OFFERED", "VERSION"}});
     for (const Json& service : services) {
       const Json& quorum = field(service, "quorum");
       const std::string name = text(service, "name");
@@ -123,6 +146,9 @@ class ServiceLs final : public Command {
                                join(texts(field(service, "endpoints")), ","),
                                short_time(field(service, "observed"))});
       }
+      std::vector<std::string> offered = texts(field(service, "offered"));
+      if (!wide && offered.size() > 1) offered.resize(1);
+      if (offers) row.emplace_back(join(offered, ", "));
       out.add_cells(std::move(row));
     }
     return out;
@@ -173,6 +199,8 @@ class ServiceLs final : public Command {
       session.note(
           fmt::format("{} on {}: -o wide tells why", name, ranges_or_node_count(others, kRoom)));
   }
+
+  bool refresh_ = false;
 };
 
 class ServiceUpgrade final : public RollingCommand {
@@ -186,21 +214,25 @@ class ServiceUpgrade final : public RollingCommand {
         "restarted. Nodes commissioned later also get the new version.\n\n"
         "The job first backs up the data of etcd, UCP or DTR, or the swarm's for docker. If that\n"
         "fails, nothing is upgraded.\n\n"
-        "Downgrades are refused, and some services cannot skip a minor version. If a node\n"
-        "fails, its desired version is reset to the old one; continue with\n"
-        "clusterctl job resume.\n\n"
+        "Packages and images are fetched on all nodes before the first drain. The job stops if\n"
+        "the cluster gets worse. Downgrades are refused, and some services cannot skip a minor\n"
+        "version. A node that fails gets its former version back where the service allows\n"
+        "that; continue with clusterctl job resume.\n\n"
         "Example:\n"
         "  clusterctl service upgrade docker --version 24.0 --plan");
   }
   void options(Options& o) override {
     o.argument("NAME", name_, "name of the service; see clusterctl service ls");
+    names(o, "NODES", "upgrade only these nodes, which may be in maintenance; default: all");
     value(o, "version", "--version", "VERSION",
           "new version or version prefix; 24.0 means any 24.0.x")
         .required = true;
     flag(o, "skip_backup", "--skip-backup", "do not back up the service's data first");
+    canary(o);
     batches(o);
     draining(o);
-    keep_on_failure(o, "leave a failed node as it is, without restoring its availability");
+    keep_on_failure(o,
+                    "leave a failed node as it is, without restoring its version or availability");
     deadline(o);
     allow_outage(o);
     common(o);

@@ -8,7 +8,8 @@
 
 namespace clusterctl::cli {
 
-FleetHealth::FleetHealth(const Json& status) : services_(field(status, "services")) {
+FleetHealth::FleetHealth(const Json& status)
+    : services_(field(status, "services")), leaders_(texts(field(status, "leaders"))) {
   const Json& health = field(status, "health");
   const auto now = parse_time(text(health, "time"));
   if (!now) return;

@@ -6,6 +6,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "base/clock.h"
 #include "base/json.h"
@@ -32,6 +33,8 @@ class FleetHealth {
   bool has_lost_majority(const std::string& service) const;
   // Returns true if none of the members that were reachable has current facts.
   bool is_quorum_old(const std::string& service) const;
+  // Returns the services whose leader is the cluster's, by rank. An older daemon names none.
+  const std::vector<std::string>& leaders() const { return leaders_; }
   // These return the cells TOLERATES and LEADER.
   std::string tolerates(const std::string& service, const Json& quorum) const;
   std::string leader(const std::string& service, const Json& quorum) const;
@@ -43,6 +46,7 @@ class FleetHealth {
   std::set<std::string> unseen_, vanished_;
   std::map<std::string, std::string> outages_;
   Json services_;
+  std::vector<std::string> leaders_;
 };
 
 // `quorum` has the counts `members` and `reachable`.

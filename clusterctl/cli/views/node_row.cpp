@@ -1,6 +1,7 @@
 #include "cli/views/node_row.h"
 
 #include <algorithm>
+#include <map>
 
 #include "base/strings.h"
 #include "cli/cells.h"
@@ -180,8 +181,26 @@ std::string shown_services(const Json& node, const std::string& except) {
   return join(out, ", ");
 }
 
+// An older daemon does not rank the services. A scheduler is known by its managers and workers.
+static std::vector<std::string> schedulers_first(const Json& nodes) {
+  std::map<std::string, bool> schedules;
+  const auto is_scheduled = [](const Json& one) {
+    return text(one, "role") == "manager" || text(one, "role") == "worker";
+  };
+  for (const Json& node : nodes) {
+    for (const auto& [name, report] : status(node, "services").items())
+      schedules[name] = schedules[name] || is_scheduled(report) ||
+                        std::ranges::any_of(field(report, "members"), is_scheduled);
+  }
+  std::vector<std::string> out;
+  for (const auto& [name, yes] : schedules) out.insert(yes ? out.begin() : out.end(), name);
+  return out;
+}
+
 std::string leader_of(const Json& nodes, const FleetHealth& health) {
-  for (const char* service : {"swarm", "ucp", "etcd"}) {
+  std::vector<std::string> ranked = health.leaders();
+  if (ranked.empty()) ranked = schedulers_first(nodes);
+  for (const std::string& service : ranked) {
     if (health.has_lost_majority(service)) return "";
     std::string newest, leader;
     for (const Json& node : nodes) {

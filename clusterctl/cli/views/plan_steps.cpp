@@ -53,6 +53,7 @@ std::vector<PlanTurn> turns_of_plan(const Json& plan) {
 // A stage that removes only some services of its nodes names them.
 std::string label_of_stage(const Json& stage, const std::map<std::string, std::string>& services) {
   std::string name = text(stage, "name");
+  if (text(stage, "only_if") == "needs_reboot") return "[" + name + "]";
   if (name != "cleanup" && name != "step-down") return name;
   for (const std::string& node : texts(field(stage, "nodes"))) {
     const std::string these = services_in_stage(stage, node);

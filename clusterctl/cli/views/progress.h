@@ -38,6 +38,7 @@ class Progress {
   Lines block(int width, int max_lines, Ms now) const;
 
   bool ended() const { return ended_; }
+  bool paused() const { return paused_; }
 
  private:
   struct Node {

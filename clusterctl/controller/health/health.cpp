@@ -101,6 +101,20 @@ std::shared_ptr<const Assessment> Health::assess() const {
   return out;
 }
 
+// A node that nobody has seen for a while says nothing against the job, whose runs ask it anyway.
+std::vector<job::Trouble> Health::outages() const {
+  std::vector<job::Trouble> out;
+  const auto assessment = assess();
+  for (const health::Row& row : assessment->report.rows) {
+    if (row.mute || !row.check->outage || row.level == health::Level::kUnknown) continue;
+    for (const health::Finding& f : row.findings) {
+      const std::string node = f.node ? f.node->id : "";
+      out.push_back({fmt::format("{}/{}/{}", row.key(), node, f.item), node, row.line()});
+    }
+  }
+  return out;
+}
+
 Result<health::Mute> Health::mute(const std::string& code, const Json& body, const Caller& caller) {
   const auto check = health::find_check(code);
   if (!check) return fail(check.error());

@@ -12,6 +12,7 @@
 #include "controller/health/looks.h"
 #include "controller/state/core.h"
 #include "health/report.h"
+#include "job/surroundings.h"
 
 namespace clusterctl::controller {
 
@@ -36,6 +37,8 @@ class Health {
   // Any thread may call `problems`, which returns those of the daemon itself.
   void set_own_problems(std::function<std::vector<Problem>()> problems) EXCLUDES(mutex_);
   std::shared_ptr<const Assessment> assess() const EXCLUDES(mutex_);
+  // Returns the outages that stop a rolling job if they are new.
+  std::vector<job::Trouble> outages() const EXCLUDES(mutex_);
 
   // `body` has "for" and "reason". Fails with kConflict "not_failing" unless the check has a row.
   Result<health::Mute> mute(const std::string& code, const Json& body, const Caller& caller);

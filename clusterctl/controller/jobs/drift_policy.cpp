@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -15,6 +14,7 @@
 #include "fleet/conditions.h"
 #include "fleet/node.h"
 #include "job/job.h"
+#include "plan/drift.h"
 #include "plan/kinds.h"
 #include "plan/plan.h"
 
@@ -61,25 +61,52 @@ bool any_job_paused(const State& state) {
   });
 }
 
+plan::Request request_for(std::string kind, std::vector<std::string> nodes) {
+  plan::Request out;
+  out.unasked = plan::kind_of(kind).takes.has(plan::Field::kUnasked);
+  out.kind = std::move(kind);
+  out.nodes = std::move(nodes);
+  return out;
+}
+
+// Returns updates for the services that differ only in the nodes that they follow. They wait until
+// no job runs, since that may add or remove further nodes.
+std::vector<plan::Request> following_updates(const State& state, const catalog::Catalog& catalog) {
+  std::vector<plan::Request> out;
+  const auto is_open = [](const auto& entry) { return !job::is_final(entry.second->state); };
+  for (const catalog::Service& service : catalog.services()) {
+    if (!service.follows || std::ranges::any_of(state.jobs, is_open)) continue;
+    const std::string reason = plan::drift_reason({plan::followed_item(service.name)});
+    auto nodes = due_nodes(state, fleet::condition::kDrifted);
+    std::erase_if(nodes, [&](const std::string& name) {
+      return fleet::find_condition(state.fleet->by_name(name)->status, fleet::condition::kDrifted)
+                 ->reason != reason;
+    });
+    out.push_back(request_for(plan::kind_name::kUpdate, std::move(nodes)));
+    out.back().services = {service.name};
+  }
+  return out;
+}
+
+std::vector<plan::Request> due_requests(const State& state, const catalog::Catalog& catalog) {
+  if (state.fleet->cluster.drift_policy != "auto") return following_updates(state, catalog);
+  return {request_for(plan::kind_name::kUpdate, due_nodes(state, fleet::condition::kDrifted)),
+          request_for(plan::kind_name::kVerify,
+                      due_nodes(state, fleet::condition::kNeedsVerification))};
+}
+
 }  // namespace
 
 void DriftPolicy::queue_due_jobs(Edit& edit) {
   const auto now = edit.state();
-  if (now->fleet->cluster.drift_policy != "auto" || now->fleet->isolated_since ||
-      any_job_paused(*now))
-    return;
-  const std::array<std::pair<std::string, std::string_view>, 2> kWork{
-      {{plan::kind_name::kUpdate, fleet::condition::kDrifted},
-       {plan::kind_name::kVerify, fleet::condition::kNeedsVerification}}};
+  if (now->fleet->isolated_since || any_job_paused(*now)) return;
   std::string refused;
-  for (const auto& [kind, condition] : kWork) {
-    plan::Request request;
-    request.kind = kind;
-    request.nodes = due_nodes(*now, condition);
+  for (plan::Request& request : due_requests(*now, edit.core().catalog())) {
     if (request.nodes.empty()) continue;
     auto plan = plan::make_plan(*now->fleet, edit.core().catalog(), request);
     if (!plan) {
-      refused = fmt::format("{} of {}: {}", kind, request.nodes.front(), plan.error().line());
+      refused =
+          fmt::format("{} of {}: {}", request.kind, request.nodes.front(), plan.error().line());
       // A refusal for the managers need not block the workers.
       std::erase_if(request.nodes, [&](const std::string& name) {
         return plan::role_of(edit.core().catalog(), *now->fleet->by_name(name)) ==

@@ -1,4 +1,5 @@
 // The drift policy `auto`, which queues update and verify jobs without being asked.
+// Under any policy, it keeps a service up to date with the nodes that it follows.
 // It queues one job per cause and leaves to the operator whatever that job could not fix.
 #pragma once
 

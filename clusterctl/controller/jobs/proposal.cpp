@@ -142,7 +142,8 @@ Status commit_proposal(Edit& edit, const job::Proposal& proposal) {
   if (const auto stored = now->jobs.find(job.id); stored != now->jobs.end()) {
     job.cancel_requested = job.cancel_requested || stored->second->cancel_requested;
     job.cancel_now = job.cancel_now || stored->second->cancel_now;
-    job.pause.requested = stored->second->pause.requested && !job::is_final(job.state);
+    job.pause.requested =
+        (stored->second->pause.requested || proposal.asks_for_pause) && !job::is_final(job.state);
     if (!job.overrun.at) job.overrun = stored->second->overrun;
     job.resource_version = stored->second->resource_version + 1;
   }

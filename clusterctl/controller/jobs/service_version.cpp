@@ -16,9 +16,11 @@ bool carries(const fleet::Node& node, const std::string& service) {
          contains(node.status.applied->services, service);
 }
 
-// Such nodes are upgraded when they return.
-bool is_out(const fleet::Node& node) {
-  return node.status.maintenance || node.status.presence == fleet::Presence::kDisappeared;
+// Such nodes are upgraded when they return. An operator who upgrades nodes during their maintenance
+// goes on with the others, so those count.
+bool is_out(const fleet::Node& node, bool in_steps) {
+  return (node.status.maintenance && !in_steps) ||
+         node.status.presence == fleet::Presence::kDisappeared;
 }
 
 }  // namespace
@@ -36,9 +38,13 @@ void settle_version(const State& now, const catalog::Catalog& catalog, const job
   };
   fleet::Snapshot after = *now.fleet;
   for (const auto& [id, node] : change.nodes) after.nodes.put(id, node);
+  const bool in_steps = std::ranges::any_of(job.nodes, [&](const job::NodeOutcome& n) {
+    const auto node = after.nodes.find(n.node);
+    return node != after.nodes.end() && node->second.status.maintenance;
+  });
   const bool all = std::all_of(after.nodes.begin(), after.nodes.end(), [&](const auto& entry) {
     const fleet::Node& node = entry.second;
-    return !carries(node, service->name) || is_out(node) || has_it(after, node);
+    return !carries(node, service->name) || is_out(node, in_steps) || has_it(after, node);
   });
   if (!all) return;
   change.by = job.initiator;

@@ -2,6 +2,7 @@
 // Any thread may call it.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -23,7 +24,8 @@ class Core;
 
 class Steppers final : public job::Surroundings {
  public:
-  explicit Steppers(Core& core) : core_(core) {}
+  using Outages = std::function<std::vector<job::Trouble>()>;
+  Steppers(Core& core, Outages outages) : core_(core), outages_(std::move(outages)) {}
 
   // Launches the jobs that were running when the last daemon stopped.
   void take_over_running(Edit& edit);
@@ -47,12 +49,14 @@ class Steppers final : public job::Surroundings {
   Result<job::Resolved> resolve(const Json& vars) const override;
   Result<Json> before_stage(const job::Job& job, const job::StageStatus& stage) override;
   Status after_stage(const job::Job& job, const job::StageStatus& stage) override;
+  std::vector<job::Trouble> troubles() const override { return outages_(); }
   void renew_keys(job::RunDefaults& defaults) const override;
 
  private:
   void note_exit(const std::string& job_id);
 
   Core& core_;
+  const Outages outages_;
   Guarded<std::map<std::string, std::jthread>> running_;  // by job id
   Guarded<std::vector<std::jthread>> exited_;
 };

@@ -6,12 +6,33 @@
 #include "controller/state/core.h"
 #include "job/survey.h"
 #include "plan/kinds.h"
+#include "plan/labels.h"
 
 namespace clusterctl::controller {
 namespace {
 
-// The page waits 30 s for an answer.
-constexpr std::chrono::seconds kSurveyLimit{25};
+// Clients wait 60 s for an answer. The nodes of a patch may have to download package lists.
+constexpr std::chrono::seconds kSurveyLimit{25}, kPatchSurveyLimit{55};
+
+Json member_of(const fleet::Node& node) {
+  Json ids = Json::object();
+  for (const auto& [service, status] : node.status.services) ids[service] = status.member_id;
+  return {{"name", node.name}, {"addr", node.spec.addr}, {"ids", std::move(ids)}};
+}
+
+// Returns the variable clusterctl_relabelled.
+Json relabelled_variable(const fleet::Snapshot& fleet, const plan::Questions& questions) {
+  Json out = Json::array();
+  for (const std::string& id : questions.labelled) {
+    const auto node = fleet.nodes.find(id);
+    const Json labels =
+        node == fleet.nodes.end() ? Json() : plan::labels_variable(node->second, true);
+    if (labels.is_null()) continue;
+    out.push_back(member_of(node->second));
+    out.back().update(labels);
+  }
+  return out;
+}
 
 // Returns the variable clusterctl_drains.
 Json drains_variable(const fleet::Snapshot& fleet, const plan::Questions& questions) {
@@ -20,12 +41,7 @@ Json drains_variable(const fleet::Snapshot& fleet, const plan::Questions& questi
     Json members = Json::array();
     for (const std::string& id : group) {
       const auto node = fleet.nodes.find(id);
-      if (node == fleet.nodes.end()) continue;
-      Json ids = Json::object();
-      for (const auto& [service, status] : node->second.status.services)
-        ids[service] = status.member_id;
-      members.push_back(
-          {{"name", node->second.name}, {"addr", node->second.spec.addr}, {"ids", std::move(ids)}});
+      if (node != fleet.nodes.end()) members.push_back(member_of(node->second));
     }
     out.push_back(std::move(members));
   }
@@ -48,6 +64,12 @@ Result<ansible::RunInput> survey_input(Core& core, const State& now, const job::
   }
   if (!questions.drains.empty())
     input->stage_vars["clusterctl_drains"] = drains_variable(*now.fleet, questions);
+  if (!questions.labelled.empty())
+    input->stage_vars["clusterctl_relabelled"] = relabelled_variable(*now.fleet, questions);
+  for (const ansible::Host& host : input->hosts) {
+    if (questions.patched.contains(host.id))
+      input->stage_vars["clusterctl_patched"].push_back(host.name);
+  }
   return input;
 }
 
@@ -68,7 +90,8 @@ plan::Survey take_survey(Core& core, const plan::Questions& questions, const Jso
   if (!input) return failed_survey(input.error().message);
   if (!core.survey_slots().try_acquire())
     return failed_survey("too many other plans are looking at nodes");
-  const auto result = side_run(core, *input, stage.def, kSurveyLimit);
+  const auto limit = questions.patched.empty() ? kSurveyLimit : kPatchSurveyLimit;
+  const auto result = side_run(core, *input, stage.def, limit);
   core.survey_slots().release();
   if (!result) return failed_survey(result.error().message);
   std::vector<std::string> hosts;
@@ -76,8 +99,7 @@ plan::Survey take_survey(Core& core, const plan::Questions& questions, const Jso
   for (const std::string& id : stage.nodes) hosts.push_back(now->fleet->nodes.at(id).name);
   plan::Survey out = job::read_survey(*result, hosts, stage.def.vars.peer);
   if (!result->complete())
-    out.trouble =
-        fmt::format("asking the nodes failed or took more than {} s", kSurveyLimit.count());
+    out.trouble = fmt::format("asking the nodes failed or took more than {} s", limit.count());
   return out;
 }
 

@@ -25,12 +25,13 @@ constexpr int64_t kRegistryMemoryMb = 7500;  // A machine that is sold with 8 GB
 // One machine is suggested to found the registry, if the cluster is to have one.
 bool suits_new_registry(const Sight& sight, const catalog::Catalog& catalog,
                         const fleet::Snapshot& fleet) {
-  const auto services = catalog.registry_services();
-  if (services.empty() || !catalog.unmet(*services[0], fleet.globals).empty()) return false;
+  const catalog::Service* registry = catalog.registry_for(fleet.globals);
+  if (!registry || !catalog.unmet(*registry, fleet.globals).empty()) return false;
   const fleet::Hardware& hardware = sight.machine.hardware;
   const std::string storage = fleet::var_text(fleet.globals, "dtr_storage");
   const bool is_local = storage.empty() || storage == "local" || storage == "filesystem";
-  if (hardware.memory_mb < kRegistryMemoryMb || (is_local && hardware.series == "b-series"))
+  if ((registry->quorum_members && hardware.memory_mb < kRegistryMemoryMb) ||
+      (is_local && hardware.series == "b-series"))
     return false;
   for (const auto& [id, node] : fleet.nodes) {
     const auto& requested = node.status.requested;

@@ -30,6 +30,7 @@ Status apply(fleet::Node& node, const job::NodeChange& change, Time now) {
   if (change.applied && !*change.applied) fleet::clear_applied(node);
   if (change.applied_availability)
     fleet::set_applied_availability(node, *change.applied_availability);
+  if (change.labels) node.status.labels = change.labels;
   if (change.maintenance) fleet::set_maintenance(node, *change.maintenance);
   if (change.adopted && !*change.adopted) node.status.adopted.reset();
   if (change.successor) fleet::set_successor(node, *change.successor);

@@ -5,6 +5,7 @@
 #include <set>
 #include <string_view>
 
+#include "base/strings.h"
 #include "controller/state/event_log.h"
 #include "controller/state/moved_managers.h"
 #include "fleet/conditions.h"
@@ -14,6 +15,7 @@
 #include "fleet/spec_fields.h"
 #include "job/job.h"
 #include "plan/drift.h"
+#include "plan/labels.h"
 #include "plan/pending.h"
 
 namespace clusterctl::controller {
@@ -24,8 +26,8 @@ using Reason = std::optional<std::string>;  // nullopt if the condition does not
 // Checks whether two records agree in everything that the conditions are derived from.
 bool same_inputs(const fleet::Node& a, const fleet::Node& b) {
   if (!fleet::same_but_labels(a.spec, b.spec) || a.status.lifecycle != b.status.lifecycle ||
-      a.status.applied != b.status.applied || a.status.presence != b.status.presence ||
-      a.status.conditions != b.status.conditions ||
+      plan::labels_drift(a) != plan::labels_drift(b) || a.status.applied != b.status.applied ||
+      a.status.presence != b.status.presence || a.status.conditions != b.status.conditions ||
       a.status.services.size() != b.status.services.size())
     return false;
   for (const auto& [name, s] : a.status.services) {
@@ -68,6 +70,12 @@ std::set<std::string> touched_nodes(const Change& change) {
     for (const job::NodeOutcome& n : job.nodes) out.insert(n.node);
   }
   return out;
+}
+
+bool follows_others(const catalog::Catalog& catalog, const fleet::Node& node) {
+  return node.status.applied && std::ranges::any_of(catalog.services(), [&](const auto& service) {
+           return service.follows && contains(node.status.applied->services, service.name);
+         });
 }
 
 void update_condition(Change& change, const fleet::Node& now, std::string_view type,
@@ -115,7 +123,7 @@ std::optional<std::string> DerivedConditions::derive(const State& before,
   };
   for (const auto& [id, node] : fleet.nodes) {
     const bool this_one = touched.count(id) != 0;
-    if (all || this_one) {
+    if (all || this_one || follows_others(catalog, node)) {
       const auto items = plan::drift_of(fleet, catalog, node);
       update_condition(change, node, fleet::condition::kDrifted,
                        items.empty() ? Reason() : Reason(plan::drift_reason(items)), now);

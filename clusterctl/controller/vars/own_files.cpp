@@ -11,7 +11,8 @@
 namespace clusterctl::controller {
 namespace {
 
-// The variables that name files or folders of the control host.
+// These variables name files or folders of the control host. They are guarded even if the catalog
+// does not mark them, because an operator's copy of it may be older than the mark.
 constexpr std::array kHostFiles{
     "docker_packages_dir",     "docker_repository_key_file",
     "dtr_certificate_file",    "dtr_key_file",
@@ -55,12 +56,14 @@ bool leads_to(const std::string& text, const std::vector<std::string>& places) {
 
 }  // namespace
 
-void guard_own_files(const std::vector<fs::path>& places, VariableTypes& types) {
+void guard_own_files(const std::vector<fs::path>& places, VariableTypes& types,
+                     std::vector<std::string> marked) {
   std::vector<std::string> real;
   for (const fs::path& place : places) {
     if (!place.empty()) real.push_back(without_links(place));
   }
-  for (const char* name : kHostFiles) {
+  marked.insert(marked.end(), kHostFiles.begin(), kHostFiles.end());
+  for (const std::string& name : marked) {
     const auto known = types.find(name);
     if (known == types.end()) continue;
     for (VariableType& type : known->second) type.not_in = real;

@@ -15,8 +15,9 @@
 namespace clusterctl::controller {
 
 // Makes check_types() refuse paths into `places` (files or whole directories) in every variable
-// that names files on the control host.
-void guard_own_files(const std::vector<fs::path>& places, VariableTypes& types);
+// that names files on the control host. `marked` holds those that the catalog names.
+void guard_own_files(const std::vector<fs::path>& places, VariableTypes& types,
+                     std::vector<std::string> marked = {});
 
 // Fails with kInvalid "bad_value" if `value`, a path or a list of paths, leads into `places`.
 Status check_not_own(std::string_view what, std::string_view name, const Json& value,

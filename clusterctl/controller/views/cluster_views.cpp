@@ -4,7 +4,9 @@
 #include <map>
 #include <set>
 
+#include "base/strings.h"
 #include "base/time_json.h"
+#include "base/versions.h"
 #include "fleet/placement_vip.h"
 #include "fleet/words.h"
 #include "plan/plan.h"
@@ -75,7 +77,21 @@ struct ServiceSummary {
   Json unhealthy = Json::array();
   std::set<std::string> endpoints;
   std::optional<Time> observed;
+  // These are on offer to each node that has told what it is offered, the newest first.
+  std::optional<std::vector<std::string>> offered;
 };
+
+void keep_common_offers(ServiceSummary& summary, const fleet::Node& node,
+                        const std::string& service, const std::string& running) {
+  for (const auto& [name, status] : node.status.services) {
+    if (!status.offered || !status.offered->contains(service)) continue;
+    const auto& here = status.offered->at(service);
+    if (!summary.offered) summary.offered = here;
+    std::erase_if(*summary.offered, [&](const std::string& version) {
+      return !contains(here, version) || is_older(version, running);
+    });
+  }
+}
 
 void count(ServiceSummary& summary, const fleet::Node& node, const std::string& service) {
   ++summary.nodes;
@@ -90,6 +106,7 @@ void count(ServiceSummary& summary, const fleet::Node& node, const std::string& 
   }
   if (seen == node.status.services.end()) return;
   ++summary.versions[seen->second.version];
+  keep_common_offers(summary, node, service, seen->second.version);
   if (healthy && !seen->second.endpoint.empty()) summary.endpoints.insert(seen->second.endpoint);
   summary.observed = std::max(summary.observed.value_or(Time{}), seen->second.observed);
 }
@@ -100,7 +117,7 @@ Json managers_view(const State& state, const catalog::Catalog& catalog) {
   const fleet::Snapshot& fleet = *state.fleet;
   const auto views = plan::observe_members(fleet, catalog);
   const fleet::View* scheduler = scheduler_of(views, catalog);
-  const auto holders = fleet::vip_holders(fleet);
+  const auto holders = fleet::vip_holders(fleet, catalog.address_service());
   const auto row = [&](const fleet::Node& node, const std::string& status) {
     const bool holds = std::find(holders.begin(), holders.end(), &node) != holders.end();
     return manager_json(node, status, views, holds);
@@ -143,6 +160,7 @@ Json services_view(const State& state, const catalog::Catalog& catalog) {
              {"unhealthy", t.unhealthy}, {"endpoints", t.endpoints},
              {"quorum", Json()},         {"observed", time_or_null(t.observed)}};
     row["upgradable"] = !service.version_variable.empty();
+    if (t.offered) row["offered"] = *t.offered;
     for (const fleet::View& view : views) {
       if (view.service != service.name || view.members.empty()) continue;
       const fleet::Count c = view.count();

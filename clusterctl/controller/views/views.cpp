@@ -12,6 +12,7 @@
 #include "fleet/placement_vip.h"
 #include "fleet/words.h"
 #include "job/job_json.h"
+#include "plan/carriers.h"
 #include "plan/plan.h"
 
 namespace clusterctl::controller {
@@ -53,16 +54,16 @@ Json service_counts(const std::vector<fleet::View>& views) {
   return out;
 }
 
-Json vip(const fleet::Snapshot& fleet) {
+Json vip(const fleet::Snapshot& fleet, const std::string& service) {
   const std::string address = get_string(fleet.globals, "service_vip").value_or("");
   if (address.empty()) return Json();
   Json holders = Json::array();
   std::optional<Time> observed;
-  for (const fleet::Node* node : fleet::vip_holders(fleet)) holders.push_back(node->name);
+  for (const fleet::Node* node : fleet::vip_holders(fleet, service)) holders.push_back(node->name);
   for (const auto& [id, node] : fleet.nodes) {
-    const auto ucarp = node.status.services.find("ucarp");
-    if (ucarp != node.status.services.end())
-      observed = std::max(observed.value_or(Time{}), ucarp->second.observed);
+    const auto report = node.status.services.find(service);
+    if (report != node.status.services.end())
+      observed = std::max(observed.value_or(Time{}), report->second.observed);
   }
   return {{"address", address},
           {"holders", holders},
@@ -109,7 +110,8 @@ Json status_view(const State& state, const catalog::Catalog& catalog, Time now,
   Json out{{"cluster", state.fleet->cluster.name},
            {"nodes", node_counts(*state.fleet)},
            {"services", service_counts(views)},
-           {"vip", vip(*state.fleet)},
+           {"leaders", catalog.leaders()},
+           {"vip", vip(*state.fleet, catalog.address_service())},
            {"monitor", monitor(*state.fleet)},
            {"problems", parts.problems ? status_problems(state, views, now) : Json::array()},
            {"failed_jobs", Json::array()},
@@ -134,11 +136,13 @@ Json inventory_view(const State& state, const catalog::Catalog& catalog,
   Json groups = Json::object();
   Json hostvars = Json::object();
   std::vector<std::string> managers, all;
+  std::set<std::string> carried;
   for (const auto& [id, node] : state.fleet->nodes) {
     if (!node.status.applied) continue;
     hostvars[node.name] = host_vars(state, catalog, node);
     groups[node.status.applied->host_group]["hosts"].push_back(node.name);
     all.push_back(node.name);
+    carried.insert(node.status.applied->services.begin(), node.status.applied->services.end());
     if (plan::role_of(catalog, node) == fleet::Role::kManager) managers.push_back(node.name);
   }
   std::sort(all.begin(), all.end());
@@ -150,6 +154,8 @@ Json inventory_view(const State& state, const catalog::Catalog& catalog,
   vars["clusterctl_pki_dir"] = pki_dir;
   vars["clusterctl_members"] = ansible::member_lines(state.fleet->nodes);
   vars["clusterctl_endpoint"] = !vip.empty() ? vip : only ? only->spec.addr : "";
+  if (Json known = plan::known_nodes(*state.fleet, catalog, carried); !known.empty())
+    vars["clusterctl_carriers"] = std::move(known);
   groups["clusterctl_targets"] = {{"hosts", all}};
   groups["all"] = {{"vars", vars}};
   groups["_meta"] = {{"hostvars", hostvars}};

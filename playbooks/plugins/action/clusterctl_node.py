@@ -53,6 +53,16 @@ def refuse_withheld_secrets(variables: dict, services: list) -> None:
             raise AnsibleError("%s is a secret, and the controller's inventory does not hold its value: pass it with -e" % name)
 
 
+def carriers(services: set, hosts: dict, hostvars: dict, catalog: dict) -> dict:
+    """Returns the hosts of each of these services. `hosts` has the group and the capabilities of each host."""
+    found = {service: [] for service in services}
+    for name, (group, capabilities) in sorted(hosts.items()):
+        host = {"name": name, "addr": hostvars[name].get("ansible_host", name), "role": filters.role_of(catalog, group, capabilities)}
+        for service in services.intersection(filters.services_of(catalog, {"host_group": group, "capabilities": capabilities}, hostvars[name])):
+            found[service].append(host)
+    return found
+
+
 def missing_variables(variables, catalog):
     """What an inventory that no controller wrote leaves open: only names that are not set."""
     host, groups = variables["inventory_hostname"], variables["groups"]
@@ -84,6 +94,10 @@ def missing_variables(variables, catalog):
     value("clusterctl_capabilities", lambda: list(capabilities(host)[1]))
     value("clusterctl_role", lambda: filters.role_of(catalog, *capabilities(host)))
     value("clusterctl_services", lambda: chosen_services(mine, catalog))
+    known = {other for name in mine["clusterctl_services"] for other in catalog["services"].get(name, {}).get("knows", [])}
+    if known:
+        hosts = {name: capabilities(name) for name in groups.get("clusterctl_targets", []) + groups.get("clusterctl_peers", [])}
+        value("clusterctl_carriers", lambda: carriers(known, hosts, hostvars, catalog))
     plain = "clusterctl_managers" not in mine
     members = [n for n in groups.get("clusterctl_targets", []) + groups.get("clusterctl_peers", [])
                if plain and n not in mine["clusterctl_leaving"] and filters.role_of(catalog, *capabilities(n)) == "manager"]

@@ -21,7 +21,7 @@ CATALOG = os.path.join(TOP, "playbooks", "catalog.yml")
 SERVICE_KEYS = {
     "on", "when", "needs", "needs_when", "needs_cluster", "version", "version_required", "upgrade", "steps", "least", "quorum", "disrupts",
     "keeps_last", "memory", "ports", "forbids", "formerly", "observed", "schedules", "hands_over", "limits", "needs_tasks", "no_drain",
-    "version_whole", "backup", "backup_live_from",
+    "version_whole", "backup", "backup_live_from", "labels", "withdraws", "address", "fetches", "rollback", "host_files", "reads", "knows", "follows",
 }
 # Stands for `capabilities` in catalogs that were written before it existed. The controller has the same.
 FIRST_CAPABILITIES = {
@@ -216,6 +216,15 @@ def clusterctl_handing_over(services, catalog=None):
     return [name for name in services if entries.get(name, {}).get("hands_over")]
 
 
+def clusterctl_marked(services: list, *keys: str) -> list:
+    """Returns the services whose entry in the catalog has one of these flags."""
+    return [name for name in services if any(read_catalog()["services"].get(name, {}).get(key) for key in keys)]
+
+
+def clusterctl_version_variable(service: str) -> str:
+    return read_catalog()["services"][service]["version"]
+
+
 def clusterctl_select(services, only=None):
     """The services of a host, narrowed to `clusterctl_only_services` when that is set."""
     return [name for name in services if is_empty(only) or name in only]
@@ -392,6 +401,7 @@ class FilterModule(object):
             "clusterctl_worker_turns": clusterctl_worker_turns,
             "clusterctl_schedulers": clusterctl_schedulers, "clusterctl_engines": clusterctl_engines,
             "clusterctl_handing_over": clusterctl_handing_over,
+            "clusterctl_marked": clusterctl_marked, "clusterctl_version_variable": clusterctl_version_variable,
             "clusterctl_select": clusterctl_select,
             "clusterctl_forgetting": clusterctl_forgetting,
             "clusterctl_peer_for": clusterctl_peer_for,

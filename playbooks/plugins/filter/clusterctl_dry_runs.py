@@ -1,4 +1,4 @@
-"""Turns the registered results of dry runs into the list that a door `compare` reports."""
+"""Turns registered results into what the doors `compare` and `verify` report."""
 
 from typing import Any, Callable, Dict, List, Mapping, Sequence
 
@@ -14,6 +14,27 @@ def clusterctl_would_change(results: Sequence[Mapping[str, Any]]) -> List[str]:
     return found
 
 
+def clusterctl_would_write(results: Sequence[Mapping[str, Any]]) -> List[str]:
+    """Lists the files that Ansible's own modules file, copy and template would change, also in a loop."""
+    found = []
+    for result in (one for task in results for one in task.get("results", [task]) if one.get("changed")):
+        arguments = (result.get("invocation") or {}).get("module_args") or {}
+        item = result.get("item")
+        path = item.get("dest") if isinstance(item, Mapping) else result.get("dest") or result.get("path") or arguments.get("dest")
+        found.append("wrote %s" % (path or "a file"))
+    return found
+
+
+def clusterctl_unit_fact(unit: Mapping[str, Any], faults: Sequence[Mapping[str, Any]] = ()) -> Dict[str, Any]:
+    """Makes a verify fact from a result of Ansible's module systemd, and from the first of the `faults` {wrong, message, cause?} that holds."""
+    status, name = unit.get("status") or {}, unit.get("name", "the service")
+    faults = [{"wrong": status.get("ActiveState") not in ("active", "reloading"), "message": "%s is not running" % name, "cause": "stopped"},
+              {"wrong": status.get("UnitFileState") != "enabled", "message": "%s is not enabled for boot" % name}, *faults]
+    fault: Mapping[str, Any] = next((one for one in faults if one["wrong"]), {})
+    return {"v": 1, "version": "", "healthy": not fault, "message": fault.get("message", ""), "cause": fault.get("cause", "")}
+
+
 class FilterModule:
     def filters(self) -> Dict[str, Callable[..., Any]]:
-        return {"clusterctl_would_change": clusterctl_would_change}
+        return {"clusterctl_would_change": clusterctl_would_change, "clusterctl_would_write": clusterctl_would_write,
+                "clusterctl_unit_fact": clusterctl_unit_fact}

@@ -6,6 +6,9 @@ base_endpoint_alias: clusterctl-endpoint
 base_extra_packages: []
 base_block_unattended_upgrades: true
 base_package_lists_max_age: 3600
+base_watch_updates: true
+base_refresh_package_lists: false
+base_patch_exclude: []
 base_lock_wait: 300
 base_min_free_mb: 2048
 base_max_clock_skew: 30

@@ -43,8 +43,10 @@ def base_hosts(hostvars, host, alias=""):
             seen.add(address)
     lines = lines[:1] + sorted(lines[1:]) if lines and lines[0].endswith(" " + host) else sorted(lines)
     endpoint = mine.get("clusterctl_endpoint") or ""
-    if alias and is_address(endpoint):
-        lines.append("%s %s" % (endpoint, alias))
+    # Behind a load balancer whose address is not known, no manager stands for the others.
+    is_spread = mine.get("vip_provider") == "external" and not mine.get("service_vip")
+    managers = [hostvars[name].get("ansible_host", "") for name in mine.get("clusterctl_managers") or [] if name in hostvars]
+    lines += ["%s %s" % (address, alias) for address in (managers if is_spread else [endpoint]) if alias and is_address(address)]
     return lines
 
 
@@ -131,6 +133,17 @@ def package_owners(services: list, variables: dict) -> dict:
     return owners
 
 
+def base_versioned_packages(services: list, variables: dict) -> dict:
+    """Returns the packages whose version is that of the service, for each service that has such."""
+    filters, found = _filters(), {}
+    for service in services:
+        edition = "archive" if variables.get(service + "_archive") else variables.get(service + "_edition")
+        names = filters.packages_of(service, variables["clusterctl_node"]["family"], edition, None, variables.get)[1]
+        if names:
+            found[service] = [name.rstrip("?") for name in names]
+    return found
+
+
 def base_package_changes(names: list, services: list, variables: dict, blacklist_changes: tuple = ()) -> list:
     """Returns a difference for each package that is missing or has the wrong version, and one for an outdated blacklist."""
     owners = package_owners(services, variables) if names else {}
@@ -174,8 +187,8 @@ def base_verdict(hardware, changes, name=""):
 
 class FilterModule(object):
     def filters(self):
-        return {
-            "base_hosts": base_hosts, "base_is_address": is_address, "base_own_lines": base_own_lines, "base_problems": base_problems,
+        return {"base_versioned_packages": base_versioned_packages,
+                "base_hosts": base_hosts, "base_is_address": is_address, "base_own_lines": base_own_lines, "base_problems": base_problems,
             "base_family_problems": base_family_problems, "base_package_problems": base_package_problems, "base_verdict": base_verdict,
             "base_package_changes": base_package_changes, "base_obstacles": base_obstacles,
         }

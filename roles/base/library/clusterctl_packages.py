@@ -80,6 +80,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 installed: {description: packages that were installed, type: list, elements: str, returned: always}
+own: {description: the named packages that clusterctl has ever installed, type: list, elements: str, returned: with O(state=present)}
 removed: {description: packages that were removed, type: list, elements: str, returned: always}
 kept: {description: recorded packages that were not removed and why, type: dict, returned: with O(state=absent)}
 changes: {description: changes to the blacklist, type: list, elements: str, returned: with O(state=present)}
@@ -202,6 +203,7 @@ def present(module, manager):
     installed, now, warnings = install(module, manager, record)
     changes = keep_blacklist(module, record)
     result = {"changed": bool(installed or changes), "installed": installed, "changes": changes, "versions": {name: now.get(name, "") for name in named(module)}}
+    result["own"] = sorted(named(module) & set(record["packages"]))
     return dict(result, msg="; ".join(warnings)) if warnings else result
 
 

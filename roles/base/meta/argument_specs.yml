@@ -28,6 +28,19 @@ argument_specs:
         type: int
         default: 3600
         description: Seconds after which the package lists are refreshed before an installation.
+      base_watch_updates:
+        type: bool
+        default: true
+        description: Report pending security updates, a due reboot and the versions on offer, in full looks and in C(node verify).
+      base_refresh_package_lists:
+        type: bool
+        default: false
+        description: Read the package lists anew before that report. C(service ls --refresh) sets it for one job.
+      base_patch_exclude:
+        type: list
+        elements: str
+        default: []
+        description: Names of further packages that C(node patch) leaves as they are.
       base_lock_wait:
         type: int
         default: 300
@@ -93,6 +106,15 @@ argument_specs:
     options: *options
   packages:
     short_description: Install the packages of every service of the host
+    options: *options
+  fetch:
+    short_description: Download the packages of an upgrade or of a patch, and install nothing
+    options: *options
+  patch:
+    short_description: Install the operating system's updates
+    options: *options
+  rollback:
+    short_description: Install the packages that an upgrade has replaced
     options: *options
   compare:
     short_description: "Read-only: list what main would change"

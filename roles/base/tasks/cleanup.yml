@@ -33,7 +33,9 @@
   clusterctl_unit:
     blocks:
       - {path: /etc/hosts, name: hosts}
-    absent: "{{ ['/var/lib/clusterctl-node/units'] + (base_unpackaged if clusterctl_cleanup_level in ['packages', 'images'] else []) }}"
+    absent: >-
+      {{ ['/var/lib/clusterctl-node/units', '/var/cache/clusterctl-former-packages']
+      + (base_unpackaged if clusterctl_cleanup_level in ['packages', 'images'] else []) }}
   when: clusterctl_cleanup_level != 'membership'
 
 - name: Restore what was replaced

@@ -27,3 +27,19 @@
   ansible.builtin.set_fact:
     clusterctl_warnings: "{{ clusterctl_warnings | default([]) + base_firewall_seen | base_firewall_notices(true) + base_firewall_obstacles }}"
   when: base_firewall_seen is not skipped
+
+- name: List the updates that a patch would install
+  base_patch:
+    op: survey
+    family: "{{ clusterctl_node.family }}"
+    held: "{{ base_held_packages }}"
+    versioned: "{{ base_versioned }}"
+    lock_wait: "{{ base_lock_wait }}"
+    max_age: "{{ base_package_lists_max_age }}"
+  register: base_surveyed
+  when: inventory_hostname in clusterctl_patched | default([])
+
+- name: Report the updates
+  ansible.builtin.set_fact:
+    clusterctl_updates: "{{ base_surveyed.updates }}"
+  when: base_surveyed is not skipped

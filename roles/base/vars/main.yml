@@ -52,3 +52,10 @@ base_openings: "{{ hostvars[inventory_hostname] | clusterctl_openings }}"
 base_firewall_obstacles: >-
   {{ base_firewall_seen | base_firewall_failures
   + hostvars | base_firewall_outsiders(ansible_play_hosts if clusterctl_role == 'manager' else [], base_openings) }}
+
+# A patch leaves these packages to an upgrade of their service.
+base_held_packages: "{{ clusterctl_services | select('in', base_restarting_packages) | map('extract', base_restarting_packages) | flatten + base_patch_exclude }}"
+base_versioned: "{{ clusterctl_services | base_versioned_packages(hostvars[inventory_hostname]) }}"
+# The search for updates takes about a second, so the verify stages of most jobs leave it out.
+base_seeks_updates: "{{ base_watch_updates | bool and (clusterctl_looking | default(false) or clusterctl_asks_for_updates | default(false)) }}"
+base_update_codes: [security_updates, reboot_due, updates_unknown]

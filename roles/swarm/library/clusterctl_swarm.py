@@ -10,7 +10,8 @@ module: clusterctl_swarm
 short_description: One step of joining, leaving or looking at a swarm
 description:
   - On the node itself C(status), C(init), C(join), C(inherit), C(leave), C(before_restart) and C(unlock). On a manager C(ask), C(token), C(admit),
-    C(demote), C(remove), C(predict), C(before_drain), C(schedule) and C(vacate).
+    C(demote), C(remove), C(predict), C(before_drain), C(schedule), C(vacate), C(label) and C(predict_labels).
+  - For the last two, each of O(members) also has the labels that are C(wanted), and those that it was C(given) before.
   - C(inherit) notes in the node's record that its swarm was there before the cluster. The last manager of such a swarm does not C(leave) it.
   - C(admit_all) admits O(members), given as C({name, node_id, role, availability}), one after another.
   - The result of C(token) holds a join token, so that task needs C(no_log).
@@ -18,7 +19,8 @@ options:
   op:
     description: The step.
     type: str
-    choices: [status, init, join, inherit, leave, before_restart, unlock, ask, token, admit, admit_all, demote, remove, predict, before_drain, schedule, vacate]
+    choices: [status, init, join, inherit, leave, before_restart, unlock, ask, token, admit, admit_all, demote, remove, predict, before_drain, schedule, vacate,
+      label, predict_labels]
     default: status
   wait:
     description: Seconds to wait for the state the step is about.
@@ -182,7 +184,8 @@ slots: {description: places of services that the member holds, type: list, eleme
 findings: {description: tasks of the member that cannot move or that leave data behind, type: list, elements: dict, returned: by before_drain}
 stranded: {description: ids of the services whose tasks cannot move, type: list, elements: str, returned: by before_drain}
 left: {description: "what the drain still waits for, as C({lines, more})", type: dict, returned: by vacate with O(reported)}
-prediction: {description: the fact clusterctl_drain_findings, type: dict, returned: by predict}
+prediction: {description: the fact clusterctl_drain_findings or clusterctl_label_findings, type: dict, returned: by predict and predict_labels}
+labelled: {description: the fact clusterctl_labelled, type: dict, returned: by label}
 problem: {description: "the fact clusterctl_restart_problem, or empty", type: dict, returned: by before_restart}
 settled: {description: whether its entry is as wanted, type: bool, returned: by ask}
 older: {description: ids of other entries that look like the node, type: list, elements: str, returned: by ask}
@@ -193,6 +196,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_engine import Engine, EngineError
 from ansible.module_utils.clusterctl_problem import Problem, in_words
 from ansible.module_utils.clusterctl_swarm import Swarm
+from ansible.module_utils.clusterctl_swarm_labels import Labeller
 from ansible.module_utils.clusterctl_swarm_lock import Lock
 from ansible.module_utils.clusterctl_swarm_manager import Manager
 from ansible.module_utils.clusterctl_swarm_node import Node
@@ -203,6 +207,7 @@ STEPS = {
     "status": Swarm, "init": Node, "join": Node, "inherit": Node, "leave": Node, "before_restart": Lock, "unlock": Lock,
     "ask": Manager, "token": Manager, "admit": Manager, "admit_all": Manager, "demote": Manager, "remove": Manager,
     "predict": Scheduler, "before_drain": Scheduler, "schedule": Scheduler, "vacate": Scheduler,
+    "label": Labeller, "predict_labels": Labeller,
 }
 
 

@@ -69,6 +69,9 @@ argument_specs:
   availability:
     short_description: "Through a manager: set the node's availability; a drain waits until it is empty"
     options: *options
+  labels:
+    short_description: "Through a manager: set the node's labels"
+    options: *options
   cleanup:
     short_description: Clean up to the level in clusterctl_cleanup_level
     options: *options

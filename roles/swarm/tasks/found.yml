@@ -72,5 +72,7 @@
 
 - name: Report whether the service is complete
   ansible.builtin.set_fact:
+    # The door main sets the labels, before the new swarm can have a service.
     clusterctl_founded_swarm: >-
-      {{ swarm_made.node_id is defined or inventory_hostname in hostvars[clusterctl_initiator].swarm_admission.admitted | default([]) }}
+      {{ clusterctl_scheduler_labels is not defined
+      and (swarm_made.node_id is defined or inventory_hostname in hostvars[clusterctl_initiator].swarm_admission.admitted | default([])) }}

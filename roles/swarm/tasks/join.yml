@@ -58,8 +58,9 @@
   when: swarm_anew
 
 - name: Take the place in the cluster
-  when: not swarm_asked.settled or swarm_older | length > 0
+  when: not swarm_asked.settled or swarm_older | length > 0 or clusterctl_scheduler_labels.new | default(false)
   vars:
+    swarm_has_labels: "{{ clusterctl_scheduler_labels is defined or swarm_older | length > 0 }}"
     swarm_replaced: "{{ [swarm_here.node_id] if swarm_anew else [] }}"
     swarm_older: "{{ (swarm_asked.older + swarm_replaced) | unique | swarm_own(hostvars, inventory_hostname) }}"
   block:
@@ -72,10 +73,17 @@
         port: "{{ swarm_port }}"
         managers: "{{ swarm_asked.managers }}"
         token: "{{ swarm_invitation.token }}"
-        availability: "{{ clusterctl_availability }}"
+        # The node gets no task before it has its labels.
+        availability: "{{ 'pause' if swarm_has_labels and clusterctl_availability == 'active' else clusterctl_availability }}"
         wait: "{{ swarm_wait }}"
       when: not swarm_asked.known
       register: swarm_joined
+
+    - name: Label the node
+      ansible.builtin.import_tasks: label_newcomer.yml
+      vars:
+        swarm_new_id: "{{ swarm_here.node_id if swarm_asked.known else swarm_joined.node_id }}"
+      when: clusterctl_scheduler_labels is defined
 
     - name: Admit the node and give it its role
       clusterctl_swarm:

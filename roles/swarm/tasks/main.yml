@@ -54,6 +54,12 @@
     - "'locked' not in swarm_elsewhere.results | default([]) | map(attribute='state', default='') | list"
   register: swarm_made
 
+- name: Label the first manager
+  ansible.builtin.import_tasks: label_newcomer.yml
+  vars:
+    swarm_new_id: "{{ swarm_made.node_id }}"
+  when: swarm_made is not skipped and clusterctl_scheduler_labels is defined
+
 - name: Join
   ansible.builtin.include_tasks: join.yml
   vars:

@@ -8,7 +8,7 @@
 # With another secret, the managers would not hear each other while they are updated, and two of them would hold the address.
 - name: Keep it on the control host, unless that has one
   ansible.builtin.set_fact:
-    ucarp_has_secret: "{{ (clusterctl_pki_dir ~ '/ucarp/secret') | ucarp_stored_secret(ucarp_read.secret) == ucarp_read.secret }}"
+    ucarp_has_secret: "{{ (clusterctl_pki_dir ~ '/ucarp/secret') | clusterctl_stored_secret(ucarp_read.secret) == ucarp_read.secret }}"
   when: ucarp_read.secret != '' and not ansible_check_mode
   no_log: true
 

@@ -1,7 +1,7 @@
 ---
 # Group id and secret differ between clusters on one network segment.
 ucarp_group: "{{ ucarp_vhid | int if ucarp_vhid | int > 0 else (clusterctl_cluster_name | hash('sha256'))[:8] | int(base=16) % 255 + 1 }}"
-ucarp_key: "{{ ucarp_secret if ucarp_secret | length > 0 else (clusterctl_pki_dir ~ '/ucarp/secret') | ucarp_stored_secret }}"
+ucarp_key: "{{ ucarp_secret if ucarp_secret | length > 0 else (clusterctl_pki_dir ~ '/ucarp/secret') | clusterctl_stored_secret }}"
 
 ucarp_provider: "{{ vip_provider | default('ucarp', true) }}"
 ucarp_provider_problems: "{{ hostvars | ucarp_provider_problems(inventory_hostname, clusterctl_managers | default([]), ucarp_provider) }}"

@@ -97,6 +97,11 @@ node maintenance:
   json: ["node maintenance enter w1 --plan"]
   refuse: ["node maintenance enter", "node maintenance exit w1", "node maintenance leave w1"]
   complete: ["node maintenance ", "node maintenance enter "]
+node patch:
+  show: ["node patch --all --plan", "node patch w1 --no-reboot --plan"]
+  json: ["node patch w1 --plan"]
+  refuse: ["node patch", "node patch w1 --all", "node patch n1 --plan", "node patch --all --canary 0 --plan"]
+  complete: ["node patch w"]
 node reboot:
   show: ["node reboot w1 --plan"]
   json: ["node reboot w1 --plan"]

@@ -57,6 +57,15 @@ TEST(Catalog, ReadsWhatTheDesignShows) {
             std::vector<std::string>{"docker"});
 }
 
+TEST(Catalog, AnOlderCatalogStillHasItsAddressAndItsLeaders) {
+  const auto c = Catalog::parse_text(kGood, "file.yml");
+  ASSERT_TRUE(c) << c.error().line();
+  EXPECT_EQ(c->address_service(), "ucarp");
+  EXPECT_EQ(join(c->leaders(), " "), "etcd swarm");
+  EXPECT_FALSE(c->service("docker")->fetches) << "its playbooks may lack fetch.yml";
+  EXPECT_FALSE(c->service("swarm")->labels);
+}
+
 TEST(Catalog, KeepsHostGroupsInFileOrder) {
   const auto c = Catalog::parse_text(
       "host_groups: {zeta: {manager: true}, alpha: {manager: true}, mid: {}}\n"
@@ -212,6 +221,9 @@ TEST(Catalog, ProblemsNameFileAndEntry) {
       {groups + "services: {a: {on: all, quorum: maybe}}", "quorum \"maybe\" is not known"},
       {groups + "services: {a: {on: all, upgrade: now}}", "upgrade \"now\" is not known"},
       {groups + "services: {a: {on: all, disrupts: all}}", "disrupts \"all\" is not known"},
+      {groups + "services: {a: {on: all, rollback: maybe}}", "rollback \"maybe\" is not known"},
+      {groups + "services: {a: {on: all, follows: maybe}}", "must be true or false"},
+      {groups + "services: {a: {on: all}}\nleaders: [b]", "\"b\" is no service"},
       {groups + "services: {a: {on: all, when: {}}}", "`when` must be"},
       {groups + "services: {a: {on: all, when: {x: [1]}}}", "needs a plain value"},
       {groups + "services: {a: {on: all, when: 5}}", "`when` must be"},

@@ -164,12 +164,12 @@ TEST_F(DomainTest, TheHistoryTellsWhatWhoAndWhy) {
       {{"name", "m1"}, {"spec", {{"addr", "10.0.0.1"}, {"host_group", "service-master"}}}},
       Caller::person("uid:7"));
   ASSERT_TRUE(added);
-  ASSERT_TRUE(c().nodes().patch("m1", {{"spec", {{"labels", {{"a", "1"}}}}}}, std::nullopt,
+  ASSERT_TRUE(c().nodes().patch("m1", {{"spec", {{"vars", {{"a", "1"}}}}}}, std::nullopt,
                                 Caller::person("uid:8", "moved")));
   for (const std::string service : {"etcd", "swarm"}) set_members(service, {"m1"});
   run({{"kind", "commission"}, {"nodes", {"m1"}}});
   EXPECT_THAT(history("m1"),
-              testing::ElementsAre("uid:7: 10.0.0.1", "uid:8: spec changed: labels",
+              testing::ElementsAre("uid:7: 10.0.0.1", "uid:8: spec changed: vars",
                                    "test: Unallocated → Provisioning",
                                    "test: Provisioning → Allocated", "test: commission succeeded"));
   EXPECT_EQ(c().core().state()->history.at(added->id).at(1).reason, "moved");

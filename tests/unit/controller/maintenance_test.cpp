@@ -79,6 +79,10 @@ TEST_F(MaintenanceTest, RebootAtEveryPoint) {
   crash_everywhere("reboot", false);
   crash_everywhere("reboot", true);
 }
+TEST_F(MaintenanceTest, PatchAtEveryPoint) {
+  crash_everywhere("patch", false);
+  crash_everywhere("patch", true);
+}
 
 TEST_F(MaintenanceTest, TheOverrideOfAJobItBlocksIsUndone) {
   runs_.hold = true;  // both wait for this one

@@ -71,6 +71,11 @@ TEST_F(OwnFiles, LeaveAllOthersToTheOperator) {
   EXPECT_TRUE(set("etcd_data_dir", here + "/state")) << "a folder of the nodes";
 }
 
+TEST_F(OwnFiles, AreGuardedInAVariableThatOnlyTheCatalogMarks) {
+  guard_own_files({top() / "state"}, types_, {"etcd_data_dir"});
+  EXPECT_FALSE(set("etcd_data_dir", (top() / "state").string()));
+}
+
 // The roles' own descriptions say which variables these are.
 TEST_F(OwnFiles, AreGuardedInEachVariableThatNamesAFileOfTheControlHost) {
   size_t found = 0;

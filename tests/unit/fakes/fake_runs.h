@@ -295,6 +295,12 @@ class FakeRuns final : public run::Runs {
             {"name", "clusterctl_scheduling"},
             {"value", {{"v", 1}, {"availability", vars.at("clusterctl_availability")}}}});
     }
+    if (spec.playbook == "fetch.yml" || spec.playbook == "patch.yml") {
+      line({{"event", "fact"},
+            {"host", host},
+            {"name", "clusterctl_report"},
+            {"value", {{"v", 1}, {"former", ""}, {"work", true}, {"needs_reboot", true}}}});
+    }
     if (const auto found = script.differences.find(host); found != script.differences.end()) {
       line({{"event", "fact"},
             {"host", host},

@@ -36,15 +36,21 @@ function serviceRow(service, fleet) {
           link(filterHref(filterTerm(name, version)), short || "unknown", ` on ${number(n)}`),
         );
   });
+  const newer = service.offered
+    ?.slice(0, 1)
+    .find(offer => Object.keys(versions).some(one => shortVersion(one) !== shortVersion(offer)));
   const href = nodesHref(unhealthy.map(node => node.name));
   return [
     name,
-    versionLines,
+    [versionLines, newer && h("div.dim", `${shortVersion(newer)} is on offer`)],
     [number(nodes), healthy < nodes && h("a.ill", { href }, `${number(nodes - healthy)} faulty`)],
     mayFail(quorum, fleet),
     upgradable &&
       mayUpgrade(fleet.nodes) &&
-      actionLink("service-upgrade", { services: name }, ["Upgrade", h("span.unseen", ` ${name}`)]),
+      actionLink("service-upgrade", { services: name, ...(newer && { version: newer }) }, [
+        "Upgrade",
+        h("span.unseen", ` ${name}`),
+      ]),
   ];
 }
 

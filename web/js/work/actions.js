@@ -63,6 +63,11 @@ export const ACTIONS = {
     offered: offers.changeable,
   },
   reboot: { label: "Reboot", more: ["owner", ...DRAINING], offered: offers.changeable },
+  patch: {
+    label: "Patch",
+    more: ["no_reboot", "canary", "owner", ...DRAINING, "max_failures"],
+    offered: offers.changeable,
+  },
   verify: { label: "Verify", offered: offers.inUse },
   unlock: {
     label: "Unlock",
@@ -104,8 +109,9 @@ export const ACTIONS = {
     label: "Upgrade",
     command: "service upgrade",
     required: ["services", "version"],
-    positional: ["services"],
-    more: [...ROLLING, "skip_backup"],
+    positional: ["services", "nodes"],
+    more: ["canary", ...ROLLING, "skip_backup"],
+    offered: offers.inMaintenance,
   },
   observe: {
     label: "Check the managers",

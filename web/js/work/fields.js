@@ -69,6 +69,8 @@ export const FIELDS = {
   owner: { label: "Owner" },
   max_unavailable: { label: "Workers down at once", hint: "1 or 10%" },
   max_failures: { label: "Stop after failures", type: "number", hint: "1" },
+  canary: { label: "Pause after so many nodes", type: "number" },
+  no_reboot: { label: "Never reboot", type: "flag" },
   drain: {
     label: "Drain first",
     choices: () => ["always", "never"],

@@ -14,10 +14,13 @@ const jobRequest = (kind, { no_drain: skips, identity, passphrase, ...values }) 
   ...(skips && { drain: "never" }),
 });
 
+/** The daemon first asks the nodes, for a patch for up to 55 s. */
+const SURVEY_MS = 60000;
+
 /** @type {Method} */
 export const job = {
   preview: (kind, values) =>
-    send("POST", "jobs", { ...jobRequest(kind, values), dry_run: true, look: true }),
+    send("POST", "jobs", { ...jobRequest(kind, values), dry_run: true, look: true }, "", SURVEY_MS),
   start: (kind, values, form) =>
     send("POST", "jobs", jobRequest(kind, values), form.idempotencyKey),
 };

@@ -12,13 +12,17 @@ import { usageView } from "./usage.js";
 const STAGES = {
   check: "look for obstacles",
   observe: "ask which managers are reachable",
+  labels: "send the labels to the scheduler",
+  fetch: "download the packages",
+  patch: "install the system's updates",
+  withdraw: "take it out of the load balancers",
   drain: "move the workloads elsewhere",
   handover: "hand the virtual address over",
   site: "install and configure",
   upgrade: "install the new version",
   verify: "verify that all services are healthy",
   restore: "restore the availability",
-  takeback: "allow the virtual address back",
+  takeback: "let requests reach it again",
   cleanup: "leave the cluster and clean up",
   forget: "remove it from the member lists",
   reboot: "reboot and wait",
@@ -41,14 +45,14 @@ function steps({ stages, later }) {
   ];
   const firstChange = rows.find(([stage]) => stage.changes);
   const items = rows.map(row => {
-    const [{ name }] = row;
+    const [{ name, only_if: condition }] = row;
     const nodes = someNames([...new Set(row.flatMap(stage => stage.nodes))]);
     return [
       row === firstChange && h("li.gate", "From here on, nodes are changed"),
       h(
         "li",
         h("b", name),
-        h("span", STAGES[name]),
+        h("span", STAGES[name], condition === "needs_reboot" && ", if a reboot is due"),
         h("span.dim", nodes, row.length > 1 && `, ${row.length} turns`),
       ),
     ];

@@ -1,4 +1,4 @@
-"""The secret that the managers of a cluster share, kept in a file on the control host."""
+"""Secrets that the nodes of a cluster share, each kept in a file on the control host."""
 
 import contextlib
 import os
@@ -9,7 +9,7 @@ import tempfile
 from typing import Any, Callable, Dict
 
 
-def ucarp_stored_secret(path: str, first: str = "") -> str:
+def clusterctl_stored_secret(path: str, first: str = "") -> str:
     """Returns the secret in the file, which the first caller creates from `first` or at random. Ansible's lookup `password` makes concurrent callers sleep."""
     path = os.path.expanduser(path)
     if not os.path.exists(path):
@@ -25,4 +25,4 @@ def ucarp_stored_secret(path: str, first: str = "") -> str:
 
 class FilterModule:
     def filters(self) -> Dict[str, Callable[..., Any]]:
-        return {"ucarp_stored_secret": ucarp_stored_secret}
+        return {"clusterctl_stored_secret": clusterctl_stored_secret}

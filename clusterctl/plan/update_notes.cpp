@@ -1,0 +1,68 @@
+#include "plan/update_notes.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/name_lists.h"
+#include "base/strings.h"
+
+namespace clusterctl::plan {
+namespace {
+
+constexpr size_t kMostLabelWarnings = 50;
+
+std::string updates_in_words(const Updates& updates) {
+  const std::string_view stale =
+      updates.fresh ? "" : " The package lists could not be read anew, so the job may find more.";
+  if (updates.count == 0)
+    return fmt::format("no updates{}.{}", updates.reboot ? ", but a reboot is due" : "", stale);
+  const size_t unnamed = updates.count - std::min(updates.count, updates.packages.size());
+  return fmt::format(
+      "{} {} ({} for security), {}: {}{}.{}", updates.count,
+      updates.count == 1 ? "update" : "updates", updates.security,
+      updates.reboot ? "with a reboot" : "with a reboot only if one of them asks for it",
+      join(updates.packages, ", "), unnamed > 0 ? fmt::format(" and {} more", unnamed) : "", stale);
+}
+
+// Nodes that get the same packages share a note.
+void note_packages(const fleet::Snapshot& snapshot, const Survey& survey, Plan& plan) {
+  std::map<std::string, std::vector<std::string>> nodes_by_text;
+  for (const std::string& id : plan.targets) {
+    const std::string& name = snapshot.nodes.at(id).name;
+    const auto found = survey.updates.find(name);
+    nodes_by_text[found == survey.updates.end()
+                      ? "the updates are not known before the job fetches them."
+                      : updates_in_words(found->second)]
+        .push_back(name);
+  }
+  for (const auto& [text, names] : nodes_by_text)
+    plan.notes.push_back(fmt::format("{}: {}", brief_names(names), text));
+}
+
+void note_displaced(const Survey& survey, Plan& plan) {
+  if (!survey.labels) {
+    plan.warnings.push_back({"tasks_unknown",
+                             "it is not known whether the new labels displace tasks: " +
+                                 (survey.trouble.empty() ? "no manager answered" : survey.trouble),
+                             "", ""});
+    return;
+  }
+  size_t told = 0;
+  for (const DrainFinding& found : *survey.labels) {
+    if (++told <= kMostLabelWarnings)
+      plan.warnings.push_back({found.code, found.message, "", found.node});
+  }
+}
+
+}  // namespace
+
+void note_changes(const fleet::Snapshot& snapshot, const Survey& survey, Plan& plan) {
+  const auto any_stage = [&](bool StageType::* column) {
+    return std::ranges::any_of(plan.stages, [&](const Stage& s) { return type_of(s).*column; });
+  };
+  if (any_stage(&StageType::patches)) note_packages(snapshot, survey, plan);
+  if (any_stage(&StageType::sends_labels)) note_displaced(survey, plan);
+}
+
+}  // namespace clusterctl::plan

@@ -1,0 +1,171 @@
+"""The operating system's updates: which are pending, how they are installed, and whether the node needs a reboot."""
+
+import contextlib
+import glob
+import os
+import re
+import tempfile
+import time
+
+from typing import Any, Dict, Iterator, List, NamedTuple, Sequence, Set
+
+from ansible.module_utils import clusterctl_apt_lists
+from ansible.module_utils.clusterctl_machine import read_text
+from ansible.module_utils.clusterctl_offered import SKIP_BROKEN_SOURCES, all_dnf_versions, all_versions, new_lists, rpm_order
+from ansible.module_utils.clusterctl_package_managers import Apt, Dnf
+from ansible.module_utils.clusterctl_problem import Problem
+from ansible.module_utils.clusterctl_simulation import APT_OPTIONS, apt_errors, simulate_dnf
+
+REBOOT_REQUIRED = "/run/reboot-required"
+# A running system goes on with the old version of these packages.
+NEEDS_REBOOT = re.compile(r"linux-image-.*|kernel(-core|-uek)?|libc6|glibc|dbus(-broker|-daemon)?|(intel|amd64)-microcode|microcode_ctl")
+OLD_LISTS_DAYS = 7
+
+
+class Update(NamedTuple):
+    name: str
+    version: str
+    security: bool
+
+
+def boot_time() -> float:
+    """Returns when process 1 started, which in a container is later than the kernel's boot."""
+    kernel = int(re.findall(r"^btime (\d+)", read_text("/proc/stat"), re.M)[0])
+    return kernel + int(read_text("/proc/1/stat").rpartition(") ")[2].split()[19]) / os.sysconf("SC_CLK_TCK")
+
+
+def reboot_reason() -> str:
+    """A newer kernel that was there at the boot was passed over on purpose, and another reboot would change nothing."""
+    running = os.uname().release
+    for path in sorted(glob.glob("/boot/vmlinuz-[0-9]*")):
+        release = path.partition("-")[2]
+        if "rescue" not in release and rpm_order(release) > rpm_order(running) and os.stat(path).st_ctime > boot_time():
+            return "the kernel %s is installed, and %s runs" % (release, running)
+    if not os.path.exists(REBOOT_REQUIRED):
+        return ""
+    return "an update of %s needs a reboot" % (", ".join(sorted(set(read_text(REBOOT_REQUIRED + ".pkgs").split()))[:5]) or "a package")
+
+
+def ask_for_reboot(names: Sequence[str]) -> None:
+    """Writes the files with which Debian's and Ubuntu's own tools ask for one."""
+    if not names:
+        return
+    for path, text in ((REBOOT_REQUIRED + ".pkgs", "".join(name + "\n" for name in names)), (REBOOT_REQUIRED, "")):
+        with open(path, "a", encoding="utf-8") as handle:
+            handle.write(text)
+
+
+class AptUpdates:
+    """It upgrades as `apt upgrade` does: it may add packages, and never removes one."""
+
+    def __init__(self, module: Any, held: Set[str]) -> None:
+        self.module, self.held, self.apt = module, held, Apt(module)
+        self.lists: List[str] = []  # These options choose other package lists than the node's own.
+
+    @contextlib.contextmanager
+    def upgrade_command(self) -> Iterator[List[str]]:
+        """Pins the held packages for this command alone, so that an interrupted run leaves no hold behind."""
+        pins = ["Package: %s\nPin: version %s\nPin-Priority: 1001\n\n" % pair for pair in sorted(self.apt.installed().items()) if pair[0] in self.held]
+        with tempfile.NamedTemporaryFile("w", prefix="clusterctl-pins-") as preferences:
+            preferences.write("".join(pins) + read_text("/etc/apt/preferences"))
+            preferences.flush()
+            yield ["upgrade", "--with-new-pkgs", "--no-install-recommends", "-o", "Dir::Etc::Preferences=" + preferences.name] + self.lists
+
+    def pending(self) -> List[Update]:
+        with self.upgrade_command() as command:
+            code, out, error = self.module.run_command(["apt-get", "-q", "--simulate", *command, *APT_OPTIONS])
+        if code != 0:
+            raise Problem("apt-get upgrade: " + apt_errors(out + error))
+        rows = re.findall(r"^Inst ([^\s:]+)\S* (?:\[\S*\] )?\((\S+) ([^)]*)\)", out, re.M)
+        return sorted({Update(name, version, "security" in origin.lower()) for name, version, origin in rows})
+
+    @contextlib.contextmanager
+    def newest_lists(self) -> Iterator[bool]:
+        """Uses the repositories' present lists without storing them. It yields whether they could be read."""
+        if clusterctl_apt_lists.are_recent(self.module.params["max_age"]):
+            yield True
+            return
+        with new_lists(self.module) as (options, error):
+            self.lists = [] if error else options
+            yield not error
+
+    def refresh(self) -> None:
+        """Fails if a source cannot be read, because it may be the one with the security updates."""
+        self.apt.apt("update", "-o", "APT::Update::Error-Mode=any")
+        clusterctl_apt_lists.note_update()
+
+    @staticmethod
+    def age_of_lists() -> float:
+        fetched = clusterctl_apt_lists.last_change(clusterctl_apt_lists.LISTS, clusterctl_apt_lists.STAMP)
+        return float(time.time() - fetched if glob.glob(clusterctl_apt_lists.LISTS + "/*Packages*") else "inf")
+
+    def offered(self, names: List[str]) -> Dict[str, List[str]]:
+        return dict(all_versions(self.module, names, self.lists))
+
+    def fetch(self) -> None:
+        with self.upgrade_command() as command:
+            self.apt.apt(*command, "--download-only")
+
+    def install(self) -> None:
+        keep_settings = ["-o", "Dpkg::Options::=--force-confdef", "-o", "Dpkg::Options::=--force-confold"]
+        if os.listdir("/var/lib/dpkg/updates"):  # An interrupted installation has left its journal.
+            self.apt.wait_until_free()
+            self.module.run_command(["dpkg", "--force-confdef", "--force-confold", "--configure", "--pending"], environ_update=self.apt.environment)
+        with self.upgrade_command() as command:
+            self.apt.apt(*command, *keep_settings)
+
+
+class DnfUpdates:
+    def __init__(self, module: Any, held: Set[str]) -> None:
+        self.module, self.dnf = module, Dnf(module)
+        self.command = ["upgrade", *["--exclude=" + name for name in sorted(held)]]
+
+    def pending(self) -> List[Update]:
+        everything = simulate_dnf(self.module, SKIP_BROKEN_SOURCES, *self.command)
+        if everything.error:
+            raise Problem("dnf upgrade: " + everything.error)
+        security = simulate_dnf(self.module, SKIP_BROKEN_SOURCES, *self.command, "--security").installs if everything.installs else set()
+        return [Update(name, "", name in security) for name in sorted(everything.installs)]
+
+    @contextlib.contextmanager
+    def newest_lists(self) -> Iterator[bool]:
+        """dnf reads its lists anew by itself when they have expired."""
+        yield True
+
+    def refresh(self) -> None:
+        self.dnf.dnf("makecache", "--refresh")
+
+    @staticmethod
+    def age_of_lists() -> float:
+        return 0
+
+    def offered(self, names: List[str]) -> Dict[str, List[str]]:
+        return dict(all_dnf_versions(self.module, names)[0])
+
+    def fetch(self) -> None:
+        self.dnf.dnf(*self.command, "--downloadonly")
+
+    def install(self) -> None:
+        self.dnf.dnf(*self.command)
+
+
+def summary(updates: List[Update]) -> Dict[str, Any]:
+    """Returns the fact clusterctl_updates, with the security updates first."""
+    ordered = sorted(updates, key=lambda update: not update.security)
+    return {"v": 1, "count": len(updates), "security": sum(update.security for update in updates), "packages": [update.name for update in ordered[:500]],
+            "needs_reboot": bool(reboot_reason()) or any(NEEDS_REBOOT.fullmatch(update.name) for update in updates)}
+
+
+def warnings(updates: List[Update], age_of_lists: float) -> List[Dict[str, str]]:
+    found = []
+    names = [update.name for update in updates if update.security]
+    if names:
+        more = " and %d more" % (len(names) - 5) if len(names) > 5 else ""
+        found.append({"code": "security_updates", "message": "there are security updates for " + ", ".join(names[:5]) + more,
+                      "hint": "clusterctl node patch installs them"})
+    if reboot_reason():
+        found.append({"code": "reboot_due", "message": reboot_reason(), "hint": "clusterctl node reboot drains the node first"})
+    if age_of_lists > OLD_LISTS_DAYS * 86400:
+        found.append({"code": "updates_unknown", "message": "the package lists are older than %d days, so pending updates are not known" % OLD_LISTS_DAYS,
+                      "hint": "clusterctl service ls --refresh reads them anew"})
+    return found

@@ -1,0 +1,13 @@
+---
+- name: Install the operating system's updates
+  base_patch:
+    op: install
+    family: "{{ clusterctl_node.family }}"
+    held: "{{ base_held_packages }}"
+    versioned: "{{ base_versioned }}"
+    lock_wait: "{{ base_lock_wait }}"
+  register: base_patched
+
+- name: Report
+  ansible.builtin.set_fact:
+    clusterctl_report: "{{ base_patched.report }}"

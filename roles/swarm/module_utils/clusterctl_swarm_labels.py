@@ -1,0 +1,88 @@
+"""The labels of a member. Ours are those that still have the value that we gave them; all others belong to somebody else."""
+
+import copy
+import json
+
+from typing import Any, Dict, List, NamedTuple
+
+from ansible.module_utils.clusterctl_engine import EngineError, segment
+from ansible.module_utils.clusterctl_placement import at, listing, satisfies
+from ansible.module_utils.clusterctl_problem import Problem
+from ansible.module_utils.clusterctl_swarm import member
+from ansible.module_utils.clusterctl_swarm_manager import Manager, entries_of
+
+Labels = Dict[str, str]
+Item = Dict[str, Any]
+
+
+class Merged(NamedTuple):
+    labels: Labels  # The member gets these.
+    given: Labels  # These of them are ours.
+    kept_out: Labels  # These values of somebody else stand in the place of ours.
+
+
+def merged(present: Labels, wanted: Labels, given: Labels) -> Merged:
+    theirs = {key: value for key, value in present.items() if given.get(key) != value}
+    ours = {key: value for key, value in wanted.items() if key not in theirs}
+    return Merged({**theirs, **ours}, ours, {key: theirs[key] for key in wanted if theirs.get(key, wanted[key]) != wanted[key]})
+
+
+def taken_findings(name: str, result: Merged, wanted: Labels) -> List[Item]:
+    return [{"node": name, "code": "label_taken",
+             "message": "%s keeps the label %s=%s, which somebody else has set in the swarm, instead of %s=%s" % (name, key, value, key, wanted[key]),
+             "hint": "to use yours, remove that one with docker node update --label-rm, and update the node"} for key, value in sorted(result.kept_out.items())]
+
+
+def displaced(node: Item, labels: Labels, services: Dict[str, Item], tasks: List[Item]) -> List[str]:
+    """Names the tasks of the node that the scheduler stops once it has these labels, each with its constraint."""
+    after = copy.deepcopy(node)
+    after["Spec"]["Labels"] = labels
+    found = []
+    for task in (one for one in tasks if one.get("NodeID") == node["ID"] and one.get("ServiceID") in services):
+        service = services[task["ServiceID"]]["Spec"]
+        broken = [one for one in at(service, "TaskTemplate.Placement.Constraints") or [] if satisfies(node, one) and not satisfies(after, one)]
+        if broken:
+            found.append("%s%s (%s)" % (service["Name"], ".%d" % task["Slot"] if task.get("Slot") else "", broken[0]))
+    return sorted(found)
+
+
+class Labeller(Manager):  # type: ignore[misc]
+    def label(self) -> Item:
+        """Changes the labels of the one member in a single update, which fails if somebody else has changed the member meanwhile."""
+        request = self.params["members"][0]
+
+        def attempt() -> Item:
+            entries = [entry for entry in self.find(request) if entry["id"] not in self.params["older"]]
+            if not entries:
+                raise Problem("the swarm does not list %s" % request["name"])
+            node_id = sorted(entries, key=lambda entry: entry["state"] != "ready")[0]["id"]
+            if self.params["older"]:
+                self.inherit_labels(node_id)
+            node = self.engine.get("/nodes/" + segment(node_id))
+            present = node["Spec"].get("Labels") or {}
+            result = merged(present, request["wanted"], request["given"])
+            if result.labels != present:
+                if not self.check:
+                    self.engine.post("/nodes/%s/update" % segment(node_id), dict(node["Spec"], Labels=result.labels), {"version": node["Version"]["Index"]})
+                self.changes.append("set the labels of " + request["name"])
+            return {"v": 1, "asked": request["wanted"], "given": result.given, "warnings": taken_findings(request["name"], result, request["wanted"])}
+
+        return {"labelled": self.wait_for("the swarm to take the labels", attempt)}
+
+    def predict_labels(self) -> Item:
+        try:
+            nodes = {node["ID"]: node for node in self.nodes()}
+            services = {service["ID"]: service for service in self.engine.get("/services", timeout=60)}
+            tasks = self.engine.get("/tasks", {"filters": json.dumps({"desired-state": ["running"]})}, timeout=60)
+        except EngineError as error:
+            return {"prediction": {"v": 1, "error": str(error)}}
+        members, findings = [member(node) for node in nodes.values()], []
+        for request in self.params["members"]:
+            for node in (nodes[entry["id"]] for entry in entries_of(request, members)):
+                result = merged(node["Spec"].get("Labels") or {}, request["wanted"], request["given"])
+                findings += taken_findings(request["name"], result, request["wanted"])
+                stopped = displaced(node, result.labels, services, tasks)
+                if stopped:
+                    findings.append({"node": request["name"], "code": "displaced",
+                                     "message": "the new labels of %s stop these tasks there: %s" % (request["name"], listing(stopped))})
+        return {"prediction": {"v": 1, "findings": findings}}

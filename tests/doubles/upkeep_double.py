@@ -1,0 +1,68 @@
+"""The stand-in's playbooks for labels, patches and the fetch and rollback of an upgrade."""
+
+
+def words_of(playbook, order, host):
+    return [words[1:] for words in playbook.orders.all(order) if words[0] == host]
+
+
+def remember(playbook, host, **values):
+    playbook.cluster.change(lambda nodes: nodes[host].update(values))
+    return True
+
+
+def send_labels(playbook, host):
+    """Nobody else sets labels in the stand-in's swarm."""
+    labels = playbook.var(host, "clusterctl_scheduler_labels")
+    if labels and labels["new"]:
+        remember(playbook, host, labels=labels["wanted"])
+        playbook.events.fact(host, "clusterctl_labelled", {"v": 1, "asked": labels["wanted"], "given": labels["wanted"]})
+
+
+def labels(playbook):
+    playbook.events.play("Labels", playbook.targets)
+    playbook.events.task("Set the labels", service="swarm", door="labels", action="clusterctl_swarm")
+    for host in playbook.targets:
+        playbook.events.result(host, changed=True, delegate=playbook.given.vars["clusterctl_peer"])
+        send_labels(playbook, host)
+
+
+def updates_of(playbook, host):
+    """The order is updates:HOST:PACKAGE. A package whose name begins with linux needs a reboot."""
+    names = [words[0] for words in words_of(playbook, "updates", host)]
+    return {"v": 1, "count": len(names), "security": 0, "packages": names, "needs_reboot": any(name.startswith("linux") for name in names), "fresh": True}
+
+
+def survey_upkeep(playbook, host):
+    if host in playbook.given.vars.get("clusterctl_patched", []):
+        playbook.events.fact(host, "clusterctl_updates", updates_of(playbook, host))
+    if host == playbook.given.vars.get("clusterctl_peer") and "clusterctl_relabelled" in playbook.given.vars:
+        found = [{"node": node["name"], "code": "displaced", "message": "the new labels of %s stop these tasks there: %s" % (node["name"], words[0])}
+                 for node in playbook.given.vars["clusterctl_relabelled"] for words in words_of(playbook, "displaced", node["name"])]
+        playbook.events.fact(host, "clusterctl_label_findings", {"v": 1, "findings": found})
+
+
+def fetch(playbook):
+    playbook.events.play("Fetch", playbook.targets)
+    hosts = playbook.begin(playbook.targets)
+    playbook.service_task(hosts, "base", "fetch", lambda host: False)
+    service = (playbook.given.vars.get("clusterctl_only_services") or [""])[0]
+    for host in playbook.alive(hosts):
+        report = {"former": playbook.cluster.fact(host, service, [], {})["version"]} if service else {"work": updates_of(playbook, host)["count"] > 0}
+        playbook.events.fact(host, "clusterctl_report", {"v": 1, **report})
+
+
+def patch(playbook):
+    playbook.events.play("Patch", playbook.targets)
+    hosts = playbook.begin(playbook.targets)
+    playbook.service_task(hosts, "base", "patch", lambda host: True)
+    for host in playbook.alive(hosts):
+        playbook.events.fact(host, "clusterctl_report", {"v": 1, "needs_reboot": updates_of(playbook, host)["needs_reboot"]})
+
+
+def rollback(playbook):
+    playbook.events.play("Rollback", playbook.targets)
+    service, fetched = playbook.given.vars["clusterctl_only_services"][0], playbook.given.vars["clusterctl_reports"]["fetch"]
+    hosts = playbook.begin(playbook.targets)
+    playbook.service_task(hosts, service, "rollback", lambda host: playbook.cluster.upgrade(host, service, fetched[host]["former"]))
+    for host in playbook.alive(hosts):
+        playbook.report(host, service)
