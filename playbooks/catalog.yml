@@ -66,7 +66,7 @@ capabilities:
 
 choices:
   scheduler_provider: [swarm-mode, ucp-swarm]
-  registry_provider: [dtr, external, none]
+  registry_provider: [dtr, distribution, external, none]
   vip_provider: [ucarp, keepalived, external, none]
   etcd_provider: [clusterctl, external, none]
 
@@ -200,3 +200,24 @@ services:
     memory: 3700M  # With the services below it, this asks for a machine of 8 GB.
     disrupts: service
     ports: {dtr_https_port: 443, dtr_http_port: 80}
+  distribution:
+    "on": {capability: [dtr-controller, dtr-replica]}
+    when: {registry_provider: distribution}
+    needs: [base]
+    needs_cluster: false
+    version: distribution_version
+    fetches: true
+    rollback: any
+    reads: [dtr_storage, dtr_nfs_url, dtr_storage_settings]
+    memory: 128M
+    disrupts: service
+    ports: {distribution_port: 5000}
+  registry_vip:
+    "on": {capability: [dtr-controller, dtr-replica]}
+    when: registry_vip
+    needs: [base]
+    needs_when: {registry_provider: {distribution: distribution, dtr: dtr}}
+    address: registry_vip
+    withdraws: true
+    knows: [registry_vip]
+    disrupts: nothing

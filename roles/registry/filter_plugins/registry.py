@@ -7,7 +7,7 @@ from typing import Any, Callable, Dict, List
 # HOST or HOST:PORT, as in the name of an image. An IPv6 address stands in brackets.
 ADDRESS = re.compile(r"(?:[A-Za-z0-9](?:[A-Za-z0-9.-]{0,251}[A-Za-z0-9])?|\[[0-9A-Fa-f:.]+\])(?::([0-9]{1,5}))?")
 
-PROVIDERS = ("dtr", "external", "none")
+PROVIDERS = ("dtr", "distribution", "external", "none")
 
 
 def is_place(address: str) -> bool:

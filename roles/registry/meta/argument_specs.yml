@@ -8,7 +8,7 @@ argument_specs:
         default: dtr
         description: >-
           Where images are kept. C(dtr) is Docker Trusted Registry on cluster nodes and needs C(scheduler_provider) C(ucp-swarm); with C(swarm-mode) it means
-          the same as C(external), an existing registry. C(none) sets up nothing.
+          the same as C(external), an existing registry. C(distribution) is an open registry on cluster nodes. C(none) sets up nothing.
       registry_address:
         type: str
         default: ""
@@ -17,17 +17,17 @@ argument_specs:
         type: path
         default: ""
         description: >-
-          File on the control host with the CA that signed the registry's certificate (PEM). Empty means the CA that clusterctl creates for DTR, or the system's
+          File on the control host with the CA that signed the registry's certificate (PEM). Empty means the CA that clusterctl creates for its own, or the system's
           trusted CAs for any other registry.
       registry_username:
         type: str
         default: ""
-        description: User name for root's Docker login to the registry. Empty skips the login.
+        description: User name for root's Docker login to the registry. Empty skips the login, or means C(clusterctl) with C(distribution).
       registry_password:
         type: str
         default: ""
         no_log: true
-        description: Password of that user.
+        description: Password of that user. For C(clusterctl), the default is generated, in C(pki/registry/password) of the state folder.
       registry_wait:
         type: int
         default: 30

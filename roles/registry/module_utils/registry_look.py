@@ -24,7 +24,7 @@ def look(node: Node) -> Fact:
     given = node.variables(DEFAULTS)
     address = "" if given["registry_provider"] == "none" else given["registry_address"]
     # Verify tolerates silence if the registry is the cluster's own.
-    is_own = (given["registry_provider"], given["scheduler_provider"]) == ("dtr", "ucp-swarm")
+    is_own = given["registry_provider"] == "distribution" or (given["registry_provider"], given["scheduler_provider"]) == ("dtr", "ucp-swarm")
     try:
         if address and not is_own and read_note(NOTE).get("address") == address:
             answering_engine(node)

@@ -12,4 +12,4 @@
   registry_node:
     operation: converge
     settings: "{{ registry_settings }}"
-    password: "{{ registry_password }}"
+    password: "{{ registry_login_password }}"

@@ -3,7 +3,7 @@
   registry_node:
     operation: verify
     settings: "{{ registry_settings }}"
-    password: "{{ registry_password }}"
+    password: "{{ registry_login_password }}"
     may_be_missing: "{{ registry_own }}"
     wait: "{{ clusterctl_look_wait | default(registry_wait) }}"
   register: registry_verified

@@ -1,0 +1,53 @@
+---
+- name: Keep the unit of the package off, if clusterctl has installed it
+  ansible.builtin.systemd:
+    name: docker-registry.service
+    enabled: false
+    state: stopped
+  when: "'docker-registry' in clusterctl_installed.own | default([])"
+
+- name: Create the group of the service
+  ansible.builtin.group:
+    name: clusterctl-registry
+    gid: "{{ distribution_uid }}"
+
+- name: Create the user of the service
+  ansible.builtin.user:
+    name: clusterctl-registry
+    uid: "{{ distribution_uid }}"
+    group: clusterctl-registry
+    home: /nonexistent
+    create_home: false
+    password_lock: true
+
+- name: Create the folder for the settings
+  ansible.builtin.file:
+    path: "{{ distribution_etc }}"
+    state: directory
+    group: clusterctl-registry
+    mode: "0750"
+
+# A share keeps the owner that its server has given it.
+- name: Create the folder for the images
+  ansible.builtin.file:
+    path: "{{ distribution_directory }}"
+    state: directory
+    owner: clusterctl-registry
+    group: clusterctl-registry
+    mode: "0750"
+  when: distribution_storage == 'local'
+
+- name: Make the key of the replica
+  ansible.builtin.command:
+    argv: [openssl, genpkey, -algorithm, EC, -pkeyopt, "ec_paramgen_curve:P-256", -out, "{{ distribution_etc }}/server.key"]
+    creates: "{{ distribution_etc }}/server.key"
+
+- name: Configure the replica
+  ansible.builtin.import_tasks: configure.yml
+
+- name: Run the replica
+  ansible.builtin.systemd:
+    name: clusterctl-registry.service
+    state: "{{ 'restarted' if distribution_outdated.stdout_lines else 'started' }}"
+    enabled: true
+    daemon_reload: "{{ distribution_outdated.rc != 0 or distribution_outdated.stdout_lines | length > 0 }}"

@@ -1,0 +1,3 @@
+---
+# The RHEL family has no such package, and the door check says so.
+distribution_packages: []

@@ -1,0 +1,2 @@
+---
+registry_vip_packages: [keepalived, curl, iproute]

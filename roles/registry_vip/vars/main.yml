@@ -1,0 +1,11 @@
+---
+registry_vip_etc: /etc/clusterctl-registry-vip
+# This file holds 1 while the node stands aside, also across a reboot.
+registry_vip_aside: /var/lib/clusterctl-node/registry-vip-aside
+registry_vip_health: >-
+  {{ distribution_port | default(5000) ~ '/' if registry_provider | default('') == 'distribution' else dtr_https_port | default(443) ~ '/_ping' }}
+registry_vip_id: "{{ registry_vip_router_id | int or registry_vip.split('.')[-1] | int or 255 }}"
+registry_vip_files:
+  - {src: keepalived.conf.j2, dest: "{{ registry_vip_etc }}/keepalived.conf", mode: "0600"}
+  - {src: clusterctl-registry-vip.service.j2, dest: /etc/systemd/system/clusterctl-registry-vip.service, mode: "0644"}
+registry_vip_here: [ip, -oneline, address, show, to, "{{ registry_vip }}/32"]
