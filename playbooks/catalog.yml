@@ -84,6 +84,12 @@ services:
     needs_cluster: false
     memory: 256M
     disrupts: nothing
+  slices:
+    "on": all
+    when: slices_enabled
+    needs: [base]
+    needs_cluster: false
+    disrupts: service
   docker:
     "on": all
     needs: [base]
@@ -92,6 +98,7 @@ services:
     fetches: true
     rollback: any
     host_files: [docker_packages_dir, docker_repository_key_file]
+    reads: [slices_enabled]
     least: {ucp: {"29": "3.8.11"}}  # Engine 29 refuses the old versions of its API.
     memory: 256M
     disrupts: node

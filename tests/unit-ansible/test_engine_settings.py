@@ -33,6 +33,12 @@ def test_a_bare_machine_gets_the_text_of_the_released_version():
     ({"start": "dockerd --data-root=/var/lib/docker --log-opt max-size=50m"}, {"log-driver": "json-file"}),
     ({"start": "dockerd -g /var/lib/docker --log-driver journald"}, {}),
     ({"theirs": {"mtu": 1400}, "in_use": True}, {"mtu": 1400}),
+    ({"slice": "w.slice", "in_use": True}, {"cgroup-parent": "/w.slice"}),
+    ({"slice": "w.slice", "in_use": True, "cgroup_v2": True}, {"cgroup-parent": "w.slice"}),
+    ({"slice": "w.slice", "in_use": True, "start": "dockerd --exec-opt native.cgroupdriver=systemd"}, {"cgroup-parent": "w.slice"}),
+    ({"slice": "w.slice", "in_use": True, "cgroup_v2": True, "options": {"exec-opts": ["native.cgroupdriver=cgroupfs"]}},
+     {"cgroup-parent": "/w.slice", "exec-opts": ["native.cgroupdriver=cgroupfs"]}),
+    ({"slice": "w.slice", "in_use": True, "theirs": {"cgroup-parent": "/mine"}}, {"cgroup-parent": "/mine"}),
     ({"in_use": True, "log_options": dict(LIMITS, **{"max-file": "9"})}, {"log-opts": {"max-size": "50m", "max-file": "9"}}),
 ])
 def test_defaults_give_way_to_the_operator_and_variables_win(given, wanted):

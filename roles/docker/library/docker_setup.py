@@ -13,6 +13,7 @@ options:
   data_root: {type: path, required: true, description: The data folder.}
   log_options: {type: dict, default: {}, description: C(max-size) and C(max-file) for log drivers that write files.}
   options: {type: dict, default: {}, description: Keys of daemon.json that win over all others.}
+  slice: {type: str, default: "", description: The systemd slice in which the containers run.}
   version: {type: str, default: "", description: The wanted version of the engine.}
   swarm: {type: bool, default: true, description: Whether the engine has to take part in a swarm.}
   keeps: {type: bool, default: true, description: Whether the containers that a new node has will stay.}
@@ -37,6 +38,7 @@ ARGUMENTS = {
     "data_root": {"type": "path", "required": True},
     "log_options": {"type": "dict", "default": {}},
     "options": {"type": "dict", "default": {}},
+    "slice": {"type": "str", "default": ""},
     "version": {"type": "str", "default": ""},
     "swarm": {"type": "bool", "default": True},
     "keeps": {"type": "bool", "default": True},

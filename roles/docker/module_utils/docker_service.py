@@ -53,7 +53,8 @@ class Service:
             raise Problem("the machine's %s cannot be read: %s" % (self.path, error)) from None
         engine = self.before.first.get("engine") or {}
         in_use = bool(engine.get("running") or (engine.get("swarm") and self.before.unit(SERVICE).get("active")))
-        return settings.Sources(theirs, self.flags, self.params["data_root"], self.params["log_options"], self.options(), in_use)
+        return settings.Sources(theirs, self.flags, self.params["data_root"], self.params["log_options"], self.options(), in_use,
+                                self.params.get("slice", ""), os.path.exists("/sys/fs/cgroup/cgroup.controllers"))
 
     def options(self) -> settings.Settings:
         """Leaves out the options that a flag sets to the same value. Adds those that an adoption could not put into a variable."""

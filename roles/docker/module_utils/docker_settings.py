@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 
 from typing import Any, Dict, List, NamedTuple
 
@@ -24,6 +25,15 @@ class Sources(NamedTuple):
     log_options: Dict[str, str]
     options: Settings       # docker_daemon_options
     in_use: bool = False    # The engine had workloads at its commission. A default of the role is no reason to restart it.
+    slice: str = ""         # The containers run in this slice, unless the operator has chosen a parent for them.
+    cgroup_v2: bool = False
+
+
+def cgroup_parent(given: Sources) -> str:
+    """The driver systemd takes the name of a slice. The driver cgroupfs needs a path, since it would put a name below containerd's own cgroup."""
+    chosen = given.options.get("exec-opts") or given.theirs.get("exec-opts") or given.flags.get("exec-opts", "")
+    driver = re.findall(r"native\.cgroupdriver=(\w+)", str(chosen)) or ["systemd" if given.cgroup_v2 else "cgroupfs"]
+    return given.slice if driver[-1] == "systemd" else "/" + given.slice
 
 
 def role_keys(given: Sources) -> Settings:
@@ -39,6 +49,8 @@ def role_keys(given: Sources) -> Settings:
     chosen = {name: value for name, value in given.log_options.items() if value != DEFAULT_LOG_OPTIONS[name]}
     if driver in FILE_DRIVERS and (chosen or not (own_limits or given.in_use)):
         keys["log-opts"] = {**given.log_options, **(own_limits or {}), **chosen}
+    if given.slice and "cgroup-parent" not in given.theirs:
+        keys["cgroup-parent"] = cgroup_parent(given)
     return keys
 
 

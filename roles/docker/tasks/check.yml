@@ -16,6 +16,7 @@
     data_root: "{{ docker_data_root }}"
     log_options: "{{ docker_log_options }}"
     options: "{{ docker_daemon_options }}"
+    slice: "{{ docker_containers_slice }}"
     marker: "{{ docker_marker }}"
     version: "{{ docker_version | string }}"
     swarm: "{{ 'swarm' in clusterctl_services }}"

@@ -4,6 +4,7 @@
     data_root: "{{ docker_data_root }}"
     log_options: "{{ docker_log_options }}"
     options: "{{ docker_daemon_options }}"
+    slice: "{{ docker_containers_slice }}"
     marker: "{{ docker_marker }}"
     files: "{{ docker_files }}"
     absent: "{{ docker_absent }}"

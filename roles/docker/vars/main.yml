@@ -18,7 +18,13 @@ docker_own_files:
   - path: "{{ docker_marker }}"
     content: "configured by clusterctl\n"
     restart: false
-docker_files: "{{ docker_own_files + (docker_proxy_files if docker_proxy_lines else []) }}"
+# The role slices makes the two slices.
+docker_in_slices: "{{ 'slices' in clusterctl_services | default([]) }}"
+docker_slice_file: /etc/systemd/system/docker.service.d/clusterctl-slice.conf
+docker_slice_files:
+  - {path: "{{ docker_slice_file }}", content: "# Written by clusterctl.\n[Service]\nSlice=clusterctl.slice\n"}
+docker_containers_slice: "{{ 'workloads.slice' if docker_in_slices else '' }}"
+docker_files: "{{ docker_own_files + (docker_proxy_files if docker_proxy_lines else []) + (docker_slice_files if docker_in_slices else []) }}"
 docker_repository_paths:
   - /etc/apt/sources.list.d/clusterctl-docker.list
   - /etc/apt/keyrings/clusterctl-docker.asc
@@ -27,7 +33,8 @@ docker_repository_paths:
   - /var/lib/clusterctl-node/docker-packages
 docker_package_files: "{{ [docker_packages_dir] | clusterctl_files(['.deb', '.rpm']) if docker_packages_dir else [] }}"
 docker_absent: >-
-  {{ ([] if docker_proxy_lines else [docker_proxy_file]) + ([] if docker_repository or docker_packages_dir else docker_repository_paths) + [docker_left] }}
+  {{ ([] if docker_proxy_lines else [docker_proxy_file]) + ([] if docker_repository or docker_packages_dir else docker_repository_paths) + [docker_left]
+  + ([] if docker_in_slices else [docker_slice_file]) }}
 docker_units:
   - {name: docker.socket, state: started, enabled: true, restart: false}
   - {name: docker.service, state: started, enabled: true, program: true}  # packages are installed without a restart

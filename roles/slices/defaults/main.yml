@@ -1,0 +1,6 @@
+---
+# Every variable is described in meta/argument_specs.yml.
+slices_enabled: false
+slices_cpu_weight: 1000
+slices_protected_memory: 10%
+slices_workload_memory: 75%

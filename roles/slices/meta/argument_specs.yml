@@ -1,0 +1,39 @@
+---
+argument_specs:
+  main:
+    short_description: Keep room for the infrastructure beside the containers of users
+    options: &options
+      slices_enabled:
+        type: bool
+        default: false
+        description: Put the cluster's services into one systemd slice, and the containers into another. A change restarts them.
+      slices_cpu_weight:
+        type: int
+        default: 1000
+        description: Processor weight of the cluster's services. All containers together have 100.
+      slices_protected_memory:
+        type: str
+        default: 10%
+        description: Memory of the cluster's services that the kernel reclaims last, as a share or a size such as C(1G). It needs cgroup v2.
+      slices_workload_memory:
+        type: str
+        default: 75%
+        description: The most memory that all containers together may use, as a share or a size.
+  upgrade:
+    short_description: Like main
+    options: *options
+  check:
+    short_description: "Read-only: find problems in the variables and on the node"
+    options: *options
+  verify:
+    short_description: "Read-only: set the verify fact"
+    options: *options
+  compare:
+    short_description: "Read-only: list what main would change"
+    options: *options
+  cleanup:
+    short_description: Clean up to the level in clusterctl_cleanup_level
+    options: *options
+  forget:
+    short_description: Does nothing; the service has no members
+    options: *options

@@ -1,0 +1,11 @@
+"""The quick look at the slice that limits the containers."""
+
+from ansible.module_utils.look_node import Fact, Node, fact
+
+UNITS = ("workloads.slice",)
+FILES = ("/etc/systemd/system/clusterctl.slice", "/etc/systemd/system/workloads.slice", "/etc/systemd/system/*.d/clusterctl-slice.conf")
+
+
+def look(node: Node) -> Fact:
+    node.require_units(UNITS)
+    return fact()

@@ -1,0 +1,21 @@
+---
+# Stopping a slice would stop all that runs in it. Each service leaves its slice with its next start.
+- name: Remove the slices and the assignments
+  ansible.builtin.file:
+    path: "{{ item }}"
+    state: absent
+  loop: >-
+    {{ slices_folders | map('regex_replace', '$', '/clusterctl-slice.conf') | list + slices_files | map(attribute='dest') | list
+    + ['/etc/systemd/system/slices.target.wants/workloads.slice'] }}
+  when: clusterctl_cleanup_level != 'membership'
+
+- name: Remove the folders that are empty now
+  ansible.builtin.command:
+    argv: "{{ ['find'] + slices_folders + ['-maxdepth', '0', '-empty', '-print', '-delete'] }}"
+  register: slices_emptied
+  changed_when: slices_emptied.stdout != ''
+  failed_when: false
+
+- name: Lift the limits
+  ansible.builtin.systemd:
+    daemon_reload: true

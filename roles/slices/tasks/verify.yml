@@ -1,0 +1,10 @@
+---
+- name: Ask systemd about the service
+  ansible.builtin.systemd:
+    name: workloads.slice
+  register: slices_unit
+  failed_when: false
+
+- name: Report
+  ansible.builtin.set_fact:
+    clusterctl_service_slices: "{{ slices_unit | clusterctl_unit_fact }}"

@@ -1,0 +1,3 @@
+---
+# systemd brings all that it needs.
+slices_packages: []
