@@ -63,12 +63,14 @@ capabilities:
   service-worker: {}
   can-run-user-containers: {}
   storage: {}
+  load-balancer: {}
 
 choices:
   scheduler_provider: [swarm-mode, ucp-swarm]
   registry_provider: [dtr, distribution, external, none]
   vip_provider: [ucarp, keepalived, external, none]
   etcd_provider: [clusterctl, external, none]
+  haproxy_on: [managers, load-balancer]
 
 leaders: [swarm, ucp, etcd]
 
@@ -228,3 +230,23 @@ services:
     withdraws: true
     knows: [registry_vip]
     disrupts: nothing
+  haproxy_agent:
+    "on": all
+    when: haproxy_on
+    needs: [base]
+    needs_cluster: false
+    withdraws: true
+    knows: [haproxy]
+    disrupts: nothing
+    ports: {haproxy_agent_port: 8405}
+  haproxy:
+    "on":
+      - {role: manager, when: {haproxy_on: managers}}
+      - {capability: [load-balancer], when: {haproxy_on: load-balancer}}
+    needs: [base]
+    needs_cluster: false
+    knows: [haproxy_agent, ucp, dtr, distribution]
+    follows: true
+    memory: 64M
+    disrupts: nothing
+    ports: {haproxy_manager_port: 3377, haproxy_registry_port: 5443, haproxy_ucp_port: 8443, haproxy_stats_port: 8404}

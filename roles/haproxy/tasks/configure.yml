@@ -1,0 +1,21 @@
+---
+# The door compare runs these tasks in check mode.
+- name: Write the service's files
+  ansible.builtin.template:
+    src: "{{ item.src }}"
+    dest: "{{ item.dest }}"
+    mode: "{{ item.mode }}"
+    validate: "{{ item.validate | default(omit) }}"
+  loop: "{{ haproxy_files }}"
+  loop_control: {label: "{{ item.dest }}"}
+  register: haproxy_written
+
+# A handler would be lost if the run broke off. The unit notes when it has started, and this finds what has changed since.
+- name: Find files that are newer than the running service
+  ansible.builtin.command:
+    argv: [find, "{{ haproxy_etc }}", /etc/systemd/system/clusterctl-haproxy.service, /usr/sbin/haproxy,
+           -type, f, -cnewer, /run/clusterctl-haproxy/started]
+  register: haproxy_outdated
+  changed_when: false
+  failed_when: false
+  check_mode: false

@@ -1,0 +1,26 @@
+---
+- name: Ask systemd about the service
+  ansible.builtin.systemd:
+    name: clusterctl-haproxy.service
+  register: haproxy_unit
+  failed_when: false
+
+- name: Read the statistics
+  ansible.builtin.uri:
+    url: http://127.0.0.1:{{ haproxy_stats_port }}/;csv
+    return_content: true
+    use_proxy: false
+    timeout: 5
+  register: haproxy_stats
+  failed_when: false
+
+# A port without back ends is no fault of this node: its service may not be deployed yet.
+- name: Report
+  ansible.builtin.set_fact:
+    clusterctl_service_haproxy: >-
+      {{ haproxy_unit | clusterctl_unit_fact([{'wrong': haproxy_stats.status != 200, 'message': 'haproxy does not answer on port ' ~ haproxy_stats_port}])
+      | combine({'endpoint': clusterctl_node.address ~ ':' ~ haproxy_manager_port, 'warnings': haproxy_warnings if haproxy_empty else []}) }}
+  vars:
+    haproxy_empty: "{{ haproxy_stats.content | default('') | regex_findall('(?m)^([^,]+),BACKEND,(?:[^,]*,){15}DOWN,') }}"
+    haproxy_warnings:
+      - {code: no_back_end, message: "no node answers behind {{ haproxy_empty | join(', ') }}", hint: start the service that belongs there}

@@ -1,0 +1,2 @@
+---
+haproxy_packages: [haproxy]

@@ -1,0 +1,30 @@
+---
+haproxy_etc: /etc/clusterctl-haproxy
+haproxy_any: "{{ '::' if ':' in clusterctl_node.address else '0.0.0.0' }}"
+haproxy_files:
+  - {src: haproxy.cfg.j2, dest: "{{ haproxy_etc }}/haproxy.cfg", mode: "0644", validate: /usr/sbin/haproxy -c -q -f %s}
+  - {src: clusterctl-haproxy.service.j2, dest: /etc/systemd/system/clusterctl-haproxy.service, mode: "0644"}
+
+# Every node has the agent. A row without nodes gets no listener.
+haproxy_nodes: "{{ clusterctl_carriers.haproxy_agent }}"
+haproxy_managers: "{{ haproxy_nodes | selectattr('role', 'eq', 'manager') | list }}"
+haproxy_listeners:
+  - name: managers
+    port: "{{ haproxy_manager_port }}"
+    nodes: "{{ haproxy_managers }}"
+    to: "{{ swarm_port | default(2377) }}"
+  - name: ucp
+    port: "{{ haproxy_ucp_port }}"
+    nodes: "{{ clusterctl_carriers.ucp | selectattr('role', 'eq', 'manager') | list }}"
+    to: "{{ ucp_controller_port | default(443) }}"
+    page: /_ping
+  - name: dtr
+    port: "{{ haproxy_registry_port }}"
+    nodes: "{{ clusterctl_carriers.dtr }}"
+    to: "{{ dtr_https_port | default(443) }}"
+    page: /_ping
+  - name: registry
+    port: "{{ haproxy_registry_port }}"
+    nodes: "{{ clusterctl_carriers.distribution }}"
+    to: "{{ distribution_port | default(5000) }}"
+    page: /

@@ -1,0 +1,34 @@
+---
+argument_specs:
+  main:
+    short_description: Tell the load balancers whether this node takes requests
+    options: &options
+      haproxy_agent_port:
+        type: int
+        default: 8405
+        description: Port on which the load balancers ask each node.
+      haproxy_agent_wait:
+        type: int
+        default: 15
+        description: Seconds that work on a node waits for its connections through the load balancers to end.
+  upgrade:
+    short_description: Like main
+    options: *options
+  check:
+    short_description: "Read-only: find problems in the variables and on the node"
+    options: *options
+  verify:
+    short_description: "Read-only: set the verify fact"
+    options: *options
+  compare:
+    short_description: "Read-only: list what main would change"
+    options: *options
+  cleanup:
+    short_description: Clean up to the level in clusterctl_cleanup_level
+    options: *options
+  forget:
+    short_description: Does nothing; the service has no members
+    options: *options
+  handover:
+    short_description: Step aside, or take part again
+    options: *options

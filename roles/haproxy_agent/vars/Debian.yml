@@ -1,0 +1,3 @@
+---
+# The agent needs only Python.
+haproxy_agent_packages: []
