@@ -110,6 +110,17 @@ SCENES = {
         after="nodes_are Allocated node7"),
     ("docs/join.md", "Joining by token"): Scene("add_cluster 6\n" + ANNOUNCE, after="nodes_are Allocated node7 '.spec.labels.rack == \"r1\"'"),
     ("docs/join.md", "Leaving"): Scene(after="answers nodes 'all(.nodes[]; .name != \"node4\")'"),
+    ("docs/load-balancer.md", "On the managers"): Scene(after="""nodes_are Allocated 'node[1-3]' '.status.applied.services[-1] == "haproxy"'"""),
+    ("docs/load-balancer.md", "On machines of their own"): Scene(after="""nodes_are Allocated node7 '.status.applied.services[-1] == "haproxy"'"""),
+    ("docs/patching.md", "Install the updates"): Scene(
+        """add_cluster; orders '{"*": "updates:node4:linux-image"}'""", after="""jq -e '[.reboot_log[][0]] == ["node4"]' double/cluster.json""",
+        shows="linux-image"),
+    ("docs/registry.md", "On one node"): Scene(after="""nodes_are Allocated node7 '.status.applied.services[-1] == "distribution"'"""),
+    ("docs/registry.md", "On several nodes, behind one address"): Scene(
+        after="""nodes_are Allocated 'node[7-8]' '.status.applied.services[-1] == "registry_vip"'"""),
+    ("docs/updates.md", "Upgrade one node in its maintenance"): Scene(after="""nodes_are Allocated node4 '.status.services.docker.version == "26.1"'"""),
+    ("docs/updates.md", "Change a node's labels"): Scene(after="""jq -e '.nodes.node4.labels.tier == "web"' double/cluster.json"""),
+    ("docs/updates.md", "Keep room for the infrastructure"): Scene(after="""nodes_are Allocated 'node[1-6]' '.status.applied.services[1] == "slices"'"""),
     ("docs/machines-in-use.md", "What the check refuses"): Scene(after="nodes_are Allocated 'node[7-8]'"),
     ("docs/monitoring.md", "Notifications"): Scene("", after="answers notifications '.receivers | length == 1'"),
     ("docs/monitoring.md", "Delivery"): Scene("", after=RECEIVE),

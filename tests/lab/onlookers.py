@@ -33,11 +33,11 @@ class Onlooker(threading.Thread):
 
 
 class Load(Onlooker):
-    """Asks `/_ping`, one request after the other, at the first of some addresses that takes the connection, as a client does with a name that has several."""
+    """Asks for a page, one request after the other, at the first of some addresses that takes the connection, as a client does with a name that has several."""
 
-    def __init__(self, name, addresses):
+    def __init__(self, name, addresses, path="/_ping", tls=True):
         super().__init__()
-        self.name_of_service, self.addresses = name, addresses
+        self.name_of_service, self.addresses, self.path, self.tls = name, addresses, path, tls
         self.answers = []  # (when, what went wrong or "")
         self.context = ssl.create_default_context()
         self.context.check_hostname, self.context.verify_mode = False, ssl.CERT_NONE
@@ -48,14 +48,14 @@ class Load(Onlooker):
     def ask(self):
         wrong = ""
         for address in self.addresses:
-            connection = http.client.HTTPSConnection(address, timeout=5, context=self.context)
+            connection = http.client.HTTPSConnection(address, timeout=5, context=self.context) if self.tls else http.client.HTTPConnection(address, timeout=5)
             try:
                 connection.connect()
             except OSError as error:
                 wrong = str(error)
                 continue
             try:
-                connection.request("GET", "/_ping")
+                connection.request("GET", self.path)
                 status = connection.getresponse().status
                 return "" if status == 200 else f"status {status}"
             except (OSError, http.client.HTTPException) as error:
@@ -64,13 +64,16 @@ class Load(Onlooker):
                 connection.close()
         return wrong
 
+    def failures(self):
+        return [wrong for _, wrong in self.answers if wrong]
+
     def longest_gap(self):
         """Seconds between the last good answer before and the first one after the longest failure."""
         good = [when for when, wrong in self.answers if not wrong]
         return max((after - before for before, after in zip(good, good[1:])), default=float("inf"))
 
     def __str__(self):
-        failed = [wrong for _, wrong in self.answers if wrong]
+        failed = self.failures()
         reasons = ", ".join(f"{failed.count(reason)} × {reason}" for reason in sorted(set(failed)))
         counted = f"{len(failed)} of {len(self.answers)} requests failed, longest gap {self.longest_gap():.1f} s"
         return f"{self.name_of_service}: {counted}" + (f" ({reasons})" if failed else "")

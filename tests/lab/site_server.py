@@ -1,0 +1,73 @@
+"""A lab node that is no member of the cluster, and serves a package archive and S3 to it.
+
+A "newer" package is Debian's own with a higher version. The engine's program gets that number too, and may be made to fail.
+"""
+
+import json
+import pathlib
+import shutil
+
+import pytest
+
+REPACK = r"""
+set -eu; cd /srv/archive; name=$1 version=$2
+ls /srv/debian/${name}_*.deb >/dev/null 2>&1 || (cd /srv/debian && apt-get -qq download $name 2>/dev/null)
+dpkg-deb -R /srv/debian/${name}_*.deb /srv/tree
+old=$(sed -n 's/^Version: \([0-9.]*\).*/\1/p' /srv/tree/DEBIAN/control)
+sed -i "s/^Version: .*/Version: $version/" /srv/tree/DEBIAN/control
+[ $name != docker.io ] || sed -i "s/$(echo $old | sed 's/[.]/\\./g')+/${version%%+*}+/g" /srv/tree/usr/sbin/dockerd
+[ $# = 2 ] || printf '#!/bin/sh\necho this version is broken >&2; exit 1\n' >/srv/tree$3
+dpkg-deb -Znone -b /srv/tree ${name}_$version.deb >/dev/null; rm -r /srv/tree
+"""
+INDEX = ("cd /srv/archive && apt-ftparchive --db /srv/index.db packages . >Packages && rm -f Release && "
+         "apt-ftparchive -o APT::FTPArchive::Release::Label=Lab-Security release . >/srv/Release && mv /srv/Release .")
+S3_KEYS = {"accessKey": "lab", "secretKey": "only-for-the-lab"}
+
+
+class Site:
+    def __init__(self, lab, node):
+        self.lab, self.node, self.address = lab, node, lab.address(node)
+
+    def sh(self, command):
+        return self.lab.sh(self.node, command)
+
+    def serve_packages(self):
+        self.lab.feed(self.node, "cat >/srv/repack", REPACK.encode())
+        self.sh("mkdir -p /srv/archive /srv/debian && apt-get -qq install -y --no-install-recommends apt-utils && " + INDEX)
+        self.sh("systemd-run --unit archive --working-directory /srv/archive python3 -m http.server 8000")
+
+    def source(self):
+        return f"deb [trusted=yes] http://{self.address}:8000 ./"
+
+    def make_known(self, *nodes):
+        for node in nodes:
+            self.lab.sh(node, f"echo '{self.source()}' >/etc/apt/sources.list.d/lab.list && "
+                              f"echo 'Acquire::http::Proxy::{self.address} DIRECT;' >/etc/apt/apt.conf.d/99lab")
+
+    def publish(self):
+        self.sh(INDEX)
+
+    def offer_newer(self, name, version, broken=""):
+        self.sh(f"sh /srv/repack {name} {version} {broken}")
+        self.publish()
+
+    def offer_own(self, name, version, script=""):
+        """Offers an empty package, whose installation runs the script."""
+        control = f"Package: {name}\nVersion: {version}\nArchitecture: all\nMaintainer: lab\nDescription: a package of the lab\n"
+        self.lab.feed(self.node, "mkdir -p /srv/tree/DEBIAN && cat >/srv/tree/DEBIAN/control", control.encode())
+        self.lab.feed(self.node, "cat >/srv/tree/DEBIAN/postinst && chmod 755 /srv/tree/DEBIAN/postinst", f"#!/bin/sh\n{script}\n".encode())
+        self.sh(f"dpkg-deb -b /srv/tree /srv/archive/{name}_{version}.deb && rm -r /srv/tree")
+        self.publish()
+
+    def serve_s3(self):
+        """Starts SeaweedFS, and returns the registry's settings for it."""
+        program = shutil.which("weed") or pytest.skip("this needs the program weed from conda-forge's seaweedfs")
+        self.lab.feed(self.node, "cat >/usr/local/bin/weed && chmod 755 /usr/local/bin/weed", pathlib.Path(program).read_bytes())
+        users = {"identities": [{"name": "lab", "credentials": [S3_KEYS], "actions": ["Admin", "Read", "Write", "List"]}]}
+        self.lab.feed(self.node, "mkdir -p /srv/s3 && cat >/srv/s3.json", json.dumps(users).encode())
+        self.sh(f"systemd-run --unit s3 weed server -ip={self.address} -ip.bind=0.0.0.0 -dir=/srv/s3 -master.volumeSizeLimitMB=64 -volume.max=20 "
+                "-s3 -s3.config=/srv/s3.json")
+        self.sh("for try in $(seq 90); do curl -s -o /dev/null http://127.0.0.1:8333 && break; sleep 1; done; "
+                "echo 's3.bucket.create -name images' | timeout 60 weed shell")
+        return {"bucket": "images", "regionendpoint": f"http://{self.address}:8333", "secure": False,
+                "accesskey": S3_KEYS["accessKey"], "secretkey": S3_KEYS["secretKey"]}
