@@ -175,7 +175,7 @@ def test_only_the_controller_that_left_a_machine_knows_its_volumes(folder, entry
 ])
 def test_a_cleanup_that_nobody_asked_for_removes_only_what_its_job_made(folder, entries, given, level, spared):
     commissioned(*entries)
-    params = {"order": "j1", "controller": "c1", "undo": False, "returning": False, "existing": "", "level": "state", "services": ["base", "swarm"], "recorded": "",
+    params = {"order": "j1", "controller": "c1", "undo": False, "existing": "", "level": "state", "services": ["base", "swarm"], "recorded": "",
               "returning": False, **given}
     found = clusterctl_tenure.Tenure(types.SimpleNamespace(params=params)).begin_cleanup()
     assert (found["level"], found["spared"]) == (level, spared)
@@ -233,7 +233,8 @@ def test_an_undo_spares_what_the_operator_added_during_the_job(folder, given, vo
     (folder / "data/volumes/ucp-kv").mkdir()
     (folder / "data/network/files").mkdir(parents=True)
     (folder / "data/network/files/local-kv.db").write_text("docker/network/v1.0/network/%s/" % ID)
-    params = {"order": "j1", "controller": "c1", "undo": False, "returning": False, "existing": "", "level": "state", "services": ["docker"], "recorded": "", **given}
+    params = {"order": "j1", "controller": "c1", "undo": False, "existing": "", "level": "state", "services": ["docker"], "recorded": "",
+                  "returning": False, **given}
     clusterctl_tenure.Tenure(types.SimpleNamespace(params=params)).begin_cleanup()
     assert record.spared("volumes") == volumes
     assert (record.spared("containers"), record.spared("later_networks")) == (({ID, "db"}, {ID}) if volumes else (set(), set()))

@@ -26,7 +26,8 @@ ELSEWHERE = {
     "interrupted": (REASON, '"interrupted"'), "timeout": (REASON, '"timeout"'), "silence_timeout": (REASON, '"silence_timeout"'),
     "observe_failed": (REASON, '"observe_failed"'), "quorum": (REASON, '"quorum"'), "budget": (REASON, '"budget"'), "own_host": (REASON, '"own_host"'),
     "nodes_gone": (REASON, '"nodes_gone"'), "cannot_move": ("409", '"cannot_move"'), "data_stays": (WARNING, "move it to shared storage"),
-    "displaced": (WARNING, "note_displaced"),
+    # The role swarm reports these.
+    "displaced": (WARNING, "note_displaced"), "label_taken": (WARNING, "note_displaced"), "labels_not_sent": (WARNING, "sends_labels"),
 }
 
 
