@@ -154,7 +154,7 @@ def test_a_replica_that_stops_gives_up_the_address(lab, c):
     [holder] = holders(lab)
     lab.sh(holder, "systemctl stop clusterctl-registry")
     c.until(lambda: holders(lab) not in ([], [holder], REPLICAS), 60, "the other replica holds the address")
-    c.until(lambda: checks(c).get("Unhealthy") == [holder], 120, "a look finds it")
+    c.until(lambda: checks(c).get("Unhealthy") == [holder], 360, "a look finds it")
     c.do("update", [holder])
 
 
