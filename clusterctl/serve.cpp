@@ -189,6 +189,7 @@ class Daemon {
   Status start_runs() {
     run::Settings settings;
     settings.runs_dir = config_.state_dir / "runs";
+    settings.lease_file = config_.state_dir / "lease";
     settings.playbooks = config_.playbooks;
     settings.ansible_config = config_.ansible_config;
     settings.ansible_playbook = config_.ansible_playbook;

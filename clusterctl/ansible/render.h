@@ -35,6 +35,7 @@ struct Host {
   Json vars = Json::object();  // merged operator variables, secrets resolved
   bool adopted = false;        // What it holds belongs to the operator.
   Json note = Json::object();  // The run leaves it on the node, unless it is empty.
+  std::string gate = "";       // what the run shows at the node's gate (job/gate.h); empty: no gate
 };
 
 struct RunInput {

@@ -58,6 +58,12 @@ std::string RandomIds::ulid() {
   return out;
 }
 
+void RandomIds::keep_above(const std::string& ulid) {
+  const auto made = ulid_time(ulid);
+  MutexLock lock(mutex_);
+  if (made) last_ms_ = std::max(last_ms_, static_cast<uint64_t>(made->time_since_epoch().count()));
+}
+
 std::optional<Time> ulid_time(const std::string& id) {
   if (id.size() != 26 || id[0] != '0' || id.find_first_not_of(kCrockford) != std::string::npos)
     return std::nullopt;

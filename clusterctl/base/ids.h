@@ -17,6 +17,8 @@ class Ids {
   virtual ~Ids() = default;
   virtual std::string node_id() = 0;
   virtual std::string ulid() = 0;
+  // Makes all later ULIDs sort above this one, even if the clock is behind it.
+  virtual void keep_above(const std::string& /*ulid*/) {}
 };
 
 class RandomIds final : public Ids {
@@ -24,6 +26,7 @@ class RandomIds final : public Ids {
   explicit RandomIds(const Clock& clock) : clock_(clock) {}
   std::string node_id() override;
   std::string ulid() override;
+  void keep_above(const std::string& ulid) override;
 
  private:
   const Clock& clock_;

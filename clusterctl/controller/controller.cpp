@@ -24,6 +24,7 @@
 #include "controller/state/core.h"
 #include "controller/state/edit.h"
 #include "controller/state/ssh_keys.h"
+#include "controller/state/term.h"
 #include "controller/tokens.h"
 #include "fleet/snapshot.h"
 #include "job/job.h"
@@ -52,6 +53,7 @@ Status record_start(Edit& edit) {
     cluster.accept_policy = edit.core().settings().accept_policy;
     edit.change.cluster = cluster;
   }
+  raise_term_at_start(edit);
   edit.change.add_event("daemon.started", "", "",
                         fmt::format("{} nodes, {} jobs", edit.state()->fleet->nodes.size(),
                                     edit.state()->jobs.size()));
@@ -97,6 +99,8 @@ Status Controller::start() {
     Edit edit(core(), Caller::daemon("startup"));
     if (auto done = core().load(edit); !done) return done;
     if (core().settings().trial) return {};
+    if (const auto now = edit.state(); !now->jobs.empty())
+      core().ids().keep_above(now->jobs.rbegin()->first);
     if (auto done = record_start(edit); !done) return done;
     sweep_backup_work(core());
     scan_backups(edit);
@@ -118,6 +122,14 @@ void Controller::stop() {
   parts_->full_looks.stop();
   parts_->scheduler.stop();  // before the steppers, because it would launch new ones
   parts_->steppers.stop();
+}
+
+void Controller::hold_stages(bool hold) {
+  parts_->steppers.hold(hold);
+}
+
+size_t Controller::active_runs() const {
+  return parts_->steppers.active_runs();
 }
 
 Core& Controller::core() {

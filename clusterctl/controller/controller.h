@@ -4,6 +4,7 @@
 // a part.
 #pragma once
 
+#include <cstddef>
 #include <memory>
 
 #include "base/error.h"
@@ -36,6 +37,13 @@ class Controller {
   Status start();
   // Stops all threads of its parts. Playbook runs continue; the next daemon takes them over.
   void stop();
+
+  // While this is set, no job prepares a further run. The jobs stay running, and the next leader
+  // takes them over between two stages.
+  void hold_stages(bool hold);
+  // Counts the runs of jobs that are being prepared or going, or whose result is not committed.
+  // Once it is 0 under hold_stages(true), it stays 0. Looks and surveys do not count.
+  size_t active_runs() const;
 
   Core& core();
   const Core& core() const;

@@ -24,6 +24,10 @@ struct Cluster {
   std::string max_unavailable = "1";     // workers: number or percentage
   std::string drift_policy = "ask";      // the response to drift: "never", "ask" or "auto"
   uint64_t version = 1;                  // grows with every change; the ETag
+  // A node serves only the highest term that has reached it. A takeover, a restore and an adoption
+  // raise it (controller/state/term.h).
+  uint64_t term = 1;
+  std::string term_holder = "";  // random for each raised term, to tell equal ones apart
   bool operator==(const Cluster&) const = default;
 };
 

@@ -23,6 +23,7 @@ struct Selection {
   bool untouched = false;
   plan::Limits limits = {};  // These replace the limits of the old job.
   bool look = false;         // A dry run looks at the nodes and names what would be lost.
+  bool by_itself = false;    // The controller resumes the job, ahead of those that are queued.
 };
 
 // Fails with kConflict: not_ended, succeeded, continued or secrets_gone.

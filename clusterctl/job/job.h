@@ -53,6 +53,8 @@ struct StageStatus {
   // The fact clusterctl_report of each target, by node id. Later stages get it, and it is stored,
   // so it never holds a secret.
   std::map<std::string, Json> reports;
+  // The controller that began the run has lost the lead, so the run must not start or go on.
+  bool orphaned = false;
 
   // A stage that undoes changes is not stopped by a cancel, a pause or a timeout.
   bool undoes() const { return added_to_undo || def.restores; }
@@ -119,6 +121,9 @@ struct Continuation {
   bool keeps_secrets = false;  // The values of its secret variables are still stored.
   bool secrets_gone = false;   // They have expired, so the job cannot be continued.
   std::string order;           // the first job of the chain; empty: this one
+  // The controller has resumed the chain by itself at these places. It is empty unless this job is
+  // such a continuation (controller/jobs/takeover.h).
+  std::set<std::string> resumed_at = {};
 };
 
 // The state of one change that may have to be undone (job/undo.h).

@@ -138,6 +138,8 @@ Stepper::Next Stepper::step(StageStatus& stage, std::stop_token stop) {
     // Rolling work pauses only between batches, so that no node is left half done.
     const bool gate = stage.def.batch == 0 || opens_batch(job_, stage);
     if (!stage.undoes() && gate && pause_wanted()) return pause(stage);
+    if (!c_.surroundings.admit_run(job_.id))
+      return pause_for(std::chrono::milliseconds(100), stop) ? Next::kContinue : Next::kDetached;
     const auto is_due = [&](const std::string& id) { return meets_condition(job_, stage.def, id); };
     if (!stage.def.only_if.empty() && std::ranges::none_of(stage.def.nodes, is_due)) {
       stage.state = StageState::kSkipped;

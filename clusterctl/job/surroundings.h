@@ -105,6 +105,8 @@ class Surroundings {
   virtual std::vector<Trouble> troubles() const { return {}; }
   // Brings the SSH keys up to date before a run, since a rotation changes them.
   virtual void renew_keys(RunDefaults&) const {}
+  // Returns false while no job may prepare a further run.
+  virtual bool admit_run(const std::string& /*job_id*/) { return true; }
 };
 
 // Settings of the daemon that runs need.

@@ -36,6 +36,7 @@ struct MachineReport {
   std::vector<Problem> remarks, problems;
   bool made_by_clusterctl = false;
   std::string cluster_name;
+  uint64_t term = 0;  // A controller needs a higher one to pass the machine's gate.
 };
 MachineReport read_machine_report(const Json& fact);
 

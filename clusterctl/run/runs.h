@@ -34,12 +34,14 @@ struct Exit {
   bool truncated = false;
   bool events_lost = false;  // some events could not be written to disk
   std::string ended;         // RFC 3339
+  bool lease_lost = false;   // The shim ended the run, because its controller no longer leads.
 };
 
 enum class Phase { kUnknown, kPrepared, kRunning, kFinished, kInterrupted };
 struct RunState {
   Phase phase = Phase::kUnknown;
   std::optional<Exit> exit;  // when kFinished
+  bool lease_lost = false;   // when kInterrupted: the lease was the reason
 };
 
 class Runs {
@@ -81,6 +83,7 @@ struct Settings {
   size_t max_log_bytes = 256 << 20;             // the limit for one run's output.log
   // If set, `ansible_config` must be next to `playbooks`. If null, runs read the originals.
   std::shared_ptr<PlaybookCopies> copies;
+  fs::path lease_file;  // <state-dir>/lease; while it exists, runs end with it (lease_watch.h)
 };
 // Returns PATH, HOME and LANG as runs get them, with `extra` over them.
 std::map<std::string, std::string> base_environment(std::map<std::string, std::string> extra);

@@ -1,5 +1,6 @@
 #include "controller/jobs/steppers.h"
 
+#include <algorithm>
 #include <stop_token>
 
 #include "base/log.h"
@@ -41,6 +42,7 @@ void Steppers::launch(Edit& edit, job::Job job) {
 // A thread cannot join itself, so it leaves that to the scheduler.
 void Steppers::note_exit(const std::string& job_id) {
   Edit edit(core_, Caller::daemon("stepper"));
+  admitted_.get(edit).erase(job_id);
   // The entry is missing if stop() has taken it.
   if (auto self = running_.get(edit).extract(job_id))
     exited_.get(edit).push_back(std::move(self.mapped()));
@@ -69,6 +71,31 @@ void Steppers::stop() {
   }
   // The destructors join the threads. That is quick, because a stepper does not wait for its run.
   for (auto& [id, thread] : running) thread.request_stop();
+}
+
+void Steppers::hold(bool on) {
+  Edit edit(core_, Caller::daemon("stepper"));
+  held_.get(edit) = on;
+}
+
+// A job stays admitted until it asks again, so it also counts while it acts on a run's result.
+bool Steppers::admit_run(const std::string& job_id) {
+  Edit edit(core_, Caller::daemon("stepper"));
+  admitted_.get(edit).erase(job_id);
+  return !held_.get(edit) && admitted_.get(edit).insert(job_id).second;
+}
+
+size_t Steppers::active_runs() {
+  Edit edit(core_, Caller::daemon("stepper"));
+  const auto now = edit.state();
+  const auto has_run = [](const job::StageStatus& s) {
+    return !s.run.empty() && !is_final(s.state);
+  };
+  return static_cast<size_t>(std::ranges::count_if(now->jobs, [&](const auto& entry) {
+    const job::Job& job = *entry.second;
+    return job.state == job::State::kRunning &&
+           (admitted_.get(edit).contains(job.id) || std::ranges::any_of(job.stages, has_run));
+  }));
 }
 
 std::shared_ptr<const fleet::Snapshot> Steppers::fleet() const {

@@ -42,6 +42,10 @@ class Steppers final : public job::Surroundings {
   // Stops and joins all steppers. Their playbook runs continue.
   void stop();
 
+  // Controller::hold_stages() and Controller::active_runs() describe these.
+  void hold(bool on);
+  size_t active_runs();
+
   std::shared_ptr<const fleet::Snapshot> fleet() const override;
   Status propose(const job::Proposal& proposal) override;
   std::shared_ptr<const job::Job> current(const std::string& job_id) const override;
@@ -51,6 +55,7 @@ class Steppers final : public job::Surroundings {
   Status after_stage(const job::Job& job, const job::StageStatus& stage) override;
   std::vector<job::Trouble> troubles() const override { return outages_(); }
   void renew_keys(job::RunDefaults& defaults) const override;
+  bool admit_run(const std::string& job_id) override;
 
  private:
   void note_exit(const std::string& job_id);
@@ -59,6 +64,8 @@ class Steppers final : public job::Surroundings {
   const Outages outages_;
   Guarded<std::map<std::string, std::jthread>> running_;  // by job id
   Guarded<std::vector<std::jthread>> exited_;
+  Guarded<bool> held_;
+  Guarded<std::set<std::string>> admitted_;  // jobs that may be preparing a run that is not stored
 };
 
 }  // namespace clusterctl::controller

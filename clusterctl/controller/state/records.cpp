@@ -20,7 +20,9 @@ Json cluster_record(const fleet::Cluster& c) {
           {"accept_policy", c.accept_policy},
           {"max_unavailable", c.max_unavailable},
           {"drift_policy", c.drift_policy},
-          {"version", c.version}};
+          {"version", c.version},
+          {"term", c.term},
+          {"term_holder", c.term_holder}};
 }
 
 fleet::Cluster cluster_from(const Json& j) {
@@ -31,6 +33,8 @@ fleet::Cluster cluster_from(const Json& j) {
   c.max_unavailable = get_string(j, "max_unavailable").value_or("1");
   c.drift_policy = get_string(j, "drift_policy", "ask").value_or("ask");
   c.version = static_cast<uint64_t>(get_int(j, "version", 1).value_or(1));
+  c.term = static_cast<uint64_t>(get_int(j, "term", 1).value_or(1));
+  c.term_holder = get_string(j, "term_holder").value_or("");
   return c;
 }
 

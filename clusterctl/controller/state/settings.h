@@ -30,6 +30,9 @@ struct Settings {
   std::chrono::milliseconds store_retry{1000};  // delay after the store has refused a step
   // This is the first start after a restore, which pauses all unfinished jobs.
   bool restored = false;
+  // This start follows the leadership of another controller, or one that this controller has lost.
+  // It raises the term, and the jobs that were in the middle of a run are interrupted and resumed.
+  bool takeover = false;
   // The state is a trial copy of a backup: no job runs and every change is refused.
   bool trial = false;
   std::string version;   // of this program
