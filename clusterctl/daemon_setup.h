@@ -1,0 +1,35 @@
+// What the daemon's process has in every role: its configuration, catalog, clock and ids.
+// The main thread opens it. Afterwards it does not change, and any thread may read it.
+#pragma once
+
+#include <memory>
+
+#include "base/clock.h"
+#include "base/ids.h"
+#include "catalog/catalog.h"
+#include "controller/vars/secrets.h"
+#include "daemon_config.h"
+
+namespace clusterctl {
+
+struct DaemonSetup {
+  explicit DaemonSetup(DaemonConfig given) : config(std::move(given)) {}
+
+  // Checks the configuration as far as possible without changing anything.
+  Status check();
+  // Reads the catalog and the receivers' secrets, and checks the programs.
+  Status open();
+  Result<controller::RoleVariables> read_variables() const;
+
+  DaemonConfig config;
+  bool trial = false;  // The state is a trial copy of a backup.
+  SystemClock clock;
+  RandomIds ids{clock};
+  std::unique_ptr<catalog::Catalog> catalog;
+
+ private:
+  void isolate_trial();
+  Status open_catalog();
+};
+
+}  // namespace clusterctl

@@ -1,0 +1,67 @@
+// The parts that only a leading controller has: controller, prober, notifier, log keeper and API.
+// They are built by start() and destroyed as a whole, on the daemon's main thread. A single
+// controller leads for as long as it runs.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "api/meters.h"
+#include "api/resources.h"
+#include "controller/controller.h"
+#include "controller/jobs/log_keeper.h"
+#include "controller/state/settings.h"
+#include "controller/views/notifications.h"
+#include "daemon_setup.h"
+#include "listeners.h"
+#include "monitor/prober_thread.h"
+#include "notify/notify_thread.h"
+#include "run/runs.h"
+#include "store/store.h"
+
+namespace clusterctl {
+
+class Leader {
+ public:
+  Leader(DaemonSetup& setup, std::unique_ptr<store::Store> store);
+  ~Leader() { stop(); }
+
+  Status start();
+  // Closes the ports and ends all threads. Playbook runs continue.
+  void stop();
+
+ private:
+  std::vector<Problem> problems() const;
+  fs::path pki_dir() const { return config_.state_dir / "pki"; }
+  Status start_runs();
+  Result<controller::Settings> controller_settings() const;
+  Status start_controller();
+  Status start_monitor();
+  Status start_notifier(std::vector<notify::Receiver> receivers);
+  void describe();
+  void add_compat_routes();
+  Status open_listeners();
+
+  // The parts are declared in the order of their construction, and destroyed in reverse.
+  DaemonSetup& setup_;
+  const DaemonConfig& config_;
+  api::About about_;
+  api::Meters meters_;
+  std::unique_ptr<store::Store> store_;
+  std::unique_ptr<run::Runs> runs_;
+  std::unique_ptr<controller::Controller> controller_;
+  std::unique_ptr<controller::LogKeeper> log_keeper_;
+  std::unique_ptr<monitor::Dialer> dialer_;
+  std::unique_ptr<monitor::Prober> prober_;
+  std::unique_ptr<monitor::ProberThread> prober_thread_;
+  std::unique_ptr<controller::Notifications> notifications_;
+  std::unique_ptr<notify::Transport> transport_;
+  std::unique_ptr<notify::Ledger> ledger_;
+  std::unique_ptr<notify::Notifier> notifier_;
+  std::unique_ptr<notify::NotifyThread> notify_thread_;
+  uint64_t notify_events_ = 0;  // the notifier's event subscription
+  http::Router router_;
+  std::unique_ptr<Listeners> listeners_;
+};
+
+}  // namespace clusterctl
