@@ -3,28 +3,50 @@
 #include "base/json.h"
 
 namespace clusterctl::notify {
+namespace {
 
-Result<Cursors> FileLedger::load() {
-  Cursors out;
-  std::error_code ec;
-  if (!fs::exists(file_, ec)) return out;
+constexpr const char* kCursorsRecord = "files/notifications";
+
+Result<Cursors> cursors_from(const std::string& text, const std::string& name, const char* hint) {
   const auto damaged = [&] {
-    return fail(Code::kInternal, "damaged", file_.string() + " cannot be read",
-                "remove it: receivers then get only new events");
+    return fail(Code::kInternal, "damaged", name + " cannot be read", hint);
   };
-  const auto text = read_file(file_, 1 << 20);
-  if (!text) return fail(text.error());
-  const auto json = parse_json_object(*text, file_.string());
+  const auto json = parse_json_object(text, name);
   if (!json || !json->contains("cursors") || !(*json)["cursors"].is_object()) return damaged();
-  for (const auto& [name, seq] : (*json)["cursors"].items()) {
+  Cursors out;
+  for (const auto& [receiver, seq] : (*json)["cursors"].items()) {
     if (!seq.is_number_unsigned()) return damaged();
-    out[name] = seq.get<uint64_t>();
+    out[receiver] = seq.get<uint64_t>();
   }
   return out;
 }
 
+}  // namespace
+
+Result<Cursors> FileLedger::load() {
+  std::error_code ec;
+  if (!fs::exists(file_, ec)) return Cursors();
+  const auto text = read_file(file_, 1 << 20);
+  if (!text) return fail(text.error());
+  return cursors_from(*text, file_.string(), "remove it: receivers then get only new events");
+}
+
 Status FileLedger::save(const Cursors& cursors) {
   return write_file_atomic(file_, dump_json({{"format", 1}, {"cursors", cursors}}) + "\n", 0600);
+}
+
+Result<Cursors> StoreLedger::load() {
+  const auto records = store_.load(kCursorsRecord);
+  if (!records) return fail(records.error());
+  if (records->empty()) return FileLedger(old_file_).load();
+  return cursors_from(records->front().value, std::string("the record ") + kCursorsRecord,
+                      "restore the state directory from a backup");
+}
+
+Status StoreLedger::save(const Cursors& cursors) {
+  const auto done =
+      store_.commit({{kCursorsRecord, dump_json({{"v", 1}, {"cursors", cursors}}), std::nullopt}});
+  return done ? Status() : fail(done.error());
 }
 
 }  // namespace clusterctl::notify

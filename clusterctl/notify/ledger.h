@@ -1,4 +1,4 @@
-// The delivery cursors of the receivers, kept across restarts in a file beside the store.
+// The delivery cursors of the receivers, kept across restarts in a record of the store.
 // One thread.
 #pragma once
 
@@ -7,6 +7,7 @@
 #include <string>
 
 #include "base/files.h"
+#include "store/store.h"
 
 namespace clusterctl::notify {
 
@@ -31,6 +32,20 @@ class FileLedger final : public Ledger {
 
  private:
   const fs::path file_;
+};
+
+// Earlier releases kept the cursors in `old_file`. It is read while there is no record, and stays
+// for those who go back to such a release.
+class StoreLedger final : public Ledger {
+ public:
+  StoreLedger(store::Store& store, fs::path old_file)
+      : store_(store), old_file_(std::move(old_file)) {}
+  Result<Cursors> load() override;
+  Status save(const Cursors& cursors) override;
+
+ private:
+  store::Store& store_;
+  const fs::path old_file_;
 };
 
 }  // namespace clusterctl::notify

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "base/strings.h"
+#include "store/sealed_value.h"
 
 namespace clusterctl::store {
 
@@ -19,7 +20,7 @@ Status check_batch(const std::vector<Operation>& batch) {
   size_t bytes = 0;
   std::set<std::string_view> keys;
   for (const Operation& operation : batch) {
-    const size_t value_bytes = operation.value ? operation.value->size() : 0;
+    const size_t value_bytes = operation.value ? clear_size(*operation.value) : 0;
     bytes += operation.key.size() + value_bytes;
     if (operation.key.empty()) return fail(Code::kInvalid, "batch", "a batch with an empty key");
     if (!keys.insert(operation.key).second) {
@@ -36,6 +37,21 @@ Status check_batch(const std::vector<Operation>& batch) {
         fmt::format("a batch of {} bytes, at most {} are allowed", bytes, kMaxBatchBytes));
   }
   return {};
+}
+
+std::vector<std::vector<Operation>> cut_into_batches(std::vector<Operation> operations) {
+  std::vector<std::vector<Operation>> out;
+  size_t bytes = 0;
+  for (Operation& operation : operations) {
+    const size_t size = operation.key.size() + (operation.value ? clear_size(*operation.value) : 0);
+    if (out.empty() || out.back().size() == kMaxOperations || bytes + size > kMaxBatchBytes) {
+      out.emplace_back();
+      bytes = 0;
+    }
+    bytes += size;
+    out.back().push_back(std::move(operation));
+  }
+  return out;
 }
 
 tl::unexpected<Error> stale(const Operation& operation, uint64_t found) {

@@ -11,6 +11,9 @@ namespace clusterctl::store {
 // or repeated key.
 Status check_batch(const std::vector<Operation>& batch);
 
+// Cuts the operations into batches within the limits, and keeps their order.
+std::vector<std::vector<Operation>> cut_into_batches(std::vector<Operation> operations);
+
 // Returns the Error for a revision mismatch. `found` is 0 if the key does not exist.
 tl::unexpected<Error> stale(const Operation& operation, uint64_t found);
 

@@ -48,6 +48,12 @@ class SqliteStore final : public Store {
     return revision;
   }
 
+  // VACUUM writes every page anew, through the log, which is then cut to nothing.
+  Status scrub() override {
+    MutexLock lock(mutex_);
+    return db_.run("VACUUM; PRAGMA wal_checkpoint(TRUNCATE)");
+  }
+
  private:
   Result<uint64_t> apply(const std::vector<Operation>& batch) REQUIRES(mutex_) {
     if (auto ok = check_expectations(batch); !ok) return fail(ok.error());

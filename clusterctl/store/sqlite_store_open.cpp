@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "base/strings.h"
+#include "store/migration_copies.h"
 #include "store/store.h"
 
 namespace clusterctl::store {
@@ -40,6 +41,8 @@ constexpr std::array kMigrations{
       CREATE TABLE counter (id INTEGER PRIMARY KEY CHECK (id = 1), revision INTEGER NOT NULL) STRICT;
       INSERT INTO counter (id, revision) VALUES (1, 1);
     )"},
+    // The tables stay. The number shuts out programs that would read a sealed secret as empty.
+    Migration{1, ""},
 };
 static_assert(kMigrations.size() == kSchema, "every older schema needs its step forward");
 
@@ -76,8 +79,8 @@ Status back_up_before_migration(Database& db, const fs::path& file, int64_t sche
   if (auto made = create_file(temporary, "", 0600); !made) return made;
   if (auto copied = db.run("VACUUM INTO " + quoted(temporary.string())); !copied) return copied;
   if (::rename(temporary.c_str(), target.c_str()) != 0) return fail(errno_error("write", target));
-  log::info("the store {} has schema {}; kept a copy as {}", file.string(), schema,
-            target.string());
+  log::info("the store {} has schema {}; {} is a copy in clear, which goes after {} days",
+            file.string(), schema, target.string(), kMigrationCopyKept.count());
   return sync_dir(target.parent_path());
 }
 

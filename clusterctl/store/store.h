@@ -20,10 +20,11 @@
 
 namespace clusterctl::store {
 
+// A sealed value counts with its clear size, so a stored batch may reach 1.35 MiB.
 inline constexpr size_t kMaxOperations = 100;
 inline constexpr size_t kMaxBatchBytes = 1 << 20;  // keys and values together
 inline constexpr size_t kMaxValueBytes = 512 << 10;
-inline constexpr int kSchema = 1;
+inline constexpr int kSchema = 2;  // Since 2, values may be sealed.
 
 struct Record {
   std::string key;
@@ -48,6 +49,8 @@ class Store {
   // Fails with kStale ("revision") on a revision mismatch, kTooLarge ("batch") if a limit is
   // exceeded, and kUnavailable ("no_space") if the disk is full.
   virtual Result<uint64_t> commit(const std::vector<Operation>& batch) = 0;
+  // Erases what the store's files still hold of replaced and deleted values, if it can.
+  virtual Status scrub() { return {}; }
 };
 
 // Returns an in-memory store. It serves unit tests and is the reference implementation.

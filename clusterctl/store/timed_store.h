@@ -24,6 +24,7 @@ class TimedStore final : public Store {
     return store_->load(prefix);
   }
   Result<uint64_t> commit(const std::vector<Operation>& batch) override;
+  Status scrub() override { return store_->scrub(); }
   Numbers numbers() const;
 
  private:

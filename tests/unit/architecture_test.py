@@ -26,7 +26,7 @@ THIRD_PARTY = {
     "CLI/*": ["cli/*"],
     "yaml-cpp/*": ["base/key_lines.cpp", "base/yaml.cpp", "base/yaml_mistakes.cpp"],
     "sqlite3.h": ["store/sqlite_store*"],
-    "openssl/*": ["access/*", "api/auth.cpp", "backup/age_crypto.cpp", "http/tls.cpp", "base/digest.cpp", "client/server_trust.cpp"],
+    "openssl/*": ["access/*", "api/auth.cpp", "backup/age_crypto.cpp", "store/sealed_value.cpp", "http/tls.cpp", "base/digest.cpp", "client/server_trust.cpp"],
     "spdlog/*": ["base/log.cpp"],
     "iconv.h": ["base/text_file.cpp"],
     "nlohmann/*": ["base/json.h"],
