@@ -209,7 +209,8 @@ class Daemon:
         """Gets all that another daemon has stored, which must have stopped, and what its stand-in of Ansible knows."""
         for name in ("state", "double"):
             shutil.copytree(other.directory / name, self.directory / name, dirs_exist_ok=True, symlinks=True)
-        shutil.copy2(other.directory / "token", self.directory / "token")
+        for path in (other.directory / "token", *other.directory.glob("sealing.key")):
+            shutil.copy2(path, self.directory / path.name)
         self.addresses = other.addresses
         return self.date_reports()
 
