@@ -60,4 +60,11 @@ tl::unexpected<Error> stale(const Operation& operation, uint64_t found) {
                           operation.expected.value_or(0)));
 }
 
+std::string after_prefix(std::string_view prefix) {
+  std::string out(prefix);
+  while (!out.empty() && static_cast<unsigned char>(out.back()) == 0xff) out.pop_back();
+  if (!out.empty()) ++out.back();
+  return out;
+}
+
 }  // namespace clusterctl::store

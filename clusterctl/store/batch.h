@@ -17,4 +17,7 @@ std::vector<std::vector<Operation>> cut_into_batches(std::vector<Operation> oper
 // Returns the Error for a revision mismatch. `found` is 0 if the key does not exist.
 tl::unexpected<Error> stale(const Operation& operation, uint64_t found);
 
+// Returns the smallest text after all texts with this prefix, or "" if there is none.
+std::string after_prefix(std::string_view prefix);
+
 }  // namespace clusterctl::store

@@ -8,14 +8,6 @@
 namespace clusterctl::store {
 namespace {
 
-// The smallest text greater than every text with this prefix; empty when there is none.
-std::string after_prefix(std::string_view prefix) {
-  std::string out(prefix);
-  while (!out.empty() && static_cast<unsigned char>(out.back()) == 0xff) out.pop_back();
-  if (!out.empty()) ++out.back();
-  return out;
-}
-
 class SqliteStore final : public Store {
  public:
   SqliteStore(FileLock lock, Database db) : lock_(std::move(lock)), db_(std::move(db)) {}

@@ -12,7 +12,7 @@ TOP = pathlib.Path(__file__).resolve().parents[2] / "clusterctl"
 # Dependencies point to a lower number, or to a room of the same number without a cycle. The command line is a client: it shares
 # nothing with the daemon but `base`, `access` and `scan`, and reaches copies of the store only through `backup`.
 LAYERS = {"base": 0, "access": 1, "scan": 1, "http": 1, "fleet": 1, "catalog": 1, "ansible": 1, "plan": 2, "run": 2, "store": 3, "job": 3, "monitor": 3, "notify": 3,
-          "backup": 3, "look": 3, "health": 3, "controller": 4, "api": 5}
+          "backup": 3, "lead": 3, "look": 3, "health": 3, "controller": 4, "api": 5}
 CLIENT_LAYERS = {"base": 0, "access": 1, "scan": 1, "client": 1, "inventory": 1, "backup": 1, "cli": 2}
 
 # A folder of these rooms includes only the folders before it. The files at the top of a room may include any of them.
@@ -22,7 +22,7 @@ AGAINST_THE_ORDER = {("controller/state/core.h", "controller/vars/secrets.h")}
 # Where the headers of a library may be included. A new library starts with a line here and one in docs/dependencies.md.
 THIRD_PARTY = {
     "zlib.h": ["http/gzip.cpp"],
-    "curl/*": ["client/*", "notify/curl_transport.cpp"],
+    "curl/*": ["client/*", "notify/curl_transport.cpp", "store/etcd_connections.cpp"],
     "CLI/*": ["cli/*"],
     "yaml-cpp/*": ["base/key_lines.cpp", "base/yaml.cpp", "base/yaml_mistakes.cpp"],
     "sqlite3.h": ["store/sqlite_store*"],

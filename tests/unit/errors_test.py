@@ -12,7 +12,7 @@ WORD = r'"([a-z]+(?:_[a-z0-9]+)*)"'
 TEXT_ONLY = ["access/authority.cpp", "access/certificate.cpp", "access/private_file.cpp", "http/tls.cpp", "ansible/render.cpp", "ansible/events.cpp", "ansible/facts.cpp", "ansible/hints.cpp", "ansible/private_key.cpp", "ansible/ssh_args.cpp", "http/listener.cpp",
              "base/error.cpp", "base/files.cpp", "base/process.cpp", "base/text_file.cpp", "base/yaml.cpp", "base/yaml_mistakes.cpp", "base/yaml_scalars.cpp", "notify/receiver.cpp",
              "store/sqlite_store.cpp", "store/sqlite_store_open.cpp", "notify/ledger.cpp"]
-AT_START = {"damaged", "second_daemon"}  # of what else can be met later as well
+AT_START = {"damaged", "newer_schema", "second_daemon"}  # of what else can be met later as well
 STATUS = dict(re.findall(r'Row\{Code::k(\w+), "\w+", (\d+)', (TOP / "clusterctl/base/error.cpp").read_text()))
 REASON = "reason of a job"
 WARNING = "warning"
