@@ -1,5 +1,6 @@
 // The rights that routes of the API need, and which callers have them.
-// The Unix socket and the daemon's own token have every right. Constant; any thread.
+// The Unix socket and the daemon's own token have every right but kCopyState.
+// Constant; any thread.
 #pragma once
 
 #include <array>
@@ -35,6 +36,8 @@ enum class Right {
   kExamineNodes,
   kManageBackups,
   kFetchBackups,
+  kManageControllers,
+  kCopyState,
   kCount,  // not a right
 };
 
@@ -57,6 +60,7 @@ struct RightRule {
   bool named_tokens = true;            // tokens from /v1/tokens have the right
   bool sessions = true;                // browser sessions have it, if their creator does
   std::string_view session_hint = "";  // what to do instead, if sessions lack it
+  bool standbys = false;  // only standbys have the right, and they have no right without this
 };
 
 // The rows are in the order of the enum.
@@ -67,7 +71,7 @@ inline constexpr std::array kRights{
               .named_tokens = false,
               .sessions = false,
               .session_hint = "use the command line on the controller"},
-    // These routes need no API token. Those that change something check a secret in the body.
+    // These routes need no API token. Those that change something check a secret themselves.
     RightRule{Right::kPublic, "check health, join, leave and sign in", ReadOnly::kAllowed},
     RightRule{Right::kOwnSession, "see its own name and sign out", ReadOnly::kAllowed},
     // A session must not be able to outlive itself.
@@ -102,6 +106,13 @@ inline constexpr std::array kRights{
     RightRule{Right::kManageBackups, "check, expire or remove backups, or change their policy"},
     // An archive holds all secrets of the cluster, so reading it takes full access.
     RightRule{Right::kFetchBackups, "download backups"},
+    // A controller that joins gets every secret, and keeps them when a token is revoked.
+    RightRule{.right = Right::kManageControllers,
+              .allows = "add, remove or switch controllers",
+              .named_tokens = false,
+              .sessions = false,
+              .session_hint = "use the command line on a controller"},
+    RightRule{.right = Right::kCopyState, .allows = "copy the leader's state", .standbys = true},
 };
 
 static_assert(

@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <array>
 
+#include "access/pass.h"
 #include "api/page.h"
 #include "base/ids.h"
 #include "base/strings.h"
@@ -115,18 +116,25 @@ Status Auth::check_browser(const Request& request) const {
   return fail(Code::kForbidden, "cross_site", "requests from pages of other sites are refused");
 }
 
-Result<http::Identity> Auth::check_token(const Request& request) const {
+std::optional<std::string> bearer_of(const Request& request) {
   const auto header = request.headers.get("Authorization");
   constexpr std::string_view kScheme = "bearer ";
   const bool bearer = header && request.headers.count("Authorization") == 1 &&
                       lower(header->substr(0, kScheme.size())) == kScheme;
+  if (!bearer) return std::nullopt;
+  return trim(header->substr(kScheme.size()));
+}
+
+Result<http::Identity> Auth::check_token(const Request& request) const {
+  const auto bearer = bearer_of(request);
   if (!bearer) {
     return fail(Code::kUnauthenticated, "no_token", "this needs a bearer token",
                 "send Authorization: Bearer with the content of the daemon's token file");
   }
-  const std::string given = trim(header->substr(kScheme.size()));
+  const std::string& given = *bearer;
   if (const auto id = access::api_token_id(given)) return check_named_token(*id, given);
   if (given.starts_with(Sessions::kTokenPrefix)) return check_session(given);
+  if (given.starts_with(access::kPassPrefix)) return check_pass(given);
   if (options_.token.empty() || !same_secret(given, options_.token)) return wrong_token();
   return http::Identity{"token"};
 }
@@ -138,6 +146,25 @@ Result<http::Identity> Auth::check_session(std::string_view text) const {
   }
   return fail(Code::kUnauthenticated, "session_ended", "the session has ended",
               "run clusterctl ui again");
+}
+
+Time Auth::now() const {
+  return options_.clock ? options_.clock->now() : SystemClock().now();
+}
+
+// Like the socket, a pass is checked only when a request begins, so a stream outlasts it.
+Result<http::Identity> Auth::check_pass(std::string_view text) const {
+  const auto pass = access::read_pass(text, options_.group_secret, now());
+  if (!pass) return fail(pass.error());
+  switch (pass->kind) {
+    case access::Pass::Kind::kSocket:
+      return http::Identity{pass->who};
+    case access::Pass::Kind::kController:
+      return http::Identity{.name = "controller:" + pass->who, .standby = true};
+    case access::Pass::Kind::kSession:
+      break;
+  }
+  return wrong_token();
 }
 
 bool Auth::is_valid(const http::Identity& identity) const {

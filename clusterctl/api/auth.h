@@ -4,7 +4,8 @@
 //
 // Unix socket: the kernel identifies the caller. Root, the daemon's user and the members of one
 // group may do everything. The socket may be forwarded to a port, so a browser's Host is checked.
-// TCP: the caller needs a bearer token, the daemon's own, a named one or that of a session.
+// TCP: the caller needs a bearer token, the daemon's own, a named one or that of a session, or
+// a pass from a controller of the group.
 // Host and Origin must be a name of this daemon or the address that the client connected
 // to, which prevents DNS rebinding.
 #pragma once
@@ -32,6 +33,7 @@ struct AuthOptions {
   std::function<std::optional<access::ApiToken>(const std::string& id)> find_token = nullptr;
   const Clock* clock = nullptr;        // checks expiry; required for named tokens and sessions
   const Sessions* sessions = nullptr;  // null: no session is accepted
+  std::string group_secret = {};       // signs passes; empty: no pass is accepted
 };
 
 class Auth {
@@ -44,6 +46,8 @@ class Auth {
   Result<http::Identity> check(const Request& request, bool open = false) const;
   // Returns a function with which a stream checks that the caller's token is still valid.
   http::StillAllowed still_allowed(const http::Identity& identity) const;
+  // Returns the time of the clock in the options, or else the system's.
+  Time now() const;
 
  private:
   Result<http::Identity> check_unix(const http::Peer& peer) const;
@@ -52,12 +56,17 @@ class Auth {
   Result<http::Identity> check_token(const Request& request) const;
   Result<http::Identity> check_named_token(const std::string& id, std::string_view text) const;
   Result<http::Identity> check_session(std::string_view text) const;
+  Result<http::Identity> check_pass(std::string_view text) const;
   bool is_valid(const http::Identity& identity) const;
   bool has_expired(const access::ApiToken& token) const;
   bool known_host(std::string_view authority, const http::Peer& peer) const;
 
   AuthOptions options_;
 };
+
+// Returns the request's bearer token, if it has exactly one. The handler of a route with
+// Right::kPublic may check it by itself.
+std::optional<std::string> bearer_of(const Request& request);
 
 // Returns the token in the file, creating the file with mode 0600 if it is missing. Fails if others
 // can access the file, or if neither root nor the daemon's user owns it.

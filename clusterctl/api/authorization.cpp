@@ -50,6 +50,14 @@ Status authorize(const Request& request, const http::Route* route) {
     return caller.read_only && !reads ? check_read_only(request, ReadOnly::kRefused) : Status();
   }
   const access::RightRule& rule = access::rule_of(route->right);
+  if (caller.standby && !rule.standbys) {
+    return fail(Code::kForbidden, "not_by_standby",
+                fmt::format("a standby cannot {}", rule.allows));
+  }
+  if (rule.standbys && !caller.standby) {
+    return fail(Code::kForbidden, "only_by_standby",
+                fmt::format("only a standby may {}", rule.allows));
+  }
   if (caller.read_only) {
     if (auto ok = check_read_only(request, rule.read_only); !ok) return ok;
   }

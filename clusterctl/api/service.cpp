@@ -6,6 +6,7 @@
 #include "api/authorization.h"
 #include "api/page.h"
 #include "base/log.h"
+#include "base/strings.h"
 #include "http/problem.h"
 #include "http/target.h"
 
@@ -35,6 +36,8 @@ Response Service::handle(Request& request) const {
   Response response = route(request);
   if (request.route != kPageRoute) response.headers.emplace_back("Cache-Control", "no-store");
   response.headers.emplace_back("X-Content-Type-Options", "nosniff");
+  if (controllers_ && !request.identity.name.empty())
+    response.headers.emplace_back("Clusterctl-Controllers", join(controllers_(), ", "));
   const bool reads = request.method == "GET" || request.method == "HEAD";
   const auto took = std::chrono::steady_clock::now() - begin;
   if (times_) times_->add(request, response.status, took);

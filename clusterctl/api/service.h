@@ -2,17 +2,27 @@
 // No other code decides who may use a route. Any thread.
 #pragma once
 
+#include <functional>
+#include <string>
+#include <vector>
+
 #include "api/auth.h"
 #include "api/http_types.h"
 #include "api/meters.h"
 
 namespace clusterctl::api {
 
+// Returns the URLs of all controllers of the group. It is called for each request, from any
+// thread, and must not wait for the network.
+using ControllerUrls = std::function<std::vector<std::string>()>;
+
 class Service {
  public:
-  // `times` records the duration of each request and may be null.
-  Service(const Router& router, const Auth& auth, RequestTimes* times = nullptr)
-      : router_(router), auth_(auth), times_(times) {}
+  // `times` records the duration of each request and may be null. `controllers` feeds the
+  // header Clusterctl-Controllers, and is null on a single controller.
+  Service(const Router& router, const Auth& auth, RequestTimes* times = nullptr,
+          ControllerUrls controllers = nullptr)
+      : router_(router), auth_(auth), times_(times), controllers_(std::move(controllers)) {}
 
   Response handle(Request& request) const;
 
@@ -22,6 +32,7 @@ class Service {
   const Router& router_;
   const Auth& auth_;
   RequestTimes* const times_;
+  const ControllerUrls controllers_;
 };
 
 }  // namespace clusterctl::api

@@ -60,6 +60,7 @@ struct Identity {
   bool read_only = false;
   std::optional<Time> expires = {};
   std::string session = {};  // id of the browser session through which the caller acts, if any
+  bool standby = false;      // the caller is another controller of the group
 };
 
 struct Request {
