@@ -44,7 +44,9 @@ Meaning meaning_of(int64_t code, std::string_view message) {
 Result<Json> read_etcd_answer(const std::string& body) {
   // A stream sends one object on each line, and wraps it in "result" or "error".
   Json answer = Json::parse(std::string_view(body).substr(0, body.find('\n')), nullptr, false);
-  if (answer.contains("header")) return answer;
+  // The answers about alarms and defragmenting come without a header.
+  if (answer.contains("header") || answer.contains("alarms") || answer == Json::object())
+    return answer;
   if (etcd::field(answer, "result").contains("header")) return std::move(answer["result"]);
   const Json& error = etcd::field(answer, "error").is_object() ? answer["error"] : answer;
   std::string message = etcd::text(error, "message");

@@ -6,6 +6,8 @@
 #include <thread>
 
 #include "base/strings.h"
+#include "etcd_fence.h"
+#include "fakes/real_etcd.h"
 #include "fakes/temp_dir.h"
 #include "operations.h"
 #include "store/store.h"
@@ -20,6 +22,10 @@ class StoreContract : public ::testing::TestWithParam<std::string> {
  protected:
   std::unique_ptr<Store> open() {
     if (GetParam() == "memory") return make_memory_store();
+    if (GetParam() == "etcd") {
+      const auto client = fakes::RealEtcd::shared().client();
+      return open_etcd_store(client, take_the_lead(*client)).value();
+    }
     auto store = open_sqlite_store(dir_.path() / fmt::format("{}.db", ++opened_));
     EXPECT_TRUE(store) << store.error().line();
     return std::move(*store);
@@ -229,7 +235,7 @@ TEST_P(StoreContract, BehavesLikeAMap) {
   EXPECT_TRUE(held);
 }
 
-INSTANTIATE_TEST_SUITE_P(Stores, StoreContract, ::testing::Values("memory", "sqlite"),
+INSTANTIATE_TEST_SUITE_P(Stores, StoreContract, ::testing::Values("memory", "sqlite", "etcd"),
                          [](const auto& info) { return info.param; });
 
 }  // namespace
