@@ -143,6 +143,7 @@ class Daemon:
         self.double = Double(directory / "double")
         self.process = None
         self.port = None
+        self.wrapper = []  # This command starts the daemon and the command line, such as in a namespace.
         key = directory / "id_ed25519"
         write_key(key)
         self.config = {
@@ -170,7 +171,7 @@ class Daemon:
         self.start_of_log = self.log_file.stat().st_size if self.log_file.exists() else 0
         with open(self.log_file, "ab") as log:
             self.process = subprocess.Popen(
-                [str(BINARY), "serve", "--config", str(self.config_file), "--state-dir", str(self.state_dir)], stdin=subprocess.DEVNULL,
+                [*self.wrapper, str(BINARY), "serve", "--config", str(self.config_file), "--state-dir", str(self.state_dir)], stdin=subprocess.DEVNULL,
                 stdout=log, stderr=log, env=self.environment(), cwd="/", start_new_session=True)
         return self
 
@@ -259,6 +260,10 @@ class Daemon:
                 continue
         return found
 
+    def own_processes(self):
+        """Returns the pids of what runs even while the daemon is idle."""
+        return [self.process.pid]
+
     def end_processes(self):
         """Repeats until none is left, since a process may start another one just before it is killed."""
         while pids := self.processes():
@@ -311,7 +316,7 @@ class Daemon:
     def cli(self, *arguments, timeout=60, env=None, **options):
         """The command line as a person's script would call it: no terminal."""
         environment = {**self.environment(), "CLUSTERCTL_SERVER": "unix:%s" % self.socket, **(env or {})}
-        return subprocess.run([str(BINARY), *arguments], env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True,
+        return subprocess.run([*self.wrapper, str(BINARY), *arguments], env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True,
                               timeout=timeout * SLOW, **options)
 
     def complete(self, *words):
