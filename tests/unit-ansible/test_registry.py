@@ -141,3 +141,14 @@ def test_only_what_may_come_right_is_asked_again(tmp_path, monkeypatch):
     engine = EngineStandIn(str(tmp_path / "s"), {("POST", "/auth"): lambda _body: answers.pop(0)})
     assert "refuses" in registry_probe.what_is_wrong(Engine(str(tmp_path / "s")), settings(), "s3cret", False, 60)
     assert len(engine.calls) == 3
+
+
+@pytest.mark.parametrize("answer, may_be_behind, healthy, warnings", [
+    ((401, {"message": "unauthorized"}), True, True, ["registry_access"]), ((401, {"message": "unauthorized"}), False, False, []),
+    ((500, X509), True, False, []), ((200, {}), True, True, []),
+])
+def test_a_refused_login_is_a_warning_if_the_replicas_may_be_behind(tmp_path, answer, may_be_behind, healthy, warnings):
+    EngineStandIn(str(tmp_path / "s"), {("POST", "/auth"): answer})
+    fact = registry_probe.verdict(registry_probe.what_is_wrong(Engine(str(tmp_path / "s")), settings(), "s3cret", False, 0), may_be_behind)
+    assert (fact["healthy"], [warning["code"] for warning in fact.get("warnings", [])]) == (healthy, warnings)
+    assert fact.get("cause") == (None if healthy else "registry_access")

@@ -17,6 +17,7 @@ options:
     type: dict
   password: {type: str, default: "", description: Password of the user.}
   may_be_missing: {type: bool, default: false, description: The registry may be made later, so it is no fault when nobody answers.}
+  may_be_behind: {type: bool, default: false, description: "The registry may get the password after this node, so a refused login is only a warning."}
   wait: {type: int, default: 0, description: Seconds that C(verify) waits for a registry that does not answer.}
 author: [clusterctl]
 """
@@ -30,7 +31,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_engine import Engine
 from ansible.module_utils.clusterctl_problem import Problem, in_words
 from ansible.module_utils.registry_client import Client
-from ansible.module_utils.registry_probe import what_is_wrong
+from ansible.module_utils.registry_probe import verdict, what_is_wrong
 
 
 TEXT = {"type": "str", "default": ""}
@@ -40,6 +41,7 @@ ARGUMENTS = {
         "address": TEXT, "authority": TEXT, "username": TEXT, "given_authority": {"type": "bool", "default": False}}},
     "password": {"type": "str", "default": "", "no_log": True},
     "may_be_missing": {"type": "bool", "default": False},
+    "may_be_behind": {"type": "bool", "default": False},
     "wait": {"type": "int", "default": 0},
 }
 
@@ -63,9 +65,7 @@ def main() -> None:
         # A login that the node does not have yet need not work yet.
         applied = dict(settings, username="") if client.changes or "login" in client.kept_parts(settings, given["password"]) else settings
         wrong = what_is_wrong(Engine(), applied, given["password"], given["may_be_missing"], given["wait"])
-    fact = {"v": 1, "version": "", "healthy": not wrong, "message": wrong, "endpoint": settings["address"], "changes": client.changes}
-    if wrong:
-        fact["cause"] = "stopped" if wrong.startswith("the engine does not answer") else "registry_access"
+    fact = {"v": 1, "version": "", "endpoint": settings["address"], "changes": client.changes, **verdict(wrong, given["may_be_behind"])}
     module.exit_json(changed=False, changes=[], fact=fact)
 
 

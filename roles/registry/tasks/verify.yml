@@ -5,6 +5,7 @@
     settings: "{{ registry_settings }}"
     password: "{{ registry_login_password }}"
     may_be_missing: "{{ registry_own }}"
+    may_be_behind: "{{ registry_provider == 'distribution' }}"
     wait: "{{ clusterctl_look_wait | default(registry_wait) }}"
   register: registry_verified
   failed_when: false
