@@ -69,17 +69,18 @@ plan::Updates updates_in(const Json& fact) {
   const auto amount = [&](const char* key) {
     return static_cast<size_t>(std::max<int64_t>(0, get_int(fact, key).value_or(0)));
   };
-  plan::Updates out{{},
-                    amount("count"),
-                    amount("security"),
-                    get_bool(fact, "needs_reboot").value_or(false),
-                    get_bool(fact, "fresh").value_or(false)};
-  for (const std::string& name :
-       get_strings(fact, "packages").value_or(std::vector<std::string>())) {
-    if (out.packages.size() < kMaxPackages)
-      out.packages.push_back(truncate_utf8(one_line(name), 200));
-  }
-  return out;
+  const auto packages = [&](const char* key) {
+    auto names = get_strings(fact, key).value_or(std::vector<std::string>());
+    names.resize(std::min(names.size(), kMaxPackages));
+    for (std::string& name : names) name = truncate_utf8(one_line(name), 200);
+    return names;
+  };
+  return {packages("packages"),
+          amount("count"),
+          amount("security"),
+          get_bool(fact, "needs_reboot").value_or(false),
+          get_bool(fact, "fresh").value_or(false),
+          packages("on_hold")};
 }
 
 }  // namespace

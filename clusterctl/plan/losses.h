@@ -54,8 +54,9 @@ struct DrainFinding {
 struct Updates {
   std::vector<std::string> packages;  // The list may be shortened.
   size_t count = 0, security = 0;
-  bool reboot = false;  // One is due already, or the packages will need one.
-  bool fresh = false;   // The package lists were read anew for this answer.
+  bool reboot = false;               // One is due already, or the packages will need one.
+  bool fresh = false;                // The package lists were read anew for this answer.
+  std::vector<std::string> on_hold;  // A hold of the package manager keeps their updates back.
 };
 
 // The answers to the questions. The maps are keyed by node name.

@@ -35,6 +35,10 @@ void note_packages(const fleet::Snapshot& snapshot, const Survey& survey, Plan& 
                       ? "the updates are not known before the job fetches them."
                       : updates_in_words(found->second)]
         .push_back(name);
+    if (found == survey.updates.end() || found->second.on_hold.empty()) continue;
+    nodes_by_text[fmt::format("the patch leaves out what is on hold (apt-mark hold): {}.",
+                              join(found->second.on_hold, ", "))]
+        .push_back(name);
   }
   for (const auto& [text, names] : nodes_by_text)
     plan.notes.push_back(fmt::format("{}: {}", brief_names(names), text));

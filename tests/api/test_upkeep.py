@@ -62,9 +62,10 @@ def test_a_node_of_an_earlier_release_gets_labels_only_on_request(cluster):
 
 
 def test_a_patch_drains_only_the_nodes_that_need_a_reboot(workers):
-    workers.double.orders(**{"*": ["updates:m2:openssl", "updates:w2:openssl", "updates:w2:linux-image", "updates:w4:curl"]})
+    workers.double.orders(**{"*": ["updates:m2:openssl", "updates:w2:openssl", "updates:w2:linux-image", "updates:w4:curl", "held:w1:vim"]})
     plan = said(workers.cli("node", "patch", "--all", "--plan"))
     assert "w2: 2 updates (0 for security), with a reboot: openssl, linux-image." in plan
+    assert "w1: the patch leaves out what is on hold (apt-mark hold): vim." in plan
     done = workers.cli("node", "patch", "--all", "--yes")
     assert done.returncode == 0, said(done)
     job = last_job(workers)

@@ -29,7 +29,8 @@ def labels(playbook):
 def updates_of(playbook, host):
     """The order is updates:HOST:PACKAGE. A package whose name begins with linux needs a reboot."""
     names = [words[0] for words in words_of(playbook, "updates", host)]
-    return {"v": 1, "count": len(names), "security": 0, "packages": names, "needs_reboot": any(name.startswith("linux") for name in names), "fresh": True}
+    return {"v": 1, "count": len(names), "security": 0, "packages": names, "needs_reboot": any(name.startswith("linux") for name in names), "fresh": True,
+            "on_hold": [words[0] for words in words_of(playbook, "held", host)]}
 
 
 def survey_upkeep(playbook, host):

@@ -45,6 +45,17 @@ def test_pending_updates_are_read_from_a_simulation_that_pins_the_held_packages(
     assert pins[0].startswith("Package: docker.io\nPin: version 20.10.24-1\nPin-Priority: 1001\n") and "curl" not in pins[0]
 
 
+def test_only_a_hold_that_keeps_back_an_update_is_reported():
+    def run_command(words):
+        if words[0] == "apt-get":
+            return 0, "Inst curl [7] (8 Debian [amd64])\n" + "Inst vim:amd64 [1] (2 Debian [amd64])\n" * ("--ignore-hold" in words), ""
+        return 0, "less\nvim:amd64\n" if words[0] == "apt-mark" else "", ""
+
+    on_hold = base_updates.AptUpdates(types.SimpleNamespace(run_command=run_command), set()).on_hold()
+    assert on_hold == ["vim"]
+    assert {one["code"]: one["message"] for one in base_updates.warnings([], on_hold, 0)}["updates_held"] == "a hold keeps back the updates of vim"
+
+
 @pytest.mark.parametrize("installed, since_boot, due", [("6.1.0-40-amd64", True, True), ("6.1.0-40-amd64", False, False), ("6.1.0-9-amd64", True, False)])
 def test_a_reboot_is_due_for_a_newer_kernel_that_came_after_the_boot(monkeypatch, tmp_path, installed, since_boot, due):
     monkeypatch.chdir(tmp_path)

@@ -36,7 +36,7 @@ Result = Dict[str, Any]
 
 def survey(manager: Any, _params: Result) -> Result:
     with manager.newest_lists() as fresh:
-        return {"updates": dict(summary(manager.pending()), fresh=fresh)}
+        return {"updates": dict(summary(manager.pending()), on_hold=manager.on_hold()[:500], fresh=fresh)}
 
 
 def verify(manager: Any, params: Result) -> Result:
@@ -44,7 +44,7 @@ def verify(manager: Any, params: Result) -> Result:
         manager.refresh()
     known = manager.offered([names[0] for names in params["versioned"].values()]) if params["versioned"] else {}
     offered = {service: [version.split(":")[-1] for version in known.get(names[0], [])] for service, names in params["versioned"].items()}
-    return {"found": {"warnings": warnings(manager.pending(), manager.age_of_lists()), "offered": offered}}
+    return {"found": {"warnings": warnings(manager.pending(), manager.on_hold(), manager.age_of_lists()), "offered": offered}}
 
 
 def fetch(manager: Any, _params: Result) -> Result:

@@ -71,13 +71,18 @@ class AptUpdates:
             preferences.flush()
             yield ["upgrade", "--with-new-pkgs", "--no-install-recommends", "-o", "Dir::Etc::Preferences=" + preferences.name] + self.lists
 
-    def pending(self) -> List[Update]:
+    def pending(self, *options: str) -> List[Update]:
         with self.upgrade_command() as command:
-            code, out, error = self.module.run_command(["apt-get", "-q", "--simulate", *command, *APT_OPTIONS])
+            code, out, error = self.module.run_command(["apt-get", "-q", "--simulate", *command, *options, *APT_OPTIONS])
         if code != 0:
             raise Problem("apt-get upgrade: " + apt_errors(out + error))
         rows = re.findall(r"^Inst ([^\s:]+)\S* (?:\[\S*\] )?\((\S+) ([^)]*)\)", out, re.M)
         return sorted({Update(name, version, "security" in origin.lower()) for name, version, origin in rows})
+
+    def on_hold(self) -> List[str]:
+        """Returns the packages that would get an update if `apt-mark hold` did not keep them back."""
+        marked = {name.partition(":")[0] for name in self.module.run_command(["apt-mark", "showhold"])[1].split()} - self.held
+        return sorted(marked & {update.name for update in self.pending("--ignore-hold", "--allow-change-held-packages")}) if marked else []
 
     @contextlib.contextmanager
     def newest_lists(self) -> Iterator[bool]:
@@ -127,6 +132,11 @@ class DnfUpdates:
         security = simulate_dnf(self.module, SKIP_BROKEN_SOURCES, *self.command, "--security").installs if everything.installs else set()
         return [Update(name, "", name in security) for name in sorted(everything.installs)]
 
+    @staticmethod
+    def on_hold() -> List[str]:
+        """dnf hides the versions that are locked or excluded."""
+        return []
+
     @contextlib.contextmanager
     def newest_lists(self) -> Iterator[bool]:
         """dnf reads its lists anew by itself when they have expired."""
@@ -156,13 +166,19 @@ def summary(updates: List[Update]) -> Dict[str, Any]:
             "needs_reboot": bool(reboot_reason()) or any(NEEDS_REBOOT.fullmatch(update.name) for update in updates)}
 
 
-def warnings(updates: List[Update], age_of_lists: float) -> List[Dict[str, str]]:
+def first_of(names: Sequence[str]) -> str:
+    return ", ".join(names[:5]) + (" and %d more" % (len(names) - 5) if len(names) > 5 else "")
+
+
+def warnings(updates: List[Update], on_hold: Sequence[str], age_of_lists: float) -> List[Dict[str, str]]:
     found = []
     names = [update.name for update in updates if update.security]
     if names:
-        more = " and %d more" % (len(names) - 5) if len(names) > 5 else ""
-        found.append({"code": "security_updates", "message": "there are security updates for " + ", ".join(names[:5]) + more,
+        found.append({"code": "security_updates", "message": "there are security updates for " + first_of(names),
                       "hint": "clusterctl node patch installs them"})
+    if on_hold:
+        found.append({"code": "updates_held", "message": "a hold keeps back the updates of " + first_of(on_hold),
+                      "hint": "after apt-mark unhold on the node, clusterctl node patch installs them"})
     if reboot_reason():
         found.append({"code": "reboot_due", "message": reboot_reason(), "hint": "clusterctl node reboot drains the node first"})
     if age_of_lists > OLD_LISTS_DAYS * 86400:

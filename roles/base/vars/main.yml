@@ -58,4 +58,4 @@ base_held_packages: "{{ clusterctl_services | select('in', base_restarting_packa
 base_versioned: "{{ clusterctl_services | base_versioned_packages(hostvars[inventory_hostname]) }}"
 # The search for updates takes about a second, so the verify stages of most jobs leave it out.
 base_seeks_updates: "{{ base_watch_updates | bool and (clusterctl_looking | default(false) or clusterctl_asks_for_updates | default(false)) }}"
-base_update_codes: [security_updates, reboot_due, updates_unknown]
+base_update_codes: [security_updates, reboot_due, updates_held, updates_unknown]
