@@ -59,27 +59,30 @@ std::vector<std::string> services_to_found(const fleet::Snapshot& snapshot,
   return out;
 }
 
-bool only_adds_services(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
-                        const fleet::Node& node, const std::vector<std::string>& after) {
+bool only_switches_services(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
+                            const fleet::Node& node, const std::vector<std::string>& after) {
   const fleet::Applied& applied = *node.status.applied;
   // An older record has no digests that could tell which variables have changed.
   if (applied.catalog.empty() || applied.vars_fingerprint.empty()) return false;
   if (applied.versions != node.spec.versions) return false;
   for (const catalog::Service& service : catalog.services()) {
     const bool had = contains(applied.services, service.name);
-    if (had != contains(after, service.name) && (had || service.disrupts == "node")) return false;
+    const bool harmless = had ? service.disrupts == "nothing" : service.disrupts != "node";
+    if (had != contains(after, service.name) && !harmless) return false;
   }
+  const auto stays = [&](const std::string& service) {
+    return contains(applied.services, service) && contains(after, service);
+  };
   const auto changed = variables_changed_on(snapshot, catalog, node);
   for (const catalog::Service& service : catalog.services()) {
     const auto has_changed = [&](const std::string& name) { return changed.contains(name); };
-    if (contains(applied.services, service.name) && std::ranges::any_of(service.reads, has_changed))
-      return false;
+    if (stays(service.name) && std::ranges::any_of(service.reads, has_changed)) return false;
   }
   const auto selects = [&](const std::string& name) { return selects_a_service(catalog, name); };
   return std::ranges::any_of(changed, selects) &&
          std::ranges::all_of(changed, [&](const std::string& name) {
            const std::string owner = owner_of(catalog, name);
-           return owner.empty() ? selects(name) : !contains(applied.services, owner);
+           return owner.empty() ? selects(name) : !stays(owner);
          });
 }
 

@@ -1,4 +1,4 @@
-// Rules for services that a cluster gets after its nodes were put into service.
+// Rules for services that a cluster gets or loses after its nodes were put into service.
 // The functions only read their arguments, so any thread may call them.
 #pragma once
 
@@ -15,8 +15,9 @@ std::vector<std::string> services_to_found(const fleet::Snapshot& snapshot,
                                            const catalog::Catalog& catalog, const Stage& stage);
 
 // Returns true if the node differs from what was applied only by variables that add services to the
-// cluster, and none of the node's added services disrupts it. `after` holds its future services.
-bool only_adds_services(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
-                        const fleet::Node& node, const std::vector<std::string>& after);
+// cluster or remove them. An added service must not disrupt the node, and a removed one must
+// disrupt nothing. `after` holds the node's future services.
+bool only_switches_services(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
+                            const fleet::Node& node, const std::vector<std::string>& after);
 
 }  // namespace clusterctl::plan

@@ -63,7 +63,7 @@ bool UpdateStages::should_drain(const Node& node) const {
   // The comparison asks for a drain if an added service changes the engine after all.
   const bool compares = kind_of(request_.kind).compares && !request_.always;
   if (compares && request_.vars.empty() && is_intact(&node) &&
-      only_adds_services(context_.snapshot(), context_.catalog(), node, services))
+      only_switches_services(context_.snapshot(), context_.catalog(), node, services))
     return false;
   const fleet::Applied& applied = *node.status.applied;
   // Labels need no drain, nor does the new address of a manager, which is a line in the hosts file.

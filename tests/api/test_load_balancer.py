@@ -29,6 +29,22 @@ def test_work_takes_a_node_out_of_the_load_balancers_first(balanced):
 
 
 @pytest.mark.full
+def test_haproxy_is_removed_without_a_drain(balanced):
+    assert balanced.cli("global", "set", "haproxy_on-").returncode == 0
+    job = balanced.wait(balanced.submit("update")["id"], "succeeded")
+    stages = {stage["name"] for stage in job["stages"]}
+    assert "cleanup" in stages and "drain" not in stages and reasons(balanced, "Drifted") == {}
+    assert not any(name.startswith("haproxy") for node in ALL for name in balanced.node(node)["status"]["applied"]["services"])
+
+
+@pytest.mark.full
+def test_a_setting_of_the_engine_beside_the_removal_still_drains(balanced):
+    balanced.send("PATCH", "/v1/globals", {"vars": {"haproxy_on": None, "docker_log_max_size": "9m"}}).ok()
+    plan = balanced.send("POST", "/v1/jobs", {"kind": "update", "dry_run": True}).ok()["plan"]
+    assert "drain" in [stage["name"] for stage in plan["stages"]]
+
+
+@pytest.mark.full
 def test_the_daemon_tells_the_load_balancers_of_a_new_node(balanced):
     balanced.add("w9", "service-worker")
     balanced.commission("w9")
