@@ -24,10 +24,10 @@ std::vector<plan::DrainFinding> findings_in(const Json& list) {
   return out;
 }
 
-std::vector<std::string> wiped_in(const Json& warnings) {
+std::vector<std::string> messages_in(const Json& warnings, std::string_view code) {
   std::vector<std::string> out;
   for (const Json& one : warnings) {
-    if (one.is_object() && line_in(one, "code") == "wiped") out.push_back(line_in(one, "message"));
+    if (one.is_object() && line_in(one, "code") == code) out.push_back(line_in(one, "message"));
   }
   return out;
 }
@@ -100,8 +100,10 @@ plan::Survey read_survey(const ansible::RunResult& result, const std::vector<std
       if (auto contents = contents_in(*fact)) out.contents[host] = std::move(*contents);
       if (fact->contains("error")) out.failures[host] = line_in(*fact, "error");
     }
-    if (const Json* fact = result.fact(host, "clusterctl_warnings"); fact && fact->is_array())
-      out.wiped[host] = wiped_in(*fact);
+    if (const Json* fact = result.fact(host, "clusterctl_warnings"); fact && fact->is_array()) {
+      out.wiped[host] = messages_in(*fact, "wiped");
+      out.images[host] = messages_in(*fact, "stored_images");
+    }
     if (const Json* fact = object_fact(result, host, "clusterctl_updates"))
       out.updates[host] = updates_in(*fact);
     if (const Json* fact = object_fact(result, host, "clusterctl_restart_problem")) {

@@ -156,6 +156,11 @@ class Foresight {
                        counted_names(contents->containers, contents->container_count, "container")),
            hint, node});
     }
+    if (level != "images" || !survey_ || !survey_->images.contains(node)) return;
+    for (const std::string& images : survey_->images.at(node)) {
+      warn({"data_loss", fmt::format("the cleanup (level images) of {} deletes {}", node, images),
+            "a lower level keeps them", node});
+    }
   }
 
   void note_wipe(const std::string& node) {

@@ -62,8 +62,9 @@ struct Updates {
 // The answers to the questions. The maps are keyed by node name.
 struct Survey {
   std::map<std::string, Contents> contents;
-  std::map<std::string, std::vector<std::string>> wiped;  // one sentence for each kind of thing
-  std::optional<std::vector<DrainFinding>> drains;        // absent if no manager could tell
+  std::map<std::string, std::vector<std::string>> wiped;   // one sentence for each kind of thing
+  std::map<std::string, std::vector<std::string>> images;  // what only the level images deletes
+  std::optional<std::vector<DrainFinding>> drains;         // absent if no manager could tell
   std::map<std::string, Problem> restart_problems;
   std::optional<std::vector<DrainFinding>> labels;  // absent if no manager could tell
   std::map<std::string, Updates> updates;

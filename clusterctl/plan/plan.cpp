@@ -10,6 +10,7 @@
 #include "plan/host_names.h"
 #include "plan/kinds.h"
 #include "plan/last_holder.h"
+#include "plan/last_replica.h"
 #include "plan/losses.h"
 #include "plan/majority.h"
 
@@ -146,6 +147,7 @@ Result<Plan> make_plan(const fleet::Snapshot& snapshot, const catalog::Catalog& 
   if (auto warning = warn_of_renames(snapshot, catalog, request, *plan))
     plan->warnings.push_back(std::move(*warning));
   warn_of_last_worker(snapshot, catalog, *plan);
+  warn_of_last_replica(context, *plan);
   return plan;
 }
 

@@ -111,11 +111,15 @@ SCENES = {
     ("docs/join.md", "Joining by token"): Scene("add_cluster 6\n" + ANNOUNCE, after="nodes_are Allocated node7 '.spec.labels.rack == \"r1\"'"),
     ("docs/join.md", "Leaving"): Scene(after="answers nodes 'all(.nodes[]; .name != \"node4\")'"),
     ("docs/load-balancer.md", "On the managers"): Scene(after="""nodes_are Allocated 'node[1-3]' '.status.applied.services[-1] == "haproxy"'"""),
+    ("docs/load-balancer.md", "Remove it"): Scene(
+        before="add_cluster\nclusterctl global set haproxy_on=managers\nclusterctl node update --yes",
+        after="""nodes_are Allocated 'node[1-3]' '.status.applied.services[-1] == "swarm"'"""),
     ("docs/load-balancer.md", "On machines of their own"): Scene(after="""nodes_are Allocated node7 '.status.applied.services[-1] == "haproxy"'"""),
     ("docs/patching.md", "Install the updates"): Scene(
         """add_cluster; orders '{"*": "updates:node4:linux-image"}'""", after="""jq -e '[.reboot_log[][0]] == ["node4"]' double/cluster.json""",
         shows="linux-image"),
     ("docs/registry.md", "On one node"): Scene(after="""nodes_are Allocated node7 '.status.applied.services[-1] == "distribution"'"""),
+    ("docs/registry.md", "On a node that is in service"): Scene(after="""nodes_are Allocated node4 '.status.applied.services[-1] == "distribution"'"""),
     ("docs/registry.md", "On several nodes, behind one address"): Scene(
         after="""nodes_are Allocated 'node[7-8]' '.status.applied.services[-1] == "registry_vip"'"""),
     ("docs/updates.md", "Upgrade one node in its maintenance"): Scene(after="""nodes_are Allocated node4 '.status.services.docker.version == "26.1"'"""),

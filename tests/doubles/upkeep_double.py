@@ -34,6 +34,8 @@ def updates_of(playbook, host):
 
 
 def survey_upkeep(playbook, host):
+    for words in words_of(playbook, "image", host):
+        playbook.events.fact(host, "clusterctl_warnings", [{"code": "stored_images", "message": "1 image of the registry (%s)" % words[0]}])
     if host in playbook.given.vars.get("clusterctl_patched", []):
         playbook.events.fact(host, "clusterctl_updates", updates_of(playbook, host))
     if host == playbook.given.vars.get("clusterctl_peer") and "clusterctl_relabelled" in playbook.given.vars:

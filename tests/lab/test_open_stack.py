@@ -129,7 +129,7 @@ def test_an_update_has_nothing_to_do(c):
 def test_the_registry_asks_for_a_password_and_is_behind_haproxy(lab, c):
     curl = f"curl -s --noproxy '*' -o /dev/null -w '%{{http_code}}' --cacert /etc/docker/certs.d/{registry_vip(lab)}:5000/ca.crt"
     assert lab.sh("node6", f"{curl} https://{registry_vip(lab)}:5000/v2/") == "401"
-    assert lab.sh("node6", f"{curl} -k https://{lab.vip}:5443/v2/") == "401"
+    assert lab.sh("node6", f"{curl} https://{lab.vip}:5443/v2/") == "401"
     assert states_in_haproxy(lab, "node4") == {"registry": "UP", "port-8080": "UP"}
     assert states_in_haproxy(lab, "node2") == {"managers": "UP", "port-8080": "UP"}
     password = pathlib.Path(c.state, "pki/registry/password").read_text(encoding="utf-8").strip()

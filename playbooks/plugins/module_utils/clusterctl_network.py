@@ -43,12 +43,18 @@ def interfaces(module):
     return dict((link["ifname"], [a for a in link.get("addr_info", []) if "local" in a]) for link in json.loads(out) if "ifname" in link)
 
 
-def listening():
-    """TCP ports in state LISTEN."""
-    ports = set()
+def listening_sockets():
+    """Returns the address in the kernel's notation, the port and the inode of each TCP socket in state LISTEN."""
+    found = []
     for path in ("/proc/net/tcp", "/proc/net/tcp6"):
         for line in read_text(path).splitlines()[1:]:
             fields = line.split()
-            if len(fields) > 3 and fields[3] == "0A":
-                ports.add(int(fields[1].rsplit(":", 1)[1], 16))
-    return sorted(ports)
+            if len(fields) > 9 and fields[3] == "0A":
+                address, port = fields[1].rsplit(":", 1)
+                found.append((address, int(port, 16), fields[9]))
+    return found
+
+
+def listening():
+    """TCP ports in state LISTEN."""
+    return sorted(set(port for _address, port, _inode in listening_sockets()))

@@ -44,6 +44,9 @@ argument_specs:
   compare:
     short_description: "Read-only: list what main would change"
     options: *options
+  survey:
+    short_description: "Read-only: name the images that a cleanup at the level images would delete"
+    options: *options
   cleanup:
     short_description: Clean up to the level in clusterctl_cleanup_level
     options: *options

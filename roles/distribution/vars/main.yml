@@ -7,10 +7,10 @@ distribution_login: "{{ registry_username | default('clusterctl', true) }}"
 distribution_password: "{{ registry_password | default('', true) or (distribution_pki ~ '/password') | clusterctl_stored_secret }}"
 distribution_accounts: "{{ distribution_users | combine({distribution_login: distribution_password}) }}"
 
-# Clients reach a replica by any of these names.
+# Clients reach a replica by any of these names. haproxy serves it at the managers' address.
 distribution_names: >-
-  {{ [registry_address | regex_replace(':[0-9]+$', '') | trim('[]'), registry_vip | default('', true), clusterctl_node.address, '127.0.0.1']
-  | select | unique | list }}
+  {{ [registry_address | regex_replace(':[0-9]+$', '') | trim('[]'), registry_vip | default('', true), service_vip | default('', true),
+  clusterctl_node.address, '127.0.0.1'] | select | unique | list }}
 
 distribution_storage: "{{ dtr_storage | default('local', true) | replace('filesystem', 'local') }}"
 distribution_share: "{{ dtr_nfs_url | default('', true) if distribution_storage == 'nfs' else '' }}"
@@ -20,8 +20,8 @@ distribution_s3: "{{ {'region': 'us-east-1'} | combine(dtr_storage_settings | de
 distribution_place: >-
   {{ 's3://' ~ distribution_s3.bucket | default('') ~ distribution_s3.rootdirectory | default('') if distribution_storage == 's3'
   else distribution_share or distribution_directory }}
-distribution_deletes_images: >-
-  {{ clusterctl_cleanup_level == 'images' and distribution_storage == 'local' and distribution_directory == '/var/lib/clusterctl-registry' }}
+distribution_owns_images: "{{ distribution_storage == 'local' and distribution_directory == '/var/lib/clusterctl-registry' }}"
+distribution_deletes_images: "{{ clusterctl_cleanup_level == 'images' and distribution_owns_images | bool }}"
 
 distribution_files:
   - {src: config.yml.j2, dest: "{{ distribution_etc }}/config.yml", mode: "0640"}

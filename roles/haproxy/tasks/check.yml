@@ -20,3 +20,15 @@
   vars:
     haproxy_numbers: "{{ haproxy_ports.items() | flatten | map('string') | list }}"
     haproxy_own_ports: "{{ [haproxy_manager_port, haproxy_ucp_port, haproxy_registry_port, haproxy_stats_port] }}"
+
+- name: Look who listens on the ports
+  clusterctl_listeners:
+    service: haproxy
+    unit: clusterctl-haproxy.service
+    ports: "{{ haproxy_wanted_ports }}"
+  register: haproxy_sockets
+
+- name: Add the ports that are taken
+  ansible.builtin.set_fact:
+    clusterctl_problems: "{{ clusterctl_problems + haproxy_sockets.problems }}"
+  when: haproxy_sockets.problems | length > 0

@@ -7,4 +7,4 @@
   ansible.builtin.set_fact:
     clusterctl_changes_haproxy: >-
       {{ [haproxy_written] | clusterctl_would_write
-      + (['reload haproxy'] if haproxy_outdated.stdout_lines else []) }}
+      + (['reload haproxy'] if haproxy_outdated.stdout_lines or haproxy_sockets.missing else []) }}

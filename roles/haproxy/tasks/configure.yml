@@ -19,3 +19,11 @@
   changed_when: false
   failed_when: false
   check_mode: false
+
+# If a reload cannot bind a port, haproxy goes on with its former settings.
+- name: Find ports that the service does not listen on
+  clusterctl_listeners:
+    service: haproxy
+    unit: clusterctl-haproxy.service
+    ports: "{{ haproxy_wanted_ports }}"
+  register: haproxy_sockets

@@ -18,6 +18,25 @@
 - name: Run the service
   ansible.builtin.systemd:
     name: clusterctl-haproxy.service
-    state: "{{ 'reloaded' if haproxy_outdated.stdout_lines else 'started' }}"
+    state: "{{ 'reloaded' if haproxy_outdated.stdout_lines or haproxy_sockets.missing else 'started' }}"
     enabled: true
     daemon_reload: "{{ haproxy_outdated.rc != 0 or haproxy_outdated.stdout_lines | length > 0 }}"
+
+- name: Wait until it listens on all its ports
+  clusterctl_listeners:
+    service: haproxy
+    unit: clusterctl-haproxy.service
+    ports: "{{ haproxy_wanted_ports }}"
+  register: haproxy_bound
+  until: haproxy_bound.missing | length == 0 or haproxy_bound.problems | length > 0
+  retries: 15
+  delay: 1
+  failed_when: false
+  when: haproxy_sockets.missing | length > 0
+
+- name: Fail if a port is missing
+  ansible.builtin.fail:
+    msg: >-
+      haproxy does not listen on port {{ haproxy_bound.missing | join(', ') }}:
+      {{ haproxy_bound.problems | map(attribute='message') | join('; ') or 'journalctl -u clusterctl-haproxy says why' }}
+  when: haproxy_bound.missing | default([]) | length > 0

@@ -11,20 +11,30 @@ haproxy_managers: "{{ haproxy_nodes | selectattr('role', 'eq', 'manager') | list
 haproxy_listeners:
   - name: managers
     port: "{{ haproxy_manager_port }}"
+    variable: haproxy_manager_port
     nodes: "{{ haproxy_managers }}"
     to: "{{ swarm_port | default(2377) }}"
   - name: ucp
     port: "{{ haproxy_ucp_port }}"
+    variable: haproxy_ucp_port
     nodes: "{{ clusterctl_carriers.ucp | selectattr('role', 'eq', 'manager') | list }}"
     to: "{{ ucp_controller_port | default(443) }}"
     page: /_ping
   - name: dtr
     port: "{{ haproxy_registry_port }}"
+    variable: haproxy_registry_port
     nodes: "{{ clusterctl_carriers.dtr }}"
     to: "{{ dtr_https_port | default(443) }}"
     page: /_ping
   - name: registry
     port: "{{ haproxy_registry_port }}"
+    variable: haproxy_registry_port
     nodes: "{{ clusterctl_carriers.distribution }}"
     to: "{{ distribution_port | default(5000) }}"
     page: /
+
+# These are the ports that haproxy listens on, each with the variable that moves it.
+haproxy_used_listeners: "{{ haproxy_listeners | selectattr('nodes') | list }}"
+haproxy_wanted_ports: >-
+  {{ dict(haproxy_used_listeners | map(attribute='port') | map('string') | zip(haproxy_used_listeners | map(attribute='variable')))
+  | combine(dict(haproxy_ports | map('string') | product(['haproxy_ports'])), {haproxy_stats_port | string: 'haproxy_stats_port'}) }}

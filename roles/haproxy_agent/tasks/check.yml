@@ -9,3 +9,15 @@
       hint: move one of them
   loop_control: {label: "{{ item.code }}"}
   when: item.wrong | bool is true
+
+- name: Look who listens on the ports
+  clusterctl_listeners:
+    service: haproxy_agent
+    unit: clusterctl-haproxy-agent.service
+    ports: "{{ {haproxy_agent_port | string: 'haproxy_agent_port'} }}"
+  register: haproxy_agent_sockets
+
+- name: Add the ports that are taken
+  ansible.builtin.set_fact:
+    clusterctl_problems: "{{ clusterctl_problems + haproxy_agent_sockets.problems }}"
+  when: haproxy_agent_sockets.problems | length > 0

@@ -1,4 +1,14 @@
 ---
+- name: Ask who holds the address
+  registry_vip_strangers:
+    address: "{{ registry_vip }}"
+    interface: "{{ clusterctl_node.interface }}"
+    nodes: "{{ registry_vip_nodes + clusterctl_carriers.registry_vip | default([]) | map(attribute='addr') | list }}"
+    settings: "{{ registry_vip_etc }}/keepalived.conf"
+  register: registry_vip_asked
+  failed_when: false
+  when: registry_vip not in registry_vip_nodes + [service_vip | default('')]
+
 - name: Add what speaks against the variables
   ansible.builtin.set_fact:
     clusterctl_problems: "{{ clusterctl_problems + [{'service': 'registry_vip', 'code': item.code, 'message': item.message, 'hint': item.hint}] }}"
@@ -8,8 +18,12 @@
       message: registry_vip is no IPv4 address
       hint: give a free address on the network of the replicas
     - code: registry_vip
-      wrong: "{{ registry_vip in groups.all | map('extract', hostvars, 'ansible_host') | select('defined') | list + [service_vip | default('')] }}"
+      wrong: "{{ registry_vip in registry_vip_nodes + [service_vip | default('')] }}"
       message: registry_vip {{ registry_vip }} is the address of a node, or the managers' virtual address
+      hint: give a free address on the network of the replicas
+    - code: registry_vip_taken
+      wrong: "{{ registry_vip_asked.strangers | default([]) | length > 0 }}"
+      message: "registry_vip {{ registry_vip }} is taken: {{ registry_vip_asked.strangers | default([]) | join(', ') }} answers for it"
       hint: give a free address on the network of the replicas
     - code: registry_vip
       wrong: "{{ registry_provider | default('dtr', true) not in ['dtr', 'distribution'] }}"

@@ -9,3 +9,4 @@ registry_vip_files:
   - {src: keepalived.conf.j2, dest: "{{ registry_vip_etc }}/keepalived.conf", mode: "0600"}
   - {src: clusterctl-registry-vip.service.j2, dest: /etc/systemd/system/clusterctl-registry-vip.service, mode: "0644"}
 registry_vip_here: [ip, -oneline, address, show, to, "{{ registry_vip }}/32"]
+registry_vip_nodes: "{{ groups.all | map('extract', hostvars, 'ansible_host') | select('defined') | list }}"
