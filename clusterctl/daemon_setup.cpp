@@ -15,6 +15,9 @@ Status DaemonSetup::check() {
   if (auto variables = read_variables(); !variables) return fail(variables.error());
   if (auto copies = playbook_copies(config); !copies) return fail(copies.error());
   if (auto ok = Listeners::check(config, clock.now()); !ok) return ok;
+  // Any user may check a configuration, and only the daemon's can read its key.
+  const auto keys = store::SealingKeys::open(sealing_place(config));
+  if (!keys && keys.error().code != Code::kForbidden) return fail(keys.error());
   return check_programs(config);
 }
 
@@ -22,6 +25,9 @@ Status DaemonSetup::open() {
   isolate_trial();
   if (auto ok = open_catalog(); !ok) return ok;
   if (auto ok = check_programs(config); !ok) return ok;
+  auto keys = store::SealingKeys::open(sealing_place(config));
+  if (!keys) return fail(keys.error());
+  sealing_keys = std::move(*keys);
   return notify::read_secrets(config.receivers);
 }
 

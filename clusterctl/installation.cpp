@@ -135,9 +135,15 @@ fs::path backups_dir(const DaemonConfig& config) {
   return config.state_dir / "cluster-backups";
 }
 
+store::SealingPlace sealing_place(const DaemonConfig& config) {
+  return store::find_sealing_place(config.file, config.state_dir);
+}
+
 std::vector<fs::path> secret_paths(const DaemonConfig& config) {
   std::vector<fs::path> out{config.state_dir, config.file, config.token_file, config.tls_key,
                             config.ssh_private_key};
+  out.push_back(sealing_place(config).file);
+  if (!config.file.empty()) out.push_back(store::sealing_file_beside(fs::absolute(config.file)));
   out.emplace_back(backup::kGuardedDir);
   out.push_back(backups_dir(config));  // It may be a link to another disk.
   for (const notify::Receiver& receiver : config.receivers) out.push_back(receiver.secret_file);

@@ -9,6 +9,7 @@
 
 #include "daemon_config.h"
 #include "run/playbook_copies.h"
+#include "store/sealing_place.h"
 
 namespace clusterctl {
 
@@ -37,6 +38,7 @@ bool ansible_looks_for_python(const DaemonConfig& config);
 // Checks the SSH key and the path of ansible-playbook, if they are configured.
 Status check_programs(const DaemonConfig& config);
 
+store::SealingPlace sealing_place(const DaemonConfig& config);
 // Returns the paths that hold the daemon's secrets. No variable may copy them to a node.
 std::vector<fs::path> secret_paths(const DaemonConfig& config);
 // Returns the folder for backups of the cluster's data.

@@ -40,7 +40,7 @@ Result<ansible::Hints> read_hints(const DaemonConfig& config) {
 
 }  // namespace
 
-Leader::Leader(DaemonSetup& setup, std::unique_ptr<store::Store> store)
+Leader::Leader(DaemonSetup& setup, std::unique_ptr<store::Store> store, GroupSealing group)
     : setup_(setup), config_(setup.config) {
   auto timed = std::make_unique<store::TimedStore>(std::move(store));
   meters_.store = [&timed = *timed] {
@@ -48,11 +48,14 @@ Leader::Leader(DaemonSetup& setup, std::unique_ptr<store::Store> store)
     return api::StoreNumbers{numbers.commits, numbers.failed};
   };
   store_ = std::move(timed);
+  state_ = std::make_unique<SealedState>(setup_, *store_, std::move(group));
 }
 
 Status Leader::start() {
+  if (auto ok = state_->open(); !ok) return ok;
   listeners_ = std::make_unique<Listeners>(config_, setup_.clock);
   if (auto ok = listeners_->prepare(); !ok) return ok;
+  state_->start();
   if (auto ok = start_controller(); !ok) return ok;
   const bool looks = controller_->core().settings().looks.off.empty();
   std::vector<notify::Receiver> receivers = config_.receivers;
@@ -74,6 +77,7 @@ void Leader::describe() {
             listeners_->fingerprint(), [this] { return problems(); }};
   about_.packages = {offered_packages(config_), [this] { return listeners_->key_pin(); }};
   about_.url = [this] { return listeners_->url(); };
+  about_.rotate_sealing_key = [this](bool dry_run) { return state_->rotate(dry_run); };
   about_.sessions = listeners_->sessions();
   controller_->health().set_own_problems(
       [this] { return api::own_problems(notifier_.get(), about_); });
@@ -92,6 +96,7 @@ void Leader::stop() {
 
 std::vector<Problem> Leader::problems() const {
   auto out = listeners_->problems();
+  for (Problem& problem : state_->problems()) out.push_back(std::move(problem));
   if (setup_.trial) {
     out.push_back({"trial", "this is a trial copy: it shows the cluster at the time of a backup",
                    "ask the live controller for the present state", ""});
@@ -163,7 +168,7 @@ Status Leader::start_controller() {
   auto settings = controller_settings();
   if (!settings) return fail(settings.error());
   controller_ = std::make_unique<controller::Controller>(
-      controller::Deps{*store_, *runs_, *setup_.catalog, setup_.clock, setup_.ids,
+      controller::Deps{state_->store(), *runs_, *setup_.catalog, setup_.clock, setup_.ids,
                        std::move(*variables), std::move(*settings)});
   if (auto ok = controller_->start(); !ok) return ok;
   if (setup_.trial) return {};
@@ -203,7 +208,8 @@ Status Leader::start_notifier(std::vector<notify::Receiver> receivers) {
   notifications_ =
       std::make_unique<controller::Notifications>(controller_->core(), controller_->health());
   transport_ = notify::make_curl_transport(std::move(transport));
-  ledger_ = std::make_unique<notify::FileLedger>(config_.state_dir / "notifications.json");
+  ledger_ = std::make_unique<notify::StoreLedger>(state_->store(),
+                                                  config_.state_dir / "notifications.json");
   notifier_ =
       std::make_unique<notify::Notifier>(std::move(options), std::move(receivers), *notifications_,
                                          *transport_, *ledger_, setup_.clock);

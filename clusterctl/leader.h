@@ -17,13 +17,14 @@
 #include "monitor/prober_thread.h"
 #include "notify/notify_thread.h"
 #include "run/runs.h"
+#include "sealed_state.h"
 #include "store/store.h"
 
 namespace clusterctl {
 
 class Leader {
  public:
-  Leader(DaemonSetup& setup, std::unique_ptr<store::Store> store);
+  Leader(DaemonSetup& setup, std::unique_ptr<store::Store> store, GroupSealing group = {});
   ~Leader() { stop(); }
 
   Status start();
@@ -47,7 +48,8 @@ class Leader {
   const DaemonConfig& config_;
   api::About about_;
   api::Meters meters_;
-  std::unique_ptr<store::Store> store_;
+  std::unique_ptr<store::Store> store_;  // Its records are sealed. All parts use state_.
+  std::unique_ptr<SealedState> state_;
   std::unique_ptr<run::Runs> runs_;
   std::unique_ptr<controller::Controller> controller_;
   std::unique_ptr<controller::LogKeeper> log_keeper_;

@@ -11,6 +11,7 @@
 
 #include "api/http_types.h"
 #include "api/join_package.h"
+#include "api/sealing_key.h"
 #include "api/sessions.h"
 #include "controller/controller.h"
 #include "controller/state/caller.h"
@@ -33,6 +34,7 @@ struct About {
   // Returns the address of the TCP listener, or "" if there is none. Any thread; may be null.
   std::function<std::string()> url = {};
   std::shared_ptr<Sessions> sessions = std::make_shared<Sessions>();  // shared with Auth
+  RotateSealingKey rotate_sealing_key = {};
 };
 
 void add_node_routes(Router& router, controller::Controller& controller);

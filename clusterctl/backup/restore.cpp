@@ -12,7 +12,7 @@
 #include "backup/new_paths.h"
 #include "backup/places.h"
 #include "base/strings.h"
-#include "store/store.h"
+#include "store/sealed_store.h"
 
 namespace clusterctl::backup {
 namespace {
@@ -92,9 +92,11 @@ class Restorer {
     scratch_ = *scratch;
     done = unpack(in);
     if (done) done = check_store();
+    if (done) done = read_sealing_keys();
     if (done) done = place_state();
     // The configuration comes last, because the service cannot start without it.
     if (done) done = place_config();
+    if (done) done = merge_sealing_keys();
     if (!done) return fail(done.error());
     if (::chmod(to_.state_dir.c_str(), 0700) != 0)
       return fail(errno_error("protect", to_.state_dir));
@@ -138,6 +140,27 @@ class Restorer {
     return ok;
   }
 
+  Status read_sealing_keys() {
+    auto ring = store::read_ring(scratch_ / kSealingMember);
+    const auto records = store::open_sqlite_store(scratch_ / "state" / kStoreFile);
+    const auto needed = records ? store::sealing_keys_needed(**records) : fail(records.error());
+    if (!needed) return fail(needed.error());
+    if (!ring || !store::check_sealing_keys(*needed, store::SealingKeys({}, *ring)))
+      return damaged_archive(to_.archive, "it lacks the key that seals its store");
+    ring_ = std::move(*ring);
+    return {};
+  }
+
+  // A machine that has lost only its state may have newer keys. They stay, because a state that was
+  // moved away may need them. This step comes last, since it cannot be undone.
+  Status merge_sealing_keys() const {
+    store::SealingKeys present({store::sealing_file_beside(to_.config)}, {});
+    for (const store::SealingKey& key : ring_) {
+      if (auto ok = present.add(key); !ok) return ok;
+    }
+    return {};
+  }
+
   // The store comes last, so that a killed restore never leaves it without its marker and keys.
   Status place_state() {
     const auto marker = to_.trial ? trial_marker(to_.state_dir) : restored_marker(to_.state_dir);
@@ -159,6 +182,11 @@ class Restorer {
     const auto saved = text ? parse_config(*text, kConfigMember) : fail(text.error());
     if (!saved) return damaged_archive(to_.archive, "its configuration cannot be read");
     if (auto ok = created_.folder(to_.config.parent_path(), 0755); !ok) return ok;
+    if (!ring_.empty()) {
+      const Status made =
+          created_.file(store::sealing_file_beside(to_.config), store::ring_text(ring_), 0600);
+      if (!made && made.error().reason != "exists") return made;
+    }
     Json config = *saved;
     if (get_string(config, "state_dir", kDefaultStateDir).value_or("") != to_.state_dir.string())
       config["state_dir"] = to_.state_dir.string();
@@ -206,6 +234,7 @@ class Restorer {
   const Manifest from_;
   NewPaths created_;
   fs::path scratch_;
+  store::Ring ring_;  // empty in the backups of earlier releases
   bool paths_changed_ = false;
 };
 

@@ -12,9 +12,10 @@
 #include "backup/contents.h"
 #include "backup/new_paths.h"
 #include "backup/places.h"
+#include "backup/store_copy.h"
 #include "base/strings.h"
 #include "base/time.h"
-#include "store/store.h"
+#include "store/kept_files.h"
 
 namespace clusterctl::backup {
 namespace {
@@ -86,28 +87,50 @@ Status add_logs(ArchiveWriter& out, const fs::path& state_dir) {
   return {};
 }
 
-// SQLite checks the copy of the store as a file, which lies below `work_dir` meanwhile.
-Status add_state(ArchiveWriter& out, const fs::path& state_dir, const fs::path& work_dir) {
-  NewPaths temporary;
-  const auto scratch = temporary.scratch(work_dir);
-  if (!scratch) return fail(scratch.error());
-  const fs::path top = "state", file = state_dir / kStoreFile, copy = *scratch / kStoreFile;
-  if (auto ok = store::copy_sqlite_store(file, copy); !ok) {
-    Error error = ok.error();
-    // Damage in the copy comes from the original, so name the original.
-    if (error.message.starts_with(copy.string()))
-      error.message.replace(0, copy.string().size(), file.string());
-    return fail(std::move(error));
+// Returns the name that the file of a setting has in the store, or "" if it is not kept there.
+std::string kept_name(const std::string& setting) {
+  return setting == "ssh.private_key"   ? store::kKeptSshKey
+         : setting == "auth.token_file" ? store::kKeptToken
+                                        : "";
+}
+
+Status add_stored_state(ArchiveWriter& out, const store::StoredFiles& files) {
+  for (const auto& [name, file] : files) {
+    const std::string member = "state/" + name;
+    if (auto ok = is_member_name(member) ? out.add(member, file.content) : Status(); !ok) return ok;
   }
-  if (auto ok = add_if_there(out, top / kStoreFile, copy); !ok) return ok;
+  return {};
+}
+
+Status add_state(ArchiveWriter& out, const fs::path& state_dir, const StoreCopy& copy) {
+  const fs::path top = "state";
+  Status done = add_if_there(out, top / kStoreFile, copy.file);
+  if (done && !copy.keys.empty()) done = out.add(kSealingMember, store::ring_text(copy.keys));
+  if (!done) return done;
+  if (copy.files) return add_stored_state(out, *copy.files);
   for (const char* entry : kStateEntries) {
     if (auto ok = add_tree(out, top / entry, state_dir / entry); !ok) return ok;
   }
   return {};
 }
 
-Status add_keys(ArchiveWriter& out, const Json& config) {
+Status add_stored_key(ArchiveWriter& out, const std::string& setting,
+                      const store::StoredFiles& files) {
+  const std::string kept = kept_name(setting);
+  for (const auto& [name, file] : files) {
+    if (!name.starts_with(kept)) continue;
+    if (auto ok = out.add("keys/" + setting + name.substr(kept.size()), file.content); !ok)
+      return ok;
+  }
+  return {};
+}
+
+Status add_keys(ArchiveWriter& out, const Json& config, const StoreCopy& copy) {
   for (const NamedFile& file : named_files(config)) {
+    if (copy.files && copy.files->contains(kept_name(file.setting))) {
+      if (auto ok = add_stored_key(out, file.setting, *copy.files); !ok) return ok;
+      continue;
+    }
     // The daemon makes its token only when it listens on TCP.
     if (file.setting != "auth.token_file" && ::access(file.path.c_str(), R_OK) != 0) {
       Error error = errno_error("read", file.path);
@@ -121,6 +144,18 @@ Status add_keys(ArchiveWriter& out, const Json& config) {
     }
   }
   return {};
+}
+
+// SQLite checks the copy of the store as a file, which lies below `work_dir` meanwhile.
+Status add_state_and_keys(ArchiveWriter& out, const SaveRequest& request, const Json& config,
+                          const fs::path& state_dir, const fs::path& work_dir) {
+  NewPaths temporary;
+  const auto scratch = temporary.scratch(work_dir);
+  if (!scratch) return fail(scratch.error());
+  const auto copy = copy_store(request.config, state_dir, *scratch);
+  if (!copy) return fail(copy.error());
+  if (auto ok = add_state(out, state_dir, *copy); !ok) return ok;
+  return add_keys(out, config, *copy);
 }
 
 Status check_save(const fs::path& archive, const fs::path& state_dir) {
@@ -163,8 +198,8 @@ Result<Saved> save(const SaveRequest& request) {
                       {"state_dir", state_dir.string()}};
   Status done = out->add(kManifest, dump_json(manifest, 2) + "\n");
   if (done) done = out->add(kConfigMember, *text);
-  if (done) done = add_state(*out, state_dir, request.lock.empty() ? *scratch : state_dir);
-  if (done) done = add_keys(*out, *config);
+  const fs::path work_dir = request.lock.empty() ? *scratch : state_dir;
+  if (done) done = add_state_and_keys(*out, request, *config, state_dir, work_dir);
   if (done && request.logs) done = add_logs(*out, state_dir);
   if (done) done = out->finish();
   if (done) done = created.move(partial, request.archive);

@@ -21,24 +21,20 @@ Result<Cursors> cursors_from(const std::string& text, const std::string& name, c
   return out;
 }
 
-}  // namespace
-
-Result<Cursors> FileLedger::load() {
+Result<Cursors> cursors_in_file(const fs::path& file) {
   std::error_code ec;
-  if (!fs::exists(file_, ec)) return Cursors();
-  const auto text = read_file(file_, 1 << 20);
+  if (!fs::exists(file, ec)) return Cursors();
+  const auto text = read_file(file, 1 << 20);
   if (!text) return fail(text.error());
-  return cursors_from(*text, file_.string(), "remove it: receivers then get only new events");
+  return cursors_from(*text, file.string(), "remove it: receivers then get only new events");
 }
 
-Status FileLedger::save(const Cursors& cursors) {
-  return write_file_atomic(file_, dump_json({{"format", 1}, {"cursors", cursors}}) + "\n", 0600);
-}
+}  // namespace
 
 Result<Cursors> StoreLedger::load() {
   const auto records = store_.load(kCursorsRecord);
   if (!records) return fail(records.error());
-  if (records->empty()) return FileLedger(old_file_).load();
+  if (records->empty()) return cursors_in_file(old_file_);
   return cursors_from(records->front().value, std::string("the record ") + kCursorsRecord,
                       "restore the state directory from a backup");
 }

@@ -18,20 +18,10 @@ using Cursors = std::map<std::string, uint64_t>;
 class Ledger {
  public:
   virtual ~Ledger() = default;
-  // Returns no cursors if none were saved, and an Error if the file is damaged.
+  // Returns no cursors if none were saved, and an Error if they are damaged.
   virtual Result<Cursors> load() = 0;
   // The cursors are durable when this returns.
   virtual Status save(const Cursors& cursors) = 0;
-};
-
-class FileLedger final : public Ledger {
- public:
-  explicit FileLedger(fs::path file) : file_(std::move(file)) {}
-  Result<Cursors> load() override;
-  Status save(const Cursors& cursors) override;
-
- private:
-  const fs::path file_;
 };
 
 // Earlier releases kept the cursors in `old_file`. It is read while there is no record, and stays

@@ -9,12 +9,14 @@
 #include <ctime>
 
 #include "base/digest.h"
+#include "base/json.h"
 #include "base/log.h"
 #include "base/strings.h"
 
 namespace clusterctl::store {
 namespace {
 
+constexpr const char* kHolderRecord = "files/holder";
 constexpr size_t kMaxKeptBytes = 16 << 20;
 constexpr int kMaxKeptDepth = 8, kReadTries = 5;
 // The private key comes last, so that a crash in between repeats all.
@@ -38,6 +40,29 @@ Status remove_file(const fs::path& path) {
 }
 
 }  // namespace
+
+Result<std::string> holder_of_files(Store& store) {
+  const auto records = store.load(kHolderRecord);
+  if (!records) return fail(records.error());
+  if (records->empty()) return "";
+  const auto value = parse_json_object(records->front().value, kHolderRecord);
+  return value ? get_string(*value, "member") : fail(value.error());
+}
+
+Status set_holder_of_files(Store& store, const std::string& member) {
+  Operation change{kHolderRecord, std::nullopt, std::nullopt};
+  if (!member.empty()) change.value = dump_json({{"v", 1}, {"member", member}});
+  const auto done = store.commit({change});
+  return done ? Status() : fail(done.error());
+}
+
+Status KeptFiles::take_over(const std::string& member) {
+  const auto holder = holder_of_files(inner_);
+  if (!holder) return fail(holder.error());
+  if (*holder == member) return {};
+  if (auto ok = holder->empty() ? Status() : write_files(); !ok) return ok;
+  return set_holder_of_files(inner_, member);
+}
 
 fs::path KeptFiles::path_of(const std::string& name) const {
   if (name == kKeptToken) return places_.token;

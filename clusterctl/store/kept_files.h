@@ -29,12 +29,18 @@ struct KeptPlaces {
   bool announce = false;
 };
 
+// Returns the controller of a group that has led last, or "" for the store of a single one.
+Result<std::string> holder_of_files(Store& store);
+Status set_holder_of_files(Store& store, const std::string& member);
+
 class KeptFiles final : public Store {
  public:
   KeptFiles(Store& inner, KeptPlaces places) : inner_(inner), places_(std::move(places)) {}
 
-  // Makes the disk follow the records, unless there are none. A controller calls it when it leads
-  // after another one, before anything reads the files. An SSH key of the operator that it
+  // Call it before anything reads the files, with this controller's name in its group or with "".
+  // It calls write_files() if another one has led last. Otherwise the files on disk win.
+  Status take_over(const std::string& member);
+  // Makes the disk follow the records, unless there are none. An SSH key of the operator that it
   // replaces is kept as KEY.replaced-DIGEST.
   Status write_files();
   // Makes the records follow the disk. If no file has changed, it costs a stat(2) for each.

@@ -1,5 +1,5 @@
-// Removes the copies that migrations leave beside a SQLite store. They hold secrets in clear, and
-// serve only to go back to the earlier release. Any thread.
+// Removes the copies that migrations leave beside a SQLite store.
+// They hold secrets in clear, and serve only to go back to the earlier release. Any thread.
 #pragma once
 
 #include <chrono>

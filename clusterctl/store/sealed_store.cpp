@@ -43,6 +43,13 @@ tl::unexpected<Error> missing_key(std::string_view id, const SealingKeys& keys) 
               "put the file back; a backup holds it as keys/sealing-key");
 }
 
+tl::unexpected<Error> cannot_write_key(const Error& why) {
+  if (why.code == Code::kUnavailable) return fail(why);
+  return fail(Code::kConflict, "sealing_key_fixed",
+              "the daemon cannot write a new sealing key: " + why.message,
+              "let it write beside its configuration, or supply a key as docs/secrets.md says");
+}
+
 }  // namespace
 
 bool must_be_sealed(std::string_view key) {
@@ -197,11 +204,12 @@ Status SealedStore::seal_all() {
 Status SealedStore::rotate(const KeyHook& before_use) {
   const std::unique_lock alone(rotating_, std::try_to_lock);
   if (!alone) {
-    return fail(Code::kConflict, "busy", "the sealing key is being rotated already",
+    return fail(Code::kConflict, "rotation_running", "the sealing key is being rotated already",
                 "wait until that has ended");
   }
   const auto old = key();
-  const Status switched = old ? switch_key(*old, before_use) : take_first_key();
+  Status switched = old ? switch_key(*old, before_use) : take_first_key();
+  if (!switched && !old) switched = cannot_write_key(switched.error());
   // After a failure, this takes the unused key out of the ring again.
   const auto in_use = key();
   const Status finished = in_use ? finish(*in_use) : Status();
@@ -217,11 +225,8 @@ Status SealedStore::switch_key(const SealingKey& old, const KeyHook& before_use)
   if (auto ok = write_progress(old, now); !ok) return ok;
   if (auto added = keys_.add(*next); !added) {
     const auto newest = keys_.find(keys_.ids().back());
-    if (keys_.place().fixed.empty() || !newest || newest->id == old.id) {
-      return fail(Code::kConflict, "sealing_key_fixed",
-                  "the daemon cannot write a new sealing key: " + added.error().message,
-                  "let it write there, or see \"Rotate the sealing key\" in the manual");
-    }
+    if (keys_.place().fixed.empty() || !newest || newest->id == old.id)
+      return cannot_write_key(added.error());
     next = *newest;
   }
   if (auto ok = before_use ? before_use(next->id) : Status(); !ok) return ok;

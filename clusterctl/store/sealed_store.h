@@ -44,7 +44,7 @@ class SealedStore final : public Store {
   // it at each start. After a failure the store still works, in clear if key_id() is empty.
   Status seal_all();
   // Seals all with a new key and drops the old one. A fixed ring supplies its newest key instead.
-  // Callers keep the revisions that they know. Fails with kConflict "busy" during another rotation.
+  // Callers keep the revisions that they know. Only one rotation runs at a time.
   Status rotate(const KeyHook& before_use = {});
 
   // Returns the id of the key in use, or "" while secrets are stored in clear.

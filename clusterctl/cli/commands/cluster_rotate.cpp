@@ -1,7 +1,11 @@
 // The command `cluster rotate`, which requests the kind of job "rotate-WHAT".
+// Only the sealing key needs no job, because it concerns no node.
 #include "cli/commands/cluster_rotate.h"
 
+#include <fmt/format.h>
+
 #include "cli/commands/job_command.h"
+#include "cli/text.h"
 
 namespace clusterctl::cli {
 namespace {
@@ -17,6 +21,8 @@ class ClusterRotate final : public JobCommand {
         "swarm-ca: The swarm's certificate authority, and with it the join tokens.\n\n"
         "etcd-ca: The certificate authority of etcd.\n\n"
         "unlock-key: The key of a swarm with autolock. It is stored as swarm_unlock_key.\n\n"
+        "sealing-key: The key that seals the secrets in the controller's store. It needs no "
+        "job.\n\n"
         "A rotation that is interrupted or misses a node locks nobody out. clusterctl status\n"
         "then shows it, and the same command finishes it.\n\n"
         "Examples:\n"
@@ -25,8 +31,8 @@ class ClusterRotate final : public JobCommand {
   }
 
   void options(Options& o) override {
-    o.argument("WHAT", what_, "ssh-key, join-tokens, swarm-ca, etcd-ca or unlock-key").choices = {
-        "ssh-key", "join-tokens", "swarm-ca", "etcd-ca", "unlock-key"};
+    o.argument("WHAT", what_, "ssh-key, join-tokens, swarm-ca, etcd-ca, unlock-key or sealing-key")
+        .choices = {"ssh-key", "join-tokens", "swarm-ca", "etcd-ca", "unlock-key", "sealing-key"};
     o.flag("--again", again_,
            "make another ssh-key or unlock-key although the last rotation is unfinished");
     force(o);
@@ -34,7 +40,34 @@ class ClusterRotate final : public JobCommand {
     common(o);
   }
 
+  Result<int> run(Session& session) override {
+    return what_ == "sealing-key" ? rotate_sealing_key(session) : JobCommand::run(session);
+  }
+
  private:
+  // It does not ask, because nothing stops and nothing is lost.
+  Result<int> rotate_sealing_key(Session& session) const {
+    const auto body = request(session);
+    if (!body) return fail(body.error());
+    if (again_ || body->size() > 1)
+      return usage("the sealing key is rotated without a job", "leave out all options but --plan");
+    const std::string path = "/v1/sealing-key/rotate";
+    const auto key = session.call("POST", only_plans() ? path + "?dry_run=true" : path, Json());
+    if (!key) return fail(key.error());
+    const std::string id = text(*key, "id"), file = text(*key, "file");
+    if (session.structured()) {
+      session.data(*key);
+    } else if (session.names_only()) {
+      session.line(id);
+    } else if (only_plans()) {
+      session.line("would seal all secrets with a new key, and change no node");
+    } else {
+      session.line(fmt::format("all secrets are sealed with the new key {} in {}", id, file));
+      session.next(after_controller_key_rotation(session, {}, {}));
+    }
+    return kExitOk;
+  }
+
   std::string kind_name() const override { return name + "-" + what_; }
   Status check() const override {
     if (!again_ || what_.ends_with("-key")) return {};

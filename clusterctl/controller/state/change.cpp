@@ -1,6 +1,7 @@
 #include "controller/state/change.h"
 
 #include "base/digest.h"
+#include "controller/state/secret_salt.h"
 
 namespace clusterctl::controller {
 
@@ -35,8 +36,8 @@ void change_backups(fleet::Snapshot& snapshot, const Change& change) {
 }
 
 // Copies the fleet only if necessary. Most steps of a job change nothing but the job.
-std::shared_ptr<const fleet::Snapshot> changed_fleet(
-    const std::shared_ptr<const fleet::Snapshot>& before, const Change& change) {
+std::shared_ptr<const fleet::Snapshot> changed_fleet(const State& state, const Change& change) {
+  const auto& before = state.fleet;
   if (!concerns_fleet(change)) return before;
   auto fleet = std::make_shared<fleet::Snapshot>(*before);
   ++fleet->revision;
@@ -56,7 +57,7 @@ std::shared_ptr<const fleet::Snapshot> changed_fleet(
   if (change.isolated_since) fleet->isolated_since = *change.isolated_since;
   for (const auto& [name, value] : change.secrets) {
     if (value) {
-      fleet->secret_digests[name] = secret_digest(*value);
+      fleet->secret_digests[name] = secret_digest(salted(*value, state.secrets));
     } else {
       fleet->secret_digests.erase(name);
     }
@@ -68,7 +69,7 @@ std::shared_ptr<const fleet::Snapshot> changed_fleet(
 
 State apply(const State& state, const Change& change) {
   State next = state;
-  next.fleet = changed_fleet(state.fleet, change);
+  next.fleet = changed_fleet(state, change);
   if (change.health) next.health = std::make_shared<health::Memory>(*change.health);
   if (change.globals) ++next.globals_revision;
   for (const auto& [id, job] : change.jobs) next.jobs[id] = std::make_shared<job::Job>(job);

@@ -4,6 +4,7 @@
 
 #include <set>
 
+#include "controller/state/secret_salt.h"
 #include "fleet/node_json.h"
 #include "fleet/tombstone.h"
 #include "job/job_json.h"
@@ -108,8 +109,7 @@ constexpr RecordKind kRecordKinds[] = {
      }},
     {"secrets/",
      [](Collected& r, const Item& item) {
-       const Json& value = r.out.state.secrets[item.id] = item.value.value("value", Json());
-       r.fleet->secret_digests[item.id] = secret_digest(value);
+       r.out.state.secrets[item.id] = item.value.value("value", Json());
        return Status();
      }},
     {"tokens/",
@@ -209,6 +209,8 @@ Result<Stored> read_records(const std::vector<store::Record>& records, fleet::Ow
     if (auto done = read_record(record, r); !done) return fail(done.error());
   }
   State& state = r.out.state;
+  for (const auto& [name, value] : state.secrets)
+    r.fleet->secret_digests[name] = secret_digest(salted(value, state.secrets));
   for (auto& [node, entries] : r.history) state.history.put(node, std::move(entries));
   for (const auto& [id, parts] : r.plans) {
     auto plan = plan_from_records(parts);

@@ -1,9 +1,12 @@
 """A certificate authority on the control host, which signs the certificates of one service."""
 
 import fcntl
+import hashlib
 import os
+import pathlib
 import shutil
 import tempfile
+import time
 
 from typing import Any, Dict, List, Optional, Tuple
 
@@ -16,11 +19,23 @@ AUTHORITY = ("[req]\ndistinguished_name=dn\n[dn]\n[ca]\nbasicConstraints=critica
              "keyUsage=critical,keyCertSign,cRLSign\nsubjectKeyIdentifier=hash\n")
 CERTIFICATE = ("basicConstraints=critical,CA:false\nkeyUsage=critical,digitalSignature\nextendedKeyUsage=serverAuth,clientAuth\n"
                "subjectKeyIdentifier=hash\nauthorityKeyIdentifier=keyid\nsubjectAltName=%s\n")
+STORE_SECONDS = 60
 
 
 def is_filled(path: str) -> bool:
     """An empty file is what a power cut leaves of one that was being written."""
     return os.path.isfile(path) and os.path.getsize(path) > 0
+
+
+def wait_until_stored(path: str) -> None:
+    """A group of controllers lists its stored files in pki/.stored. A key that only this machine has would be lost with it."""
+    digest = hashlib.sha256(pathlib.Path(path).read_bytes()).hexdigest()
+    for listing in [folder / ".stored" for folder in pathlib.Path(path).parents][:3]:
+        end = time.monotonic() + STORE_SECONDS
+        while listing.exists() and digest not in listing.read_text():
+            if time.monotonic() > end:
+                raise Problem("the leading controller has not stored %s: see clusterctl controller ls" % path)
+            time.sleep(0.1)
 
 
 def write(path: str, text: str) -> str:
@@ -172,6 +187,8 @@ class Authority:
         if self.params["revoke"] and not is_filled(self.certificate):
             return {"certificate": "", "authority": "", "revoked": "", "changed": False}  # it has signed nothing
         self.ensure()
+        wait_until_stored(self.key)
+        wait_until_stored(self.certificate)
         with open(self.certificate) as handle:
             authority = handle.read()
         if self.attempt("x509", "-noout", "-checkend", "0", data=authority)[1]:

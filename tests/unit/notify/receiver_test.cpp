@@ -82,17 +82,19 @@ TEST_F(SecretFile, MustBeLongAndPrivate) {
   EXPECT_THAT(open.error().line(), Not(HasSubstr("0123456789abcdef")));
 }
 
-TEST(FileLedger, KeepsWhatItWasGivenAndRefusesDamage) {
+TEST(StoreLedger, ReadsTheFileOfEarlierReleasesUntilItHasARecord) {
   TempDir dir;
-  const fs::path file = dir.path() / "n.json";
-  FileLedger ledger(file);
+  const auto records = store::make_memory_store();
+  StoreLedger ledger(*records, dir.path() / "n.json");
   EXPECT_TRUE(ledger.load()->empty());
+  dir.write("n.json", R"({"format": 1, "cursors": {"a": 3}})");
+  EXPECT_EQ(*ledger.load(), (Cursors{{"a", 3}}));
+  dir.write("n.json", R"({"cursors": {"a": -1}})");
+  EXPECT_THAT(ledger.load().error().line(), HasSubstr("n.json"));
+  dir.write("n.json", "{");
+  EXPECT_FALSE(ledger.load());
   ASSERT_TRUE(ledger.save({{"a", 7}, {"b", 9}}));
   EXPECT_EQ(*ledger.load(), (Cursors{{"a", 7}, {"b", 9}}));
-  ASSERT_TRUE(write_file_atomic(file, "{\"cursors\": {\"a\": -1}}"));
-  EXPECT_THAT(ledger.load().error().line(), HasSubstr("n.json"));
-  ASSERT_TRUE(write_file_atomic(file, "{"));
-  EXPECT_FALSE(ledger.load());
 }
 
 }  // namespace

@@ -78,6 +78,22 @@ TEST_F(Kept, AnOperatorsKeyIsKeptBesideTheOneThatReplacesIt) {
             (Texts{{"id", "key"}, {aside, "mine"}, {aside + ".pub", "ssh-ed25519 AAAA me@home"}}));
 }
 
+TEST_F(Kept, TheDiskWinsOnlyOnTheControllerThatLedLast) {
+  const auto token_after = [&](const KeptMachine& machine, const char* member, const char* token) {
+    machine.write({{"token", token}});
+    KeptFiles kept(*store_, machine.places);
+    EXPECT_TRUE(kept.take_over(member) && kept.save());
+    EXPECT_EQ(load_files(*store_)->at(kKeptToken).content, machine.dir.read("token"));
+    return machine.dir.read("token");
+  };
+  EXPECT_EQ(token_after(first_, "", "1"), "1");
+  EXPECT_EQ(token_after(first_, "a", "2"), "2");
+  EXPECT_EQ(token_after(second_, "b", "stale"), "2");
+  EXPECT_EQ(token_after(second_, "b", "3"), "3");
+  EXPECT_EQ(token_after(first_, "", "stale"), "3") << "a standby has become a single controller";
+  EXPECT_EQ(token_after(first_, "", "4"), "4");
+}
+
 TEST_F(Kept, AStoreWithoutFilesRemovesNone) {
   second_.write({{"pki/etcd/ca.key", "k"}});
   hand_over();

@@ -8,6 +8,7 @@ export const ROTATIONS = {
   "swarm-ca": "the swarm's authority",
   "etcd-ca": "etcd's authority",
   "unlock-key": "the swarm's unlock key",
+  "sealing-key": "the key that seals the store",
 };
 
 /**
@@ -84,7 +85,7 @@ export const CLUSTER_ACTIONS = {
         label: "Rotate",
         title: `Rotate ${words}`,
         command: `cluster rotate ${what}`,
-        more: ["vars"],
+        ...(what === "sealing-key" ? { method: methods.rotateSealingKey } : { more: ["vars"] }),
       },
     ]),
   ),

@@ -49,6 +49,15 @@ export const backupPolicy = {
 };
 
 /** @type {Method} */
+export const rotateSealingKey = {
+  needsWriter: true,
+  preview: async () => ({ note: "All secrets are sealed with a new key. No node changes." }),
+  async start() {
+    await send("POST", "sealing-key/rotate");
+  },
+};
+
+/** @type {Method} */
 export const lookAtSwarm = {
   needsWriter: true,
   preview: async () => ({

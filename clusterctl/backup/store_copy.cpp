@@ -1,0 +1,80 @@
+#include "backup/store_copy.h"
+
+#include <fmt/format.h>
+
+#include "backup/contents.h"
+#include "store/kept_files.h"
+#include "store/sealed_store.h"
+
+namespace clusterctl::backup {
+namespace {
+
+constexpr int kRingTries = 5;
+// systemd shows root the credentials of a running unit here.
+constexpr const char* kUnitCredentials = "/run/credentials/clusterctl.service";
+
+// Adds the keys of each place where the daemon may have found them.
+Status gather_keys(const fs::path& config, const store::SealingPlace& place, store::Ring& ring) {
+  const auto found = store::read_ring(place.file);
+  if (!found) return fail(found.error());
+  store::merge_ring(ring, *found);
+  for (const fs::path& file : {config.empty() ? fs::path() : store::sealing_file_beside(config),
+                               fs::path(kUnitCredentials) / store::kSealingCredential})
+    store::merge_ring(ring, store::read_ring(file).value_or(store::Ring()));
+  return {};
+}
+
+Status copy_records(const fs::path& state_dir, const fs::path& copy) {
+  const fs::path file = state_dir / kStoreFile;
+  Status ok = store::copy_sqlite_store(file, copy);
+  // Damage in the copy comes from the original, so name the original.
+  if (!ok && ok.error().message.starts_with(copy.string()))
+    ok.error().message.replace(0, copy.string().size(), file.string());
+  return ok;
+}
+
+Status open_copy(store::SealingKeys& keys, StoreCopy& out) {
+  const auto raw = store::open_sqlite_store(out.file);
+  if (!raw) return fail(raw.error());
+  const auto needed = store::sealing_keys_needed(**raw);
+  if (!needed) return fail(needed.error());
+  const auto sealed = store::SealedStore::open(**raw, keys);
+  if (!sealed) return fail(sealed.error());
+  for (const std::string& id : *needed) {
+    if (const auto key = keys.find(id)) out.keys.push_back(*key);
+  }
+  const auto holder = store::holder_of_files(**sealed);
+  if (!holder) return fail(holder.error());
+  if (holder->empty()) return {};
+  auto files = store::load_files(**sealed);
+  if (!files) return fail(files.error());
+  out.files = std::move(*files);
+  // The restored controller is a single one, whose files win.
+  if (auto ok = store::set_holder_of_files(**sealed, ""); !ok) return ok;
+  return (*raw)->scrub();  // It also moves the write-ahead log into the file.
+}
+
+}  // namespace
+
+Result<StoreCopy> copy_store(const fs::path& config, const fs::path& state_dir,
+                             const fs::path& scratch) {
+  const store::SealingPlace place = store::find_sealing_place(config, state_dir);
+  for (int i = 1;; ++i) {
+    // A rotation adds its key before it seals, and drops the old one last. So the rings from before
+    // and after hold all that the copy needs, unless two rotations have run in between.
+    StoreCopy out{scratch / fmt::format("{}.db", i), {}, {}};
+    store::Ring ring;
+    Status done = gather_keys(config, place, ring);
+    if (done) done = copy_records(state_dir, out.file);
+    const size_t before = ring.size();
+    if (done) done = gather_keys(config, place, ring);
+    store::SealingKeys keys(place, ring);
+    if (done) done = open_copy(keys, out);
+    if (done) return out;
+    if (done.error().reason != "no_sealing_key") return fail(done.error());
+    done.error().hint = "name the daemon's configuration with --config, or put the key back";
+    if (ring.size() == before || i == kRingTries) return fail(done.error());
+  }
+}
+
+}  // namespace clusterctl::backup
