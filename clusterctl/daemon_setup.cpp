@@ -7,6 +7,7 @@
 #include "fleet/placement.h"
 #include "installation.h"
 #include "listeners.h"
+#include "store/sealing_keys.h"
 
 namespace clusterctl {
 
@@ -25,9 +26,6 @@ Status DaemonSetup::open() {
   isolate_trial();
   if (auto ok = open_catalog(); !ok) return ok;
   if (auto ok = check_programs(config); !ok) return ok;
-  auto keys = store::SealingKeys::open(sealing_place(config));
-  if (!keys) return fail(keys.error());
-  sealing_keys = std::move(*keys);
   return notify::read_secrets(config.receivers);
 }
 

@@ -9,7 +9,6 @@
 #include "catalog/catalog.h"
 #include "controller/vars/secrets.h"
 #include "daemon_config.h"
-#include "store/sealing_keys.h"
 
 namespace clusterctl {
 
@@ -18,7 +17,7 @@ struct DaemonSetup {
 
   // Checks the configuration as far as possible without changing anything.
   Status check();
-  // Reads the catalog, the sealing keys and the receivers' secrets, and checks the programs.
+  // Reads the catalog and the receivers' secrets, and checks the programs.
   Status open();
   Result<controller::RoleVariables> read_variables() const;
 
@@ -27,7 +26,6 @@ struct DaemonSetup {
   SystemClock clock;
   RandomIds ids{clock};
   std::unique_ptr<catalog::Catalog> catalog;
-  std::unique_ptr<store::SealingKeys> sealing_keys;  // Its keys change, and it has its own lock.
 
  private:
   void isolate_trial();

@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/pause.h"
 #include "controller/state/secret_salt.h"
+#include "installation.h"
 #include "store/migration_copies.h"
 
 namespace clusterctl {
@@ -33,7 +34,10 @@ Status add_salt(store::Store& store) {
 
 Status SealedState::open() {
   const DaemonConfig& config = setup_.config;
-  auto sealed = store::SealedStore::open(raw_, *setup_.sealing_keys);
+  auto keys = store::SealingKeys::open(sealing_place(config));
+  if (!keys) return fail(keys.error());
+  keys_ = std::move(*keys);
+  auto sealed = store::SealedStore::open(raw_, *keys_);
   if (!sealed) return fail(sealed.error());
   sealed_ = std::move(*sealed);
   if (setup_.trial) return {};

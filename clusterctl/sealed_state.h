@@ -45,6 +45,7 @@ class SealedState {
   const DaemonSetup& setup_;
   store::Store& raw_;
   const GroupSealing group_;
+  std::unique_ptr<store::SealingKeys> keys_;  // read anew, because a standby changes the file
   std::unique_ptr<store::SealedStore> sealed_;
   std::unique_ptr<store::KeptFiles> kept_;  // null while the store is in clear, and in a trial
   mutable Mutex mutex_;

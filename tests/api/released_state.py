@@ -24,6 +24,8 @@ def save(daemon: Daemon, folder: pathlib.Path) -> None:
     application = database.execute("PRAGMA application_id").fetchone()[0]
     lines = ["PRAGMA user_version = %d;" % version, "PRAGMA application_id = %d;" % application, *database.iterdump()]
     (folder / "store.sql").write_text("\n".join(lines) + "\n")
+    for key in daemon.directory.glob("sealing.key"):
+        shutil.copy(key, folder)
     runs: Dict[str, Dict[str, str]] = {}
     for path in sorted((daemon.state_dir / "runs").rglob("*")):
         if path.is_file():
@@ -38,6 +40,8 @@ def restore(folder: pathlib.Path, daemon: Daemon) -> None:
     database.executescript((folder / "store.sql").read_text())
     database.close()
     os.chmod(daemon.state_dir / "clusterctl.db", 0o600)
+    for key in folder.glob("sealing.key"):
+        os.chmod(shutil.copy(key, daemon.directory), 0o600)
     for name, files in json.loads((folder / "runs.json").read_text()).items():
         (daemon.state_dir / "runs" / name).mkdir(parents=True)
         for file, text in files.items():
@@ -65,7 +69,7 @@ def make(folder: pathlib.Path) -> None:
     daemon.add("m1", "service-master")
     daemon.add("w1", "service-worker", vars={"rack": "a"}, labels={"row": "7"})
     daemon.add("w2", "service-worker")
-    daemon.send("PATCH", "/v1/globals", {"vars": {"service_vip": "192.0.2.100"}}).ok()
+    daemon.send("PATCH", "/v1/globals", {"vars": {"service_vip": "192.0.2.100", "some_password": "S3cret-global", "ucarp_secret": "S3cret-vip"}}).ok()
     daemon.commission("m1", "w1")
     daemon.double.orders(site="fail:2")
     daemon.commission("w2", state="failed")

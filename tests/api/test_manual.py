@@ -96,6 +96,9 @@ SCENES = {
     ("docs/rotate.md", "The swarm's join tokens and CA"): Scene("add_cluster", after="jq -e '.keys.tokens == 2 and .keys.ca == 2' double/cluster.json"),
     ("docs/rotate.md", "The unlock key"): Scene(
         """add_cluster; orders '{"rotate_keys": "autolock"}'""", after="answers globals '.vars.swarm_unlock_key.secret'"),
+    ("docs/secrets.md", "Rotate the sealing key"): Scene("cp /etc/clusterctl/sealing.key old.key", after="""
+        test "$(<old.key)" != "$(</etc/clusterctl/sealing.key)"
+        tar -xOf /var/backups/clusterctl/rotated.tar keys/sealing-key | cmp - /etc/clusterctl/sealing.key"""),
     ("docs/compat.md", "Compatibility with contiv"): Scene(shows='"node9"'),
     ("docs/datacenter.md", "Example: UCP, a registry and volumes"): Scene(
         "editor() { sed -i 's/192.0.2./10.0.0./' \"$@\"; }", after="nodes_are Allocated 'node[1-7]'", shows="(?m)^dtr "),

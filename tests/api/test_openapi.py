@@ -67,7 +67,7 @@ def tour_of_the_cluster(daemon):
     daemon.send("PUT", "/v1/globals", {"vars": {"service_vip": "192.0.2.100"}}).ok()
     daemon.get("/v1/globals").ok()
     daemon.get("/v1/cluster").ok()
-    daemon.send("POST", "/v1/sealing-key/rotate?dry_run=true", None).ok()
+    daemon.ask("POST", "/v1/sealing-key/rotate?dry_run=true").ok()
     daemon.send("PATCH", "/v1/cluster", {"max_unavailable": "50%"}).ok()
     for path in ("/v1/version", "/v1/variables", "/healthz", "/readyz", "/metrics", "/openapi.json"):
         assert daemon.get(path).status == 200

@@ -15,7 +15,7 @@ import product
 
 pytestmark = pytest.mark.full
 FIRST_RELEASE = "e7b4827"
-KEYS = ["/etc/clusterctl/id_ed25519", "/etc/clusterctl/id_ed25519.pub", "/var/lib/clusterctl/api-pki", "/var/lib/clusterctl/pki"]
+KEYS = ["/etc/clusterctl/id_ed25519", "/etc/clusterctl/id_ed25519.pub", "/etc/clusterctl/sealing.key", "/var/lib/clusterctl/api-pki", "/var/lib/clusterctl/pki"]
 
 
 class Machines:

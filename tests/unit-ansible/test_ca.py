@@ -2,6 +2,7 @@
 
 import base64
 import concurrent.futures
+import hashlib
 import os
 import re
 import stat
@@ -66,6 +67,17 @@ def test_data_of_another_cluster_has_a_hint(sign, top):
     texts = next(row["text"] for row in causes if row["code"] == "etcd_cluster_id")
     told = sign(has_data=True, authority="another")["msg"]
     assert any(text in told for text in texts)
+
+
+def test_in_a_group_nothing_is_signed_before_the_authority_is_stored(sign, tmp_path):
+    (tmp_path / ".stored").touch()
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        signing = pool.submit(sign)
+        while not (sign.pki / "ca.crt").exists():
+            assert concurrent.futures.wait([signing], timeout=0.05).not_done
+        assert concurrent.futures.wait([signing], timeout=0.7).not_done
+        (tmp_path / ".stored").write_text("".join(hashlib.sha256((sign.pki / name).read_bytes()).hexdigest() + "\n" for name in ("ca.key", "ca.crt")))
+        assert "BEGIN CERTIFICATE" in signing.result()["certificate"]
 
 
 def test_the_authority_alone(sign):

@@ -1,6 +1,7 @@
 """The decisions that let a new cluster start on all nodes at once, and never beside an existing one."""
 
 import concurrent.futures
+import hashlib
 import re
 
 import pytest
@@ -44,6 +45,15 @@ def test_only_an_engine_that_says_so_is_in_no_swarm(plugin):
     hostvars = {"free": {"swarm_here": {"answers": True, "state": "inactive"}}, "stopped": {"swarm_here": {"answers": False, "state": "inactive"}},
                 "locked": {"swarm_here": {"answers": True, "state": "locked"}}, "failed": {}}
     assert plugin("filter", "clusterctl_swarm").swarm_possible_members(hostvars, [*hostvars, "unknown"]) == ["stopped", "locked", "failed", "unknown"]
+
+
+def test_in_a_group_a_new_secret_waits_until_it_is_stored(plugin, tmp_path):
+    (tmp_path / ".stored").touch()
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        secret = pool.submit(plugin("filter", "clusterctl_secrets").clusterctl_stored_secret, str(tmp_path / "ucarp" / "secret"), "first")
+        assert concurrent.futures.wait([secret], timeout=0.3).not_done
+        (tmp_path / ".stored").write_text(hashlib.sha256(b"first\n").hexdigest() + "\n")
+        assert secret.result() == "first"
 
 
 def test_all_managers_get_one_secret(plugin, tmp_path):

@@ -118,8 +118,8 @@ cluster recover:
   refuse: ["cluster recover", "cluster recover --from m1 --yes", "cluster recover --from-backup 1"]
   complete: ["cluster recover --from m"]
 cluster rotate:
-  show: ["cluster rotate join-tokens --plan", "cluster rotate swarm-ca --plan", "cluster rotate unlock-key --plan"]
-  refuse: ["cluster rotate password", "cluster rotate ssh-key", "cluster rotate swarm-ca --again --plan"]
+  show: ["cluster rotate join-tokens --plan", "cluster rotate swarm-ca --plan", "cluster rotate unlock-key --plan", "cluster rotate sealing-key --plan"]
+  refuse: ["cluster rotate password", "cluster rotate ssh-key", "cluster rotate swarm-ca --again --plan", "cluster rotate sealing-key --force"]
   complete: ["cluster rotate s"]
 node history:
   show: ["node history n1"]
