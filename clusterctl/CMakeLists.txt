@@ -28,7 +28,8 @@ clusterctl_library(client DEPS base LIBS CURL::libcurl OpenSSL::SSL OpenSSL::Cry
 clusterctl_library(cli DEPS client inventory backup scan access base LIBS CLI11::CLI11)
 clusterctl_embed(clusterctl_cli ../packaging/clusterctl.service clusterctl::cli kUnitText)
 
-add_executable(clusterctl main.cpp serve.cpp serve_arguments.cpp daemon.cpp daemon_config.cpp daemon_setup.cpp installation.cpp leader.cpp sealed_state.cpp listeners.cpp)
+add_executable(clusterctl main.cpp serve.cpp serve_arguments.cpp daemon.cpp daemon_config.cpp daemon_moves.cpp daemon_setup.cpp group_desk.cpp
+               installation.cpp leader.cpp listeners.cpp own_report.cpp sealed_state.cpp standby.cpp)
 target_link_libraries(clusterctl PRIVATE clusterctl_cli clusterctl_api clusterctl_http clusterctl_access clusterctl_controller clusterctl_monitor clusterctl_notify clusterctl_run clusterctl_scan clusterctl_lead clusterctl_store)
 target_compile_definitions(clusterctl PRIVATE CLUSTERCTL_VERSION="${PROJECT_VERSION}")
 clusterctl_keep_sanitizer_reports(clusterctl)

@@ -279,7 +279,7 @@ Result<DaemonConfig> decode(const Json& document) {
   std::string tcp, unix_socket = out.unix_socket.string();
   Section top(document, "",
               {"listen", "state_dir", "log_level", "cluster_name", "ansible", "ssh", "jobs", "logs",
-               "monitor", "looks", "compat", "join", "auth", "tls", "notifications"},
+               "monitor", "looks", "compat", "join", "auth", "tls", "notifications", "group"},
               status);
   top.path("state_dir", out.state_dir);
   top.text("log_level", out.log_level);
@@ -318,6 +318,8 @@ Result<DaemonConfig> decode(const Json& document) {
   read_looks(document, out, status);
   Section joining(document, "join", {"packages"}, status);
   joining.path("packages", out.join_packages);
+  Section group(document, "group", {"lease_seconds"}, status);
+  group.duration("lease_seconds", out.lease_seconds, 3, 300);
   Section auth(document, "auth", {"token_file", "hosts", "open_metrics"}, status);
   auth.path("token_file", out.token_file);
   auth.texts("hosts", out.hosts);

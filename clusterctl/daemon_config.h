@@ -50,6 +50,7 @@ struct DaemonConfig {
   fs::path tls_certificate, tls_key;  // empty: issued by the daemon's own CA
   fs::path tls_ca;
   fs::path join_packages;  // empty: /var/cache/clusterctl for the packaged program, else none
+  int lease_seconds = 15;  // of a group's leader
   std::vector<notify::Receiver> receivers;  // webhooks; their secrets are not read yet
 };
 

@@ -1,4 +1,4 @@
-// What the daemon's process has in every role: its configuration, catalog, clock and ids.
+// The configuration, catalog, clock and ids, which the daemon has in every role.
 // The main thread opens it. Afterwards it does not change, and any thread may read it.
 #pragma once
 

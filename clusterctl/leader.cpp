@@ -19,6 +19,7 @@
 #include "controller/state/core.h"
 #include "controller/state/ssh_keys.h"
 #include "installation.h"
+#include "own_report.h"
 #include "store/timed_store.h"
 
 namespace clusterctl {
@@ -38,22 +39,30 @@ Result<ansible::Hints> read_hints(const DaemonConfig& config) {
   return fs::exists(file, ec) ? ansible::Hints::read(file) : ansible::Hints::built_in();
 }
 
+// A controller that has joined again under a former name has no files, so the seat's id counts.
+GroupSealing sealing_in(lead::Group* group) {
+  if (!group) return {};
+  return {group->member().seat.id,
+          [group](const std::string& key_id) { return await_key_on_standbys(*group, key_id); }};
+}
+
 }  // namespace
 
-Leader::Leader(DaemonSetup& setup, std::unique_ptr<store::Store> store, GroupSealing group)
-    : setup_(setup), config_(setup.config) {
+Leader::Leader(DaemonSetup& setup, Standing standing, std::unique_ptr<store::Store> store)
+    : setup_(setup), config_(setup.config), standing_(standing) {
   auto timed = std::make_unique<store::TimedStore>(std::move(store));
   meters_.store = [&timed = *timed] {
     const auto numbers = timed.numbers();
     return api::StoreNumbers{numbers.commits, numbers.failed};
   };
   store_ = std::move(timed);
-  state_ = std::make_unique<SealedState>(setup_, *store_, std::move(group));
+  state_ = std::make_unique<SealedState>(setup_, *store_, sealing_in(standing.group));
 }
 
-Status Leader::start() {
+Status Leader::start(bool takeover) {
+  takeover_ = takeover;
   if (auto ok = state_->open(); !ok) return ok;
-  listeners_ = std::make_unique<Listeners>(config_, setup_.clock);
+  listeners_ = std::make_unique<Listeners>(config_, setup_.clock, standing_.group);
   if (auto ok = listeners_->prepare(); !ok) return ok;
   state_->start();
   if (auto ok = start_controller(); !ok) return ok;
@@ -79,8 +88,20 @@ void Leader::describe() {
   about_.url = [this] { return listeners_->url(); };
   about_.rotate_sealing_key = [this](bool dry_run) { return state_->rotate(dry_run); };
   about_.sessions = listeners_->sessions();
+  desk_ = std::make_unique<GroupDesk>(setup_, standing_, controller_.get(), &state_->keys());
+  about_.controllers = desk_.get();
   controller_->health().set_own_problems(
       [this] { return api::own_problems(notifier_.get(), about_); });
+}
+
+void Leader::report_to_group() {
+  const std::string url = api_url(config_, standing_.group->member().seat, listeners_->port());
+  const uint64_t term = controller_->core().fleet()->cluster.term;
+  standing_.group->edit_report([&](lead::Report& report) {
+    report.url = url;
+    report.fingerprint = listeners_->fingerprint();
+    report.term = term;
+  });
 }
 
 void Leader::stop() {
@@ -97,6 +118,9 @@ void Leader::stop() {
 std::vector<Problem> Leader::problems() const {
   auto out = listeners_->problems();
   for (Problem& problem : state_->problems()) out.push_back(std::move(problem));
+  if (standing_.group) {
+    for (Problem& p : lead::problems_of(standing_.group->roster())) out.push_back(std::move(p));
+  }
   if (setup_.trial) {
     out.push_back({"trial", "this is a trial copy: it shows the cluster at the time of a backup",
                    "ask the live controller for the present state", ""});
@@ -128,6 +152,7 @@ Result<controller::Settings> Leader::controller_settings() const {
   controller::Settings out;
   out.cluster_name = config_.cluster_name;
   out.trial = setup_.trial;
+  out.takeover = takeover_;
   out.version = CLUSTERCTL_VERSION;
   out.backups_dir = backups_dir(config_);
   out.looks = look_settings(config_);

@@ -13,6 +13,7 @@
 #include "controller/state/settings.h"
 #include "controller/views/notifications.h"
 #include "daemon_setup.h"
+#include "group_desk.h"
 #include "listeners.h"
 #include "monitor/prober_thread.h"
 #include "notify/notify_thread.h"
@@ -24,12 +25,19 @@ namespace clusterctl {
 
 class Leader {
  public:
-  Leader(DaemonSetup& setup, std::unique_ptr<store::Store> store, GroupSealing group = {});
+  Leader(DaemonSetup& setup, Standing standing, std::unique_ptr<store::Store> store);
   ~Leader() { stop(); }
 
-  Status start();
+  // `takeover` says that another controller may have led since this one last did.
+  Status start(bool takeover);
   // Closes the ports and ends all threads. Playbook runs continue.
   void stop();
+
+  // Call these after start() has succeeded. The routes still answer reads after stop().
+  controller::Controller& controller() { return *controller_; }
+  const http::Router& router() const { return router_; }
+  // Tells the standbys where this leader listens.
+  void report_to_group();
 
  private:
   std::vector<Problem> problems() const;
@@ -46,6 +54,8 @@ class Leader {
   // The parts are declared in the order of their construction, and destroyed in reverse.
   DaemonSetup& setup_;
   const DaemonConfig& config_;
+  const Standing standing_;
+  bool takeover_ = false;
   api::About about_;
   api::Meters meters_;
   std::unique_ptr<store::Store> store_;  // Its records are sealed. All parts use state_.
@@ -62,6 +72,7 @@ class Leader {
   std::unique_ptr<notify::Notifier> notifier_;
   std::unique_ptr<notify::NotifyThread> notify_thread_;
   uint64_t notify_events_ = 0;  // the notifier's event subscription
+  std::unique_ptr<GroupDesk> desk_;
   http::Router router_;
   std::unique_ptr<Listeners> listeners_;
 };

@@ -8,6 +8,7 @@
 #include "api/compat/compat.h"
 #include "api/compat/listen_address.h"
 #include "api/large_bodies.h"
+#include "api/standby.h"
 #include "base/log.h"
 #include "base/process.h"
 #include "base/this_host.h"
@@ -19,21 +20,9 @@ namespace {
 // Enough for all connections and streams that the engine allows.
 constexpr size_t kDescriptors = 8192, kDescriptorsWithCompat = 11264;
 
-bool any_address(const std::string& host) {
-  return host == "0.0.0.0" || host == "::";
-}
-
 // Link-local addresses come and go with containers, and clients do not use them.
 bool link_local(const std::string& address) {
   return address.starts_with("fe80:") || address.starts_with("169.254.");
-}
-
-// Returns a name under which the TCP listener is reached and which its certificate covers.
-std::string public_host(const DaemonConfig& config) {
-  if (!any_address(config.tcp_host)) return config.tcp_host;
-  if (!config.hosts.empty()) return config.hosts.front();
-  char name[256] = {};
-  return ::gethostname(name, sizeof name - 1) == 0 ? name : "localhost";
 }
 
 fs::path token_file(const DaemonConfig& config) {
@@ -41,6 +30,22 @@ fs::path token_file(const DaemonConfig& config) {
 }
 
 }  // namespace
+
+bool is_any_address(const std::string& host) {
+  return host == "0.0.0.0" || host == "::";
+}
+
+std::string public_host(const DaemonConfig& config) {
+  if (!is_any_address(config.tcp_host)) return config.tcp_host;
+  if (!config.hosts.empty()) return config.hosts.front();
+  char name[256] = {};
+  return ::gethostname(name, sizeof name - 1) == 0 ? name : "localhost";
+}
+
+std::string socket_group(const DaemonConfig& config) {
+  return config.unix_group.empty() && http::find_group("clusterctl") ? "clusterctl"
+                                                                     : config.unix_group;
+}
 
 Status Listeners::check(const DaemonConfig& config, Time now) {
   if (config.tls_certificate.empty()) return {};
@@ -64,7 +69,8 @@ std::vector<Problem> Listeners::problems() const {
 std::set<std::string> Listeners::names() const {
   std::set<std::string> out{"localhost", "127.0.0.1", "::1"};
   out.insert(config_.hosts.begin(), config_.hosts.end());
-  const bool any = any_address(config_.tcp_host);
+  if (group_) out.insert(group_->member().seat.address);
+  const bool any = is_any_address(config_.tcp_host);
   if (!config_.tcp_host.empty() && !any) out.insert(config_.tcp_host);
   for (const std::string& name : this_host_names()) {
     const bool address = name.find(':') != std::string::npos ||
@@ -113,9 +119,10 @@ api::AuthOptions Listeners::auth_options(const controller::Controller& controlle
   if (has_tcp()) {
     for (const std::string& name : names()) out.hosts.push_back(name);
   }
-  out.group = http::find_group(unix_group_);
+  out.group = http::find_group(socket_group(config_));
   out.sessions = sessions_.get();
   out.clock = &clock_;
+  if (group_) out.group_secret = group_->secret();
   out.find_token = [&controller](const std::string& id) -> std::optional<access::ApiToken> {
     const auto state = controller.core().state();
     const auto found = state->tokens.find(id);
@@ -132,6 +139,7 @@ Status Listeners::listen_tcp() {
   const auto url_of = [&](const std::string& host) {
     return fmt::format("{}://{}:{}", tls_ ? "https" : "http", api::compat::url_host(host), *port);
   };
+  port_ = *port;
   url_ = url_of(public_host(config_));
   announcement_ =
       fmt::format("listening on {} (token in {}{})\n", url_of(config_.tcp_host),
@@ -182,10 +190,10 @@ http::EngineOptions Listeners::engine_options() const {
 
 Status Listeners::open(const http::Router& router, const controller::Controller& controller,
                        api::Meters& meters) {
-  unix_group_ = config_.unix_group;
-  if (unix_group_.empty() && http::find_group("clusterctl")) unix_group_ = "clusterctl";
   auth_ = std::make_unique<api::Auth>(auth_options(controller));
-  service_ = std::make_unique<api::Service>(router, *auth_, &meters.requests);
+  api::ControllerUrls urls;
+  if (group_) urls = [this] { return group_->roster().urls(); };
+  service_ = std::make_unique<api::Service>(router, *auth_, &meters.requests, std::move(urls));
   engine_ = std::make_unique<http::Engine>(engine_options(), application());
   meters.engine = [&engine = *engine_] {
     return api::EngineNumbers{engine.connections(http::Transport::kUnix),
@@ -193,7 +201,8 @@ Status Listeners::open(const http::Router& router, const controller::Controller&
                               engine.max_streams()};
   };
   if (auto ok = make_dirs(config_.unix_socket.parent_path()); !ok) return ok;
-  if (auto ok = engine_->listen_unix(config_.unix_socket, unix_group_); !ok) return ok;
+  if (auto ok = engine_->listen_unix(config_.unix_socket, socket_group(config_)); !ok) return ok;
+  (void)api::mark_socket(config_.unix_socket, group_ != nullptr);
   if (auto ok = listen_tcp(); !ok) return ok;
   if (auto ok = listen_compat(); !ok) return ok;
   if (auto ok = engine_->start(); !ok) return ok;

@@ -17,12 +17,21 @@
 #include "daemon_config.h"
 #include "http/engine.h"
 #include "http/router.h"
+#include "lead/group.h"
 
 namespace clusterctl {
 
+bool is_any_address(const std::string& host);
+// Returns a name under which the TCP listener is reached and which its certificate covers.
+std::string public_host(const DaemonConfig& config);
+// Returns the group that may use the Unix socket, or "".
+std::string socket_group(const DaemonConfig& config);
+
 class Listeners {
  public:
-  Listeners(const DaemonConfig& config, const Clock& clock) : config_(config), clock_(clock) {}
+  // `group` is null for a single controller.
+  Listeners(const DaemonConfig& config, const Clock& clock, const lead::Group* group)
+      : config_(config), clock_(clock), group_(group) {}
 
   // Checks the operator's certificate and key without changing anything.
   static Status check(const DaemonConfig& config, Time now);
@@ -36,6 +45,7 @@ class Listeners {
   std::string key_pin() const { return keeper_ ? keeper_->key_pin() : ""; }
   // Returns the address of the TCP listener for a browser, or "". Any thread, once it is open.
   const std::string& url() const { return url_; }
+  int port() const { return port_; }
   const std::shared_ptr<api::Sessions>& sessions() const { return sessions_; }
   // Opens the sockets, prints their addresses to standard output and sets `meters.engine`. All
   // three arguments must stay alive until stop() returns.
@@ -55,12 +65,13 @@ class Listeners {
 
   const DaemonConfig& config_;
   const Clock& clock_;
+  const lead::Group* const group_;
   std::unique_ptr<access::Authority> authority_;
   std::string fingerprint_;
   std::string token_;
   std::string url_;
+  int port_ = 0;  // the bound port of listen.tcp
   const std::shared_ptr<api::Sessions> sessions_ = std::make_shared<api::Sessions>();
-  std::string unix_group_;
   std::string announcement_;  // the lines about the TCP listeners
   int compat_port_ = 0;       // the bound port of compat.listen; it is set before the engine starts
   std::unique_ptr<api::CertificateKeeper> keeper_;

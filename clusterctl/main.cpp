@@ -1,5 +1,5 @@
-// Picks a subcommand: the daemon, the supervisor of one playbook run, or, for everything else, the
-// command line.
+// Picks a subcommand: the daemon, the supervisor of one playbook run, the controllers' etcd, or,
+// for everything else, the command line.
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "cli/app.h"
+#include "lead/etcd_process.h"
 #include "run/runs.h"
 #include "scan/dialogue.h"
 #include "serve.h"
@@ -29,6 +30,18 @@ int run_shim(int argc, char** argv) {
   return clusterctl::run::run_shim(argv[2]);
 }
 
+// An internal command that the unit clusterctl-etcd or the daemon starts.
+int run_etcd(int argc, char** argv) {
+  const bool alone = argc == 4 && std::string_view(argv[3]) == "--alone";
+  if (argc != 3 && !alone) {
+    std::fprintf(stderr, "usage: clusterctl run-etcd STATE_DIR\n");
+    return clusterctl::kExitUsage;
+  }
+  const clusterctl::Error error = clusterctl::lead::exec_etcd(argv[2], alone);
+  std::fprintf(stderr, "error: %s\n", error.line().c_str());
+  return clusterctl::exit_code(error.code);
+}
+
 // Opens /dev/null on each closed standard stream. Otherwise the next file opened would get that
 // descriptor and receive our messages. Returns true if standard output was closed.
 bool fill_closed_streams() {
@@ -44,6 +57,7 @@ bool fill_closed_streams() {
 constexpr Subcommand kSubcommands[] = {
     {"serve", clusterctl::serve},
     {"run-shim", run_shim},
+    {"run-etcd", run_etcd},
 };
 
 }  // namespace

@@ -18,7 +18,7 @@ namespace clusterctl {
 
 // What a controller of a group adds. A single controller leaves it empty.
 struct GroupSealing {
-  std::string member = {};                          // the name of this controller
+  std::string member = {};                          // identifies this controller
   store::SealedStore::KeyHook before_new_key = {};  // waits until all standbys hold the key
 };
 
@@ -34,6 +34,7 @@ class SealedState {
   void start();
 
   store::Store& store() { return kept_ ? static_cast<store::Store&>(*kept_) : *sealed_; }
+  const store::SealingKeys& keys() const { return *keys_; }
   std::vector<Problem> problems() const;
   Result<api::SealingKeyView> rotate(bool dry_run);
 

@@ -4,7 +4,9 @@
 #include <sys/stat.h>
 
 #include <cstdio>
+#include <stop_token>
 #include <string>
+#include <thread>
 
 #include "base/log.h"
 #include "base/service_manager.h"
@@ -65,18 +67,23 @@ int serve(int argc, char** argv) {
   ::signal(SIGHUP, SIG_IGN);
   ::umask(027);
 
+  std::stop_source stop;
+  std::thread signal_thread([&] {
+    int signal = 0;
+    ::sigwait(&signals, &signal);
+    if (stop.request_stop()) log::info("stopping on signal {}; playbook runs continue", signal);
+  });
   Daemon daemon(std::move(*config));
-  if (auto started = daemon.start(); !started) {
-    daemon.stop();
-    return print_error(started.error(), arguments->config);
+  Status alive = daemon.start(stop.get_token());
+  if (alive) {
+    notify_service_manager("READY=1");
+    alive = daemon.run(stop.get_token());
+    notify_service_manager("STOPPING=1");
   }
-  notify_service_manager("READY=1");
-  int signal = 0;
-  ::sigwait(&signals, &signal);
-  notify_service_manager("STOPPING=1");
-  log::info("stopping on signal {}; playbook runs continue", signal);
+  if (stop.request_stop()) ::pthread_kill(signal_thread.native_handle(), SIGINT);
+  signal_thread.join();
   daemon.stop();
-  return kExitOk;
+  return alive ? kExitOk : print_error(alive.error(), arguments->config);
 }
 
 }  // namespace clusterctl

@@ -281,7 +281,7 @@ Result<Certificate> make_authority(std::string_view key_pem, Validity validity) 
 
 Result<Certificate> issue(const Certificate& authority, std::string_view authority_key,
                           std::string_view key_pem, const std::set<std::string>& names,
-                          Validity validity) {
+                          Validity validity, Use use) {
   auto ca = parse_certificate(authority.pem);
   if (!ca) return fail(ca.error());
   auto ca_key = parse_key(authority_key);
@@ -291,10 +291,11 @@ Result<Certificate> issue(const Certificate& authority, std::string_view authori
   auto x = blank(key->get(), "clusterctl", validity);
   if (!x) return fail(x.error());
   X509* leaf = x->get();
+  const char* uses = use == Use::kServer ? "serverAuth" : "serverAuth,clientAuth";
   const bool ok = X509_set_issuer_name(leaf, X509_get_subject_name(ca->get())) == 1 &&
                   add_extension(leaf, ca->get(), NID_basic_constraints, "critical,CA:FALSE") &&
                   add_extension(leaf, ca->get(), NID_key_usage, "critical,digitalSignature") &&
-                  add_extension(leaf, ca->get(), NID_ext_key_usage, "serverAuth") &&
+                  add_extension(leaf, ca->get(), NID_ext_key_usage, uses) &&
                   add_extension(leaf, ca->get(), NID_subject_key_identifier, "hash") &&
                   add_extension(leaf, ca->get(), NID_authority_key_identifier, "keyid") &&
                   add_names(leaf, names) && X509_sign(leaf, ca_key->get(), EVP_sha256()) > 0;

@@ -38,10 +38,11 @@ Result<std::string> make_key();
 Result<std::string> extract_key(std::string_view pem);
 // Creates a self-signed authority that may sign server certificates but no intermediates.
 Result<Certificate> make_authority(std::string_view key_pem, Validity validity);
-// Issues a server certificate for these names.
+enum class Use { kServer, kServerAndClient };
+// Issues a certificate for these names.
 Result<Certificate> issue(const Certificate& authority, std::string_view authority_key,
                           std::string_view key_pem, const std::set<std::string>& names,
-                          Validity validity);
+                          Validity validity, Use use = Use::kServer);
 
 // Returns a host name or address as a certificate holds it: in lower case, without brackets, zone
 // or trailing dot, and IPv6 shortened. Returns "" for any other text.

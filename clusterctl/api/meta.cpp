@@ -1,3 +1,4 @@
+#include "api/controllers.h"
 #include "api/meters.h"
 #include "api/openapi.h"
 #include "api/resources.h"
@@ -45,6 +46,7 @@ void add_routes(Router& router, Controller& controller, About about,
   add_token_routes(router, controller);
   add_sealing_key_route(router, controller, about.rotate_sealing_key);
   add_backup_routes(router, controller);
+  add_controller_routes(router, about.controllers);
   add_sign_in_routes(router, controller, about.sessions);
   add_meta_routes(router, controller, std::move(about));
   add_openapi_route(router);

@@ -20,6 +20,7 @@
 
 namespace clusterctl::api {
 
+class Controllers;
 struct Meters;
 
 // Facts about this daemon that the API reports, for example in /v1/version.
@@ -35,6 +36,7 @@ struct About {
   std::function<std::string()> url = {};
   std::shared_ptr<Sessions> sessions = std::make_shared<Sessions>();  // shared with Auth
   RotateSealingKey rotate_sealing_key = {};
+  Controllers* controllers = nullptr;
 };
 
 void add_node_routes(Router& router, controller::Controller& controller);

@@ -8,7 +8,7 @@
 namespace clusterctl {
 namespace {
 
-constexpr std::string_view kMarks[] = {"ccta-", "cctj-", "cctp-", "ccts-"};
+constexpr std::string_view kMarks[] = {"ccta-", "cctc-", "cctj-", "cctp-", "ccts-"};
 constexpr size_t kMarkSize = 5;
 constexpr size_t kShortest = 8;  // fewer characters after the prefix reveal no secret
 constexpr size_t kLongHex = 32;

@@ -18,6 +18,7 @@ using enum Level;
 constexpr std::array<std::string_view, 4> kLevelWords{"ok", "warning", "unknown", "critical"};
 constexpr Fallback kInspect{"Show node", "clusterctl node inspect {first}", "inspect"};
 constexpr Fallback kShowDisk{"Show what takes the space", "clusterctl node disk {node}", "disk"};
+constexpr Fallback kListControllers{"", "clusterctl controller ls", ""};
 
 // clang-format off
 const std::vector<Check> kOutages{
@@ -84,8 +85,17 @@ const std::vector<Check> kOutages{
 
 const std::vector<Check> kUpkeep{
   {.code = kControllerTrouble, .title = "the controller has a problem",
-   .meaning = "The daemon cannot write its store (critical), deliver notifications or renew its certificate.",
+   .meaning = "The daemon cannot write its store or reach a majority of the controllers (critical), deliver notifications or renew its certificate.",
    .advice = "the daemon's log says more", .fallback = {"", "journalctl -u clusterctl", ""}, .find = find_own_problems},
+  {.code = kStandbyMissing, .title = "a standby controller is missing",
+   .meaning = "A controller of the group does not answer or cannot take over, or the group has fewer than three.",
+   .advice = "start or replace it", .fallback = kListControllers},
+  {.code = kStandbyLacksFile, .title = "a standby controller lacks a file",
+   .meaning = "A variable names a file on the leader that a standby does not have, or has with another size.",
+   .advice = "copy it to the same path", .fallback = kListControllers},
+  {.code = kControllersDiffer, .title = "the controllers differ",
+   .meaning = "A standby has another version, other playbooks or other settings than the leader.",
+   .advice = "finish the upgrade, or make them agree", .fallback = kListControllers},
   {.code = kNodeFault, .title = "verify found the fault {}",
    .meaning = "A verify has found a fault that no update can mend, such as a closed port.",
    .advice = "remove its cause, then verify the node",

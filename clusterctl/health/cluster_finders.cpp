@@ -225,10 +225,18 @@ void find_versions(const Facts& facts, Findings& out) {
 }
 
 void find_own_problems(const Facts& facts, Findings& out) {
+  static constexpr std::pair<std::string_view, std::string_view> kGroupChecks[] = {
+      {"standby_missing", code::kStandbyMissing},
+      {"standby_lacks_file", code::kStandbyLacksFile},
+      {"controllers_differ", code::kControllersDiffer}};
   for (const Problem& problem : facts.own) {
     Finding finding{code::kControllerTrouble, nullptr, problem.message, problem.code, problem.code};
+    for (const auto& [cause, check] : kGroupChecks) {
+      if (problem.code == cause) finding = {check, nullptr, problem.message, problem.message};
+    }
     finding.advice = problem.hint;
-    if (problem.code == facts.store_trouble) finding.level = Level::kCritical;
+    if (problem.code == facts.store_trouble || problem.code == "no_majority")
+      finding.level = Level::kCritical;
     out.push_back(std::move(finding));
   }
 }

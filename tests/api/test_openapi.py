@@ -69,7 +69,7 @@ def tour_of_the_cluster(daemon):
     daemon.get("/v1/cluster").ok()
     daemon.ask("POST", "/v1/sealing-key/rotate?dry_run=true").ok()
     daemon.send("PATCH", "/v1/cluster", {"max_unavailable": "50%"}).ok()
-    for path in ("/v1/version", "/v1/variables", "/healthz", "/readyz", "/metrics", "/openapi.json"):
+    for path in ("/v1/version", "/v1/variables", "/v1/controllers", "/healthz", "/readyz", "/metrics", "/openapi.json"):
         assert daemon.get(path).status == 200
 
 
@@ -261,10 +261,11 @@ def test_every_answer_is_as_described_and_everything_described_exists(stopped):
     tour_of_adoption(daemon)
     receiver.end()
     assert sorted(set(faults)) == []
-    assert sorted(contract.answers_never_seen()) == []
+    # test_controllers.py makes the tour of a group.
+    assert sorted(answer for answer in contract.answers_never_seen() if " /v1/controllers/" not in answer and " /v1/copies" not in answer) == []
     # test_datacenter.py has a service whose own tool upgrades further nodes; only work on hundreds of nodes is planned in pieces.
     # Remedies use only a few fields of a request.
-    assert sorted(name for name in contract.fields_never_seen() if not name.startswith("JobRequest.")) == ["Job.later", "Plan.later", "Plan.stages.about"]
+    assert sorted(name for name in contract.fields_never_seen() if not name.startswith(("JobRequest.", "Controller"))) == ["Job.later", "Plan.later", "Plan.stages.about"]
 
 
 @pytest.mark.parametrize("path", ["/v1/nodes", "/v1/jobs", "/v1/plans", "/v1/revisions", "/v1/managers", "/v1/services", "/v1/notifications", "/v1/events", "/v1/tokens", "/v1/join-tokens"])

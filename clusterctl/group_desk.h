@@ -1,0 +1,58 @@
+// Serves the routes below /v1/controllers for a single controller, a leader or a standby.
+// Any thread. It lives no longer than the listeners that call it.
+#pragma once
+
+#include "api/controllers.h"
+#include "controller/controller.h"
+#include "daemon_setup.h"
+#include "lead/group.h"
+#include "lead/orders.h"
+#include "store/sealing_keys.h"
+
+namespace clusterctl {
+
+// The daemon's place among the controllers. Both outlive the leader or standby that is given them.
+struct Standing {
+  lead::Orders& orders;
+  lead::Group* group = nullptr;  // null for a single controller
+};
+
+class GroupDesk final : public api::Controllers {
+ public:
+  // `controller` and `keys` are null on a standby.
+  GroupDesk(const DaemonSetup& setup, Standing standing, controller::Controller* controller,
+            const store::SealingKeys* keys)
+      : setup_(setup),
+        orders_(standing.orders),
+        group_(standing.group),
+        controller_(controller),
+        keys_(keys) {}
+
+  Json view() const override;
+  Status enable(const Json& seat, const Caller& caller) override;
+  Status step_down(const Caller& caller) override;
+  Status disable(bool force, const Caller& caller) override;
+  Result<Json> make_token(std::chrono::seconds ttl, const Caller& caller) override;
+  Status check_token(const std::string& token) override;
+  Result<Json> admit(const std::string& token, const Json& seat, const std::string& from) override;
+  Status remove(const std::string& name, const Caller& caller) override;
+  Json offer(bool all) const override;
+  Result<std::string> piece(const std::string& name, int64_t offset) const override;
+  // These are the keys in use. A wrong file on the leader must not replace those of the standbys.
+  std::string sealing_keys() const override { return keys_->text(); }
+
+ private:
+  Status check_group() const;
+  void note(const Caller& caller, const std::string& message) const;
+
+  const DaemonSetup& setup_;
+  lead::Orders& orders_;
+  lead::Group* const group_;
+  controller::Controller* const controller_;
+  const store::SealingKeys* const keys_;
+};
+
+// Waits until all controllers hold this sealing key, so that any of them can open the store.
+Status await_key_on_standbys(lead::Group& group, const std::string& key_id);
+
+}  // namespace clusterctl

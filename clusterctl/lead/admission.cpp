@@ -1,0 +1,214 @@
+#include "lead/admission.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <thread>
+
+#include "base/digest.h"
+#include "base/ids.h"
+#include "base/strings.h"
+
+namespace clusterctl::lead {
+namespace {
+
+constexpr size_t kAdmittedByToken = 2;
+// etcd changes its members only when all have been connected for five seconds.
+constexpr std::chrono::seconds kUntilSettled{12};
+
+struct Ticket {
+  std::string key;
+  int64_t lease = 0, expires = 0;
+  std::vector<std::string> admitted;  // names
+
+  Status save(store::EtcdClient& etcd) const {
+    return etcd.put(key, dump_json({{"v", 1}, {"expires", expires}, {"admitted", admitted}}),
+                    lease);
+  }
+};
+
+std::string ticket_key(const std::string& token) {
+  return "group/tokens/" + sha256_hex(token);
+}
+
+tl::unexpected<Error> wrong_token(std::string message) {
+  return fail(Code::kUnauthenticated, "wrong_token", std::move(message),
+              "run clusterctl controller token on a controller, and paste its line");
+}
+
+// An election in etcd restarts all leases, so the record has its own time of expiry.
+Result<Ticket> read_ticket(Group& group, const std::string& token, Time now) {
+  const auto value = group.etcd()->get(ticket_key(token));
+  if (!value) return fail(value.error());
+  const Json json = *value ? parse_json_object((*value)->value, "").value_or(Json()) : Json();
+  const int64_t expires = json.is_object() ? get_int(json, "expires").value_or(0) : 0;
+  if (expires <= now.time_since_epoch().count()) return fail(wrong_token_error());
+  return Ticket{(*value)->key, (*value)->lease, expires,
+                get_strings(json, "admitted").value_or(std::vector<std::string>())};
+}
+
+Status put_seat(Group& group, const Seat& seat) {
+  return group.etcd()->put(std::string(kSeatPrefix) + seat.name, dump_json(to_json(seat)));
+}
+
+template <typename Call>
+auto when_settled(Call call) {
+  const auto end = std::chrono::steady_clock::now() + kUntilSettled;
+  for (;;) {
+    auto done = call();
+    if (done || done.error().reason != "etcd_refused" || std::chrono::steady_clock::now() > end)
+      return done;
+    std::this_thread::sleep_for(std::chrono::milliseconds(250));
+  }
+}
+
+bool is_repeat(const Entry& entry, const Seat& seat) {
+  return !entry.started && entry.seat.name == seat.name && entry.seat.peer_url() == seat.peer_url();
+}
+
+bool share_a_port(const Seat& a, const Seat& b) {
+  return a.address == b.address && (a.peer_port == b.peer_port || a.client_port == b.client_port ||
+                                    a.peer_port == b.client_port || a.client_port == b.peer_port);
+}
+
+Status check_beside(const Entry& entry, const Seat& seat) {
+  const std::string& name = entry.seat.name;
+  const std::string remove = "if that one is gone, run clusterctl controller rm " + name;
+  if (name == seat.name) {
+    return fail(Code::kConflict, "duplicate", "the group already has a controller " + name,
+                "choose another name with --name; " + remove);
+  }
+  if (share_a_port(entry.seat, seat)) {
+    return fail(Code::kConflict, "duplicate",
+                fmt::format("the controller {} already has the address {}", name, seat.address),
+                remove);
+  }
+  if (!entry.voter) {
+    return fail(Code::kConflict, "learner_pending",
+                fmt::format("the controller {} is still joining", name),
+                "try again in a moment; " + remove);
+  }
+  if (entry.report && entry.report->etcd_answers) return {};
+  return fail(Code::kConflict, "standby_missing",
+              fmt::format("no controller can join while {} does not answer", name),
+              "start it; " + remove);
+}
+
+Status check_room(const Roster& roster, const Seat& seat) {
+  size_t others = 0;
+  for (const Entry& entry : roster.entries) {
+    if (is_repeat(entry, seat)) continue;
+    if (auto ok = check_beside(entry, seat); !ok) return ok;
+    ++others;
+  }
+  if (others < kMaxControllers) return {};
+  return fail(Code::kTooMany, "too_many",
+              fmt::format("a group has at most {} controllers", kMaxControllers),
+              "remove one with clusterctl controller rm");
+}
+
+Member member_for(const Member& own, const Roster& roster, const Seat& seat) {
+  Member out{{}, seat, Phase::kMember, own.group, seat.name + "=" + seat.peer_url()};
+  for (const Entry& entry : roster.entries) {
+    if (entry.seat.name == seat.name) continue;
+    out.initial_cluster += fmt::format(",{}={}", entry.seat.name, entry.seat.peer_url());
+    out.others.push_back(entry.seat.client_url());
+  }
+  return out;
+}
+
+Status check_majority_without(const Roster& roster, const Entry& leaving) {
+  size_t voters = 0;
+  std::vector<std::string> silent;
+  for (const Entry& entry : roster.entries) {
+    if (&entry == &leaving || !entry.voter) continue;
+    ++voters;
+    if (!entry.report || !entry.report->etcd_answers) silent.push_back(entry.seat.name);
+  }
+  if (!leaving.voter || 2 * silent.size() < voters) return {};
+  return fail(Code::kConflict, "majority_needed",
+              fmt::format("without {}, the group would lose its majority, because {} is missing",
+                          leaving.seat.name, join(silent, ", ")),
+              "start or remove the missing controller first");
+}
+
+}  // namespace
+
+Status seat_founder(Group& group) {
+  if (auto ok = put_seat(group, group.member().seat); !ok) return ok;
+  return group.refresh();
+}
+
+Result<std::string> make_token(Group& group, Time now, std::chrono::seconds ttl) {
+  const auto lease = group.etcd()->grant(ttl);
+  if (!lease) return fail(lease.error());
+  std::string token = "CCTC-1-" + random_hex(20);
+  const Ticket ticket{ticket_key(token), *lease, (now + ttl).time_since_epoch().count(), {}};
+  if (auto ok = ticket.save(*group.etcd()); !ok) return fail(ok.error());
+  return token;
+}
+
+Error wrong_token_error() {
+  return wrong_token("the token for controllers is wrong or has expired").value();
+}
+
+Status check_token(Group& group, const std::string& token, Time now) {
+  return read_ticket(group, token, now).map([](const Ticket&) {});
+}
+
+Result<Json> admit(Group& group, const std::string& token, Seat seat, Time now) {
+  const std::lock_guard serial(group.admission());
+  auto ticket = read_ticket(group, token, now);
+  if (!ticket) return fail(ticket.error());
+  if (!contains(ticket->admitted, seat.name)) ticket->admitted.push_back(seat.name);
+  if (ticket->admitted.size() > kAdmittedByToken)
+    return wrong_token("this token has already admitted two controllers");
+  if (auto ok = group.refresh(); !ok) return fail(ok.error());
+  const Roster roster = group.roster();
+  if (auto ok = check_room(roster, seat); !ok) return fail(ok.error());
+  // The seat comes first, so that etcd never has a member that cannot be removed by its name.
+  seat.id = random_base32(12);
+  if (auto ok = put_seat(group, seat); !ok) return fail(ok.error());
+  const auto added = when_settled([&] { return group.etcd()->add_learner(seat.peer_url()); });
+  if (!added && added.error().reason == "etcd_refused")
+    (void)group.etcd()->remove(std::string(kSeatPrefix) + seat.name);
+  if (!added) return fail(added.error());
+  if (auto ok = ticket->save(*group.etcd()); !ok) return fail(ok.error());
+  (void)group.refresh();
+  const Member own = group.member();
+  return invitation(own, member_for(own, roster, seat));
+}
+
+Status remove_controller(Group& group, const std::string& name) {
+  const std::lock_guard serial(group.admission());
+  if (auto ok = group.refresh(); !ok) return ok;
+  const Roster roster = group.roster();
+  const Entry* entry = roster.find(name);
+  if (!entry) {
+    return fail(Code::kNotFound, "no_such_controller",
+                fmt::format("there is no controller {}", truncate_utf8(one_line(name), 80)),
+                "clusterctl controller ls lists them");
+  }
+  if (name == roster.self) {
+    return fail(Code::kConflict, "is_leader", name + " leads, so it cannot be removed",
+                roster.entries.size() > 1 ? "run clusterctl controller step-down first"
+                                          : "clusterctl controller disable ends the group");
+  }
+  if (auto ok = check_majority_without(roster, *entry); !ok) return ok;
+  store::EtcdClient& etcd = *group.etcd();
+  if (entry->etcd_id != 0) {
+    if (auto ok = when_settled([&] { return etcd.remove_member(entry->etcd_id); }); !ok) return ok;
+  }
+  // etcd elects a new leader if it has just lost its own.
+  Status done = etcd.remove(std::string(kSeatPrefix) + name);
+  for (int tries = 0; !done && tries < 10; ++tries) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(500));
+    done = etcd.remove(std::string(kSeatPrefix) + name);
+  }
+  if (!done) return done;
+  (void)etcd.remove(std::string(kUrlPrefix) + entry->seat.id);
+  (void)group.refresh();
+  return {};
+}
+
+}  // namespace clusterctl::lead

@@ -1,0 +1,227 @@
+#include "lead/member.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cstdlib>
+#include <set>
+
+#include "access/certificate.h"
+#include "access/private_file.h"
+#include "base/ids.h"
+#include "base/names.h"
+#include "base/strings.h"
+
+namespace clusterctl::lead {
+namespace {
+
+constexpr int kMemberFormat = 1;
+constexpr std::array<std::string_view, 4> kPhaseWords{"founding", "member", "leaving", "removed"};
+// Only the controllers trust these certificates, and each holds the authority's key. A shorter life
+// would therefore protect nothing, and its end would stop the group.
+constexpr std::chrono::years kCertificateLife{50};
+constexpr std::chrono::years kBackdated{10};  // A clock may be far behind after a power cut.
+
+std::string url_of(const std::string& address, int port) {
+  const bool v6 = address.find(':') != std::string::npos;
+  return fmt::format("https://{}:{}", v6 ? "[" + address + "]" : address, port);
+}
+
+tl::unexpected<Error> bad_seat(std::string message, std::string hint = "") {
+  return fail(Code::kInvalid, "bad_value", std::move(message), std::move(hint));
+}
+
+Status read_port(const Json& json, std::string_view key, int& port) {
+  const auto given = get_int(json, key, port);
+  if (!given) return fail(given.error());
+  if (*given < 1 || *given > 65535)
+    return bad_seat(fmt::format("{} must be from 1 to 65535, not {}", key, *given));
+  port = static_cast<int>(*given);
+  return {};
+}
+
+Json member_json(const Member& member) {
+  return {{"v", kMemberFormat},
+          {"seat", to_json(member.seat)},
+          {"phase", kPhaseWords.at(static_cast<size_t>(member.phase))},
+          {"group", member.group},
+          {"initial_cluster", member.initial_cluster},
+          {"others", member.others}};
+}
+
+Result<Member> member_from(const Json& json, fs::path dir) {
+  const auto seat = get_object(json, "seat").and_then([](const Json& j) { return seat_from(j); });
+  if (!seat) return fail(seat.error());
+  const auto* phase = std::ranges::find(kPhaseWords, get_string(json, "phase").value_or(""));
+  if (get_int(json, "v").value_or(0) != kMemberFormat || phase == kPhaseWords.end())
+    return fail(Code::kRefused, "newer_format", "a newer clusterctl has written it");
+  return Member{std::move(dir),
+                *seat,
+                static_cast<Phase>(phase - kPhaseWords.begin()),
+                get_string(json, "group").value_or(""),
+                get_string(json, "initial_cluster").value_or(""),
+                get_strings(json, "others").value_or(std::vector<std::string>())};
+}
+
+// `authority` is the key and the certificate of the group's authority.
+Status write_folder(const Member& member, const std::string& authority, const std::string& secret) {
+  const auto ca = access::read_certificates(authority);
+  if (!ca) return fail(ca.error());
+  const auto key = access::make_key();
+  if (!key) return fail(key.error());
+  const std::set<std::string> names{access::canonical_name(member.seat.address), "127.0.0.1"};
+  const auto own =
+      access::issue(ca->front(), authority, *key, names,
+                    {ca->front().not_before, ca->front().not_after}, access::Use::kServerAndClient);
+  if (!own) return fail(own.error());
+  if (auto ok = make_dirs(member.dir, 0700); !ok) return ok;
+  const std::array<std::pair<const char*, std::string>, 5> files{{{"ca.pem", authority},
+                                                                  {"ca.crt", ca->front().pem},
+                                                                  {"member.key", *key},
+                                                                  {"member.crt", own->pem},
+                                                                  {"secret", secret}}};
+  for (const auto& [name, content] : files) {
+    if (auto ok = write_file_atomic(member.dir / name, content, 0600); !ok) return ok;
+  }
+  return write_member(member);
+}
+
+Status create_folder(Member member, const std::string& authority, const std::string& secret) {
+  const fs::path dir = member.dir;
+  member.dir += ".new";
+  std::error_code ec;
+  fs::remove_all(member.dir, ec);
+  Status done = write_folder(member, authority, secret);
+  if (done && ::rename(member.dir.c_str(), dir.c_str()) != 0)
+    done = fail(errno_error("create", dir));
+  if (!done) fs::remove_all(member.dir, ec);
+  return done ? sync_dir(dir.parent_path()) : done;
+}
+
+}  // namespace
+
+std::string Seat::client_url() const {
+  return url_of(address, client_port);
+}
+
+std::string Seat::peer_url() const {
+  return url_of(address, peer_port);
+}
+
+Json to_json(const Seat& seat) {
+  return {{"id", seat.id},
+          {"name", seat.name},
+          {"address", seat.address},
+          {"client_port", seat.client_port},
+          {"peer_port", seat.peer_port}};
+}
+
+Result<Seat> seat_from(const Json& json, Seat defaults) {
+  Seat out = std::move(defaults);
+  for (const auto& [key, text] :
+       {std::pair{"id", &out.id}, {"name", &out.name}, {"address", &out.address}}) {
+    const auto given = get_string(json, key);
+    if (!given) return fail(given.error());
+    if (!given->empty()) *text = *given;
+  }
+  const auto shown = [](const std::string& text) { return truncate_utf8(one_line(text), 80); };
+  if (!is_name(out.name)) {
+    return bad_seat(fmt::format("\"{}\" cannot be the name of a controller", shown(out.name)),
+                    "use lower-case letters, digits, dots and hyphens");
+  }
+  if (!is_addr(out.address) || !non_unicast_kind(out.address).empty()) {
+    return bad_seat(fmt::format("\"{}\" is not the address of one machine", shown(out.address)),
+                    "give the address at which the other controllers reach this one");
+  }
+  out.address = canonical_addr(out.address);
+  if (auto ok = read_port(json, "client_port", out.client_port); !ok) return fail(ok.error());
+  if (auto ok = read_port(json, "peer_port", out.peer_port); !ok) return fail(ok.error());
+  if (out.client_port == out.peer_port) return bad_seat("client_port and peer_port must differ");
+  return out;
+}
+
+store::EtcdAccess Member::access() const {
+  std::vector<std::string> endpoints{seat.client_url()};
+  endpoints.insert(endpoints.end(), others.begin(), others.end());
+  return {std::move(endpoints), dir / "ca.crt", dir / "member.crt", dir / "member.key"};
+}
+
+fs::path group_dir(const fs::path& state_dir) {
+  return state_dir / "group";
+}
+
+Result<std::optional<Member>> read_member(const fs::path& state_dir) {
+  const fs::path file = group_dir(state_dir) / "member.json";
+  std::error_code ec;
+  if (!fs::exists(file.parent_path(), ec)) return std::optional<Member>();
+  const auto text = read_file(file, 1 << 20);
+  if (!text) return fail(text.error());
+  const auto json = parse_json_object(*text, "it");
+  auto member = json ? member_from(*json, file.parent_path()) : fail(json.error());
+  if (member) return std::optional(std::move(*member));
+  return fail(Code::kRefused, "damaged",
+              fmt::format("{} cannot be read: {}", file.string(), member.error().message),
+              "remove this controller on the leader, move its state away, and let it join again");
+}
+
+Status write_member(const Member& member) {
+  return write_file_atomic(member.dir / "member.json", dump_json(member_json(member), 2) + "\n",
+                           0600);
+}
+
+Result<std::string> read_secret(const Member& member) {
+  return access::read_private_file(member.dir / "secret");
+}
+
+Result<Member> found_group(const fs::path& state_dir, Seat seat, Time now) {
+  const auto key = access::make_key();
+  if (!key) return fail(key.error());
+  const auto ca = access::make_authority(*key, {now - kBackdated, now + kCertificateLife});
+  if (!ca) return fail(ca.error());
+  seat.id = random_base32(12);
+  Member member{group_dir(state_dir), std::move(seat), Phase::kFounding, random_base32(12), ""};
+  if (auto ok = create_folder(member, *key + ca->pem, random_hex(32)); !ok) return fail(ok.error());
+  return member;
+}
+
+Result<Json> invitation(const Member& own, const Member& joining) {
+  const auto authority = access::read_private_file(own.dir / "ca.pem");
+  const auto secret = read_secret(own);
+  if (!authority || !secret) return fail(authority ? secret.error() : authority.error());
+  return Json{{"member", member_json(joining)}, {"authority", *authority}, {"secret", *secret}};
+}
+
+Status install_member(const fs::path& state_dir, const Json& invitation) {
+  const auto json = get_object(invitation, "member");
+  const auto member = json ? member_from(*json, group_dir(state_dir)) : fail(json.error());
+  if (!member) return fail(member.error());
+  if (auto ok = make_dirs(state_dir, 0700); !ok) return ok;
+  return create_folder(*member, get_string(invitation, "authority").value_or(""),
+                       get_string(invitation, "secret").value_or(""));
+}
+
+Status remove_member(const fs::path& state_dir) {
+  std::error_code ec;
+  for (const char* name : {"lease", "leader"}) fs::remove(state_dir / name, ec);
+  // A half-removed folder would look damaged, so it gets another name first.
+  const fs::path old = state_dir / "group.old";
+  fs::remove_all(old, ec);
+  if (::rename(group_dir(state_dir).c_str(), old.c_str()) != 0 && errno != ENOENT)
+    return fail(errno_error("remove", group_dir(state_dir)));
+  fs::remove_all(old, ec);
+  return sync_dir(state_dir);
+}
+
+Result<fs::path> find_etcd() {
+  const char* path = std::getenv("PATH");
+  for (const std::string& folder : split(path ? path : "/usr/local/bin:/usr/bin", ':')) {
+    const fs::path program = fs::path(folder) / "etcd";
+    if (program.is_absolute() && ::access(program.c_str(), X_OK) == 0) return program;
+  }
+  return fail(Code::kRefused, "no_etcd", "etcd is not installed on this controller",
+              "run the command as root on the controller, which installs Debian's etcd-server");
+}
+
+}  // namespace clusterctl::lead

@@ -1,0 +1,197 @@
+#include "lead/roster.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/strings.h"
+
+namespace clusterctl::lead {
+namespace {
+
+constexpr size_t kSafeGroup = 3;
+
+// `says` follows the controller's name in a health check, and stands alone in its row of the list.
+struct Flaw {
+  const char* code;
+  std::string says, hint;
+};
+
+void find_absence(const Entry& entry, std::vector<Flaw>& out) {
+  const std::string remove = "clusterctl controller rm " + entry.seat.name;
+  if (!entry.report) {
+    out.push_back({"standby_missing", entry.started ? "does not answer" : "has not started yet",
+                   "start clusterctl there; if the machine is gone, run " + remove});
+  } else if (!entry.report->lead_trouble.empty()) {
+    out.push_back({"standby_missing", "could not take the lead: " + entry.report->lead_trouble,
+                   "remove the cause there, and restart its daemon"});
+  } else if (!entry.report->copy_trouble.empty()) {
+    out.push_back({"standby_missing", "cannot copy from the leader: " + entry.report->copy_trouble,
+                   "check its disk, its clock, and that it reaches the port of the leader's API"});
+  } else if (!entry.report->etcd_answers) {
+    out.push_back({"standby_missing", "has an etcd that is not in touch with the others",
+                   fmt::format("check clusterctl-etcd there, and that the ports {} and {} are open",
+                               entry.seat.client_port, entry.seat.peer_port)});
+  } else if (!entry.voter) {
+    out.push_back({"standby_missing", "is still copying the state",
+                   "wait a moment; if it stays so, run " + remove});
+  }
+}
+
+void find_differences(const Report& report, const Report& leader, std::vector<Flaw>& out) {
+  if (report.version != leader.version) {
+    out.push_back({"controllers_differ",
+                   fmt::format("has version {}, and the leader {}", report.version, leader.version),
+                   "upgrade the standbys, let the leader step down, and upgrade it"});
+    return;  // The playbooks of two versions always differ.
+  }
+  if (report.playbooks != leader.playbooks) {
+    out.push_back({"controllers_differ", "has other playbooks than the leader",
+                   "install the same playbooks and roles on all controllers"});
+  }
+  std::vector<std::string> settings;
+  for (const auto& [name, digest] : leader.settings) {
+    const auto own = report.settings.find(name);
+    if (own != report.settings.end() && own->second != digest) settings.push_back(name);
+  }
+  if (settings.empty()) return;
+  out.push_back({"controllers_differ", "differs from the leader in " + join(settings, ", "),
+                 "make the configurations agree, and restart the daemon that you changed"});
+}
+
+std::vector<Flaw> flaws_of(const Roster& roster, const Entry& entry) {
+  std::vector<Flaw> out;
+  if (!roster.majority) return out;
+  find_absence(entry, out);
+  const Entry* leader = roster.find(roster.leader);
+  if (!entry.report || !leader || !leader->report || leader == &entry) return out;
+  find_differences(*entry.report, *leader->report, out);
+  if (!entry.report->lacks.empty()) {
+    out.push_back({"standby_lacks_file", "lacks " + join(entry.report->lacks, ", "),
+                   "copy it from the leader to the same path, or jobs fail when that one leads"});
+  }
+  return out;
+}
+
+std::string_view role_of(const Roster& roster, const Entry& entry) {
+  if (!roster.majority) return entry.seat.name == roster.self ? "standby" : "missing";
+  if (entry.seat.name == roster.leader) return "leader";
+  if (!entry.voter) return "joining";
+  return entry.report ? "standby" : "missing";
+}
+
+}  // namespace
+
+Json to_json(const Report& report) {
+  return {{"v", 1},
+          {"url", report.url},
+          {"fingerprint", report.fingerprint},
+          {"version", report.version},
+          {"playbooks", report.playbooks},
+          {"settings", report.settings},
+          {"keys", report.keys},
+          {"lacks", report.lacks},
+          {"lead_trouble", report.lead_trouble},
+          {"copy_trouble", report.copy_trouble},
+          {"last_call", report.last_call},
+          {"term", report.term},
+          {"etcd_answers", report.etcd_answers}};
+}
+
+Report report_from(const Json& json) {
+  const auto text = [&](std::string_view key) { return get_string(json, key).value_or(""); };
+  const auto list = [&](std::string_view key) {
+    return get_strings(json, key).value_or(std::vector<std::string>());
+  };
+  Report out{text("url"),
+             text("fingerprint"),
+             text("version"),
+             text("playbooks"),
+             {},
+             list("keys"),
+             list("lacks"),
+             text("lead_trouble"),
+             text("copy_trouble"),
+             text("last_call")};
+  out.term = static_cast<uint64_t>(get_int(json, "term").value_or(0));
+  out.etcd_answers = get_bool(json, "etcd_answers").value_or(false);
+  const Json settings = get_object(json, "settings").value_or(Json::object());
+  for (const auto& [name, digest] : settings.items()) out.settings[name] = plain_text(digest);
+  return out;
+}
+
+const Entry* Roster::find(const std::string& name) const {
+  const auto found =
+      std::ranges::find_if(entries, [&](const Entry& entry) { return entry.seat.name == name; });
+  return found == entries.end() ? nullptr : &*found;
+}
+
+std::vector<const Entry*> Roster::ready_standbys() const {
+  std::vector<const Entry*> out;
+  for (const Entry& entry : entries) {
+    if (majority && entry.seat.name != leader && entry.voter && entry.report &&
+        entry.report->lead_trouble.empty() && entry.report->copy_trouble.empty())
+      out.push_back(&entry);
+  }
+  return out;
+}
+
+std::vector<std::string> Roster::urls() const {
+  std::vector<std::string> out;
+  for (const Entry& entry : entries) {
+    const std::string& url = entry.report ? entry.report->url : entry.last_url;
+    if (!url.empty()) out.insert(entry.seat.name == leader ? out.begin() : out.end(), url);
+  }
+  return out;
+}
+
+Error removed_error(const std::string& name) {
+  return fail(Code::kConflict, "removed_controller",
+              fmt::format("the controller {} was removed from its group", name),
+              "stop clusterctl here and delete its state; the machine can then join again")
+      .value();
+}
+
+std::vector<Problem> problems_of(const Roster& roster) {
+  if (!roster.majority) {
+    return {
+        {"no_majority", fmt::format("{} does not reach a majority of the controllers", roster.self),
+         "bring the others back; if they are lost, run clusterctl controller disable --force", ""}};
+  }
+  std::vector<Problem> out;
+  for (const Entry& entry : roster.entries) {
+    for (Flaw& flaw : flaws_of(roster, entry))
+      out.push_back({flaw.code, entry.seat.name + " " + flaw.says, std::move(flaw.hint), ""});
+  }
+  if (roster.entries.size() < kSafeGroup) {
+    out.push_back({"standby_missing",
+                   fmt::format("the group has {} of three controllers, so it can lose none",
+                               roster.entries.size() == 1 ? "one" : "two"),
+                   "run clusterctl controller token, and paste its line on another machine", ""});
+  }
+  return out;
+}
+
+Json roster_view(const Roster& roster) {
+  Json list = Json::array();
+  for (const Entry& entry : roster.entries) {
+    const Report report = entry.report.value_or(Report());
+    Json problems = Json::array();
+    for (const Flaw& flaw : flaws_of(roster, entry)) problems.push_back(flaw.says);
+    list.push_back({{"name", entry.seat.name},
+                    {"address", entry.seat.address},
+                    {"url", entry.report ? report.url : entry.last_url},
+                    {"role", role_of(roster, entry)},
+                    {"voter", entry.voter},
+                    {"version", report.version},
+                    {"playbooks", report.playbooks},
+                    {"problems", std::move(problems)}});
+  }
+  return {{"group", true},
+          {"self", roster.self},
+          {"leader", roster.leader},
+          {"majority", roster.majority},
+          {"controllers", std::move(list)}};
+}
+
+}  // namespace clusterctl::lead

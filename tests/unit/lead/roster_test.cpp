@@ -1,0 +1,82 @@
+#include "lead/roster.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace clusterctl::lead {
+namespace {
+
+using testing::ElementsAre;
+using testing::IsEmpty;
+
+Roster three_controllers() {
+  Roster out{"a", "a", true};
+  for (const std::string name : {"a", "b", "c"}) {
+    Report report;
+    report.url = "https://" + name + ":9007";
+    report.version = "1.0";
+    report.settings = {{"ssh.user", "x"}};
+    out.entries.push_back({{name, name, name}, 1, true, true, report, report.url});
+  }
+  return out;
+}
+
+std::vector<std::string> problem_lines(const Roster& roster) {
+  std::vector<std::string> out;
+  for (const Problem& p : problems_of(roster)) out.push_back(p.code + ": " + p.message);
+  return out;
+}
+
+TEST(Roster, ThreeEqualControllersHaveNoProblem) {
+  EXPECT_THAT(problem_lines(three_controllers()), IsEmpty());
+  EXPECT_EQ(three_controllers().ready_standbys().size(), 2U);
+}
+
+TEST(Roster, EachWayInWhichAStandbyIsOfNoUseIsNamed) {
+  const std::pair<void (*)(Entry&), std::string> cases[] = {
+      {[](Entry& e) { e.report.reset(); }, "standby_missing: c does not answer"},
+      {[](Entry& e) { e.voter = false; }, "standby_missing: c is still copying the state"},
+      {[](Entry& e) { e.report->etcd_answers = false; },
+       "standby_missing: c has an etcd that is not in touch with the others"},
+      {[](Entry& e) { e.report->lead_trouble = "port 9007 is in use"; },
+       "standby_missing: c could not take the lead: port 9007 is in use"},
+      {[](Entry& e) { e.report->lacks = {"/a (x)"}; }, "standby_lacks_file: c lacks /a (x)"},
+      {[](Entry& e) { e.report->version = "1.1"; },
+       "controllers_differ: c has version 1.1, and the leader 1.0"},
+      {[](Entry& e) { e.report->playbooks = "other"; },
+       "controllers_differ: c has other playbooks than the leader"},
+      {[](Entry& e) { e.report->settings["ssh.user"] = "y"; },
+       "controllers_differ: c differs from the leader in ssh.user"}};
+  for (const auto& [spoil, line] : cases) {
+    Roster roster = three_controllers();
+    spoil(roster.entries.back());
+    EXPECT_THAT(problem_lines(roster), ElementsAre(line));
+  }
+}
+
+TEST(Roster, TwoControllersAreNotSafe) {
+  Roster roster = three_controllers();
+  roster.entries.pop_back();
+  EXPECT_THAT(
+      problem_lines(roster),
+      ElementsAre("standby_missing: the group has two of three controllers, so it can lose none"));
+}
+
+TEST(Roster, WithoutAMajorityNobodyElseIsShownAsPresent) {
+  Roster roster = three_controllers();
+  roster.majority = false;
+  EXPECT_THAT(problem_lines(roster),
+              ElementsAre("no_majority: a does not reach a majority of the controllers"));
+  EXPECT_THAT(roster.ready_standbys(), IsEmpty());
+  EXPECT_EQ(roster_view(roster)["controllers"][1]["role"], "missing");
+}
+
+TEST(Roster, ClientsLearnTheLeaderFirstAndAlsoAControllerThatIsAway) {
+  Roster roster = three_controllers();
+  roster.leader = "b";
+  roster.entries.back().report.reset();
+  EXPECT_THAT(roster.urls(), ElementsAre("https://b:9007", "https://a:9007", "https://c:9007"));
+}
+
+}  // namespace
+}  // namespace clusterctl::lead
