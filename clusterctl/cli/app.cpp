@@ -4,12 +4,14 @@
 
 #include <algorithm>
 #include <tuple>
+#include <utility>
 
 #include "base/duration.h"
 #include "base/strings.h"
 #include "cli/command.h"
 #include "cli/command_table.h"
 #include "cli/completion/complete.h"
+#include "cli/known_controllers.h"
 #include "cli/machine/membership.h"
 #include "cli/parser.h"
 #include "cli/secret_arguments.h"
@@ -18,6 +20,7 @@
 #include "cli/text.h"
 #include "cli/version_check.h"
 #include "cli/wrap.h"
+#include "client/leader_client.h"
 #include "client/server_trust.h"
 
 namespace clusterctl::cli {
@@ -94,6 +97,7 @@ Result<client::Settings> settings_of(const Dependencies& d, const Globals& g,
   if (!settings.ca_file.empty()) {
     if (auto ok = client::check_ca_file(settings.ca_file); !ok) return fail(ok.error());
   }
+  use_known_controllers(contexts_path(d.env), settings);
   return settings;
 }
 
@@ -132,6 +136,24 @@ class RetryBudget {
   std::chrono::seconds left_ = kMaxRetryWait;
 };
 
+// Returns a function that prints a line to standard error when it is first called. Its copies
+// share that, since a command may have several clients.
+std::function<void()> said_once(Terminal& terminal, std::string line) {
+  return [&terminal, line = std::move(line), said = std::make_shared<bool>(false)] {
+    if (!std::exchange(*said, true)) terminal.err(line + "\n");
+  };
+}
+
+client::LeaderSearch leader_search(const Dependencies& d, bool quiet) {
+  client::LeaderSearch out{d.connect, d.timer};
+  out.keep_going = [&d] { return !d.terminal.interrupted(); };
+  if (!quiet)
+    out.on_wait = said_once(d.terminal, "no leader answers; waiting for a controller to take over");
+  out.on_stale = said_once(
+      d.terminal, "warning: this may be out of date: the controller has lost its majority");
+  return out;
+}
+
 // On a node, the default socket has no daemon, so point the user to the node's controller.
 void explain_node(const Dependencies& d, const client::Settings& to, Error& error) {
   const bool own = to.endpoints.size() == 1 && to.endpoints[0].name == client::kDefaultServer;
@@ -152,12 +174,13 @@ Result<int> run_command(Command& command, const Dependencies& d, const Globals& 
   if (!settings) return fail(settings.error());
   if (!warning.empty() && !g.quiet) d.terminal.err("warning: " + warning + "\n");
   RetryBudget retries(d, g.quiet);
+  const client::LeaderSearch search = leader_search(d, g.quiet);
   const auto connect = [&](client::Settings to) {
     to.wait_before_retry = [&retries](std::chrono::seconds wanted,
                                       const client::KeepGoing& keep_going) {
       return retries.wait(wanted, keep_going);
     };
-    return d.connect(std::move(to));
+    return client::make_leader_client(std::move(to), search);
   };
   const auto rest = connect(*settings);
   Session session{d.terminal, *rest, d.timer, tree, d.version, format_of(g), g.quiet, color};
@@ -186,8 +209,11 @@ int run(const std::vector<std::string>& args, const Dependencies& d) {
   Options common_options;
   global_options(common_options, globals);
   if (!args.empty() && args[0] == kCompleteCommand) {
+    const auto without_waiting = [&](client::Settings to) {
+      return client::make_leader_client(std::move(to), {d.connect, d.timer, {}});
+    };
     const CompletionInputs with{tree, common_options.all(), [&] { return settings_of(d, globals); },
-                                d.connect, contexts_path(d.env)};
+                                without_waiting, contexts_path(d.env)};
     return complete({args.begin() + 1, args.end()}, with, d.terminal);
   }
   if (!args.empty() && args[0] == kTableCommand) {

@@ -67,8 +67,9 @@ Result<Connection> parse_context(const fs::path& path, const std::string& name, 
   return out;
 }
 
-// Only its owner may read and write it.
-Status check_mode(const fs::path& path) {
+}  // namespace
+
+Status check_private(const fs::path& path) {
   struct stat info{};
   if (stat(path.c_str(), &info) != 0) return fail(errno_error("cannot read", path));
   if ((info.st_mode & 077) == 0 && (info.st_uid == geteuid() || info.st_uid == 0)) return {};
@@ -77,8 +78,6 @@ Status check_mode(const fs::path& path) {
                           path.string()),
               fmt::format("chown it to you and chmod 600 {}", path.string()));
 }
-
-}  // namespace
 
 fs::path contexts_path(const Environment& env) {
   const std::string given = value_of(env, "XDG_CONFIG_HOME"), home = value_of(env, "HOME");
@@ -121,7 +120,7 @@ Status check_context(const std::string& name, const Connection& connection) {
 Result<ContextFile> read_contexts(const fs::path& path) {
   std::error_code ignored;
   if (path.empty() || !fs::exists(path, ignored)) return ContextFile{};
-  if (auto ok = check_mode(path); !ok) return fail(ok.error());
+  if (auto ok = check_private(path); !ok) return fail(ok.error());
   auto document = read_yaml(path);
   if (!document) return fail(document.error());
   ContextFile out;

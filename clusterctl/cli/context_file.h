@@ -39,6 +39,8 @@ using Environment = std::map<std::string, std::string>;
 
 // Returns an empty path if the environment has no home directory.
 fs::path contexts_path(const Environment& env);
+// Checks that only its owner may read and write a file that decides where tokens are sent.
+Status check_private(const fs::path& path);
 // Treats a missing file as empty.
 Result<ContextFile> read_contexts(const fs::path& path);
 Status write_contexts(const fs::path& path, const ContextFile& file);

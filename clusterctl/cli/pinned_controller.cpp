@@ -4,19 +4,21 @@
 
 namespace clusterctl::cli {
 
-Result<std::unique_ptr<client::RestClient>> connect_pinned(Session& session,
-                                                           const client::Endpoint& endpoint,
-                                                           const std::string& ca) {
-  const bool tls = endpoint.url.starts_with("https://");
-  if (!tls && !endpoint.local) {
-    return fail(Code::kInvalid, "usage",
-                fmt::format("{} would send the token in the clear", endpoint.name),
-                "use the https:// address that `clusterctl cluster init` printed");
-  }
+Result<std::unique_ptr<client::RestClient>> connect_pinned(
+    Session& session, const std::vector<client::Endpoint>& endpoints, const std::string& ca) {
   client::Settings settings;
+  for (const client::Endpoint& endpoint : endpoints) {
+    const bool tls = endpoint.url.starts_with("https://");
+    if (!tls && !endpoint.local) {
+      return fail(Code::kInvalid, "usage",
+                  fmt::format("{} would send the token in the clear", endpoint.name),
+                  "use the https:// address that `clusterctl cluster init` printed");
+    }
+    if (tls) settings.ca_pin = ca;
+    if (tls && endpoints.size() > 1) settings.controllers.push_back(endpoint.url);
+  }
   settings.user_agent = "clusterctl/" + session.version;
-  settings.endpoints = {endpoint};
-  if (tls) settings.ca_pin = ca;
+  settings.endpoints = endpoints;
   return session.connect(std::move(settings));
 }
 

@@ -6,11 +6,11 @@
 
 #include <array>
 #include <cerrno>
-#include <cstdlib>
 #include <cstring>
 
 #include "base/strings.h"
 #include "client/server_trust.h"
+#include "client/transfer.h"
 
 namespace clusterctl::client {
 namespace {
@@ -31,66 +31,6 @@ struct ListDelete {
 using Easy = std::unique_ptr<CURL, EasyDelete>;
 using Multi = std::unique_ptr<CURLM, MultiDelete>;
 using List = std::unique_ptr<curl_slist, ListDelete>;
-
-// The state of one transfer, which libcurl's callbacks fill.
-struct Transfer {
-  CURL* handle = nullptr;
-  size_t limit = 0;
-  std::string body;  // everything, or only an error's when `receive` is set
-  const Receive* receive = nullptr;
-  bool too_large = false;
-  bool foreign = false;    // the stream has a content type that the daemon never sends
-  bool stopped = false;    // the receiver asked to stop
-  bool got_bytes = false;  // anything at all came back
-  std::string etag;
-  std::string content_type;
-  int retry_after = 0;  // seconds; 0 if absent
-
-  bool success() const {
-    long status = 0;
-    curl_easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &status);
-    return status >= 200 && status < 300;
-  }
-};
-
-// Checks for the content types of the daemon's streams, so that a web page is not shown as a log.
-bool is_stream(const std::string& content_type) {
-  for (const char* kind :
-       {"text/event-stream", "text/plain", "application/x-ndjson", "application/octet-stream"}) {
-    if (content_type.starts_with(kind)) return true;
-  }
-  return false;
-}
-
-size_t on_body(char* data, size_t, size_t size, void* user) {
-  Transfer& t = *static_cast<Transfer*>(user);
-  if (t.receive && t.success()) {
-    t.foreign = !is_stream(t.content_type);
-    if (t.foreign) return 0;
-    if ((*t.receive)({data, size})) return size;
-    t.stopped = true;
-    return 0;
-  }
-  if (t.body.size() + size > t.limit) {
-    t.too_large = true;
-    return 0;
-  }
-  t.body.append(data, size);
-  return size;
-}
-
-size_t on_header(char* data, size_t, size_t size, void* user) {
-  Transfer& t = *static_cast<Transfer*>(user);
-  t.got_bytes = true;
-  const std::string_view line(data, size);
-  const size_t colon = line.find(':');
-  if (colon == std::string_view::npos) return size;
-  const std::string name = lower(line.substr(0, colon));
-  if (name == "etag") t.etag = trim(line.substr(colon + 1));
-  if (name == "content-type") t.content_type = lower(trim(line.substr(colon + 1)));
-  if (name == "retry-after") t.retry_after = std::atoi(trim(line.substr(colon + 1)).c_str());
-  return size;
-}
 
 CURLcode on_tls(CURL*, void* ssl_context, void* user) {
   static_cast<ServerTrust*>(user)->install(ssl_context);
@@ -156,19 +96,17 @@ class CurlClient final : public RestClient {
   // an effect: no connection was made, or a GET got no answer.
   Status try_all(const Request& request, Transfer& t, const KeepGoing* keep_going) {
     std::vector<Error> failed;
+    const size_t first = current_;
     for (size_t i = 0; i < settings_.endpoints.size(); ++i) {
-      const size_t index = (current_ + i) % settings_.endpoints.size();
-      auto done = perform(settings_.endpoints[index], request, t, keep_going);
-      if (done) {
-        current_ = index;
-        return done;
-      }
-      const bool silent =
-          request.method == "GET" && !t.got_bytes && done.error().code == Code::kUnavailable;
+      current_ = (first + i) % settings_.endpoints.size();
+      auto done = perform(settings_.endpoints[current_], request, t, keep_going);
+      if (done) return done;
+      const bool harmless = (!t.sent || (request.method == "GET" && !t.got_bytes)) &&
+                            done.error().code == Code::kUnavailable;
       failed.push_back(done.error());
-      if (done.error().reason != "unreachable" && done.error().reason != "no_permission" && !silent)
-        break;
+      if (!harmless && done.error().reason != "no_permission") break;
     }
+    current_ = first;
     if (failed.empty()) return fail(Code::kInvalid, "no_server", "no server is given");
     return fail(combine_errors(failed));
   }
@@ -180,7 +118,8 @@ class CurlClient final : public RestClient {
     std::vector<std::string> messages;
     for (const Error& e : failed) {
       messages.push_back(e.message);
-      if (out.reason == "unreachable" && e.reason != "unreachable") out = e;
+      const bool may_have_arrived = e.reason == "connection_lost" && out.reason != e.reason;
+      if (may_have_arrived || (out.reason == "unreachable" && e.reason != out.reason)) out = e;
     }
     out.message = join(messages, "; ");
     return out;
@@ -199,23 +138,24 @@ class CurlClient final : public RestClient {
     if (!easy_ || !multi_) return fail(Code::kInternal, "curl", "libcurl cannot be started");
     CURL* h = easy_.get();
     curl_easy_reset(h);
-    t.handle = h;
-    t.body.clear();
-    t.got_bytes = t.too_large = t.foreign = t.stopped = false;
-    t.content_type.clear();
-    t.retry_after = 0;
+    t = Transfer{t.limit, t.receive, {endpoint}, settings_.on_answer};
+    t.attach(h);
     std::string body;
-    const List headers = prepare(h, endpoint, request, t, body, t.receive != nullptr);
+    const List headers = prepare(h, endpoint, request, body, t.receive != nullptr);
     const auto [code, given_up] = run(h, keep_going);
     if (given_up || t.stopped) {
       t.stopped = true;
       return {};
     }
-    return judge(code, endpoint, t);
+    if (code == CURLE_OK && !t.success() && t.on_answer) {
+      t.head.problem = t.body;
+      t.on_answer(t.head);
+    }
+    return judge(code, request, t);
   }
 
-  List prepare(CURL* h, const Endpoint& endpoint, const Request& request, Transfer& t,
-               std::string& body, bool streaming) {
+  List prepare(CURL* h, const Endpoint& endpoint, const Request& request, std::string& body,
+               bool streaming) {
     curl_easy_setopt(h, CURLOPT_URL, (endpoint.url + target(request)).c_str());
     if (!endpoint.socket.empty()) {
       curl_easy_setopt(h, CURLOPT_UNIX_SOCKET_PATH, endpoint.socket.c_str());
@@ -244,10 +184,6 @@ class CurlClient final : public RestClient {
     } else {
       curl_easy_setopt(h, CURLOPT_TIMEOUT_MS, static_cast<long>(settings_.request_timeout.count()));
     }
-    curl_easy_setopt(h, CURLOPT_WRITEFUNCTION, on_body);
-    curl_easy_setopt(h, CURLOPT_WRITEDATA, &t);
-    curl_easy_setopt(h, CURLOPT_HEADERFUNCTION, on_header);
-    curl_easy_setopt(h, CURLOPT_HEADERDATA, &t);
     curl_easy_setopt(h, CURLOPT_USERAGENT, settings_.user_agent.c_str());
     if (request.method != "GET") {
       curl_easy_setopt(h, CURLOPT_CUSTOMREQUEST, request.method.c_str());
@@ -294,8 +230,13 @@ class CurlClient final : public RestClient {
     return {code, given_up};
   }
 
-  Status judge(CURLcode code, const Endpoint& endpoint, const Transfer& t) {
+  Status judge(CURLcode code, const Request& request, const Transfer& t) {
     if (code == CURLE_OK) return {};
+    const Endpoint& endpoint = t.head.from;
+    // libcurl connects again by itself when a reused connection dies. If that fails, the change
+    // may still have arrived on the first one.
+    const bool broke = code == CURLE_COULDNT_CONNECT || failed_in_tls(code);
+    if (broke && t.sent && request.method != "GET") return fail(t.lost(CURLE_GOT_NOTHING, {}));
     if (t.too_large)
       return fail(foreign_answer(endpoint.name, fmt::format("more than {} bytes", t.limit)));
     if (t.foreign)
@@ -305,16 +246,13 @@ class CurlClient final : public RestClient {
       return fail(trust_.explain(endpoint.name, host_of(endpoint.url),
                                  text.empty() ? curl_easy_strerror(code) : text));
     }
-    double connected = 0;
-    curl_easy_getinfo(t.handle, CURLINFO_CONNECT_TIME, &connected);
     long os = 0;
     curl_easy_getinfo(t.handle, CURLINFO_OS_ERRNO, &os);
     const bool unreachable =
         !t.got_bytes && (code == CURLE_COULDNT_CONNECT || code == CURLE_COULDNT_RESOLVE_HOST ||
-                         (code == CURLE_OPERATION_TIMEDOUT && connected == 0));
-    if (!unreachable) {
-      return fail(lost(code, endpoint, t));
-    }
+                         (code == CURLE_OPERATION_TIMEDOUT && !t.sent));
+    if (!unreachable)
+      return fail(t.lost(code, t.receive ? settings_.silence : settings_.request_timeout));
     if (os == EACCES || os == EPERM) {
       return fail(Code::kForbidden, "no_permission",
                   fmt::format("not allowed to use {}", endpoint.name),
@@ -325,38 +263,6 @@ class CurlClient final : public RestClient {
     return fail(Code::kUnavailable, "unreachable",
                 fmt::format("no daemon answers at {}: {}", endpoint.name, one_line(why)),
                 unreachable_hint(endpoint));
-  }
-
-  // Describes a connection that was established but gave no complete answer.
-  Error lost(CURLcode code, const Endpoint& endpoint, const Transfer& t) const {
-    Error error{Code::kUnavailable, "connection_lost", "", "", {}};
-    const char* where = t.got_bytes ? "in the middle of its answer" : "without an answer";
-    switch (code) {
-      case CURLE_OPERATION_TIMEDOUT: {
-        const std::chrono::duration<double> limit =
-            t.receive ? settings_.silence : settings_.request_timeout;
-        error.message =
-            t.got_bytes ? fmt::format("{} stopped {}", endpoint.name, where)
-                        : fmt::format("{} accepted the request but does not answer", endpoint.name);
-        error.message += fmt::format(" (waited {:g} s)", limit.count());
-        error.hint = "raise --request-timeout, or check the daemon's log";
-        break;
-      }
-      case CURLE_GOT_NOTHING:
-      case CURLE_PARTIAL_FILE:
-      case CURLE_RECV_ERROR:
-        error.message = fmt::format("{} closed the connection {}", endpoint.name, where);
-        break;
-      case CURLE_UNSUPPORTED_PROTOCOL:
-      case CURLE_WEIRD_SERVER_REPLY:
-        error.message = fmt::format("{} does not speak HTTP", endpoint.name);
-        error.hint = "is it a clusterctl daemon?";
-        break;
-      default:
-        error.message = fmt::format("the connection to {} was lost: {}", endpoint.name,
-                                    one_line(curl_easy_strerror(code)));
-    }
-    return error;
   }
 
   Error answer_error(int status, const std::string& body) const {

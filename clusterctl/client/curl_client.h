@@ -16,6 +16,15 @@
 
 namespace clusterctl::client {
 
+// What an answer says about a group of controllers.
+struct AnswerHead {
+  Endpoint from;
+  int status = 0;
+  std::string controllers = {};  // the header Clusterctl-Controllers
+  bool stale = false;            // the header Clusterctl-Stale
+  std::string problem = {};      // the body of an error
+};
+
 struct Settings {
   std::vector<Endpoint> endpoints;
   std::string token;  // empty: none; never sent in the clear to another machine
@@ -32,6 +41,12 @@ struct Settings {
   // Called with the Retry-After of a 429 answer. It waits and returns true to retry. If it is null,
   // a 429 is an Error at once.
   std::function<bool(std::chrono::seconds, const KeepGoing&)> wait_before_retry = nullptr;
+  // Called for each answer: before the body of a good one, and after that of an error. May be null.
+  std::function<void(const AnswerHead&)> on_answer = nullptr;
+  // For leader_client.h: the controllers that are known from earlier commands, and a function that
+  // keeps them when they change. It may be null.
+  std::vector<std::string> controllers = {};
+  std::function<void(const std::vector<std::string>&)> on_controllers = nullptr;
 };
 std::unique_ptr<RestClient> make_curl_client(Settings settings);
 

@@ -52,6 +52,9 @@ class RestClient {
                         const KeepGoing& keep_going) = 0;
   // Returns the current server, for messages: "unix:/run/clusterctl/clusterctl.sock".
   virtual std::string server() const = 0;
+  // Returns the URLs of all controllers as the last good answer named them, or none without a
+  // group.
+  virtual std::vector<std::string> controllers() const { return {}; }
 };
 
 // Percent-encodes everything but unreserved characters: one path segment or query value.

@@ -104,6 +104,8 @@ Result<bool> follow(RestClient& rest, Timer& timer, Follow what) {
     }
     if (!keep_going()) return false;
     if (!done && done.error().code != Code::kUnavailable) return fail(done.error());
+    // The silence of a frozen leader does not count against the one that has replaced it.
+    if (!done && done.error().reason == "leader_changed") alive = timer.now();
     if (timer.now() - alive >= what.give_up_after) {
       if (!done) return fail(done.error());
       return fail(Code::kUnavailable, "connection_lost", rest.server() + " closed the stream");

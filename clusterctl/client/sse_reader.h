@@ -1,5 +1,5 @@
 // An incremental parser of server-sent events, and a follower that reconnects. One thread.
-// The follower resumes from its cursor, so a restart of the daemon only pauses the stream.
+// The follower resumes from its cursor, so a restart or a new leader only pauses the stream.
 #pragma once
 
 #include <chrono>

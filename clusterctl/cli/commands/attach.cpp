@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <optional>
 
 #include "base/name_lists.h"
 #include "base/strings.h"
@@ -193,8 +194,9 @@ int show_pause(Session& session, const Json& job) {
   return has_paused_after_canaries(job) ? kExitOk : detached(session, text(job, "id"));
 }
 
-Result<int> follow_job(Session& session, const std::string& id, const std::string& path,
-                       const Json& job, bool resumed) {
+// Returns the exit code, or nullopt after it has replaced `job` with the job's final record.
+Result<std::optional<int>> follow_job(Session& session, Json& job, bool resumed, size_t& used) {
+  const std::string id = text(job, "id"), path = "/v1/jobs/" + client::escape(id);
   std::vector<std::string> names;
   for (const Json& node : field(job, "nodes")) names.push_back(text(node, "name"));
   Progress progress(names, progress_style(session), session.terminal.width());
@@ -225,20 +227,23 @@ Result<int> follow_job(Session& session, const std::string& id, const std::strin
   what.on_lost = [&] { view.say("connection lost, reconnecting"); };
   const auto ended = client::follow(session.rest, session.timer, std::move(what));
   view.erase();
-  if (!ended) {
+  // Only a job that has ended can lack its log, which a new leader may not have copied.
+  const bool lacks_log = !ended && ended.error().reason == "log_expired";
+  if (!ended && !lacks_log) {
     Error error = ended.error();
     error.hint = fmt::format("the job keeps running; clusterctl job wait {} watches it again", id);
     return fail(std::move(error));
   }
-  if (!*ended) {
+  if (ended && !*ended) {
     view.clear_echo();
     return detached(session, id);
   }
   auto final_job = get_with_retry(session, path);
   if (!final_job) return fail(final_job.error());
-  const size_t used = show_job_warnings(session, *final_job, field(job, "warnings"));
-  if (has_canaries && !progress.ended()) return show_pause(session, *final_job);
-  return show_outcome(session, *final_job, used);
+  used = show_job_warnings(session, *final_job, field(job, "warnings"));
+  if (has_canaries && !progress.ended() && !lacks_log) return show_pause(session, *final_job);
+  job = std::move(*final_job);
+  return std::nullopt;
 }
 
 }  // namespace
@@ -246,9 +251,27 @@ Result<int> follow_job(Session& session, const std::string& id, const std::strin
 Result<int> attach(Session& session, const std::string& job_id, bool resumed) {
   auto job = session.get("/v1/jobs/" + client::escape(job_id));
   if (!job) return fail(job.error());
-  const std::string id = text(*job, "id");
-  if (is_final_state(text(*job, "state"))) return show_outcome(session, *job, 0);
-  return follow_job(session, id, "/v1/jobs/" + client::escape(id), *job, resumed);
+  for (;;) {
+    size_t used = 0;
+    if (!is_final_state(text(*job, "state"))) {
+      const auto code = follow_job(session, *job, resumed, used);
+      if (!code) return fail(code.error());
+      if (*code) return **code;
+    }
+    if (!was_resumed(*job)) return show_outcome(session, *job, used);
+    job = go_on_to_continuation(session, *job);
+    if (!job) return fail(job.error());
+  }
+}
+
+bool was_resumed(const Json& job) {
+  return !text(job, "resumed_by").empty();
+}
+
+Result<Json> go_on_to_continuation(Session& session, const Json& job) {
+  const std::string next = text(job, "resumed_by");
+  session.note(fmt::format("a new leader resumed the job as {}", next));
+  return get_with_retry(session, "/v1/jobs/" + client::escape(next));
 }
 
 }  // namespace clusterctl::cli

@@ -52,7 +52,8 @@ class ClusterJoin final : public Command {
   }
 
   void options(Options& o) override {
-    o.argument("URL", url_, "address of the controller: https://HOST:PORT");
+    o.argument("URL", url_,
+               "address of the controller: https://HOST:PORT; commas separate several");
     o.value("--token", "TOKEN", token_,
             "join token; @FILE reads it from a file, - from standard input")
         .required = true;
@@ -80,7 +81,7 @@ class ClusterJoin final : public Command {
     auto before = read_membership(root_);
     if (!before) return fail(before.error());
     if (auto ok = handle_previous_join(session, *before); !ok) return fail(ok.error());
-    auto rest = connect_pinned(session, endpoint_, parsed_.ca);
+    auto rest = connect_pinned(session, endpoints_, parsed_.ca);
     if (!rest) return fail(rest.error());
     auto body = announcement();
     if (!body) return fail(body.error());
@@ -191,7 +192,8 @@ class ClusterJoin final : public Command {
                          user_,
                          prepared.login.public_key,
                          prepared.makes_user || (before && before->made_user),
-                         *attempt};
+                         *attempt,
+                         rest.controllers()};
     if (auto written = write_membership(root_, now); !written) {
       // The membership could not be saved, so withdraw the registration.
       (void)post(rest, "/v1/join/leave", {{"node", now.id}, {"secret", now.secret}});
@@ -220,12 +222,15 @@ class ClusterJoin final : public Command {
     auto parsed = access::parse_join_token(given);
     if (!parsed) return fail(parsed.error());
     parsed_ = std::move(*parsed);
-    auto endpoint = client::parse_endpoint(url_);
-    if (!endpoint) return fail(endpoint.error());
-    endpoint_ = std::move(*endpoint);
-    if (!endpoint_.socket.empty())
-      return fail(Code::kInvalid, "usage", "joining needs a network address, not a Unix socket",
-                  "to add the controller's own machine, run clusterctl cluster init --node NAME");
+    for (const std::string& url : split(url_, ',')) {
+      auto endpoint = client::parse_endpoint(url);
+      if (!endpoint) return fail(endpoint.error());
+      if (!endpoint->socket.empty())
+        return fail(Code::kInvalid, "usage", "joining needs a network address, not a Unix socket",
+                    "to add the controller's own machine, run clusterctl cluster init --node NAME");
+      endpoints_.push_back(std::move(*endpoint));
+    }
+    endpoint_ = endpoints_.front();
     return {};
   }
 
@@ -341,7 +346,8 @@ class ClusterJoin final : public Command {
   std::optional<int64_t> port_;
   bool dry_run_ = false;
   access::JoinTokenText parsed_;
-  client::Endpoint endpoint_;
+  std::vector<client::Endpoint> endpoints_;
+  client::Endpoint endpoint_;  // the first of them
 };
 
 }  // namespace

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "base/data_loss.h"
+#include "base/strings.h"
 #include "cli/commands/cluster_commands.h"
 #include "cli/machine/joining.h"
 #include "cli/machine/management.h"
@@ -24,6 +25,7 @@ class ClusterLeave final : public Command {
         "accepted machine only gets the condition LeaveRequested. An operator must then run\n"
         "clusterctl node decommission NAME and clusterctl node rm NAME. After that, run this\n"
         "command again.\n\n"
+        "It asks the controllers that it knew when it joined; --server names another.\n"
         "Use --local if the controller is gone for good. The services that it installed on this\n"
         "machine keep running.";
   }
@@ -83,9 +85,12 @@ class ClusterLeave final : public Command {
 
  private:
   Result<bool> ask(Session& session, const Membership& m) const {
-    auto endpoint = client::parse_endpoint(m.server);
-    if (!endpoint) return fail(endpoint.error());
-    auto rest = connect_pinned(session, *endpoint, m.ca);
+    std::vector<std::string> urls = m.controllers;
+    if (!contains(urls, m.server)) urls.insert(urls.begin(), m.server);
+    if (!session.given.servers.empty()) urls = session.given.servers;
+    const auto endpoints = client::parse_endpoints(join(urls, ","));
+    if (!endpoints) return fail(endpoints.error());
+    auto rest = connect_pinned(session, *endpoints, m.ca);
     if (!rest) return fail(rest.error());
     const auto answer = post(**rest, "/v1/join/leave", {{"node", m.id}, {"secret", m.secret}});
     if (answer) return field(*answer, "left") == true;

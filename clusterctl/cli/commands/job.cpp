@@ -223,8 +223,36 @@ class JobLogs final : public Command {
   Result<int> follow(Session& session) {
     auto job = session.get(path_of(id_));  // "last" must not become another job after a reconnect
     if (!job) return fail(job.error());
-    const std::string id = text(*job, "id");
-    std::string state, error;
+    for (;; tail_.reset()) {
+      const auto code = follow_one(session, *job);
+      if (!code) return fail(code.error());
+      if (*code) return **code;
+      if (!was_resumed(*job)) break;
+      job = go_on_to_continuation(session, *job);
+      if (!job) return fail(job.error());
+      continues_ = true;
+    }
+    const std::string id = text(*job, "id"), state = text(*job, "state"),
+                      error = text(*job, "error");
+    if (state == "succeeded") return kExitOk;
+    return fail(Code::kJobFailed, "job_failed",
+                fmt::format("job {} {}{}{}", id, state, error.empty() ? "" : ": ", error),
+                "clusterctl job inspect " + id);
+  }
+
+  static void write_message(Session& session, const Json& data) {
+    const Json& piece = field(data, "text");
+    if (!piece.is_string()) return;
+    std::string lines = piece.get<std::string>();
+    const bool partial = field(data, "partial") == true;  // part of a long line
+    if (!lines.empty() && lines.back() != '\n' && !partial) lines += '\n';
+    write(session, lines);
+  }
+
+  // Returns the exit code, or nullopt after it has put the job's end into `job`.
+  Result<std::optional<int>> follow_one(Session& session, Json& job) {
+    const std::string id = text(job, "id");
+    const bool was_running = !is_final_state(text(job, "state"));
     client::Follow what;
     what.request.path = path_of(id) + "/log";
     what.request.query = query();
@@ -232,17 +260,9 @@ class JobLogs final : public Command {
     what.on_message = [&](const client::SseMessage& m) {
       const auto data = parse_json_object(m.data, "log");
       if (!data) return true;
-      if (m.event == "log") {
-        const Json& piece = field(*data, "text");
-        if (!piece.is_string()) return true;
-        std::string lines = piece.get<std::string>();
-        const bool partial = field(*data, "partial") == true;  // part of a long line
-        if (!lines.empty() && lines.back() != '\n' && !partial) lines += '\n';
-        write(session, lines);
-      }
+      if (m.event == "log") write_message(session, *data);
       if (m.event != "end") return true;
-      state = text(*data, "state");
-      error = text(*data, "error");
+      for (const char* key : {"state", "error"}) job[key] = text(*data, key);
       return false;
     };
     session.terminal.watch_interrupts(true);
@@ -252,21 +272,27 @@ class JobLogs final : public Command {
     what.on_lost = [&] { session.note("connection lost, reconnecting"); };
     const auto ended = client::follow(session.rest, session.timer, std::move(what));
     session.terminal.watch_interrupts(false);
-    if (!ended) return fail(ended.error());
-    if (!*ended && session.terminal.output_lost()) return kExitOk;
-    if (!*ended) {
+    // A new leader may not have copied the log.
+    const bool lacks_log = !ended && ended.error().reason == "log_expired" &&
+                           (was_running || continues_ || was_resumed(job));
+    if (lacks_log) session.note(ended.error().message);
+    if (!ended && !lacks_log) return fail(ended.error());
+    if (ended && !*ended) {
+      if (session.terminal.output_lost()) return kExitOk;
       session.note(fmt::format("\ndetached; clusterctl job logs -f {} follows it again", id));
       return kExitDetached;
     }
-    if (state == "succeeded") return kExitOk;
-    return fail(Code::kJobFailed, "job_failed",
-                fmt::format("job {} {}{}{}", id, state, error.empty() ? "" : ": ", error),
-                "clusterctl job inspect " + id);
+    if (!lacks_log && text(job, "state") != "interrupted") return std::nullopt;
+    auto final_job = session.get(path_of(id));
+    if (!final_job) return fail(final_job.error());
+    job = std::move(*final_job);
+    return std::nullopt;
   }
 
   std::string id_;
   std::optional<int64_t> tail_;
   bool follow_ = false;
+  bool continues_ = false;  // the followed job is the continuation of the one that was asked for
 };
 
 class JobWait final : public Command {

@@ -127,10 +127,11 @@ Result<Json> run_quietly(Session& session, const Json& body) {
 
 Result<Json> await_quietly(Session& session, Json job) {
   constexpr std::chrono::milliseconds kPoll(200);
-  const std::string id = text(job, "id");
-  while (!id.empty() && !is_final_state(text(job, "state"))) {
+  while (!text(job, "id").empty() && !is_final_state(text(job, "state"))) {
     session.timer.sleep(kPoll);
-    auto newer = session.get("/v1/jobs/" + id);
+    auto newer = session.get("/v1/jobs/" + text(job, "id"));
+    if (!newer) return newer;
+    if (was_resumed(*newer)) newer = go_on_to_continuation(session, *newer);
     if (!newer) return newer;
     job = std::move(*newer);
   }

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/strings.h"
 #include "cli/cells.h"
 #include "cli/commands/bulk.h"
 #include "cli/commands/token_name.h"
@@ -45,7 +46,10 @@ Result<int> create_join_token(Session& session, const std::string& expires,
                            short_time(field(*made, "expires"))));
   std::string url = url_for_machines(session.rest.server());
   if (url.empty()) url = "https://HOST:PORT";
-  session.next("on the new machine: " + join_line(url, text(*made, "token")));
+  // Another controller may lead by the time the line is used.
+  const std::vector<std::string> group = session.rest.controllers();
+  session.next("on the new machine: " +
+               join_line(group.size() > 1 ? join(group, ",") : url, text(*made, "token")));
   if (const std::string line = install_line(url, *made); !line.empty())
     session.next("or, if it has no clusterctl yet: " + line);
   return kExitOk;

@@ -217,7 +217,8 @@ void value(const CompletionInputs& with, const Line& line, const OptionSpec& spe
   } else {
     auto settings = with.settings();
     if (!settings) return;
-    const auto servers = static_cast<int>(std::max<size_t>(1, settings->endpoints.size()));
+    const auto servers = static_cast<int>(
+        std::max({size_t{1}, settings->endpoints.size(), settings->controllers.size()}));
     settings->request_timeout = kCompletionTimeout / servers;
     settings->connect_timeout = kCompletionTimeout / servers;
     const auto rest = with.connect(std::move(*settings));

@@ -35,6 +35,7 @@ Result<std::optional<Membership>> read_membership(const fs::path& root) {
   m.user = take("user");
   m.public_key = take("public_key");
   m.attempt = take("attempt");
+  m.controllers = get_strings(*j, "controllers").value_or(m.controllers);
   m.made_user = get_bool(*j, "made_user").value_or(false);
   if (m.server.empty() || m.id.empty() || m.user.empty())
     return fail(Code::kInternal, "damaged", fmt::format("{} is damaged", file.string()),
@@ -45,18 +46,19 @@ Result<std::optional<Membership>> read_membership(const fs::path& root) {
 Status write_membership(const fs::path& root, const Membership& m) {
   const fs::path file = membership_file(root);
   if (auto made = make_dirs(file.parent_path(), 0755); !made) return made;
-  const Json j{{"v", 1},
-               {"server", m.server},
-               {"ca", m.ca},
-               {"cluster", m.cluster},
-               {"cluster_name", m.cluster_name},
-               {"node", m.node},
-               {"id", m.id},
-               {"secret", m.secret},
-               {"user", m.user},
-               {"public_key", m.public_key},
-               {"made_user", m.made_user},
-               {"attempt", m.attempt}};
+  Json j{{"v", 1},
+         {"server", m.server},
+         {"ca", m.ca},
+         {"cluster", m.cluster},
+         {"cluster_name", m.cluster_name},
+         {"node", m.node},
+         {"id", m.id},
+         {"secret", m.secret},
+         {"user", m.user},
+         {"public_key", m.public_key},
+         {"made_user", m.made_user},
+         {"attempt", m.attempt}};
+  if (!m.controllers.empty()) j["controllers"] = m.controllers;
   return write_file_atomic(file, dump_json(j, 2) + "\n", 0600);
 }
 

@@ -4,6 +4,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/error.h"
 #include "base/files.h"
@@ -15,12 +16,13 @@ struct Membership {
   std::string ca;       // fingerprint of the controller's CA
   std::string cluster;  // cluster id
   std::string cluster_name;
-  std::string node, id;    // this node's name and id
-  std::string secret;      // authorises leaving
-  std::string user;        // the user that the controller logs in as
-  std::string public_key;  // the controller's SSH key
-  bool made_user = false;  // the join created the user, so leaving removes it
-  std::string attempt;     // id of the completed attempt (machine/joining.h)
+  std::string node, id;                       // this node's name and id
+  std::string secret;                         // authorises leaving
+  std::string user;                           // the user that the controller logs in as
+  std::string public_key;                     // the controller's SSH key
+  bool made_user = false;                     // the join created the user, so leaving removes it
+  std::string attempt;                        // id of the completed attempt (machine/joining.h)
+  std::vector<std::string> controllers = {};  // URLs of all controllers, if they form a group
 };
 
 // Returns nullopt if the machine has not joined, and an error if the file is damaged.

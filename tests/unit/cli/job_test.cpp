@@ -73,6 +73,53 @@ TEST_F(AttachTest, ADaemonThatRestartsIsOneLine) {
   EXPECT_EQ(out().find("site: n1, n2", at), std::string::npos);
 }
 
+// A failover interrupts job 01job, and the new leader resumes it as 02job.
+class FailoverTest : public CliTest {
+ protected:
+  FailoverTest() {
+    Json interrupted = job("interrupted"), next = job("running");
+    interrupted["resumed_by"] = next["id"] = "02job";
+    rest.on("GET /v1/jobs/01job", job("running"));
+    rest.on("GET /v1/jobs/01job", interrupted);
+    rest.on("GET /v1/jobs/02job", next);
+    next["state"] = "succeeded";
+    rest.on("GET /v1/jobs/02job", next);
+  }
+  const std::string said = "a new leader resumed the job as 02job\n";
+};
+
+TEST_F(FailoverTest, TheResultIsThatOfTheContinuationEvenWithoutTheOldLog) {
+  rest.on_lost("GET /v1/jobs/01job/events?follow=true", "connection_lost",
+               stage("site", "running") + result("r:1", 1, "n1", "base"));
+  rest.on_problem("GET /v1/jobs/01job/events?follow=true&since=r%3A1", 410, "log_expired", "gone");
+  rest.on_stream("GET /v1/jobs/02job/events?follow=true", sse("end", "end", "{}"));
+  EXPECT_EQ(run({"job", "wait", "01job"}), 0);
+  EXPECT_EQ(err(), said);
+  EXPECT_THAT(out(), HasSubstr("job 02job succeeded"));
+  EXPECT_EQ(run({"job", "wait", "01job", "-q"}), 0) << "the job has ended before the command";
+  EXPECT_EQ(out(), "02job\n");
+}
+
+TEST_F(FailoverTest, TheLogGoesOnWithAllOfTheContinuation) {
+  rest.on_stream(
+      "GET /v1/jobs/01job/log?tail=1&follow=true",
+      sse("r:4", "log", R"({"text":"one\n"})") + sse("end", "end", R"({"state":"interrupted"})"));
+  rest.on_stream("GET /v1/jobs/02job/log?follow=true",
+                 sse("s:4", "log", R"({"text":"two\n"})") +
+                     sse("end", "end", R"({"state":"failed","error":"x"})"));
+  EXPECT_EQ(run({"job", "logs", "-f", "--tail", "1", "01job"}), 1);
+  EXPECT_EQ(out(), "one\ntwo\n");
+  EXPECT_THAT(err(), testing::StartsWith(said + "error: job 02job failed: x\n"));
+}
+
+TEST_F(FailoverTest, AMissingLogEndsOnlyTheCommandForAnOldJob) {
+  for (const std::string id : {"01job", "02job"})
+    rest.on_problem("GET /v1/jobs/" + id + "/log?follow=true", 410, "log_expired", "gone");
+  EXPECT_EQ(run({"job", "logs", "-f", "01job"}), 0);
+  EXPECT_EQ(err(), "gone\n" + said + "gone\n");
+  EXPECT_NE(run({"job", "logs", "-f", "02job"}), 0);
+}
+
 TEST_F(AttachTest, ADaemonThatStaysAwayIsUnreachable) {
   rest.on_lost("GET /v1/jobs/01job/events?follow=true", "unreachable");
   EXPECT_EQ(run({"node", "commission", "n1"}), 69);

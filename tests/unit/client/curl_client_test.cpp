@@ -117,6 +117,37 @@ TEST(CurlClient, EveryServerThatDoesNotAnswerIsNamed) {
   EXPECT_TRUE(client->send({"GET", "/", {}, std::nullopt, {}}));
 }
 
+TEST(CurlClient, ReportsWhatAnswersSayAboutTheGroup) {
+  TinyServer server([](const std::string& request) {
+    return request.starts_with("GET")
+               ? raw_response(200, "{}", "application/json",
+                              "Clusterctl-Controllers: a, b\r\nClusterctl-Stale: 1\r\n")
+               : raw_response(503, "why");
+  });
+  std::vector<std::string> heads;
+  Settings s;
+  s.endpoints = *parse_endpoints(url(server));
+  s.on_answer = [&](const AnswerHead& h) {
+    heads.push_back(fmt::format("{}|{}|{}|{}", h.status, h.controllers, h.stale, h.problem));
+  };
+  const auto rest = make_curl_client(s);
+  EXPECT_TRUE(rest->send({"GET", "/x", {}, {}, {}}));
+  EXPECT_FALSE(rest->send({"POST", "/x", {}, {}, {}}));
+  EXPECT_THAT(heads, testing::ElementsAre("200|a, b|true|", "503||false|why"));
+}
+
+// The kernel of a frozen daemon accepts the connection, and nobody answers the handshake.
+TEST(CurlClient, ARequestThatWasNeverSentIsUnreachable) {
+  const TinyServer frozen([](const auto&) { return ""; });
+  Settings s;
+  s.endpoints = *parse_endpoints(fmt::format("https://127.0.0.1:{}", frozen.port));
+  s.ca_pin = std::string(64, 'f');
+  s.connect_timeout = std::chrono::milliseconds(100);
+  const auto answer = make_curl_client(s)->send({"POST", "/x", {}, {}, {}});
+  ASSERT_FALSE(answer);
+  EXPECT_EQ(answer.error().reason, "unreachable");
+}
+
 TEST(CurlClient, BrokenAnswers) {
   const auto ask = [](const std::string& raw) {
     TinyServer server([&](const auto&) { return raw; });

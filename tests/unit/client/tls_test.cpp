@@ -5,10 +5,12 @@
 
 #include "base/time.h"
 #include "client/curl_client.h"
+#include "client/leader_client.h"
 #include "client/server_trust.h"
 #include "fakes/temp_dir.h"
 #include "fakes/test_tls.h"
 #include "http/engine.h"
+#include "tiny_server.h"
 
 namespace clusterctl::client {
 namespace {
@@ -76,6 +78,32 @@ class ClientTlsTest : public testing::Test {
   int port_ = 0;
   Settings settings_;
 };
+
+TEST_F(ClientTlsTest, APassGoesOnlyToAServerWithTheAuthorityThatTheSocketNames) {
+  serve_good();
+  const auto ask = [&](const std::string& fingerprint) {
+    const std::string socket = temp_.path() / fingerprint.substr(0, 8);
+    const Json leader{{"url", fmt::format("https://127.0.0.1:{}", port_)},
+                      {"fingerprint", fingerprint},
+                      {"pass", "the-pass"}};
+    const TinyServer standby(
+        [&](const std::string&) {
+          return "HTTP/1.0 503 X\r\n\r\n" + dump_json({{"code", "not_leader"}, {"leader", leader}});
+        },
+        socket);
+    settings_.endpoints = *parse_endpoints(socket);
+    SystemTimer timer;
+    return make_leader_client(settings_, {make_curl_client, timer})
+        ->send({"GET", "/x", {}, {}, {}});
+  };
+  const auto refused = ask(std::string(64, '0'));
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().reason, "untrusted");
+  EXPECT_EQ(asked_, 0);
+  const auto answer = ask(identity_.authority.fingerprint);
+  ASSERT_TRUE(answer) << answer.error().line();
+  EXPECT_EQ(answer->json["token"], "Bearer the-pass");
+}
 
 TEST_F(ClientTlsTest, AFileOfAuthoritiesOrAPinIsTrusted) {
   serve_good();
