@@ -190,6 +190,7 @@ http::EngineOptions Listeners::engine_options() const {
 
 Status Listeners::open(const http::Router& router, const controller::Controller& controller,
                        api::Meters& meters) {
+  if (group_) sessions_->use_group(group_->secret(), token_);
   auth_ = std::make_unique<api::Auth>(auth_options(controller));
   api::ControllerUrls urls;
   if (group_) urls = [this] { return group_->roster().urls(); };

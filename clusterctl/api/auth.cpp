@@ -99,9 +99,10 @@ Status Auth::check_host(const Request& request) const {
 }
 
 // A browser says where a request comes from; only pages of this daemon may call it. Links
-// from anywhere may lead to the page.
+// from anywhere may lead to the page, and the page of a former leader may look for the new one.
 Status Auth::check_browser(const Request& request) const {
   if (request.headers.get("Sec-Fetch-Mode") == "navigate" && asks_for_page(request)) return {};
+  if (!options_.group_secret.empty() && probes_for_leader(request)) return {};
   const auto origin = request.headers.get("Origin");
   const auto site = request.headers.get("Sec-Fetch-Site");
   bool ours = !site || *site == "same-origin" || *site == "none";

@@ -73,6 +73,12 @@ Status authorize(const Request& request, const http::Route* route) {
   return {};
 }
 
+bool has_right(const Request& request, Right right) {
+  http::Route route;
+  route.right = right;
+  return authorize(request, &route).has_value();
+}
+
 void drop_look_of_reader(const Request& request, Json& body) {
   if (!request.identity.read_only || !body.is_object()) return;
   body.erase("look");

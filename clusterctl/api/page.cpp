@@ -12,8 +12,9 @@
 namespace clusterctl::api {
 namespace {
 
-constexpr const char* kPagePolicy =
-    "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self'; "
+constexpr std::string_view kPagePolicy =
+    "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'{}; img-src "
+    "'self'; "
     "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
     "require-trusted-types-for 'script'; trusted-types 'none'";
 
@@ -21,6 +22,15 @@ struct PreparedFile {
   http::SharedText plain, gzipped;
   std::string tag;  // in quotes
 };
+
+// A policy cannot name an IPv6 address, so the page only shows such a controller.
+std::string page_policy(const std::vector<std::string>& controllers) {
+  std::string others;
+  for (const std::string& url : controllers) {
+    if (url.find_first_of("[; ") == std::string::npos) others += " " + url + "/healthz";
+  }
+  return fmt::format(kPagePolicy, others);
+}
 
 std::string page_digest(std::string_view text) {
   return sha256_hex(text).substr(0, 16);
@@ -58,14 +68,19 @@ bool asks_for_page(const Request& request) {
          std::ranges::count(embedded_page_files(), page_path(request), &PageFile::path) > 0;
 }
 
-Response page_response(const Request& request) {
+bool probes_for_leader(const Request& request) {
+  return request.method == "GET" && request.target == "/healthz" &&
+         request.peer.transport == http::Transport::kTcp;
+}
+
+Response page_response(const Request& request, const std::vector<std::string>& controllers) {
   const PreparedFile& file = prepared_files().at(page_path(request));
   Response out;
   // The tag is weak because it stands for both encodings.
   out.headers = {{"ETag", "W/" + file.tag},
                  {"Cache-Control", "no-cache"},
                  {"Vary", "Accept-Encoding"},
-                 {"Content-Security-Policy", kPagePolicy},
+                 {"Content-Security-Policy", page_policy(controllers)},
                  {"Referrer-Policy", "no-referrer"}};
   const std::string_view known = request.headers.get("If-None-Match").value_or("");
   if (known == "*" || known.find(file.tag) != std::string_view::npos) {

@@ -38,6 +38,8 @@ Response Service::handle(Request& request) const {
   response.headers.emplace_back("X-Content-Type-Options", "nosniff");
   if (controllers_ && !request.identity.name.empty())
     response.headers.emplace_back("Clusterctl-Controllers", join(controllers_(), ", "));
+  if (controllers_ && probes_for_leader(request))
+    response.headers.emplace_back("Access-Control-Allow-Origin", "*");
   const bool reads = request.method == "GET" || request.method == "HEAD";
   const auto took = std::chrono::steady_clock::now() - begin;
   if (times_) times_->add(request, response.status, took);
@@ -62,7 +64,7 @@ Response Service::route(Request& request) const {
   request.identity = std::move(*identity);
   if (page) {
     request.route = kPageRoute;
-    return page_response(request);
+    return page_response(request, controllers_ ? controllers_() : std::vector<std::string>());
   }
   if (parsed && !match.on_path.empty()) request.route = match.on_path.front()->pattern;
   if (auto ok = authorize(request, parsed ? match.route : nullptr); !ok)

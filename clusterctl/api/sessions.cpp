@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "access/pass.h"
 #include "base/digest.h"
 #include "base/ids.h"
 
@@ -36,9 +37,42 @@ Result<Sessions::Secret> Sessions::make_code(const http::Identity& caller, Time 
 
 std::optional<http::Identity> Sessions::take_code(std::string_view code, Time now) {
   const MutexLock lock(mutex_);
+  if (code.starts_with(access::kPassPrefix)) return take_pass(code, now);
   const auto entry = codes_.extract(id_of(code));
   if (!entry || now >= entry.mapped().expires) return std::nullopt;
   return entry.mapped().caller;
+}
+
+void Sessions::use_group(std::string secret, std::string_view own_token) {
+  const MutexLock lock(mutex_);
+  own_token_mark_ = hmac_sha256_hex(secret, own_token).substr(0, 16);
+  group_secret_ = std::move(secret);
+  if (issuer_.empty()) issuer_ = random_hex(8);
+}
+
+std::string Sessions::make_pass(const http::Identity& caller, Time now) const {
+  const MutexLock lock(mutex_);
+  if (group_secret_.empty()) return "";
+  const Time ends = std::min(now + kLifetime, caller.expires.value_or(Time::max()));
+  return access::sign_pass(
+      {access::Pass::Kind::kSession, caller.name, issuer_, now + kPassLifetime,
+       caller.name == "token" ? own_token_mark_ : caller.token, caller.read_only, ends},
+      group_secret_);
+}
+
+std::optional<http::Identity> Sessions::take_pass(std::string_view text, Time now) {
+  const auto pass = access::read_pass(text, group_secret_, now);
+  if (!pass || pass->kind != access::Pass::Kind::kSession || pass->issuer == issuer_ ||
+      now >= pass->session_ends)
+    return std::nullopt;
+  const bool by_own_token = pass->who == "token";
+  if (by_own_token && pass->token != own_token_mark_) return std::nullopt;
+  std::erase_if(used_passes_, [&](const auto& entry) { return entry.second <= now; });
+  if (used_passes_.size() >= kMax ||
+      !used_passes_.emplace(id_of(text), pass->expires + access::kPassClockDifference).second)
+    return std::nullopt;
+  const std::string token = by_own_token ? "" : pass->token;
+  return http::Identity{pass->who, !token.empty(), token, pass->read_only, pass->session_ends};
 }
 
 Result<Sessions::Secret> Sessions::open(const http::Identity& caller, Time now) {

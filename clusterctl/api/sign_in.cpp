@@ -1,4 +1,5 @@
 // Routes that tell callers who they are, and that sign a browser in and out.
+#include "api/authorization.h"
 #include "api/page.h"
 #include "api/resources.h"
 #include "base/time.h"
@@ -15,12 +16,18 @@ constexpr int kSignInBurst = 30;
 constexpr std::chrono::seconds kSignInInterval{1};
 constexpr size_t kMaxSignInBody = 1024;
 
-Result<Response> who_am_i(const Request& r) {
+Result<Response> who_am_i(const Controller& c, const Sessions& sessions, const Request& r) {
+  const auto wants_pass = r.query_bool("pass");
+  if (!wants_pass) return fail(wants_pass.error());
   const http::Identity& me = r.identity;
-  return Response::json({{"name", me.name},
-                         {"read_only", me.read_only},
-                         {"expires", me.expires ? Json(format_time(*me.expires)) : Json()},
-                         {"page", page_version()}});
+  Json out{{"name", me.name},
+           {"read_only", me.read_only},
+           {"expires", me.expires ? Json(format_time(*me.expires)) : Json()},
+           {"manages_controllers", has_right(r, Right::kManageControllers)},
+           {"page", page_version()}};
+  const std::string pass = *wants_pass ? sessions.make_pass(me, c.core().clock().now()) : "";
+  if (!pass.empty()) out["pass"] = pass;
+  return Response::json(out);
 }
 
 Result<Response> secret_answer(const char* key, const Result<Sessions::Secret>& secret) {
@@ -56,7 +63,8 @@ Result<Response> create_session(const Controller& c, Sessions& sessions, const R
 void add_sign_in_routes(Router& router, const Controller& c,
                         const std::shared_ptr<Sessions>& sessions) {
   const auto limit = std::make_shared<http::RateLimit>(kSignInBurst, kSignInInterval);
-  router.get("/v1/me", Right::kOwnSession, who_am_i);
+  router.get("/v1/me", Right::kOwnSession,
+             [&c, sessions](const Request& r) { return who_am_i(c, *sessions, r); }, {"pass"});
   router.post("/v1/sign-in-codes", Right::kMakeSignInCodes,
               [&c, sessions](const Request& r) { return create_code(c, *sessions, r); });
   router.post("/v1/sessions", Right::kPublic,

@@ -28,6 +28,7 @@ class PassTest : public testing::Test {
     router_.get("/manage", Right::kManageControllers, name);
     router_.get("/copy", Right::kCopyState, name);
     router_.get("/public", Right::kPublic, name);
+    router_.get("/healthz", Right::kPublic, name);
   }
 
   static Request remote(const std::string& bearer, const std::string& target) {
@@ -133,6 +134,23 @@ TEST_F(PassTest, TheLeaderNamesAllControllersUnlessItRefusesTheCaller) {
   EXPECT_THAT(leader_answers(remote(leader_.token, "/read")).headers, testing::Contains(header));
   EXPECT_THAT(leader_answers(remote("wrong", "/read")).headers,
               testing::Not(testing::Contains(header)));
+}
+
+TEST_F(PassTest, ThePageOfAnotherControllerMayAskOnlyWhetherThisOneLeads) {
+  const auto from_page = [&](const std::string& target) {
+    Request request = remote(leader_.token, target);
+    request.headers.add("Origin", "https://b:1");
+    return leader_answers(request);
+  };
+  EXPECT_THAT(leader_answers(remote("", "/")).headers,
+              testing::Contains(testing::Pair(
+                  "Content-Security-Policy",
+                  testing::HasSubstr("'self' https://a:1/healthz https://b:1/healthz;"))));
+  EXPECT_EQ(from_page("/healthz").status, 200);
+  EXPECT_EQ(from_page("/read").status, 403);
+  EXPECT_EQ(from_page("/public").status, 403);
+  leader_.group_secret.clear();
+  EXPECT_EQ(from_page("/healthz").status, 403);
 }
 
 TEST_F(PassTest, TheSocketIsMarkedOnlyInAGroup) {
