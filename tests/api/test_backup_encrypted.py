@@ -90,6 +90,7 @@ def test_a_backup_that_age_has_encrypted_becomes_a_working_controller(site, stop
     done = stopped.cli("restore", str(tmp_path / "b.age"), "--config", str(tmp_path / "etc/clusterctl.yml"), "--state-dir", str(stopped.state_dir),
                        "--identity", str(site.ann), "--identity", str(site.bob))
     assert done.returncode == 0, done.stderr
+    stopped.config_file = tmp_path / "etc/clusterctl.yml"  # The sealing key is beside it.
     assert stopped.start().node("n1")
 
 
