@@ -93,6 +93,7 @@ Result<RunRecord> FileRuns::record_of(const RunSpec& spec, const RunDir& dir) co
   RunRecord out{
       spec.id, spec.job, spec.stage,        spec.playbook,        format_time(SystemClock().now()),
       {},      {},       new_control_dir(), settings_.kill_after, settings_.max_log_bytes};
+  out.lease_file = settings_.lease_file;
   out.argv = {settings_.ansible_playbook, "-i", dir.inventory().string()};
   out.argv.push_back((playbooks / spec.playbook).string());
   out.env = base_environment(settings_.extra_env);
@@ -245,6 +246,7 @@ std::map<std::string, std::string> base_environment(std::map<std::string, std::s
 
 std::unique_ptr<Runs> make_runs(Settings settings) {
   settings.runs_dir = fs::absolute(settings.runs_dir);
+  if (!settings.lease_file.empty()) settings.lease_file = fs::absolute(settings.lease_file);
   return std::make_unique<FileRuns>(std::move(settings));
 }
 

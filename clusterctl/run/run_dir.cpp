@@ -11,6 +11,12 @@ namespace {
 
 constexpr int kFormat = 1;
 
+RunState state_after_shim(const RunDir& dir) {
+  const auto exit = read_exit(dir);
+  if (exit && !exit->lease_lost) return {Phase::kFinished, *exit};
+  return {Phase::kInterrupted, std::nullopt, exit.has_value()};
+}
+
 }  // namespace
 
 bool path_exists(const fs::path& path) {
@@ -29,7 +35,8 @@ Status write_run_record(const RunDir& dir, const RunRecord& record) {
                      {"created", record.created},
                      {"control_dir", record.control_dir.string()},
                      {"kill_after_ms", record.kill_after.count()},
-                     {"max_log_bytes", record.max_log_bytes}};
+                     {"max_log_bytes", record.max_log_bytes},
+                     {"lease_file", record.lease_file.string()}};
   return create_file(dir.run_json(), dump_json(json, 1) + "\n", 0600);
 }
 
@@ -55,6 +62,7 @@ Result<RunRecord> read_run_record(const RunDir& dir) {
     out.control_dir = json->value("control_dir", "");
     out.kill_after = std::chrono::milliseconds(json->value("kill_after_ms", int64_t{10000}));
     out.max_log_bytes = json->value("max_log_bytes", size_t{256 << 20});
+    out.lease_file = json->value("lease_file", "");
   } catch (const Json::exception& e) {
     return fail(Code::kInternal, "run_format",
                 fmt::format("{} is damaged: {}", dir.run_json().string(), e.what()));
@@ -68,7 +76,8 @@ std::string exit_text(const Exit& exit) {
                     {"ended", exit.ended},
                     {"cancelled", exit.cancelled},
                     {"truncated", exit.truncated},
-                    {"events_lost", exit.events_lost}}) +
+                    {"events_lost", exit.events_lost},
+                    {"lease_lost", exit.lease_lost}}) +
          "\n";
 }
 
@@ -86,23 +95,22 @@ Result<Exit> read_exit(const RunDir& dir) {
   if (!code || !signal || !ended || !cancelled || !truncated || !lost || !json->contains("code")) {
     return fail(Code::kInternal, "run_format", fmt::format("{} is damaged", dir.exit().string()));
   }
-  return Exit{
-      static_cast<int>(*code), static_cast<int>(*signal), *cancelled, *truncated, *lost, *ended};
+  return Exit{static_cast<int>(*code),
+              static_cast<int>(*signal),
+              *cancelled,
+              *truncated,
+              *lost,
+              *ended,
+              get_bool(*json, "lease_lost").value_or(false)};
 }
 
 RunState read_state(const RunDir& dir) {
   // `started` is written while the lock is held, so a free lock afterwards means that the shim has
   // ended; it may have written exit.json in between.
-  if (path_exists(dir.exit())) {
-    if (const auto exit = read_exit(dir)) return {Phase::kFinished, *exit};
-    return {Phase::kInterrupted, std::nullopt};
-  }
+  if (path_exists(dir.exit())) return state_after_shim(dir);
   const bool started = path_exists(dir.started());
   if (FileLock::held(dir.lock())) return {Phase::kRunning, std::nullopt};
-  if (started) {
-    if (const auto exit = read_exit(dir)) return {Phase::kFinished, *exit};
-    return {Phase::kInterrupted, std::nullopt};
-  }
+  if (started) return state_after_shim(dir);
   return {path_exists(dir.run_json()) ? Phase::kPrepared : Phase::kUnknown, std::nullopt};
 }
 

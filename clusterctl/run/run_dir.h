@@ -44,6 +44,7 @@ struct RunRecord {
   fs::path control_dir;  // for ssh's control sockets; a short path outside the run directory
   std::chrono::milliseconds kill_after{10000};
   size_t max_log_bytes = 256 << 20;
+  fs::path lease_file = {};
 };
 Status write_run_record(const RunDir& dir, const RunRecord& record);
 Result<RunRecord> read_run_record(const RunDir& dir);

@@ -25,7 +25,7 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
-constexpr milliseconds kTick{200};          // how soon `cancel` is seen
+constexpr milliseconds kTick{200};          // how soon `cancel` and a lost lease are seen
 constexpr milliseconds kOrphanTick{20};     // while leftover processes are being ended
 constexpr milliseconds kOrphanGrace{2000};  // between TERM and KILL for what the child left behind
 constexpr milliseconds kGiveUp{10000};      // after KILL: such a process is stuck in the kernel
@@ -69,6 +69,12 @@ Supervisor::Begin Supervisor::begin(std::string& problem) {
   Status ok = open_all();
   if (ok && path_exists(dir_.cancel())) {  // asked to end before it began
     finish(Exit{kCancelledByPlugin, 0, true, false, false, ""});
+    return Begin::kRanAlready;
+  }
+  lease_ = LeaseWatch(record_.lease_file);
+  lease_lost_ = lease_.lost();
+  if (ok && lease_lost_) {
+    finish(Exit{kCannotStart, 0, false, false, false, "", true});
     return Begin::kRanAlready;
   }
   if (ok) ok = start_child();
@@ -217,6 +223,7 @@ void Supervisor::become_child(int error_fd) {
 void Supervisor::run() {
   while (!(ended_ && (childless_ || gave_up_))) {
     poll_inputs();
+    check_lease();
     pump_output(16 * kChunk);
     pump_events(16 * kChunk);
     reap();
@@ -231,7 +238,7 @@ void Supervisor::run() {
   const bool by_plugin =
       ended_->signal == 0 && ended_->code == kCancelledByPlugin && path_exists(dir_.cancel());
   finish(Exit{ended_->code, ended_->signal, by_plugin || (ending_now_ && !ended_->ok()), false,
-              events_lost_ || !waiting_.empty(), ""});
+              events_lost_ || !waiting_.empty(), "", lease_lost_ && ended_->signal == SIGKILL});
 }
 
 void Supervisor::poll_inputs() {
@@ -347,11 +354,18 @@ void Supervisor::check_cancel() {
   ::kill(-child_, SIGTERM);
 }
 
+// There is no grace, because another controller may soon work on the same nodes.
+void Supervisor::check_lease() {
+  if (lease_lost_) return;
+  lease_lost_ = lease_.lost();
+  if (lease_lost_ && !ended_) ::kill(-child_, SIGKILL);
+}
+
 void Supervisor::end_orphans() {
   const auto now = steady_clock::now();
   if (!orphans_since_) orphans_since_ = now;
   const milliseconds grace = ending_now_ ? record_.kill_after : kOrphanGrace;
-  const bool kill = now - *orphans_since_ >= grace;
+  const bool kill = lease_lost_ || now - *orphans_since_ >= grace;
   if (now - *orphans_since_ >= grace + kGiveUp) gave_up_ = true;
   // Ends ControlPersist masters and stray background jobs. We inherit their children, which the
   // next pass ends.
@@ -360,6 +374,8 @@ void Supervisor::end_orphans() {
 
 void Supervisor::finish(Exit exit) {
   (void)!remove_temporaries(dir_, record_.control_dir);
+  if (exit.lease_lost && lease_lost_)
+    log_->write(fmt::format("\n[clusterctl: the run was stopped: {}]\n", *lease_lost_));
   exit.truncated = log_ && log_->truncated();
   exit.ended = format_time(SystemClock().now());
   if (log_) log_->sync();

@@ -1,6 +1,6 @@
 // The shim's main loop, which runs one playbook and records its output, events and exit.
-// It also acts on cancel requests. It is single-threaded and uses process-wide state (signals,
-// waitpid for any child), so it must never run inside the daemon.
+// It also acts on cancel requests and on the lease. It is single-threaded and uses process-wide
+// state (signals, waitpid for any child), so it must never run inside the daemon.
 #pragma once
 
 #include <sys/types.h>
@@ -12,6 +12,7 @@
 
 #include "base/files.h"
 #include "base/process.h"
+#include "run/lease_watch.h"
 #include "run/output_log.h"
 #include "run/redactor.h"
 #include "run/run_dir.h"
@@ -45,6 +46,7 @@ class Supervisor {
   void wait_for_space();
   void reap();
   void check_cancel();
+  void check_lease();
   void end_orphans();
   void finish(Exit exit);
 
@@ -65,6 +67,8 @@ class Supervisor {
   std::optional<TimePoint> kill_at_;  // when the child's process group gets SIGKILL
   std::optional<TimePoint> orphans_since_;
   bool gave_up_ = false;
+  LeaseWatch lease_;
+  std::optional<std::string> lease_lost_;  // the reason
 };
 
 }  // namespace clusterctl::run
