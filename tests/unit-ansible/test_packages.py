@@ -235,3 +235,11 @@ def test_the_blacklist_adds_to_the_operators_and_can_be_turned_off(node):
     assert not differs(["docker.io", "runc"]) and differs([])
     assert node.run("present", blacklist=[])["changed"] and listed() == ["linux-"]
     assert differs(["docker.io"])
+
+
+def test_a_controller_of_a_group_keeps_its_etcd(node, monkeypatch):
+    monkeypatch.setattr(clusterctl_own_packages, "GROUP", str(node.root))
+    monkeypatch.setattr(clusterctl_own_packages, "ETCD_PACKAGES", {"runtime"})
+    node.run("present", "engine", "tool")
+    assert "runtime (needed by the controller on this machine)" in node.run("absent", "engine")["msg"]
+    assert set(node.states()) == {"runtime", "library"}

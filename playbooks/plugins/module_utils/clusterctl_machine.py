@@ -34,6 +34,15 @@ def processes():
     return [(int(path.split("/")[2]), read_text(path).split("\0")) for path in glob.glob("/proc/[0-9]*/cmdline")]
 
 
+def etcd_processes():
+    """Returns the processes of etcd like processes(), but not the one in which a group of controllers keeps its state."""
+    def serves_controllers(words):
+        folders = [os.path.dirname(word.partition("=")[2]) for word in words if word.startswith("--data-dir=")]
+        return any(os.path.basename(folder) == "group" and os.path.exists(folder + "/member.json") for folder in folders)
+
+    return [(pid, words) for pid, words in processes() if os.path.basename(words[0]) == "etcd" and not serves_controllers(words)]
+
+
 def memory_mb() -> int:
     """Returns the memory in MB as vendors count it, or 0 if it is unknown. A machine shows a little less than is built in."""
     return next((int(line.split()[1]) // 1000 for line in read_text("/proc/meminfo").splitlines() if line.startswith("MemTotal:")), 0)

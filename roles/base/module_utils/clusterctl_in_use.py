@@ -11,7 +11,7 @@ from typing import Any, Dict, List
 
 from ansible.module_utils import clusterctl_dockerd as dockerd
 from ansible.module_utils.clusterctl_engine import Engine, EngineError, is_probe
-from ansible.module_utils.clusterctl_machine import processes, read_text
+from ansible.module_utils.clusterctl_machine import etcd_processes, processes, read_text
 from ansible.module_utils.clusterctl_network import host_of
 from ansible.module_utils.clusterctl_systemd import show_all
 
@@ -90,7 +90,7 @@ def etcd_folders(data_dir: str) -> List[str]:
     candidates = [data_dir, ETCD_HOME] + glob.glob(ETCD_HOME + "/*") + glob.glob("/var/lib/clusterctl-volplugin/*")
     texts = [read_text(path) for path in ["/etc/default/etcd", "/etc/systemd/system/etcd.service"] + glob.glob(ETCD_CONFIG + "/*.[cy]*")]
     texts += [read_text(path) for path in glob.glob("/etc/systemd/system/etcd.service.d/*.conf")]
-    texts += [" ".join(words) for _pid, words in processes() if os.path.basename(words[0]) == "etcd"]
+    texts += [" ".join(words) for _pid, words in etcd_processes()]
     for text in texts:
         candidates += re.findall(r"""^[^#\n]*?(?:ETCD_DATA_DIR|data-dir)["']?[=: ]+["']?(/[^\s"',]+)""", text, re.M)
     return sorted({os.path.realpath(folder) for folder in candidates if glob.glob(glob.escape(folder) + "/member/wal/*.wal")})

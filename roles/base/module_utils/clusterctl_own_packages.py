@@ -11,6 +11,8 @@ from ansible.module_utils.clusterctl_notes import write_note
 from ansible.module_utils.clusterctl_problem import Problem
 
 Record = Dict[str, Any]
+GROUP = "/var/lib/clusterctl/group"  # Only a controller of a group has it.
+ETCD_PACKAGES = {"etcd", "etcd-server"}
 
 
 def begin(path: str, record: Record, manager: Any, requested: List[str]) -> None:
@@ -65,6 +67,8 @@ def removable(record: Record, manager: Any, named: Set[str]) -> Tuple[List[str],
     if not ours:
         return [], {}
     kept = {name: "marked as manually installed" for name in ours & manager.manual() if not was_requested(name, record, manager, named)}
+    if os.path.exists(GROUP):
+        kept.update(dict.fromkeys(ours & ETCD_PACKAGES, "needed by the controller on this machine"))
     candidates = ours - set(kept)
 
     def obstacle(names: List[str]) -> str:

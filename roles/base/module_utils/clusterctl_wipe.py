@@ -10,7 +10,7 @@ from ansible.module_utils import clusterctl_in_use as in_use
 from ansible.module_utils.clusterctl_before import FOLDER
 from ansible.module_utils.clusterctl_engine import Engine, EngineError, segment
 from ansible.module_utils.clusterctl_files import Files
-from ansible.module_utils.clusterctl_machine import processes
+from ansible.module_utils.clusterctl_machine import etcd_processes
 from ansible.module_utils.clusterctl_problem import Problem
 
 
@@ -41,8 +41,8 @@ def stop_services(module: Any, held: Dict[str, Any]) -> None:
     if units:
         module.run_command(["systemctl", "disable", "--now", "--quiet", "--"] + units, check_rc=True)
     own_root = os.readlink("/proc/self/ns/mnt")
-    for pid, words in processes() if held["etcd"] else []:
-        if os.path.basename(words[0]) == "etcd" and os.path.realpath("/proc/%d/ns/mnt" % pid).endswith(own_root):
+    for pid, _words in etcd_processes() if held["etcd"] else []:
+        if os.path.realpath("/proc/%d/ns/mnt" % pid).endswith(own_root):
             raise Problem("an etcd outside etcd.service still uses %s (process %d): stop it first" % (", ".join(held["etcd"]), pid))
     if os.path.exists("/etc/systemd/system/etcd.service.d/clusterctl.conf"):
         for name in ("member.crt", "ca.crt", "revoked.crl"):  # The other controller has signed them.

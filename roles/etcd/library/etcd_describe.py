@@ -24,7 +24,7 @@ from ansible.module_utils import clusterctl_in_use as in_use
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_certificate import X509
 from ansible.module_utils.clusterctl_description import Description, unusual
-from ansible.module_utils.clusterctl_machine import processes, read_text
+from ansible.module_utils.clusterctl_machine import etcd_processes, read_text
 from ansible.module_utils.clusterctl_network import as_address, host_of
 from ansible.module_utils.clusterctl_notes import read_note
 from ansible.module_utils.clusterctl_problem import Problem
@@ -88,9 +88,9 @@ def describe_own(module: Any, told: Description, config: Dict[str, Any]) -> None
 
 def runs_etcd() -> bool:
     """An etcd in a container, such as that of UCP, is a workload. The store of volplugin has a configuration of clusterctl."""
-    for pid, words in processes():
+    for pid, words in etcd_processes():
         with contextlib.suppress(OSError):
-            if os.path.basename(words[0]) == "etcd" and "/etc/clusterctl-" not in " ".join(words):
+            if "/etc/clusterctl-" not in " ".join(words):
                 if os.readlink("/proc/%d/ns/pid" % pid) == os.readlink("/proc/self/ns/pid"):
                     return True
     return False
