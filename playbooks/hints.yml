@@ -19,6 +19,10 @@ causes:
     text: "not attempted: first manager"
     hint: fix the cause on the first manager, then repeat the command
 
+  - code: other_controller
+    text: "serves another controller"
+    hint: "stop this controller and use the one that has taken {node} over; if that one is gone, see \"Two controllers\" in docs/backup.md"
+
   # ---- reaching the node ------------------------------------------------------------------------
   - code: jump_forwarding_refused
     text: "administratively prohibited"

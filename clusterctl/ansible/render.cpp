@@ -41,7 +41,7 @@ Status check_host(const Host& host, const RunInput& input) {
   if (!is_word(host.id))
     return fail(Code::kInvalid, "bad_name", fmt::format("node {} has no usable id", host.name));
   static const std::set<std::string> kReserved = {"all", "ungrouped", "clusterctl_targets",
-                                                  "clusterctl_peers"};
+                                                  "clusterctl_peers", "clusterctl_gated"};
   if (!host.host_group.empty() && (!is_word(host.host_group) || kReserved.count(host.host_group))) {
     return fail(Code::kInvalid, "bad_name",
                 fmt::format("{}: the host group \"{}\" cannot be used", host.name,
@@ -125,6 +125,7 @@ Json host_vars(const Host& host, const RunInput& input) {
   out["clusterctl_recorded"] = unsafe_value(Json(host.recorded));
   out["clusterctl_availability"] = fleet::word(host.availability);
   if (!host.existing.empty()) out["clusterctl_existing"] = host.existing;
+  if (!host.gate.empty()) out["clusterctl_gate"] = unsafe_text(host.gate);
   if (host.returning) out["clusterctl_returning"] = true;
   if (host.adopted) out["clusterctl_adopted"] = true;
   if (!host.note.empty()) out["clusterctl_note"] = unsafe_value(host.note);
@@ -171,6 +172,8 @@ std::string inventory_text(const RunInput& input) {
   for (const Host& host : input.hosts) {
     (host.target ? targets : peers)[host.name] = host_vars(host, input);
     if (!host.host_group.empty()) groups[host.host_group]["hosts"][host.name] = Ordered::object();
+    // The playbooks give this group their shell plugin. Those of earlier releases have none.
+    if (!host.gate.empty()) groups["clusterctl_gated"]["hosts"][host.name] = Ordered::object();
   }
   Ordered children = Ordered::object();
   children["clusterctl_targets"]["hosts"] = std::move(targets);

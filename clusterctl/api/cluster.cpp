@@ -41,6 +41,7 @@ Response answer(const fleet::Cluster& cluster, const Controller& c) {
                          {"max_unavailable", cluster.max_unavailable},
                          {"drift_policy", cluster.drift_policy},
                          {"version", cluster.version},
+                         {"term", cluster.term},
                          {"host_groups", c.core().catalog().host_group_names()},
                          {"capabilities", c.core().catalog().capabilities()},
                          {"ssh_public_key",

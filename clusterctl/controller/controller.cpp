@@ -13,6 +13,7 @@
 #include "controller/jobs/jobs.h"
 #include "controller/jobs/side_runs.h"
 #include "controller/jobs/steppers.h"
+#include "controller/jobs/takeover.h"
 #include "controller/nodes/discoveries.h"
 #include "controller/nodes/globals.h"
 #include "controller/nodes/join_requests.h"
@@ -39,6 +40,7 @@ void pause_restored_jobs(const State& restored, Change& change) {
     if (job::is_final(stored->state) || stored->cancel_requested) continue;
     job::Job& job = change.jobs[id] = *stored;
     job.pause.requested = true;
+    for (job::StageStatus& stage : job.stages) stage.orphaned = false;
     ++job.resource_version;
     change.add_event("job.paused", "", id, "pause requested by a restore");
   }
@@ -57,7 +59,11 @@ Status record_start(Edit& edit) {
   edit.change.add_event("daemon.started", "", "",
                         fmt::format("{} nodes, {} jobs", edit.state()->fleet->nodes.size(),
                                     edit.state()->jobs.size()));
-  if (edit.core().settings().restored) pause_restored_jobs(*edit.state(), edit.change);
+  if (edit.core().settings().restored) {
+    pause_restored_jobs(*edit.state(), edit.change);
+  } else if (edit.core().settings().takeover) {
+    orphan_open_runs(edit);
+  }
   if (!edit.core().settings().trial) tidy_ssh_keys(edit.core().settings(), *edit.state());
   return edit.commit();
 }

@@ -82,6 +82,10 @@ std::span<const ConditionType> condition_types() {
        .meaning = "Another node has taken this node's place.",
        .severity = Severity::kNote,
        .cleared_by = {kApplied}},
+      {.word = condition::kSuperseded,
+       .meaning = "The node serves another controller, and has refused this one.",
+       .severity = Severity::kNeedsOperator,
+       .cleared_by = {kWorkSucceeded, kApplied, kVerified}},
   };
   return kTypes;
 }

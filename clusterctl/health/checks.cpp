@@ -147,6 +147,7 @@ const std::vector<ConditionWords> kConditionWords{
   {fleet::condition::kIdentityConflict, "two machines claim one node", "see docs/identity.md"},
   {fleet::condition::kHardwareReplaced, "the hardware has changed", "confirm it if that was meant"},
   {fleet::condition::kHostKeyChanged, "the host key has changed", "forget the old key if the machine was reinstalled"},
+  {fleet::condition::kSuperseded, "another controller has taken over", "stop this controller and use the other one; see docs/backup.md"},
   {fleet::condition::kLeaveRequested, "asked to leave", "decommission it, which deletes its containers and volumes"},
   {fleet::condition::kMaintenanceOverdue, "maintenance is overdue", "end it, or enter it again with a later end"},
   {fleet::condition::kNeedsVerification, "a verification is due", "verify the node",

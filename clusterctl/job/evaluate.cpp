@@ -51,7 +51,9 @@ class Evaluation {
       out_.hint = "free space in the state directory";
     } else if (run.phase == run::Phase::kInterrupted) {
       out_.state = StageState::kInterrupted;
-      out_.error = "the run was interrupted: its processes ended without a result";
+      out_.error = stage_.orphaned
+                       ? "the run was interrupted: its controller lost the lead"
+                       : "the run was interrupted: its processes ended without a result";
     } else if (result_.cancelled() || (run.exit && run.exit->cancelled)) {
       out_.state = StageState::kCancelled;
       out_.error = "cancelled";

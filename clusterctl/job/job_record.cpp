@@ -170,6 +170,7 @@ Json stage_json(const StageStatus& s) {
            {"started", time_number(s.started)},
            {"ended", time_number(s.ended)},
            {"fences", s.fences}};
+  if (s.orphaned) out["orphaned"] = true;
   if (!s.reports.empty()) out["reports"] = s.reports;
   return out;
 }
@@ -184,6 +185,7 @@ StageStatus stage_from(const Json& j) {
   s.started = time_from(j.at("started"));
   s.ended = time_from(j.at("ended"));
   s.fences = j.value("fences", std::vector<std::string>());
+  s.orphaned = j.value("orphaned", false);
   s.reports = j.value("reports", std::map<std::string, Json>());
   return s;
 }
@@ -247,6 +249,7 @@ Json control_json(const Job& job) {
             {"continued_by", c.continued_by},
             {"taken", c.taken},
             {"order", c.order},
+            {"resumed_at", c.resumed_at},
             {"passed", c.passed},
             {"keeps_secrets", c.keeps_secrets},
             {"secrets_gone", c.secrets_gone}}}};
@@ -260,10 +263,14 @@ void control_from(const Json& j, Job& job) {
   const Json& overrun = j.at("overrun");
   job.overrun = {overrun.at("reason"), overrun.at("error"), time_from(overrun.at("at"))};
   const Json& c = j.at("continuation");
-  job.continuation = {
-      c.at("continues"),   c.at("continued_by"),  c.value("taken", std::set<std::string>()),
-      c.at("passed"),      c.at("keeps_secrets"), c.at("secrets_gone"),
-      c.value("order", "")};
+  job.continuation = {c.at("continues"),
+                      c.at("continued_by"),
+                      c.value("taken", std::set<std::string>()),
+                      c.at("passed"),
+                      c.at("keeps_secrets"),
+                      c.at("secrets_gone"),
+                      c.value("order", ""),
+                      c.value("resumed_at", std::set<std::string>())};
 }
 
 Json undo_steps_json(const std::vector<UndoEntry>& ledger) {

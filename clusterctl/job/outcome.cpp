@@ -4,6 +4,7 @@
 
 #include "base/strings.h"
 #include "job/causes.h"
+#include "job/gate.h"
 #include "job/rollback.h"
 #include "plan/kinds.h"
 
@@ -120,7 +121,7 @@ std::vector<StageStatus> undo_stages_for_failed(const Job& job, const fleet::Sna
   bool lost_manager = false;
   for (const NodeOutcome& n : job.nodes) {
     const bool left_halfway = n.state == OutcomeState::kRunning && !job.reason.empty();
-    if (!n.touched || !(has_failed(n) || left_halfway)) continue;
+    if (!n.touched || was_shut_out(n) || !(has_failed(n) || left_halfway)) continue;
     broken.push_back(n.node);
     lost_manager = lost_manager || job.work.roles.at(n.node) == fleet::Role::kManager;
   }

@@ -4,6 +4,7 @@
 
 #include "base/strings.h"
 #include "base/versions.h"
+#include "job/gate.h"
 
 namespace clusterctl::job {
 namespace {
@@ -36,7 +37,7 @@ std::optional<StageStatus> rollback_stage(const Job& job, const catalog::Catalog
   if (!service || request.keep_on_failure || job.reason == "interrupted") return std::nullopt;
   std::set<std::string> failed;
   for (const NodeOutcome& n : job.nodes) {
-    if (n.state == OutcomeState::kFailed && n.touched && n.cleanup.empty() &&
+    if (n.state == OutcomeState::kFailed && n.touched && n.cleanup.empty() && !was_shut_out(n) &&
         allows_rollback(*service, former_version(job, n.node), request.version))
       failed.insert(n.node);
   }

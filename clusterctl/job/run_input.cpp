@@ -8,6 +8,7 @@
 #include "base/strings.h"
 #include "fleet/backups.h"
 #include "job/early_verify.h"
+#include "job/gate.h"
 #include "job/undo.h"
 #include "plan/added_services.h"
 #include "plan/adopted.h"
@@ -165,6 +166,8 @@ class InputBuilder {
 
   void add_ownership(ansible::Host& host, const fleet::Node& node) const {
     host.adopted = node.status.adopted.has_value();
+    host.gate = gate_pass(fleet_->cluster, job_, stage_, node,
+                          host.target && (is_newcomer(node, job_) || !node.status.applied));
     if (!host.target) return;
     if (cleans(stage_.def) && plan::wipes_adopted(job_.request, node)) host.existing = "wipe";
     if (applies_variables(job_, stage_.def) || stage_.def.vars.compare)

@@ -161,6 +161,7 @@ Stepper::Next Stepper::step(StageStatus& stage, std::stop_token stop) {
     if (prepare(stage) == Next::kDetached) return Next::kDetached;
     if (is_final(stage.state)) return Next::kContinue;
   }
+  if (stage.orphaned) return follow_orphan(stage, stop);
   const run::RunState state = c_.runs.look(stage.run);
   // A run whose folder is gone may have started, since the record may come from a backup. It is not
   // started again, and `follow` reports it as interrupted.
@@ -254,17 +255,6 @@ std::optional<Stepper::Next> Stepper::take_out(const StageStatus& stage) {
   give_up("budget", done.error().message);
   job_.hint = done.error().hint;
   return Next::kContinue;
-}
-
-Stepper::Next Stepper::follow(StageStatus& stage, std::stop_token stop) {
-  ansible::RunResult result;
-  const run::RunState state =
-      c_.runs.follow(stage.run, stop, [&](std::string_view line) { result.feed_line(line); });
-  if (state.phase != run::Phase::kFinished && state.phase != run::Phase::kInterrupted)
-    return Next::kDetached;
-  if (!conclude(stage, state, result)) return Next::kDetached;
-  if (!job_.reason.empty() && !stage.added_to_undo) skip_planned();
-  return conclude_early_verify(stage, state, result) ? Next::kContinue : Next::kDetached;
 }
 
 std::set<std::string> Stepper::own_nodes() const {

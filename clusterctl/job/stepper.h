@@ -31,6 +31,8 @@ class Stepper {
   std::optional<Next> take_out(const StageStatus& stage);
   Next prepare(StageStatus& stage);
   Next follow(StageStatus& stage, std::stop_token stop);
+  Next follow_orphan(StageStatus& stage, std::stop_token stop);
+  Next end_stage(StageStatus& stage, const run::RunState& state, const ansible::RunResult& result);
   bool conclude(StageStatus& stage, const run::RunState& state, const ansible::RunResult& result);
   bool conclude_early_verify(const StageStatus& site, const run::RunState& state,
                              const ansible::RunResult& result);

@@ -1,4 +1,4 @@
-// Judges a run that has ended, and stores what its stage has shown and changed.
+// Follows a run to its end, judges it, and stores what its stage has shown and changed.
 #include <fmt/format.h>
 
 #include "base/log.h"
@@ -6,6 +6,7 @@
 #include "job/early_verify.h"
 #include "job/evaluate.h"
 #include "job/fence.h"
+#include "job/gate.h"
 #include "job/host_names.h"
 #include "job/node_warnings.h"
 #include "job/outcome.h"
@@ -31,6 +32,35 @@ bool lacks_events(const ansible::RunResult& result, const run::RunState& state) 
 }
 
 }  // namespace
+
+Stepper::Next Stepper::follow(StageStatus& stage, std::stop_token stop) {
+  ansible::RunResult result;
+  const run::RunState state =
+      c_.runs.follow(stage.run, stop, [&](std::string_view line) { result.feed_line(line); });
+  if (state.phase != run::Phase::kFinished && state.phase != run::Phase::kInterrupted)
+    return Next::kDetached;
+  return end_stage(stage, state, result);
+}
+
+// Ends the run of a former leader. Its result counts only if it was complete on this machine.
+Stepper::Next Stepper::follow_orphan(StageStatus& stage, std::stop_token stop) {
+  (void)c_.runs.cancel(stage.run, true);
+  ansible::RunResult result;
+  run::RunState state =
+      c_.runs.follow(stage.run, stop, [&](std::string_view line) { result.feed_line(line); });
+  if (state.phase == run::Phase::kRunning) return Next::kDetached;
+  if (!state.exit || (state.exit->cancelled && !cancel_wanted()))
+    state = {run::Phase::kInterrupted, std::nullopt};
+  return end_stage(stage, state, result);
+}
+
+Stepper::Next Stepper::end_stage(StageStatus& stage, const run::RunState& state,
+                                 const ansible::RunResult& result) {
+  stage.orphaned = stage.orphaned || state.lease_lost;
+  if (!conclude(stage, state, result)) return Next::kDetached;
+  if (!job_.reason.empty() && !stage.added_to_undo) skip_planned();
+  return conclude_early_verify(stage, state, result) ? Next::kContinue : Next::kDetached;
+}
 
 // Ends the verify stage after `site` if that run has shown all nodes to be healthy. Returns false
 // if this could not be stored.
@@ -89,6 +119,9 @@ bool Stepper::conclude(StageStatus& stage, const run::RunState& state,
       if (const auto key = keys.find(change.id); key != keys.end()) change.host_key = key->second;
     }
   }
+  const auto refusal = note_refusals(job_, *fleet, result, now, outcome);
+  // A member that refuses to be observed must not pass for a dead one.
+  if (refusal && counts_members(stage.def)) fail_stage(stage, *refusal);
   const bool was_running = job_.reason.empty();
   if (was_running && stops_job(job_, stage, outcome)) {
     if (job_.reason == "cancelled") name_overrun();

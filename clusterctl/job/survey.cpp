@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "job/gate.h"
 
 namespace clusterctl::job {
 namespace {
@@ -136,7 +137,8 @@ void record_drain_warnings(Job& job, const StageStatus& stage, const ansible::Ru
 }
 
 bool was_refused(const NodeOutcome& node) {
-  return !node.touched && (node.code == "cannot_move" || node.code == "autolock");
+  return !node.touched &&
+         (node.code == "cannot_move" || node.code == "autolock" || was_shut_out(node));
 }
 
 }  // namespace clusterctl::job

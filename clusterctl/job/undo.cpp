@@ -4,6 +4,7 @@
 #include <set>
 
 #include "fleet/words.h"
+#include "job/gate.h"
 #include "job/maintenance.h"
 #include "plan/kinds.h"
 
@@ -26,6 +27,10 @@ bool missed_its_aim(const Job& job, const std::string& node) {
   if (!n || n->state == OutcomeState::kSucceeded || stays_in_maintenance(job, *n)) return false;
   if (n->touched && plan::kind_of(job.part_of(node)).leaves) return false;  // It is partly gone.
   return has_failed(*n) || !job.reason.empty();
+}
+
+bool needs_undo(const Job& job, const std::string& node) {
+  return missed_its_aim(job, node) && !was_shut_out(*job.outcome(node));
 }
 
 // A change that is the aim of the job stays when it was made.
@@ -81,7 +86,7 @@ std::optional<StageStatus> handover_back(const Job& job, const fleet::Snapshot& 
                                          const catalog::Catalog& catalog) {
   std::map<bool, std::set<std::string>> back;
   for (const UndoEntry& e : job.undo_steps) {
-    if (e.what == kHandover && is_open(e.state) && missed_its_aim(job, e.node))
+    if (e.what == kHandover && is_open(e.state) && needs_undo(job, e.node))
       back[e.from == side(true)].insert(e.node);
   }
   const Tries before = tries(job, fleet, true);
@@ -133,7 +138,7 @@ std::optional<StageStatus> undo_stage(const Job& job, const fleet::Snapshot& fle
   std::map<std::string, fleet::Availability> back;
   for (const UndoEntry& e : job.undo_steps) {
     const auto from = fleet::from_word<fleet::Availability>(e.from);
-    if (e.what == kAvailability && is_open(e.state) && from && missed_its_aim(job, e.node))
+    if (e.what == kAvailability && is_open(e.state) && from && needs_undo(job, e.node))
       back[e.node] = *from;
   }
   const Tries before = tries(job, fleet, false);

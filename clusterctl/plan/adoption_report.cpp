@@ -122,6 +122,10 @@ MachineReport read_machine_report(const Json& fact) {
   // A node that a lost controller had adopted has a record too, but it is still the operator's.
   out.made_by_clusterctl = !made_by.empty() && !reported_flag(made_by, "adopted");
   out.cluster_name = reported_text(made_by, "cluster_name");
+  constexpr int64_t kHighestTerm = int64_t{1} << 52;  // The next ones still fit every JSON reader.
+  if (fact.is_object())
+    out.term = static_cast<uint64_t>(
+        std::clamp<int64_t>(get_int(fact, "term").value_or(0), 0, kHighestTerm));
   return out;
 }
 

@@ -133,7 +133,8 @@ def test_a_backup_under_twenty_jobs_is_restored_elsewhere(stopped, other):
     wait_for(lambda: other.job(queued)["state"] == "paused", "the queued job to pause")
     assert other.double.calls() == []
     assert other.get("/v1/events?since=0&limit=100").ok()["events"] == events
-    assert other.get("/v1/cluster").ok() == cluster
+    now = other.get("/v1/cluster").ok()
+    assert now == dict(cluster, term=now["term"], version=cluster["version"] + 1) and now["term"] > cluster["term"]
     assert log and succeeds(other.cli("job", "logs", first)) == log
     for token in (own_token, named_token):
         other.get("/v1/nodes", via="tcp", headers={"Authorization": "Bearer " + token}).ok()

@@ -20,7 +20,7 @@ class AdoptionMixin:
             swarm = {"state": "active", "cluster_id": "swarm1", "node_id": services["swarm"], "manager": is_manager,
                      "managers": [self.cluster.state["nodes"][one]["addr"] for one in self.cluster.managers("swarm")],
                      "members": self.swarm_members() if is_manager else []}
-        report = {"v": 1, "host_name": node.get("host_name", name), "swarm": swarm, "found": list(services), "vars": {},
+        report = {"v": 1, "host_name": node.get("host_name", name), "swarm": swarm, "found": list(services), "vars": {}, "term": self.gates.term_to_beat(name),
                   "versions": {service: SERVICE_VERSIONS.get(service, "1") for service in services},
                   "cluster_vars": {"etcd_provider": "clusterctl" if "etcd" in services else "none"} if is_manager else {}}
         return dict(report, **node.get("described", {}))

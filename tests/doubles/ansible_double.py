@@ -294,6 +294,7 @@ class Orders:
         self.folder = folder
         self.down = list(control.get("down", []))
         self.hardware = control.get("hardware", {})
+        self.terms = control.get("terms", True)
         self.words = []
         for key in ("*", stem):
             entries = control.get(key, [])

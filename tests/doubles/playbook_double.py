@@ -10,6 +10,7 @@ from adopt_double import AdoptionMixin
 from ansible_double import QUORUM_SERVICES, Cancelled, Cluster, Events, Given, Orders, write_whole
 from backup_double import backup
 from authority_double import authority
+from gate_double import Gates
 from restore_double import reconnect, redirect, restore
 from recover_double import assess, recover
 from rotation_double import rotate_keys, rotate_ssh
@@ -30,6 +31,7 @@ class Playbook(AdoptionMixin):
         self.given, self.cluster, self.events, self.orders = given, cluster, events, orders
         self.targets = given.group("clusterctl_targets")
         self.peers = given.group("clusterctl_peers")
+        self.gates = Gates(given, orders)
         self.failed = set()
         self.unhealthy = {}
         self.seconds = sum(float(w[0]) for w in orders.all("slow"))
@@ -47,6 +49,14 @@ class Playbook(AdoptionMixin):
     def alive(self, hosts):
         return [h for h in hosts if h not in self.failed]
 
+    def admitted(self, host, through=""):
+        """Fails the host if the machine on which its task runs serves another controller."""
+        refusal = self.gates.refusal(through or host)
+        if refusal:
+            self.events.result(host, "failed", msg=refusal, rc=1, **({"delegate": through} if through else {}))
+            self.failed.add(host)
+        return not refusal
+
     def begin(self, hosts, ignore_unreachable=False):
         self.events.task("Begin", action="clusterctl_node")
         for host in list(hosts):
@@ -55,7 +65,7 @@ class Playbook(AdoptionMixin):
                 self.events.result(host, "unreachable", ignored=ignore_unreachable, module=True,
                                    msg="Failed to connect to the host via ssh: " + why)
                 self.failed.add(host)
-            else:
+            elif self.admitted(host):
                 self.events.result(host)
                 if self.given.stem != "forget":
                     self.events.fact(host, "clusterctl_hardware", dict({
@@ -75,7 +85,7 @@ class Playbook(AdoptionMixin):
         def attempt(host):
             """Returns whether something changed, or the text of a failure."""
             try:
-                return self.orders.about("fail-host").get((host, service)) or bool(act(host))
+                return self.gates.refusal(host) or self.orders.about("fail-host").get((host, service)) or bool(act(host))
             except ValueError as error:
                 return str(error)
 
@@ -84,11 +94,12 @@ class Playbook(AdoptionMixin):
         for host, outcome in zip(hosts, outcomes):
             if (host, service) in self.orders.about("ignored-failure"):
                 self.events.result(host, "failed", ignored=True, msg="this one does not matter", rc=1)
+            if not isinstance(outcome, str):  # A newer term that has come meanwhile has ended the task.
+                outcome = self.gates.refusal(host, lambda host=host: self.ledger(host, service, door)) or outcome
             if isinstance(outcome, str):
                 self.events.result(host, "failed", msg=outcome, rc=1, stderr="the double's standard error")
                 self.failed.add(host)
             else:
-                self.ledger(host, service, door)
                 self.events.result(host, changed=outcome)
 
     def ledger(self, host, service, door):
@@ -340,13 +351,13 @@ class Playbook(AdoptionMixin):
                 self.events.result(host, "unreachable", delegate=peer, msg="Failed to connect to the host via ssh: connect to host %s port 22: "
                                    "No route to host" % self.var(peer, "ansible_host", peer))
                 self.failed.add(host)
-            else:
+            elif self.admitted(host, peer):
                 self.events.result(host, delegate=peer)
         wanted = {host: self.var(host, "clusterctl_availability", "active") for host in self.targets}
         if self.orders.has("pinned"):
             self.refuse_drains([host for host in self.alive(self.targets) if wanted[host] == "drain"], peer)
         self.events.task("Set the availability", service="swarm", door="availability", action="clusterctl_swarm")
-        for host in self.alive(self.targets):
+        for host in [host for host in self.alive(self.targets) if self.admitted(host, peer)]:
             changed = self.cluster.set_availability(host, wanted[host])
             if changed is None:
                 self.events.result(host, "failed", delegate=peer, msg="the cluster does not list %s" % host)
@@ -385,6 +396,8 @@ class Playbook(AdoptionMixin):
                 self.service_task([h for h in group if service in self.services(h)], service, "cleanup",
                                   lambda host: self.cluster.leave(host, service))
         for host in self.alive(hosts):
+            if "base" in self.services(host):
+                self.gates.release(host)
             if self.warnings("cleanup-warning", host):
                 self.events.fact(host, "clusterctl_warnings", self.warnings("cleanup-warning", host))
 

@@ -186,8 +186,8 @@ def test_every_condition_is_true_or_false():
 
 
 def test_nothing_stands_beside_the_playbooks():
-    """It would override what the controller says."""
-    assert not (TOP / "playbooks" / "group_vars").exists() and not (TOP / "playbooks" / "host_vars").exists()
+    """It would override what the controller says. The controller leaves only the shell of the gate to the playbooks."""
+    assert {path.name: list(read(path)) for path in TOP.glob("playbooks/*_vars/*")} == {"clusterctl_gated.yml": ["ansible_shell_type"]}
     for name in ("group_vars", "host_vars"):
         assert os.readlink(TOP / "inventory" / name) == "../" + name
 

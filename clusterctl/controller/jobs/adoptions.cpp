@@ -9,6 +9,7 @@
 #include "controller/jobs/adoption_look.h"
 #include "controller/nodes/busy_hint.h"
 #include "controller/nodes/node_records.h"
+#include "controller/state/term.h"
 #include "controller/vars/variable_types.h"
 #include "fleet/input_checks.h"
 #include "plan/adopted.h"
@@ -70,6 +71,34 @@ Status put_adopted_records(Edit& edit, plan::Adoption& adoption) {
     edit.change.cluster = adoption.after.cluster;
     edit.change.add_event("cluster.updated", "", "", adoption.after.cluster.name);
   }
+  return {};
+}
+
+// A controller that only adds members without a gate to its cluster keeps its term.
+Status raise_term_for(Edit& edit, const plan::SwarmFindings& findings) {
+  const auto now = edit.state();
+  uint64_t seen = 0;
+  bool gated = false;
+  const auto note = [&](const plan::AskedMachine& machine) {
+    const uint64_t term = machine.report ? machine.report->term : 0;
+    const auto node = now->fleet->nodes.find(machine.node);
+    seen = std::max(seen, term);
+    gated |= term > 0 && (node == now->fleet->nodes.end() || !is_commissioned(node->second));
+  };
+  note(findings.manager);
+  std::ranges::for_each(findings.others, note);
+  const bool has_cluster =
+      std::any_of(now->fleet->nodes.begin(), now->fleet->nodes.end(),
+                  [](const auto& entry) { return is_commissioned(entry.second); });
+  if (has_cluster && !gated) return {};
+  for (const auto& [id, job] : now->jobs) {
+    if (!has_cluster || job->state != job::State::kRunning) continue;
+    return fail(
+        Code::kConflict, "busy",
+        fmt::format("the adoption begins a new term, which would end the runs of job {}", id),
+        busy_hint(*job));
+  }
+  raise_term_above_older(edit, seen);
   return {};
 }
 
@@ -194,6 +223,7 @@ Result<Accepted> Adoptions::accept(Edit& edit, plan::Request request, const Orig
   if (request.dry_run)
     return Accepted{std::nullopt, plan::to_json(*plan, adoption->after), {}, false};
   if (auto ok = put_adopted_records(edit, *adoption); !ok) return fail(ok.error());
+  if (auto ok = raise_term_for(edit, **findings); !ok) return fail(ok.error());
   auto job = commit_new_job(edit, request, *plan, origin);
   if (!job) return fail(job.error());
   return Accepted{std::move(*job), {}, {}, false};

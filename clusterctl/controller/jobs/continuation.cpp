@@ -75,9 +75,10 @@ Result<plan::Request> continuation_request(const State& now, const job::Job& old
     if (!keeps_nodes && kind.targets == plan::Targets::kNodes)
       request.nodes.push_back(now.fleet->nodes.at(n->node).name);
   }
-  if (auto ok = check_in_no_other_job(now, old, ids); !ok) return fail(ok.error());
-  if (what.resume) {  // the nodes must be as the job left them
-    if (auto ok = Resumable(now).check(old); !ok) return fail(ok.error());
+  if (!what.by_itself) {  // Otherwise `old` has held its nodes until this moment.
+    Status ok = check_in_no_other_job(now, old, ids);
+    if (ok && what.resume) ok = Resumable(now).check(old);  // The nodes must be as it left them.
+    if (!ok) return fail(ok.error());
   }
   if (auto vars = resolve_secrets(request.vars, now.secrets); !vars) {
     return fail(Code::kConflict, "secrets_gone",

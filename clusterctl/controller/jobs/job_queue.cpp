@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 #include <string_view>
 
@@ -138,8 +139,10 @@ Result<job::Job> put_new_job(Edit& edit, const plan::Request& request, const pla
     set_spec_override(spec, wanted->second);
     if (fleet::set_spec(after, std::move(spec))) edit.change.nodes[id] = std::move(after);
   }
-  if (origin.continues)
-    inherit_from(*edit.state(), *origin.continues, origin.what, job, edit.change);
+  if (origin.continues) {
+    inherit_from(origin.state ? *origin.state : *edit.state(), *origin.continues, origin.what, job,
+                 edit.change);
+  }
   edit.change.jobs[job.id] = job;
   edit.change.add_event("job.queued", "", job.id, job.title);
   return job;
@@ -177,6 +180,8 @@ OpenJobs open_jobs(const State& now, int max_parallel_runs) {
     out.jobs.push_back(job.get());
     running += job->state == job::State::kRunning && !job::urgent(*job);
   }
+  std::ranges::stable_partition(
+      out.jobs, [](const job::Job* job) { return !job->continuation.resumed_at.empty(); });
   out.full = running >= max_parallel_runs;
   return out;
 }

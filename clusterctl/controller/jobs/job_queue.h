@@ -22,6 +22,7 @@ struct Origin {
   std::string digest = "";              // request_digest() of the request as it was sent
   const job::Job* continues = nullptr;  // the job that is resumed or retried
   job::Selection what = {};             // the selected nodes of that job
+  const State* state = nullptr;  // the state in which that job has ended, unless it is committed
 };
 
 // Checks the request's capabilities and the names and types of its variables.
@@ -48,8 +49,10 @@ Result<job::Job> commit_new_job(Edit& edit, const plan::Request& request, const 
 void end_unstarted(Edit& edit, job::Job& job, job::State final_state);
 
 struct OpenJobs {
-  std::vector<const job::Job*> jobs;  // unfinished jobs, oldest first; they point into the state
-  bool full = false;                  // the limit of parallel runs is reached
+  // These are the unfinished jobs, which point into the state. The oldest is first, but a job that
+  // the controller has resumed by itself goes before those that waited for its predecessor.
+  std::vector<const job::Job*> jobs;
+  bool full = false;  // the limit of parallel runs is reached
 };
 OpenJobs open_jobs(const State& now, int max_parallel_runs);
 

@@ -10,6 +10,7 @@
 #include "catalog/service.h"
 #include "controller/jobs/former_managers.h"
 #include "controller/jobs/service_version.h"
+#include "controller/jobs/takeover.h"
 #include "controller/nodes/node_change.h"
 #include "controller/nodes/node_records.h"
 #include "controller/nodes/secret_records.h"
@@ -171,6 +172,7 @@ Status commit_proposal(Edit& edit, const job::Proposal& proposal) {
         (changed == edit.change.nodes.end() ? stored->second : changed->second).generation;
   }
   edit.change.jobs[job.id] = std::move(job);
+  if (ended) resume_if_orphaned(edit, proposal.job.id);
   auto done = edit.commit();
   if (done && ended) log::info("{}", end);
   return done;

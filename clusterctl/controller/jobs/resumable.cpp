@@ -45,7 +45,8 @@ Status Resumable::check(const job::Job& job) {
   const JobStart end{job.ended.value_or(Time{}), job.id};
   for (const job::NodeOutcome* n : left) {
     const auto it = last().find(n->node);
-    if (it == last().end() || it->second <= end) continue;
+    // A job seems to have started after its own end if the clock of a new leader is behind.
+    if (it == last().end() || it->second <= end || it->second.second == job.id) continue;
     const std::string since(it->second.second);
     return fail(
         Code::kConflict, "superseded",

@@ -49,9 +49,12 @@ Result<ansible::RunInput> side_run_input(Core& core, std::shared_ptr<const fleet
                                          const job::StageStatus& stage) {
   FrozenSurroundings frozen(std::move(fleet), std::move(secrets));
   job.id = std::string(kSideRunPrefix) + core.ids().ulid();
-  return job::make_run_input({frozen, core.runs(), core.catalog(), core.clock(), core.ids(),
-                              run_defaults(core.settings(), *core.state())},
-                             job, stage, job.id);
+  auto input = job::make_run_input({frozen, core.runs(), core.catalog(), core.clock(), core.ids(),
+                                    run_defaults(core.settings(), *core.state())},
+                                   job, stage, job.id);
+  if (!input) return input;
+  for (ansible::Host& host : input->hosts) host.gate.clear();  // Such a run only looks.
+  return input;
 }
 
 Result<ansible::RunResult> side_run(Core& core, const ansible::RunInput& input,

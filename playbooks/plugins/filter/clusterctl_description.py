@@ -12,6 +12,8 @@ def clusterctl_description(variables: Mapping[str, Any]) -> Dict[str, Any]:
     """Lists are joined and maps are merged, in the order of the catalog."""
     report: Dict[str, Any] = {"v": 1, "host_name": variables["clusterctl_hardware"]["host_name"], "versions": {}, "found": [], "capabilities": [],
                               "vars": {}, "cluster_vars": {}, "needs": [], "remarks": [], "problems": []}
+    if variables.get("clusterctl_node", {}).get("term"):
+        report["term"] = variables["clusterctl_node"]["term"]
     parts = [variables.get("clusterctl_description_" + service) or {} for service in variables["clusterctl_services"]]
     is_manager = any((part.get("swarm") or {}).get("manager") for part in parts)
     for part in parts:

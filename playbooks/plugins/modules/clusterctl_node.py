@@ -48,6 +48,7 @@ import time
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_before import Before
 from ansible.module_utils.clusterctl_firewalls import firewall_facts
+from ansible.module_utils.clusterctl_gate import term_to_beat
 from ansible.module_utils.clusterctl_machine import free_mb, os_release, read_bytes, read_text
 from ansible.module_utils.clusterctl_network import interfaces, listening
 from ansible.module_utils.clusterctl_problem import Problem
@@ -236,6 +237,7 @@ def main():
         "routes": site_routes(),
         "firewall": firewall_facts(),
         "adoption": Before().adoption(),
+        "term": term_to_beat(),
     }
     module.exit_json(changed=bool(fenced), fenced=fenced, hardware=hardware(release), node=node)
 

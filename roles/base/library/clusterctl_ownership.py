@@ -9,7 +9,7 @@ description:
   - O(op=begin) records what is there before the first change. With O(existing=wipe) it deletes what the check has listed first.
   - O(op=begin_cleanup) returns the level of the cleanup and the services that it must leave alone.
   - O(op=packages) returns whether a cleanup may remove packages, and whether it may let them delete their data folders.
-  - O(op=end_cleanup) restores replaced files, modes of folders, the host name and units, and closes the record.
+  - O(op=end_cleanup) restores replaced files, modes of folders, the host name and units, closes the record, and removes the gate.
 options:
   op: {type: str, required: true, choices: [check, begin, begin_cleanup, packages, end_cleanup], description: The step.}
   existing: {type: str, default: "", choices: ["", refuse, keep, wipe], description: What a commission does with what it finds. Empty in other work.}
@@ -33,6 +33,7 @@ author: [clusterctl]
 
 from typing import Any, Dict
 
+from ansible.module_utils import clusterctl_gate
 from ansible.module_utils import clusterctl_in_use as in_use
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_engine import EngineError
@@ -79,6 +80,9 @@ def main() -> None:
             result = check(module, tenure)
         else:
             result = {} if module.check_mode else getattr(tenure, op)()
+        # Either of these is the last step of a cleanup. A later one would make the gate anew.
+        if not module.check_mode and (op == "end_cleanup" or "base" in result.get("spared", [])):
+            clusterctl_gate.release()
         if module.params.get("note") and not module.check_mode and tenure.before.is_in_service():
             leave_note(module.params["note"])
     except (Problem, EngineError, OSError) as error:

@@ -413,6 +413,9 @@ std::vector<Row> services() {
        "etcd.service\" for details.",
        "", kNone, "Job for etcd.service failed because"},
       {"not_attempted", t, "not attempted: first manager m1 failed", "", kNone, "first manager m1"},
+      {"other_controller", t,
+       "the machine serves another controller: its term is 2, and that of this controller is 1", "",
+       1, "its term is 2"},
   };
 }
 

@@ -8,6 +8,7 @@ import marshal
 import os
 import select
 import sys
+import time
 import zlib
 
 from typing import Any, Dict
@@ -16,6 +17,8 @@ STARTED = "clusterctl-bundle-started"
 READY = "clusterctl-bundle-ready"
 END = "end"
 IDLE_SECONDS = 10  # This is shorter than the time that a later run waits for the processes of an interrupted one.
+GATE = "/run/clusterctl-gate/term"
+GATE_SECONDS = 0.5
 PACKAGES = ("clusterctl_bundle", "ansible", "ansible.modules", "ansible.module_utils", "ansible.module_utils.common",
             "ansible.module_utils.common.text")
 REPLACED = ("ansible.module_utils.basic", "ansible.module_utils.common.text.converters")
@@ -64,14 +67,33 @@ def python_was_replaced() -> bool:
     return os.path.realpath("/proc/self/exe").endswith(" (deleted)")
 
 
+def is_superseded() -> bool:
+    """Returns whether the node's gate has admitted another term since it admitted this process."""
+    try:
+        with open(GATE, encoding="ascii", errors="replace") as gate:
+            admitted = ".".join(gate.readline().split()[:2])
+    except OSError:
+        return False
+    return bool(admitted) and admitted != os.environ.get("CLUSTERCTL_TERM", admitted)
+
+
+def next_request(requests: Any) -> str:
+    """Returns "" when the session has been idle for too long, or a newer term waits for its end."""
+    until = time.monotonic() + IDLE_SECONDS
+    while not select.select([requests], [], [], max(min(until - time.monotonic(), GATE_SECONDS), 0))[0]:
+        if time.monotonic() >= until or is_superseded():
+            return ""
+    return str(requests.readline())
+
+
 def serve() -> None:
     """Answers one request a line. An empty line only asks whether the session is still there."""
     with os.fdopen(os.dup(0), encoding="utf-8") as requests, open(os.devnull, "rb") as nothing:
         os.dup2(nothing.fileno(), 0)  # A program that a module starts must not read the requests.
         while True:
             print(READY, flush=True)
-            line = requests.readline() if select.select([requests], [], [], IDLE_SECONDS)[0] else ""
-            if not line.endswith("\n") or line == END + "\n" or python_was_replaced():
+            line = next_request(requests)
+            if not line.endswith("\n") or line == END + "\n" or python_was_replaced() or is_superseded():
                 return
             if line.strip():
                 main(line)

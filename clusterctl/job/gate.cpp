@@ -1,0 +1,63 @@
+#include "job/gate.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <string_view>
+
+#include "base/ids.h"
+#include "fleet/conditions.h"
+
+namespace clusterctl::job {
+namespace {
+
+constexpr std::string_view kRefusalWords = "serves another controller";
+
+// Returns when the operator asked for the work, in Unix seconds. A resume does not renew that.
+int64_t seconds_of_order(const Job& job) {
+  const Time asked = ulid_time(job.continuation.order).value_or(job.created);
+  return std::max<int64_t>(
+      std::chrono::floor<std::chrono::seconds>(asked.time_since_epoch()).count(), 1);
+}
+
+}  // namespace
+
+std::string gate_pass(const fleet::Cluster& cluster, const Job& job, const StageStatus& stage,
+                      const fleet::Node& node, bool newcomer) {
+  if (cluster.id.empty()) return "";
+  const bool ours = node.status.applied.has_value();
+  // In the first term there is no older controller to keep out, so looking leaves no trace.
+  const bool claims = !is_read_only(stage.def) || (ours && cluster.term > 1);
+  // An owed cleanup comes before the check that would find another cluster on the machine.
+  const bool may_take = !cleans(stage.def) || job.request.wipe || job.request.keep_existing;
+  return fmt::format("{} {} {} {} {}", claims ? "claim" : "ask", cluster.term,
+                     cluster.term_holder.empty() ? cluster.id : cluster.term_holder, cluster.id,
+                     newcomer && may_take ? seconds_of_order(job) : 0);
+}
+
+std::optional<Error> note_refusals(const Job& job, const fleet::Snapshot& fleet,
+                                   const ansible::RunResult& result, Time now,
+                                   StageOutcome& outcome) {
+  std::map<std::string, std::string> refusals;  // by the name of the node that refused
+  for (const auto& [host, counts] : result.hosts()) {
+    const auto cause = result.cause(host);
+    if (cause && cause->message.find(kRefusalWords) != std::string::npos)
+      refusals.emplace(cause->delegate.empty() ? host : cause->delegate, cause->message);
+  }
+  if (refusals.empty()) return std::nullopt;
+  for (NodeChange& change : outcome.observations) {
+    const auto node = fleet.nodes.find(change.id);
+    const auto why = node == fleet.nodes.end() ? refusals.end() : refusals.find(node->second.name);
+    if (why != refusals.end())
+      change.set_condition(fleet::condition::kSuperseded, why->second, job.id, now);
+  }
+  const auto& [name, message] = *refusals.begin();
+  return fail(Code::kConflict, "other_controller", fmt::format("{}: {}", name, message),
+              "stop this controller and use the other one; see \"Two controllers\" in "
+              "docs/backup.md")
+      .value();
+}
+
+}  // namespace clusterctl::job
