@@ -170,7 +170,7 @@ Status Daemon::watch_as_leader(const std::stop_token& stop) {
     return stand_by();
   }
   leader_->report_to_group();  // An adoption raises the term.
-  if (orders_.pending()) {
+  if (const auto order = orders_.pending(); order && order->kind == Order::Kind::kStepDown) {
     leader_->controller().hold_stages(true);
     if (leader_->controller().active_runs() == 0) return step_down(stop);
   }

@@ -144,7 +144,7 @@ Status GroupDesk::disable(bool force, const Caller& caller) {
   for (const lead::Entry& entry : roster.entries) {
     if (entry.seat.name != roster.self) others.push_back(entry.seat.name);
   }
-  if (!others.empty() || !controller_) {
+  if (!others.empty()) {
     return fail(Code::kConflict, "not_last",
                 "the group has its majority, and its other controllers are " + join(others, ", "),
                 "remove all but the leader with clusterctl controller rm, and disable it then");

@@ -142,7 +142,9 @@ http::Response Standby::answer(http::Request& request) const {
   const std::string_view path =
       std::string_view(request.target).substr(0, request.target.find('?'));
   const bool reads = request.method == "GET" || request.method == "HEAD";
-  if (path == api::kControllersRoute || (path == api::kDisableRoute && !roster.majority))
+  // The last controller can end its group even if it is unable to lead.
+  const bool alone = !roster.majority || roster.entries.size() == 1;
+  if (path == api::kControllersRoute || (path == api::kDisableRoute && alone))
     return service_.handle(request);
   if (roster.removed && auth_.check(request))
     return http::problem_response(lead::removed_error(roster.self));

@@ -9,7 +9,7 @@
 namespace clusterctl::lead {
 namespace {
 
-constexpr std::chrono::milliseconds kRound{1000};
+constexpr std::chrono::milliseconds kRound{1000}, kPatience{5000};
 
 store::EtcdAccess own_access(const Member& member) {
   store::EtcdAccess out = member.access();
@@ -67,6 +67,7 @@ void Group::start() {
 }
 
 void Group::keep_up(const std::stop_token& stop) {
+  const Instant started = std::chrono::steady_clock::now();
   std::string last_trouble;
   while (!roster().removed) {
     Status done = process_.keep_running();
@@ -74,8 +75,10 @@ void Group::keep_up(const std::stop_token& stop) {
     edit_report([&](Report& report) { report.etcd_answers = answers; });
     if (auto read = refresh(); done) done = std::move(read);
     if (done) tend_etcd();
-    const std::string trouble = done ? "" : done.error().reason;
-    if (!done && trouble != last_trouble) log::warn("{}", done.error().line());
+    // etcd is silent for a moment when it starts or holds an election.
+    const bool lasts = std::chrono::steady_clock::now() - std::max(started, read_at()) > kPatience;
+    const std::string trouble = done || !lasts ? "" : done.error().reason;
+    if (!trouble.empty() && trouble != last_trouble) log::warn("{}", done.error().line());
     last_trouble = trouble;
     if (!pause_for(done ? kRound : kRound / 4, stop)) return;
   }
