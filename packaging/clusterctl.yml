@@ -51,6 +51,10 @@ looks:
   manager_interval: 10
   node_interval: 240
 
+group:
+  # Of three controllers (docs/controllers.md): a lost leader is replaced after so many seconds, 3 to 300. Give all the same value.
+  lease_seconds: 15
+
 # This opens a plain loopback port for contiv's client (docs/compat.md).
 # compat:
 #   listen: 127.0.0.1:9008
