@@ -25,8 +25,9 @@ clusterctl_embed(clusterctl_api ../packaging/install-and-join clusterctl::api kI
 clusterctl_library(inventory DEPS base)
 clusterctl_embed(clusterctl_inventory inventory/clusterctl_values.py clusterctl::inventory kValuesPlugin)
 clusterctl_library(client DEPS base LIBS CURL::libcurl OpenSSL::SSL OpenSSL::Crypto)
-clusterctl_library(cli DEPS client inventory backup scan access base LIBS CLI11::CLI11)
+clusterctl_library(cli DEPS client inventory backup lead scan access base LIBS CLI11::CLI11)
 clusterctl_embed(clusterctl_cli ../packaging/clusterctl.service clusterctl::cli kUnitText)
+clusterctl_embed(clusterctl_cli ../packaging/clusterctl-etcd.service clusterctl::cli kEtcdUnitText)
 
 add_executable(clusterctl main.cpp serve.cpp serve_arguments.cpp daemon.cpp daemon_config.cpp daemon_moves.cpp daemon_setup.cpp group_desk.cpp
                installation.cpp leader.cpp listeners.cpp own_report.cpp sealed_state.cpp standby.cpp)

@@ -45,7 +45,8 @@ Result<Response> disable_group(Controllers& c, const Request& r) {
   return ordered(c, c.disable(*force, caller_of(r)));
 }
 
-Result<Response> make_controller_token(Controllers& c, const Request& r) {
+Result<Response> make_controller_token(Controllers& c, const Request& r,
+                                       const PackageOffer& packages) {
   const auto body = body_with(r, {"ttl_seconds"});
   const auto ttl =
       body ? get_int(*body, "ttl_seconds", kControllerTokenSeconds) : fail(body.error());
@@ -56,6 +57,7 @@ Result<Response> make_controller_token(Controllers& c, const Request& r) {
   }
   auto made = c.make_token(std::chrono::seconds(*ttl), caller_of(r));
   if (!made) return fail(made.error());
+  if (const std::string pin = install_pin(packages); !pin.empty()) (*made)["install_pin"] = pin;
   return Response::json(*made, 201);
 }
 
@@ -103,9 +105,9 @@ Result<Response> send_sealing_keys(Controllers& c, const Request&) {
 
 }  // namespace
 
-void add_controller_routes(Router& router, Controllers* controllers) {
+void add_controller_routes(Router& router, Controllers* controllers, const PackageOffer& packages) {
   const auto add = [&](const char* method, const char* pattern, Right right,
-                       Result<Response> (*handle)(Controllers&, const Request&),
+                       const std::function<Result<Response>(Controllers&, const Request&)>& handle,
                        std::vector<std::string> query = {}) {
     router.add(
         method, pattern, right,
@@ -117,7 +119,10 @@ void add_controller_routes(Router& router, Controllers* controllers) {
   };
   add("GET", "/v1/controllers", Right::kRead, list_controllers);
   add("POST", "/v1/controllers/enable", Right::kManageControllers, enable_group);
-  add("POST", "/v1/controllers/tokens", Right::kManageControllers, make_controller_token);
+  add("POST", "/v1/controllers/tokens", Right::kManageControllers,
+      [packages](Controllers& c, const Request& r) {
+        return make_controller_token(c, r, packages);
+      });
   add("POST", "/v1/controllers/join", Right::kPublic, admit_controller);
   add("POST", "/v1/controllers/step-down", Right::kManageControllers, step_down);
   add("POST", "/v1/controllers/disable", Right::kManageControllers, disable_group);

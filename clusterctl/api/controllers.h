@@ -5,6 +5,7 @@
 #include <string>
 
 #include "api/http_types.h"
+#include "api/join_package.h"
 #include "controller/state/caller.h"
 
 namespace clusterctl::api {
@@ -37,6 +38,7 @@ class Controllers {
 };
 
 // `controllers` must outlive the router. If it is null, the routes answer 404.
-void add_controller_routes(Router& router, Controllers* controllers);
+void add_controller_routes(Router& router, Controllers* controllers,
+                           const PackageOffer& packages = {});
 
 }  // namespace clusterctl::api

@@ -2,12 +2,15 @@
 #pragma once
 
 #include "base/files.h"
+#include "store/sealing_place.h"
 
 namespace clusterctl::backup {
 
 inline constexpr const char* kDefaultStateDir = "/var/lib/clusterctl";
 // The daemon refuses variables that would copy a file from this folder to a node.
 inline constexpr const char* kGuardedDir = "/var/backups/clusterctl";
+
+using store::sealing_file_beside;
 
 // The daemon that finds this file pauses all unfinished jobs and then removes it.
 inline fs::path restored_marker(const fs::path& state_dir) {

@@ -122,6 +122,7 @@ Noun service_noun();
 Noun workload_noun();
 Noun health_noun();
 Noun cluster_noun();
+Noun controller_noun();
 CommandPtr make_backup();
 CommandPtr make_restore();
 CommandPtr make_status();

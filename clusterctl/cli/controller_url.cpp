@@ -2,19 +2,13 @@
 
 #include <fmt/format.h>
 
+#include <cstdlib>
+
 #include "cli/machine/facts.h"
 #include "client/endpoint.h"
 
 namespace clusterctl::cli {
 namespace {
-
-std::string in_url(const std::string& address) {
-  return address.find(':') == std::string::npos ? address : "[" + address + "]";
-}
-
-bool is_wildcard_address(const std::string& host) {
-  return host == "0.0.0.0" || host == "[::]" || host == "::";
-}
 
 // Returns true if the configured daemon listens at this local endpoint.
 bool listens_at(const ControllerSetup& setup, const client::Endpoint& endpoint) {
@@ -25,6 +19,17 @@ bool listens_at(const ControllerSetup& setup, const client::Endpoint& endpoint) 
 }
 
 }  // namespace
+
+std::pair<std::string, int> host_and_port(const std::string& url) {
+  std::string rest = url.substr(url.find("://") + 3);
+  int port = url.starts_with("https") ? 443 : 80;
+  const size_t colon = rest.rfind(':');
+  if (colon != std::string::npos && rest.back() != ']') {
+    port = std::atoi(rest.c_str() + colon + 1);
+    rest.resize(colon);
+  }
+  return {rest, port};
+}
 
 std::string primary_address() {
   // This only looks up the route and sends nothing.
@@ -39,7 +44,7 @@ std::string listener_url(const ControllerSetup& setup, const std::string& addr) 
   if (setup.listen.empty()) return "";
   const size_t colon = setup.listen.rfind(':');
   std::string host = setup.listen.substr(0, colon);
-  if (is_wildcard_address(host)) host = addr.empty() ? "HOST" : in_url(addr);
+  if (is_wildcard_address(host)) host = addr.empty() ? "HOST" : host_in_url(addr);
   return fmt::format("{}://{}{}", setup.tls ? "https" : "http", host, setup.listen.substr(colon));
 }
 

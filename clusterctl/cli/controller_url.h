@@ -3,11 +3,14 @@
 #pragma once
 
 #include <string>
+#include <utility>
 
 #include "cli/machine/controller_files.h"
 
 namespace clusterctl::cli {
 
+// Splits "https://10.0.0.1:9007" into "10.0.0.1" and 9007.
+std::pair<std::string, int> host_and_port(const std::string& url);
 // Returns the address at which other machines most likely reach this one, or "" if unknown.
 std::string primary_address();
 // Returns the URL of the TCP listener on a machine with address `addr`, or "" without a listener.

@@ -24,6 +24,7 @@ enum class NameKind {
   kTokens,
   kJoinTokens,
   kContexts,
+  kControllers,
   kChecks,
   kFailingChecks,
   kMutedChecks,

@@ -89,6 +89,10 @@ class ClusterInit final : public Command {
     auto rest = connect(session, *setup);
     if (!rest) return fail(rest.error());
     const bool runs = send(**rest, "GET", "/readyz").has_value();
+    if (!runs && is_in_group(*setup)) {
+      return fail(Code::kConflict, "member", "this machine is a controller of a group",
+                  "run this on the leader, which clusterctl controller ls shows");
+    }
     if (auto ok = runs ? check_running(*setup) : check_controller(*setup); !ok)
       return fail(ok.error());
     std::vector<std::string> done;

@@ -1,7 +1,6 @@
 // The command `cluster join`, which runs on the machine that becomes a node.
 #include <fmt/format.h>
 
-#include <cstdlib>
 #include <tuple>
 
 #include "access/join_token.h"
@@ -9,8 +8,10 @@
 #include "base/ssh_key.h"
 #include "base/strings.h"
 #include "cli/commands/cluster_commands.h"
+#include "cli/commands/join_token.h"
 #include "cli/commands/own_node.h"
 #include "cli/commands/vars.h"
+#include "cli/controller_url.h"
 #include "cli/machine/facts.h"
 #include "cli/machine/joining.h"
 #include "cli/machine/management.h"
@@ -21,18 +22,6 @@
 
 namespace clusterctl::cli {
 namespace {
-
-// Splits "https://10.0.0.1:9007" into "10.0.0.1" and 9007.
-std::pair<std::string, int> host_and_port(const std::string& url) {
-  std::string rest = url.substr(url.find("://") + 3);
-  int port = url.starts_with("https") ? 443 : 80;
-  const size_t colon = rest.rfind(':');
-  if (colon != std::string::npos && rest.back() != ']') {
-    port = std::atoi(rest.c_str() + colon + 1);
-    rest.resize(colon);
-  }
-  return {rest, port};
-}
 
 class ClusterJoin final : public Command {
  public:
@@ -212,14 +201,10 @@ class ClusterJoin final : public Command {
   }
 
   Status read_arguments() {
-    std::string given = token_;
-    if (given == "-" || given.starts_with('@')) {
-      const auto content = read_file(given == "-" ? "/dev/stdin" : given.substr(1), 4096);
-      if (!content) return fail(content.error());
-      given = trim(*content);
-    }
-    token_ = given;
-    auto parsed = access::parse_join_token(given);
+    auto given = read_token_option(token_);
+    if (!given) return fail(given.error());
+    token_ = std::move(*given);
+    auto parsed = access::parse_join_token(token_);
     if (!parsed) return fail(parsed.error());
     parsed_ = std::move(*parsed);
     for (const std::string& url : split(url_, ',')) {

@@ -15,16 +15,21 @@ std::string join_line(const std::string& url, const std::string& token) {
   return fmt::format("clusterctl cluster join {} --token {}", url, token);
 }
 
-std::string install_line(const std::string& url, const Json& made) {
+std::string install_line(const std::string& url, const Json& made, std::string_view variable) {
   const std::string pin = text(made, "install_pin");
   if (pin.empty()) return "";
   // curl checks the pin also with -k. No process list shows a token in the environment.
   // A pipe into sh would succeed when curl fails, so the script goes into a file that only root
   // can write.
-  return fmt::format(
-      "curl -fsSk --pinnedpubkey {0} -o {1} '{2}/v1/join/install' && CLUSTERCTL_JOIN_TOKEN={3} sh "
-      "{1}",
-      pin, "/run/clusterctl-join.sh", url, text(made, "token"));
+  return fmt::format("curl -fsSk --pinnedpubkey {0} -o {1} '{2}/v1/join/install' && {4}={3} sh {1}",
+                     pin, "/run/clusterctl-join.sh", url, text(made, "token"), variable);
+}
+
+Result<std::string> read_token_option(const std::string& given) {
+  if (given != "-" && !given.starts_with('@')) return given;
+  const auto content = read_file(given == "-" ? "/dev/stdin" : given.substr(1), 4096);
+  if (!content) return content;
+  return trim(*content);
 }
 
 Result<int> create_join_token(Session& session, const std::string& expires,

@@ -20,6 +20,9 @@ Result<int> revoke_join_tokens(Session& session, const std::vector<std::string>&
 std::string join_line(const std::string& url, const std::string& token);
 // Returns the line for a machine that has no clusterctl yet, or "" when the controller offers no
 // package. `made` is the daemon's answer with the new token.
-std::string install_line(const std::string& url, const Json& made);
+std::string install_line(const std::string& url, const Json& made,
+                         std::string_view variable = "CLUSTERCTL_JOIN_TOKEN");
+// Returns the token that --token gives: itself, or the content of @FILE or of standard input (-).
+Result<std::string> read_token_option(const std::string& given);
 
 }  // namespace clusterctl::cli

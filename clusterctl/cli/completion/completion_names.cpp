@@ -38,6 +38,7 @@ constexpr Place kPlaces[] = {
     {"inventory", "", "--host", NameKind::kNodes},
     {"cluster", "recover", "--from", NameKind::kCommissioned},
     {"cluster", "token", "NAMES", NameKind::kTokens},
+    {"controller", "rm", "NAME", NameKind::kControllers},
     {"health", "mute", "CODE", NameKind::kFailingChecks},
     {"health", "unmute", "CODE", NameKind::kMutedChecks},
     {"health", "", "CODE", NameKind::kChecks},
@@ -135,6 +136,7 @@ constexpr List kLists[] = {
     {NameKind::kServices, "/v1/services", "services", "name", "", ""},
     {NameKind::kTokens, "/v1/tokens", "tokens", "name", "kind", ""},
     {NameKind::kJoinTokens, "/v1/join-tokens", "tokens", "id", "state", ""},
+    {NameKind::kControllers, "/v1/controllers", "controllers", "name", "role", ""},
     {NameKind::kChecks, "/v1/health/checks", "checks", "code", "meaning", ""},
     {NameKind::kWorkloads, "/v1/workloads", "workloads", "name", "image", ""},
 };

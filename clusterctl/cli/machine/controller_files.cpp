@@ -19,7 +19,8 @@
 
 namespace clusterctl::cli {
 
-extern const std::string_view kUnitText;  // packaging/clusterctl.service
+extern const std::string_view kUnitText;      // packaging/clusterctl.service
+extern const std::string_view kEtcdUnitText;  // packaging/clusterctl-etcd.service
 
 namespace {
 
@@ -246,6 +247,24 @@ bool is_loopback_listen(const std::string& listen) {
          listen.starts_with("[::1]") || listen.starts_with("::1:");
 }
 
+bool is_wildcard_address(const std::string& host) {
+  return host == "0.0.0.0" || host == "[::]" || host == "::";
+}
+
+std::string host_in_url(const std::string& address) {
+  return address.find(':') == std::string::npos ? address : "[" + address + "]";
+}
+
+Status check_free_port(const std::string& address, int64_t port) {
+  const std::string listen = fmt::format("{}:{}", host_in_url(address), port);
+  Status free = check_listen(listen);
+  if (free) return free;
+  if (free.error().reason == "in_use")
+    return fail(Code::kConflict, "in_use", listen + " is in use", free.error().hint);
+  return fail(Code::kInvalid, "usage", fmt::format("this machine cannot listen on {}", listen),
+              "give one of its own addresses with --address");
+}
+
 Result<ControllerSetup> plan_controller(const ControllerOptions& options) {
   if (auto ok = check_options(options); !ok) return fail(ok.error());
   std::error_code ec;
@@ -297,7 +316,12 @@ Status write_controller(const ControllerSetup& setup, const std::string& policy,
 
 bool has_state(const ControllerSetup& setup) {
   std::error_code ec;
-  return fs::exists(setup.state_dir / "clusterctl.db", ec);
+  return fs::exists(setup.state_dir / "clusterctl.db", ec) || is_in_group(setup);
+}
+
+bool is_in_group(const ControllerSetup& setup) {
+  std::error_code ec;
+  return fs::exists(setup.state_dir / "group/member.json", ec);
 }
 
 std::string missing_ansible() {
@@ -308,6 +332,20 @@ std::string missing_ansible() {
 bool has_systemd() {
   std::error_code ec;
   return fs::is_directory("/run/systemd/system", ec);
+}
+
+Status write_etcd_unit(std::vector<std::string>& done) {
+  std::error_code ec;
+  for (const char* top : {"/etc", "/usr/lib", "/lib"}) {
+    if (fs::exists(fs::path(top) / "systemd/system" / kEtcdUnitName, ec)) return {};
+  }
+  std::string unit(kEtcdUnitText);
+  unit.replace(unit.find(kUnitProgram), kUnitProgram.size(), own_program());
+  const fs::path file = fs::path("/etc/systemd/system") / kEtcdUnitName;
+  if (auto written = write_file_atomic(file, unit, 0644); !written) return written;
+  done.push_back("wrote " + file.string());
+  if (auto ok = run_program({"systemctl", "daemon-reload"}); !ok) return fail(ok.error());
+  return {};
 }
 
 std::string start_command(const ControllerSetup& setup) {

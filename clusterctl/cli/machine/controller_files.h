@@ -29,6 +29,7 @@ struct ControllerOptions {
 };
 
 inline constexpr const char* kDefaultConfig = "/etc/clusterctl/clusterctl.yml";
+inline constexpr const char* kEtcdUnitName = "clusterctl-etcd.service";
 
 // Works out the setup without writing anything. Fails if the options are invalid, or with kConflict
 // if they contradict an existing configuration.
@@ -42,6 +43,14 @@ Status write_controller(const ControllerSetup& setup, const std::string& policy,
                         std::vector<std::string>& done);
 // Returns true if the state directory already holds a cluster.
 bool has_state(const ControllerSetup& setup);
+// Returns true if the state directory belongs to a controller of a group.
+bool is_in_group(const ControllerSetup& setup);
+// Fails unless a program of this machine could listen there.
+Status check_free_port(const std::string& address, int64_t port);
+// Returns true for a host that stands for all addresses of the machine.
+bool is_wildcard_address(const std::string& host);
+// Puts an IPv6 address into brackets.
+std::string host_in_url(const std::string& address);
 // Returns true if only this machine can reach the address.
 bool is_loopback_listen(const std::string& listen);
 
@@ -52,6 +61,8 @@ std::string missing_ansible();
 bool has_systemd();
 // Creates the unit and the group if they are missing, then enables and starts the daemon.
 Status start_by_systemd(const ControllerSetup& setup, std::vector<std::string>& done);
+// Creates the unit of the controllers' etcd, unless the package or the operator has provided it.
+Status write_etcd_unit(std::vector<std::string>& done);
 // Returns the command that starts the daemon without systemd.
 std::string start_command(const ControllerSetup& setup);
 

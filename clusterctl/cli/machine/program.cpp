@@ -11,8 +11,6 @@
 namespace clusterctl::cli {
 namespace {
 
-constexpr std::chrono::seconds kProgramWait{60};
-
 // After `su`, PATH may lack the sbin directories.
 std::string search_path() {
   const char* path = std::getenv("PATH");
@@ -28,11 +26,11 @@ bool has_program(const std::string& name) {
   return false;
 }
 
-Result<std::string> run_program(std::vector<std::string> argv, std::string_view hint) {
+Result<std::string> run_program(std::vector<std::string> argv, std::string_view hint,
+                                std::chrono::seconds limit) {
   const std::string name = argv[0];
   const auto answer = run_process(
-      {std::move(argv), {{"PATH", search_path()}, {"LANG", "C.UTF-8"}}, "/", false, -1, {}},
-      kProgramWait);
+      {std::move(argv), {{"PATH", search_path()}, {"LANG", "C.UTF-8"}}, "/", false, -1, {}}, limit);
   if (!answer)
     return fail(Code::kConflict, "no_program",
                 fmt::format("{} cannot be run: {}", name, answer.error().message),

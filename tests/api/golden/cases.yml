@@ -209,6 +209,35 @@ cluster leave:
 cluster token:
   refuse: ["cluster token", "cluster token make", "cluster token create", "cluster token revoke", "cluster token revoke nobody", "cluster token create --name x --uses 3"]
   complete: ["cluster token ", "cluster token create --"]
+controller:
+  refuse: ["controller"]
+  complete: ["controller "]
+controller enable:
+  refuse: ["controller enable x", "controller enable --name C_1", "controller enable --address c1.example.com", "controller enable --client-port 70000",
+           "controller enable --client-port 9009"]
+  complete: ["controller enable --"]
+controller token:
+  refuse: ["controller token", "controller token --ttl soon", "controller token --ttl 8d"]
+  complete: ["controller token --t"]
+controller join:
+  refuse: ["controller join", "controller join https://127.0.0.1:1", "controller join https://127.0.0.1:1 --token nonsense",
+           "controller join https://127.0.0.1:1 --token nonsense --fingerprint 12", "controller join unix:/run/x --token nonsense",
+           "controller join http://127.0.0.1:1 --token nonsense --name c2 --config {dir}/clusterctl.yml --no-start"]
+  complete: ["controller join --"]
+controller ls:
+  show: ["controller ls"]
+  json: ["controller ls"]
+  refuse: ["controller ls x"]
+  complete: ["controller ls --"]
+controller step-down:
+  refuse: ["controller step-down"]
+  complete: ["controller st"]
+controller rm:
+  refuse: ["controller rm", "controller rm c2"]
+  complete: ["controller rm --y"]
+controller disable:
+  refuse: ["controller disable", "controller disable --others-are-off"]
+  complete: ["controller disable --"]
 global:
   refuse: ["global"]
   complete: ["global "]
