@@ -100,6 +100,10 @@ SCENES = {
         test "$(<old.key)" != "$(</etc/clusterctl/sealing.key)"
         tar -xOf /var/backups/clusterctl/rotated.tar keys/sealing-key | cmp - /etc/clusterctl/sealing.key"""),
     ("docs/compat.md", "Compatibility with contiv"): Scene(shows='"node9"'),
+    ("docs/controllers.md", "Begin a group"): Scene(after="answers controllers '.group and .leader == \"c1\"'; nodes_are Allocated 'node[1-6]'",
+                                                    shows="clusterctl controller join https://10.0.0.1:9007"),
+    ("docs/controllers.md", "Go back to one controller"): Scene(
+        "add_cluster; clusterctl controller enable", after="answers controllers '.group == false'; nodes_are Allocated 'node[1-6]'"),
     ("docs/datacenter.md", "Example: UCP, a registry and volumes"): Scene(
         "editor() { sed -i 's/192.0.2./10.0.0./' \"$@\"; }", after="nodes_are Allocated 'node[1-7]'", shows="(?m)^dtr "),
     ("docs/discover.md", "Add workers"): Scene("add_cluster 6", after="nodes_are Allocated 'node[7-9]' '.spec.ssh.user == \"clusterctl\"'"),
