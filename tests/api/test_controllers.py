@@ -10,8 +10,11 @@ import sqlite3
 import pytest
 
 import group
+import released_state
 from contract import Contract, watched
 from harness import wait_for
+from test_notifications import Receiver, configure
+from test_released_state import STATES
 
 SECRET = "correct-horse-battery-staple"
 LEASE = 9
@@ -102,6 +105,47 @@ def test_a_running_job_goes_on_while_the_state_moves_to_etcd_and_back():
         first.wait(job["id"], "succeeded")
         assert one.double.playbooks().count("site") == 1
         assert one.double.variables("site")["m1"]["db_password"] == SECRET
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("state", STATES, ids=lambda path: path.name)
+def test_a_released_state_goes_to_etcd_and_comes_back_whole(state):
+    def stored():
+        found = released_state.answers(first)
+        # These show the group, and the starts of the daemon.
+        return {route: answer for route, answer in found.items() if route not in ("/v1/status", "/v1/events")}
+
+    with group.prepared(size=1) as one:
+        first = one.first
+        first.config["logs"] = {"keep_days": 0}
+        released_state.restore(state, first)
+        first.start()
+        before, events = stored(), first.get("/v1/events").ok()["events"]
+        one.enable()
+        assert stored() == before
+        first.succeed("controller", "disable", "--yes")
+        assert stored() == before
+        assert first.get("/v1/events").ok()["events"][:len(events)] == events
+        first.commission("w2")
+
+
+@pytest.mark.full
+def test_the_new_leader_sends_the_notification_that_the_lost_one_could_not_deliver():
+    with group.prepared(lease_seconds=LEASE) as three, contextlib.ExitStack() as stack:
+        receiver = Receiver()
+        stack.callback(receiver.end)
+        for controller in three.controllers:
+            configure(controller, receiver, events=["job.ended"])
+        three.start()
+        delivered = commission_manager(three)
+        wait_for(lambda: three.get("/v1/notifications").ok()["receivers"][0]["state"] == "idle" and receiver.accepted(), "the first notification")
+        receiver.answers = [503] * 1000
+        owed = three.wait(three.submit("verify", nodes=["m1"])["id"], "succeeded")
+        three.leader().power_cut()
+        receiver.answers = []
+        wait_for(lambda: len(receiver.accepted()) > 1, "the second notification", 90)
+        assert [delivered["id"] in got["body"].decode() for got in receiver.accepted()] == [True, False]
+        assert owed["id"] in receiver.accepted()[1]["body"].decode()
 
 
 @pytest.mark.full
@@ -207,7 +251,7 @@ def test_without_a_majority_the_former_leader_shows_its_memory_as_old_and_comes_
     wait_for(lambda: "lost its lease" in leader.log() and leader.view().get("majority") is False, "the leader to stop", 60)
     answer = leader.get("/v1/nodes/m1")
     assert answer.ok()["name"] == "m1" and answer.headers["Clusterctl-Stale"] == "1"
-    assert leader.get("/v1/health").ok()["level"] == "critical"
+    assert leader.get("/v1/health").ok()["verdict"] == "critical"
     leader.send("PATCH", "/v1/globals", {"vars": {"a": 1}}).problem(503, "no_majority")
     standbys[0].start()
     three.send("PATCH", "/v1/globals", {"vars": {"a": 1}}).ok()
@@ -227,7 +271,7 @@ def test_the_only_survivor_of_three_becomes_a_single_controller_with_everything(
     view = wait_for(lambda: (lambda seen: seen if seen.get("group") is False or "failure" in seen else None)(survivor.view()), "the rescue", 90)
     assert "failure" not in view and view["term"] > term + 1000
     assert survivor.token() == token
-    survivor.add("w1", "service-worker")
+    survivor.add("w1", "service-worker", "192.0.2.77")
     survivor.commission("w1")
     assert three.double.variables("site")["w1"]["db_password"] == SECRET
 
@@ -298,4 +342,4 @@ def test_the_routes_of_a_group_answer_as_described():
         first.send("POST", "/v1/controllers/disable", {}).ok(202)
         assert sorted(set(faults)) == []
         assert [answer for answer in contract.answers_never_seen() if " /v1/controllers/" in answer or " /v1/copies" in answer] == []
-        assert [name for name in contract.fields_never_seen() if name.startswith("Controller")] == ["Controllers.failure"]
+        assert [name for name in contract.fields_never_seen() if name.startswith("Controller")] == ["Controllers.failure", "ControllerToken.install_pin"]
