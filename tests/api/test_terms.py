@@ -108,5 +108,5 @@ def test_a_job_whose_run_the_lease_has_ended_is_resumed(fleet):
     lease.unlink()
     ended = fleet.start().wait(first, "interrupted")
     assert ended["error"] == "the run was interrupted: its controller lost the lead"
-    assert fleet.wait(ended["continued_by"], "succeeded")["continues"] == first
+    assert fleet.wait(ended["resumed_by"], "succeeded")["continues"] == first
     assert fleet.lifecycle("m1") == "Allocated"

@@ -10,6 +10,19 @@
 #include "plan/kinds.h"
 
 namespace clusterctl::controller {
+namespace {
+
+// Returns the job with which a new leader has resumed this one by itself, or "".
+std::string resumed_by(const State& now, const job::Job& job) {
+  if (job.state != job::State::kInterrupted || job.continuation.continued_by.empty()) return "";
+  for (const auto& [id, other] : now.jobs) {
+    const job::Continuation& link = other->continuation;
+    if (link.continues == job.id && !link.resumed_at.empty()) return id;
+  }
+  return "";
+}
+
+}  // namespace
 
 Status check_nodes_exist(const job::Job& job, const std::vector<const job::NodeOutcome*>& nodes,
                          const fleet::Snapshot& fleet) {
@@ -60,6 +73,7 @@ Status Resumable::check(const job::Job& job) {
 Json Resumable::view(const job::Job& job, const std::optional<job::Conflict>& waiting) {
   Json out = job::to_json(job, *now_.fleet, waiting);
   if (!job::is_final(job.state)) return out;
+  if (const std::string next = resumed_by(now_, job); !next.empty()) out["resumed_by"] = next;
   const Status can = check(job);
   if (can) return out;
   out["resumable"] = false;
