@@ -59,6 +59,10 @@ bool is_repeatable(const Request& request) {
          is_dry_run_request(request);
 }
 
+bool lacks_leader(const Error& error) {
+  return error.reason == "not_leader" || error.reason == "no_majority";
+}
+
 bool refuses_pass(const Error& error) {
   return error.reason == "pass_expired" || error.reason == "wrong_pass";
 }
@@ -84,6 +88,8 @@ class LeaderClient final : public RestClient {
       auto answer = begin_attempt().send(request);
       if (answer) return answer;
       Error error = replaced_ ? fell_silent("connection_lost") : std::move(answer.error());
+      // A leader that loses the lead during a commit cannot know whether etcd has applied it.
+      if (leader_refused_ && lacks_leader(error)) error.reason = "connection_lost";
       was_lost = was_lost || error.reason == "connection_lost";
       const bool again = prepare_next_attempt(error, is_repeatable(request), old_pass, deadline,
                                               original.keep_going);
@@ -155,7 +161,11 @@ class LeaderClient final : public RestClient {
 
   void take(const AnswerHead& head) {
     if (head.stale && search_.on_stale) search_.on_stale();
-    if (head.status == http_status(Code::kUnavailable)) return;
+    if (head.status == http_status(Code::kUnavailable)) {
+      leader_refused_ = !head.controllers.empty();
+      group_seen_ = group_seen_ || leader_refused_;
+      return;
+    }
     if (head.status == http_status(Code::kUnauthenticated)) return;
     waiting_since_ = no_majority_since_ = no_socket_since_ = std::nullopt;
     fresh_pass_ = false;
@@ -170,6 +180,7 @@ class LeaderClient final : public RestClient {
   RestClient& begin_attempt() {
     if (replaced_) leave_server();
     referral_.reset();
+    leader_refused_ = false;
     heard_at_ = probed_at_ = search_.timer.now();
     return leader_ ? *leader_ : *home_;
   }
@@ -231,13 +242,13 @@ class LeaderClient final : public RestClient {
   bool prepare_next_attempt(const Error& error, bool repeatable, bool by_pass,
                             milliseconds deadline, const KeepGoing& keep_going) {
     const std::string& why = error.reason;
-    if (why == "not_leader" || why == "no_majority") group_seen_ = true;
+    if (lacks_leader(error)) group_seen_ = true;
     if (why == "not_leader" && referral_) {
       connect_leader(*referral_);
       return true;
     }
     const bool lost = why == "connection_lost" || why == "leader_changed";
-    const bool unsent = contains({"not_leader", "no_majority", "unreachable", "tls_failed"}, why);
+    const bool unsent = lacks_leader(error) || why == "unreachable" || why == "tls_failed";
     const bool outdated_pass = by_pass && refuses_pass(error) && !fresh_pass_;
     if (!in_group() || !(lost || unsent || outdated_pass)) return false;
     const bool at_once = replaced_ || outdated_pass;
@@ -289,9 +300,10 @@ class LeaderClient final : public RestClient {
   std::optional<Referral> referral_;    // from the last answer of home_
   std::vector<std::string> announced_;
   bool group_seen_ = false;
-  bool fresh_pass_ = false;  // the pass has never been accepted, so a new one would not help
-  bool replaced_ = false;    // the last attempt was given up because another controller leads
-  bool follows_ = false;     // a stream has delivered something
+  bool fresh_pass_ = false;      // the pass has never been accepted, so a new one would not help
+  bool replaced_ = false;        // the last attempt was given up because another controller leads
+  bool leader_refused_ = false;  // the last attempt got a 503 from a leader, not from a standby
+  bool follows_ = false;         // a stream has delivered something
   milliseconds heard_at_{}, probed_at_{};
   // These last from request to request, so that a command waits only once.
   std::optional<milliseconds> waiting_since_, no_majority_since_, no_socket_since_;
