@@ -113,6 +113,7 @@ void Leader::stop() {
   if (notify_events_ != 0) controller_->core().events().unsubscribe(notify_events_);
   notify_events_ = 0;
   notify_thread_.reset();
+  state_->stop();
 }
 
 std::vector<Problem> Leader::problems() const {

@@ -32,6 +32,7 @@ class SealedState {
   Status open();
   // Saves the files now, and from then on also between commits.
   void start();
+  void stop() { keeper_ = {}; }
 
   store::Store& store() { return kept_ ? static_cast<store::Store&>(*kept_) : *sealed_; }
   const store::SealingKeys& keys() const { return *keys_; }

@@ -15,6 +15,7 @@
 #include "backup/store_copy.h"
 #include "base/strings.h"
 #include "base/time.h"
+#include "lead/member.h"
 #include "store/kept_files.h"
 
 namespace clusterctl::backup {
@@ -154,13 +155,20 @@ Status add_state_and_keys(ArchiveWriter& out, const SaveRequest& request, const 
   if (!scratch) return fail(scratch.error());
   const auto copy = copy_store(request.config, state_dir, *scratch);
   if (!copy) return fail(copy.error());
-  if (auto ok = add_state(out, state_dir, *copy); !ok) return ok;
+  StoreCopy state = *copy;
+  for (const NamedFile& file : named_files(config)) {
+    // A token that has a place of its own is saved only with the keys.
+    if (state.files && file.setting == "auth.token_file" && file.path != state_dir / "token")
+      state.files->erase(store::kKeptToken);
+  }
+  if (auto ok = add_state(out, state_dir, state); !ok) return ok;
   return add_keys(out, config, *copy);
 }
 
 Status check_save(const fs::path& archive, const fs::path& state_dir) {
   std::error_code ec;
-  if (!fs::exists(state_dir / kStoreFile, ec) && !ec) {
+  const bool in_group = fs::exists(lead::group_dir(state_dir), ec);
+  if (!in_group && !fs::exists(state_dir / kStoreFile, ec) && !ec) {
     return fail(Code::kNotFound, "no_state",
                 fmt::format("{} holds no state of a controller", state_dir.string()),
                 "run this on the controller, with the --config and --state-dir of its daemon");

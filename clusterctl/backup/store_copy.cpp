@@ -3,6 +3,9 @@
 #include <fmt/format.h>
 
 #include "backup/contents.h"
+#include "lead/member.h"
+#include "store/copy.h"
+#include "store/etcd_store.h"
 #include "store/kept_files.h"
 #include "store/sealed_store.h"
 
@@ -24,13 +27,44 @@ Status gather_keys(const fs::path& config, const store::SealingPlace& place, sto
   return {};
 }
 
-Status copy_records(const fs::path& state_dir, const fs::path& copy) {
+// Returns this controller's membership if its state is in etcd, and nothing if it is in SQLite.
+Result<std::optional<lead::Member>> member_on_etcd(const fs::path& state_dir) {
+  auto member = lead::read_member(state_dir);
+  if (!member || !*member || (*member)->phase == lead::Phase::kMember) return member;
+  if ((*member)->phase != lead::Phase::kRemoved) return std::optional<lead::Member>();
+  return fail(Code::kConflict, "no_state", "this controller has been removed from its group",
+              "make the backup on one of the others");
+}
+
+Status copy_from_etcd(const lead::Member& member, const fs::path& copy) {
+  store::EtcdClient client(member.access());
+  if (auto ok = store::check_etcd_schema(client); !ok) return ok;
+  const auto records = store::read_etcd_records(client);
+  if (!records) return fail(records.error());
+  const auto sqlite = store::open_sqlite_store(copy);
+  if (!sqlite) return fail(sqlite.error());
+  if (auto ok = store::replace_records(**sqlite, *records); !ok) return ok;
+  return (*sqlite)->scrub();  // It also moves the write-ahead log into the file.
+}
+
+Status copy_from_sqlite(const fs::path& state_dir, const fs::path& copy) {
   const fs::path file = state_dir / kStoreFile;
   Status ok = store::copy_sqlite_store(file, copy);
   // Damage in the copy comes from the original, so name the original.
   if (!ok && ok.error().message.starts_with(copy.string()))
     ok.error().message.replace(0, copy.string().size(), file.string());
   return ok;
+}
+
+Status copy_records(const fs::path& state_dir, const fs::path& copy) {
+  const auto member = member_on_etcd(state_dir);
+  if (!member) return fail(member.error());
+  if (*member) return copy_from_etcd(**member, copy);
+  if (auto ok = copy_from_sqlite(state_dir, copy); !ok) return ok;
+  // The daemon empties the file once it has moved its state to etcd.
+  const auto after = member_on_etcd(state_dir);
+  if (after && !*after) return {};
+  return fail(Code::kConflict, "busy", "the controller has just founded a group", "try again");
 }
 
 Status open_copy(store::SealingKeys& keys, StoreCopy& out) {
@@ -51,7 +85,7 @@ Status open_copy(store::SealingKeys& keys, StoreCopy& out) {
   out.files = std::move(*files);
   // The restored controller is a single one, whose files win.
   if (auto ok = store::set_holder_of_files(**sealed, ""); !ok) return ok;
-  return (*raw)->scrub();  // It also moves the write-ahead log into the file.
+  return (*raw)->scrub();
 }
 
 }  // namespace

@@ -85,7 +85,7 @@ const std::vector<Check> kOutages{
 
 const std::vector<Check> kUpkeep{
   {.code = kControllerTrouble, .title = "the controller has a problem",
-   .meaning = "The daemon cannot write its store or reach a majority of the controllers (critical), deliver notifications or renew its certificate.",
+   .meaning = "The daemon cannot write its store or reach a majority of the controllers (critical), seal its secrets, deliver notifications or renew its certificate.",
    .advice = "the daemon's log says more", .fallback = {"", "journalctl -u clusterctl", ""}, .find = find_own_problems},
   {.code = kStandbyMissing, .title = "a standby controller is missing",
    .meaning = "A controller of the group does not answer or cannot take over, or the group has fewer than three.",

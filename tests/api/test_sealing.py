@@ -10,12 +10,14 @@ import os
 import pathlib
 import shutil
 import sqlite3
+import subprocess
 import tarfile
 import time
 
 import pytest
-import released_state
 
+import group
+import released_state
 from harness import Daemon, wait_for
 
 MARK = "S3cret-"
@@ -139,6 +141,20 @@ def test_without_a_place_for_the_key_the_daemon_starts_and_warns(stopped):
     assert not problems(stopped.restart()) and MARK.encode() not in store_bytes(stopped)
 
 
+def test_a_read_only_folder_of_the_configuration_takes_the_operators_key(stopped):
+    etc = stopped.directory / "etc"
+    etc.mkdir()
+    stopped.config_file = etc / "clusterctl.yml"
+    stopped.wrapper = ["unshare", "-m", "sh", "-c", 'mount --bind -o ro "$0" "$0" && exec "$@"', str(etc)]
+    if subprocess.run([*stopped.wrapper, "true"], capture_output=True, check=False).returncode != 0:
+        pytest.skip("no file system can be mounted here")
+    set_secret(stopped.start())
+    assert "Read-only file system" in problems(stopped)["secrets_in_clear"]
+    (etc / "sealing.key").touch(mode=0o600)
+    (etc / "sealing.key").write_text("ab" * 32 + "\n")
+    assert not problems(stopped.restart()) and MARK.encode() not in store_bytes(stopped)
+
+
 def test_a_systemd_credential_is_the_key(stopped, monkeypatch):
     credential = stopped.directory / "credentials/sealing-key"
     credential.parent.mkdir()
@@ -172,9 +188,11 @@ def test_the_files_of_a_single_controller_win(daemon):
     old = daemon.token()
     daemon.stop()
     (daemon.directory / "token").unlink()
-    assert daemon.start().token() != old
+    new = daemon.start().token()
+    assert new != old and daemon.restart().token() == new
 
 
+@pytest.mark.full
 def test_digests_of_a_secret_differ_between_clusters(one, tmp_path):
     other, digests = Daemon(tmp_path), set()
     try:
@@ -212,3 +230,26 @@ def test_backups_and_kills_during_rotations(one):
         succeeds(done)
         succeeds(one.cli("restore", str(one.directory / f"{turn}.tar"), "--trial", str(one.directory / f"trial{turn}")))
         assert secret_of_a_run(one.start()) == MARK + "global" and len(keys_in(key_file(one).read_text())) == 1
+
+
+@pytest.mark.full
+def test_the_backup_of_a_standby_has_the_leaders_files_and_gives_a_single_controller(stopped):
+    with group.running(size=2) as two:
+        leader, (standby,) = two.leader(), two.standbys()
+        for controller, name, text in ((leader, "etcd/ca.key", "new"), (standby, "etcd/ca.key", "stale"), (standby, "gone/ca.key", "stale")):
+            (controller.state_dir / "pki" / name).parent.mkdir(parents=True, exist_ok=True)
+            (controller.state_dir / "pki" / name).write_text(text)
+        wait_for(lambda: hashlib.sha256(b"new").hexdigest() in (leader.state_dir / "pki/.stored").read_text(), "the file to be stored")
+        two.add("n1", "service-master")
+        set_secret(two)
+        (standby.directory / "id_ed25519").write_text("stale")
+        succeeds(local(standby, "backup", stopped.directory / "b.tar"))
+        token, authority, ssh_key = leader.token(), leader.ca_file.read_text(), (leader.directory / "id_ed25519").read_text()
+    assert MARK.encode() not in (stopped.directory / "b.tar").read_bytes()
+    for name in ("id_ed25519", "id_ed25519.pub"):
+        (stopped.directory / name).unlink()
+    succeeds(local(stopped, "restore", stopped.directory / "b.tar"))
+    assert not stopped.start().get("/v1/controllers").ok()["group"]
+    assert (stopped.token(), stopped.ca_file.read_text(), (stopped.directory / "id_ed25519").read_text()) == (token, authority, ssh_key)
+    assert [path.read_text() for path in (stopped.state_dir / "pki").rglob("*") if path.is_file()] == ["new"]
+    assert secret_of_a_run(stopped) == MARK + "global"

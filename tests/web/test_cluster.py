@@ -69,3 +69,13 @@ def test_an_encrypted_backup_is_restored_and_its_passphrase_is_not_shown(page, c
     page.start()
     page.job_is("succeeded")
     assert cluster.lifecycle("fresh") == "Allocated"
+
+
+def test_the_sealing_key_is_rotated(page, empty):
+    key = empty.directory / "sealing.key"
+    before = key.read_text()
+    page.open(empty).go("/?do=rotate-sealing-key")
+    page.shows("No node changes", ".note")
+    page.lists(".command code", ["clusterctl cluster rotate sealing-key"])
+    page.start()
+    wait_for(lambda: before not in key.read_text(), "the old key to go")
