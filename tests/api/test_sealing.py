@@ -184,6 +184,19 @@ def test_a_restore_adds_its_key_to_a_newer_ring(one):
     assert secret_of_a_run(one.start()) == MARK + "global"
 
 
+def test_the_backup_of_an_earlier_release_is_restored_and_sealed(stopped, tmp_path):
+    old = Daemon(tmp_path)
+    released_state.restore(BEFORE_SEALING, old)
+    (tmp_path / "clusterctl-backup.json").write_text(json.dumps({"format": 1, "config": str(old.config_file), "state_dir": str(old.state_dir)}))
+    old.config_file.touch()
+    names = ["clusterctl-backup.json", "clusterctl.yml", "state/clusterctl.db"]
+    (tmp_path / "SHA256SUMS").write_bytes(subprocess.check_output(["sha256sum", *names], cwd=tmp_path))
+    subprocess.run(["tar", "--format=ustar", "-cf", "b.tar", *names, "SHA256SUMS"], cwd=tmp_path, check=True)
+    succeeds(local(stopped, "restore", tmp_path / "b.tar"))
+    assert secret_of_a_run(stopped.start(), "w2") == MARK + "global"
+    assert not [path for path in stopped.state_dir.glob("clusterctl.db*") if MARK.encode() in path.read_bytes()]
+
+
 def test_the_files_of_a_single_controller_win(daemon):
     old = daemon.token()
     daemon.stop()

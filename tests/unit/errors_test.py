@@ -11,7 +11,7 @@ WORD = r'"([a-z]+(?:_[a-z0-9]+)*)"'
 # (api/compat): those answer text.
 TEXT_ONLY = ["access/authority.cpp", "access/certificate.cpp", "access/private_file.cpp", "http/tls.cpp", "ansible/render.cpp", "ansible/events.cpp", "ansible/facts.cpp", "ansible/hints.cpp", "ansible/private_key.cpp", "ansible/ssh_args.cpp", "http/listener.cpp",
              "base/error.cpp", "base/files.cpp", "base/process.cpp", "base/text_file.cpp", "base/yaml.cpp", "base/yaml_mistakes.cpp", "base/yaml_scalars.cpp", "notify/receiver.cpp",
-             "store/sqlite_store.cpp", "store/sqlite_store_open.cpp", "store/sealing_keys.cpp", "notify/ledger.cpp",
+             "store/sqlite_store.cpp", "store/sqlite_store_open.cpp", "store/sealing_keys.cpp", "store/kept_files.cpp", "notify/ledger.cpp",
              "lead/etcd_process.cpp"]
 AT_START = {"damaged", "newer_format", "no_sealing_key", "newer_schema", "second_daemon"}  # of what else can be met later as well
 STATUS = dict(re.findall(r'Row\{Code::k(\w+), "\w+", (\d+)', (TOP / "clusterctl/base/error.cpp").read_text()))
