@@ -48,6 +48,10 @@ def test_the_checker_sees_what_it_is_there_to_see():
     succeeded = {"id": "j1", "stages": [{"name": "site", "state": "succeeded", "run": "r1"}]}
     assert checker.untrue_jobs([succeeded], [call("r2")]) == ["job j1: stage site succeeded without having run"]
     assert checker.broken_sequence([1, 2, 4]) == ["event 4 follows event 2"]
+    seen = [{"seq": 1}, {"seq": 2, "type": "a"}, {"seq": 3}]
+    assert checker.rewritten_events(seen, [{"seq": 2, "type": "b"}, {"seq": 3}]) == ["event 2 is not what a client has seen"]
+    assert checker.rewritten_events(seen, seen[:2]) == ["event 3 is not what a client has seen"]
+    assert checker.lost_changes({"a": 7, "b": 8}, {"a": "3", "b": "8"}) == ["the label a is 3, and 7 was acknowledged"]
     node = {"name": "n1", "spec": {"host_group": "service-master"},
             "status": {"lifecycle": "Allocated", "conditions": [], "maintenance": None,
                        "applied": {"services": ["base", "etcd"], "host_group": "service-master"}}}

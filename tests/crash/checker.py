@@ -106,13 +106,33 @@ def broken_sequence(numbers):
     return ["event %d follows event %d" % (b, a) for a, b in zip(numbers, numbers[1:]) if b != a + 1]
 
 
+def rewritten_events(seen, stored):
+    """An event that a client has seen stays as it was, until it is the oldest and is dropped."""
+    by_number = {event["seq"]: event for event in stored}
+    return ["event %d is not what a client has seen" % event["seq"] for event in seen
+            if event["seq"] >= min(by_number, default=0) and by_number.get(event["seq"]) != event]
+
+
+def lost_changes(acknowledged, labels):
+    """Each label has the number that was acknowledged last."""
+    return ["the label %s is %s, and %d was acknowledged" % (name, labels.get(name, "missing"), number)
+            for name, number in acknowledged.items() if labels.get(name) != str(number)]
+
+
+def all_jobs(daemon):
+    pages = [daemon.get("/v1/jobs?limit=1000").ok()]
+    while pages[-1].get("next"):
+        pages.append(daemon.get("/v1/jobs?limit=1000&after=" + pages[-1]["next"]).ok())
+    return [job for page in pages for job in page["jobs"]]
+
+
 def check(daemon, accepted, event_numbers):
     """Every violation, one line each. The daemon is running and idle."""
-    jobs = [daemon.job(item["id"]) for item in daemon.get("/v1/jobs?limit=1000").ok()["jobs"]]
+    jobs = [daemon.job(item["id"]) for item in all_jobs(daemon)]
     nodes = daemon.get("/v1/nodes").ok()["nodes"]
     calls = daemon.double.calls()
     ledger = lines(daemon.double.directory / "ledger.jsonl")
-    orphans = [pid for pid in daemon.processes() if pid != daemon.process.pid]
+    orphans = [pid for pid in daemon.processes() if pid not in daemon.own_processes()]
     return (doubled_runs(calls) + interleaved(ledger) + lost_jobs(accepted, jobs) + stuck_jobs(jobs) + untrue_jobs(jobs, calls) +
             untrue_nodes(nodes, daemon.double.members()) + untrue_availability(nodes, daemon.double.members()) + broken_sequence(event_numbers) +
             ["process %d was left behind" % pid for pid in orphans])

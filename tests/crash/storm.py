@@ -96,8 +96,8 @@ class Operator(threading.Thread):
 
 
 class Storm:
-    def __init__(self, directory, seed, kinds, operators=3):
-        self.daemon = harness.Daemon(directory)
+    def __init__(self, daemon, seed, kinds, operators=3):
+        self.daemon = daemon
         self.daemon.config["jobs"] = {"keep": 5000, "max_parallel_runs": 6}
         self.dice = random.Random(seed)
         self.operators = [Operator(self.daemon, seed * 1000 + n, kinds) for n in range(operators)]
@@ -200,7 +200,7 @@ class Storm:
 
     def report(self):
         jobs = {}
-        for job in self.daemon.get("/v1/jobs?limit=1000").ok()["jobs"]:
+        for job in checker.all_jobs(self.daemon):
             jobs[job["state"]] = jobs.get(job["state"], 0) + 1
         refused = {}
         for operator in self.operators:
@@ -228,7 +228,7 @@ def end(pid, number=signal.SIGKILL):
 def run(kills, power_cuts, seed, kinds=frozenset(sum(KINDS.values(), [])), keep=None):
     """(violations, report)"""
     directory = pathlib.Path(tempfile.mkdtemp(prefix="s"))
-    storm = Storm(directory, seed, kinds)
+    storm = Storm(harness.Daemon(directory), seed, kinds)
     try:
         storm.begin()
         storm.rage(kills, power_cuts)

@@ -319,6 +319,19 @@ class Orders:
             return uses[name]
         return cluster.change(function)
 
+    def try_network(self, hosts):
+        """Returns whether this machine reaches CLUSTERCTL_DOUBLE_NODES. If it does not, all hosts are down for the rest of the call."""
+        address, _, port = os.environ.get("CLUSTERCTL_DOUBLE_NODES", "").partition(":")
+        if not address:
+            return True
+        import socket  # Most calls do not need it, and it is slow to load.
+        try:
+            socket.create_connection((address, int(port)), timeout=2).close()
+        except OSError:
+            self.down += list(hosts)
+            return False
+        return True
+
     def all(self, name):
         return [words[1:] for words in self.words if words[0] == name]
 

@@ -59,6 +59,7 @@ class Playbook(AdoptionMixin):
 
     def begin(self, hosts, ignore_unreachable=False):
         self.events.task("Begin", action="clusterctl_node")
+        self.orders.try_network(self.given.hosts)
         for host in list(hosts):
             if host in self.orders.down:
                 why = self.orders.unreachable.get(host) or "connect to host %s port 22: No route to host" % self.var(host, "ansible_host", host)
@@ -81,6 +82,11 @@ class Playbook(AdoptionMixin):
             return
         self.events.task("%s %s" % (door, service), service=service, door=door)
         self.wait(service)
+        if not self.orders.try_network(self.given.hosts):
+            for host in hosts:
+                self.events.result(host, "unreachable", msg="Failed to connect to the host via ssh: Connection timed out")
+            self.failed.update(hosts)
+            return
 
         def attempt(host):
             """Returns whether something changed, or the text of a failure."""
