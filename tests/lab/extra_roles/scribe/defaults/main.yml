@@ -1,0 +1,3 @@
+---
+scribe_name: nobody
+scribe_rounds: 1

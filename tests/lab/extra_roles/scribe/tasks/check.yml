@@ -1,0 +1,3 @@
+---
+- name: Nothing to do
+  ansible.builtin.meta: noop
