@@ -1,4 +1,4 @@
-// What becomes of the jobs that a former leader has left in the middle of a run.
+// Takes over the jobs that a former leader has left in the middle of a run.
 // They end as interrupted, and the commit that ends one also queues its continuation.
 #pragma once
 
