@@ -37,9 +37,9 @@ std::string gate_pass(const fleet::Cluster& cluster, const Job& job, const Stage
                      newcomer && may_take ? seconds_of_order(job) : 0);
 }
 
-std::optional<Error> note_refusals(const Job& job, const fleet::Snapshot& fleet,
-                                   const ansible::RunResult& result, Time now,
-                                   StageOutcome& outcome) {
+std::optional<Problem> note_refusals(const Job& job, const fleet::Snapshot& fleet,
+                                     const ansible::RunResult& result, Time now,
+                                     StageOutcome& outcome) {
   std::map<std::string, std::string> refusals;  // by the name of the node that refused
   for (const auto& [host, counts] : result.hosts()) {
     const auto cause = result.cause(host);
@@ -54,10 +54,10 @@ std::optional<Error> note_refusals(const Job& job, const fleet::Snapshot& fleet,
       change.set_condition(fleet::condition::kSuperseded, why->second, job.id, now);
   }
   const auto& [name, message] = *refusals.begin();
-  return fail(Code::kConflict, "other_controller", fmt::format("{}: {}", name, message),
-              "stop this controller and use the other one; see \"Two controllers\" in "
-              "docs/backup.md")
-      .value();
+  return Problem{"other_controller", fmt::format("{}: {}", name, message),
+                 "stop this controller and use the other one; see \"Two controllers\" in "
+                 "docs/backup.md",
+                 name};
 }
 
 }  // namespace clusterctl::job

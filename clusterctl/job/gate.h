@@ -24,8 +24,8 @@ inline bool was_shut_out(const NodeOutcome& node) {
 }
 
 // Gives the condition Superseded to each node that has refused the run. Returns the first refusal.
-std::optional<Error> note_refusals(const Job& job, const fleet::Snapshot& fleet,
-                                   const ansible::RunResult& result, Time now,
-                                   StageOutcome& outcome);
+std::optional<Problem> note_refusals(const Job& job, const fleet::Snapshot& fleet,
+                                     const ansible::RunResult& result, Time now,
+                                     StageOutcome& outcome);
 
 }  // namespace clusterctl::job

@@ -31,6 +31,21 @@ bool lacks_events(const ansible::RunResult& result, const run::RunState& state) 
   return ran && result.hosts().empty();
 }
 
+std::vector<std::string> touched_nodes(const StageStatus& stage, const fleet::Snapshot& fleet,
+                                       const ansible::RunResult& result,
+                                       const run::RunState& state) {
+  std::vector<std::string> touched;
+  if (leaves_nodes_alone(stage.def) || type_of(stage.def).copies_data) return touched;
+  const bool unknown = stage.state == StageState::kInterrupted || result.bad_lines() > 0 ||
+                       lacks_events(result, state);
+  for (const std::string& id : stage.nodes) {
+    const auto node = fleet.nodes.find(id);
+    if (unknown || (node != fleet.nodes.end() && result.touched(node->second.name)))
+      touched.push_back(id);
+  }
+  return touched;
+}
+
 }  // namespace
 
 Stepper::Next Stepper::follow(StageStatus& stage, std::stop_token stop) {
@@ -98,17 +113,7 @@ bool Stepper::conclude(StageStatus& stage, const run::RunState& state,
   stage.ended = now;
   stage.reports = std::move(outcome.reports);
 
-  std::vector<std::string> touched;
-  if (!leaves_nodes_alone(stage.def) && !type_of(stage.def).copies_data) {
-    const bool unknown = outcome.state == StageState::kInterrupted || result.bad_lines() > 0 ||
-                         lacks_events(result, state);
-    for (const std::string& id : stage.nodes) {
-      const auto node = fleet->nodes.find(id);
-      if (unknown || (node != fleet->nodes.end() && result.touched(node->second.name)))
-        touched.push_back(id);
-    }
-  }
-  record_outcome(job_, stage, outcome, touched);
+  record_outcome(job_, stage, outcome, touched_nodes(stage, *fleet, result, state));
   record_comparison(job_, stage, *fleet, c_.catalog, result, outcome);
   record_drain_warnings(job_, stage, result);
   note_fences(stage, result.complete(), outcome);
@@ -121,7 +126,11 @@ bool Stepper::conclude(StageStatus& stage, const run::RunState& state,
   }
   const auto refusal = note_refusals(job_, *fleet, result, now, outcome);
   // A member that refuses to be observed must not pass for a dead one.
-  if (refusal && counts_members(stage.def)) fail_stage(stage, *refusal);
+  if (refusal && counts_members(stage.def) && job_.reason.empty()) {
+    stage.state = StageState::kFailed;
+    job_.hint = refusal->hint;
+    give_up(refusal->code, refusal->message);
+  }
   const bool was_running = job_.reason.empty();
   if (was_running && stops_job(job_, stage, outcome)) {
     if (job_.reason == "cancelled") name_overrun();

@@ -14,6 +14,7 @@
 #include "base/strings.h"
 #include "base/time.h"
 #include "run/follower.h"
+#include "run/lease_watch.h"
 #include "run/playbook_copies.h"
 #include "run/processes.h"
 #include "run/run_dir.h"
@@ -178,6 +179,10 @@ RunState FileRuns::follow(const std::string& id, std::stop_token stop,
     RunState state = read_state(dir);
     follower.read();
     if (state.phase == Phase::kUnknown) state.phase = Phase::kInterrupted;
+    // A job waits with such a run until its controller leads again. Its continuation could not
+    // start now, and would use up the one automatic resume.
+    if (state.lease_lost && stop.stop_possible() && LeaseWatch(settings_.lease_file).lost())
+      state = {Phase::kRunning, std::nullopt};
     if (state.phase == Phase::kInterrupted) end_leftovers_of(dir);
     if (state.phase != Phase::kRunning || stop.stop_requested()) return state;
     std::unique_lock lock(mutex);

@@ -1,7 +1,5 @@
 #include "controller/jobs/takeover.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <optional>
 
@@ -75,17 +73,15 @@ void resume_if_orphaned(Edit& edit, const std::string& job_id) {
   const auto place = place_of_loss(job);
   const auto stored = edit.core().job(job_id);  // The end of a job drops its request for a pause.
   if (!place || job.cancel_requested || (stored && stored->pause.requested)) return;
-  Status resumed;
+  const auto warn = [&job](const std::string& why, const std::string& hint) {
+    job.warnings.push_back({"not_resumed", "the job was not resumed by itself: " + why, hint, ""});
+  };
   if (job.continuation.resumed_at.contains(*place)) {
-    resumed = fail(Code::kConflict, "repeated", "a leader was lost at the same place before",
-                   "find out whether the job brings controllers down");
-  } else {
-    resumed = put_continuation(edit, job_id, *place);
+    warn("a leader was lost at the same place before",
+         "find out whether the job brings controllers down");
+  } else if (auto put = put_continuation(edit, job_id, *place); !put) {
+    warn(put.error().message, put.error().hint);
   }
-  if (resumed) return;
-  job.warnings.push_back({"not_resumed",
-                          "the job was not resumed by itself: " + resumed.error().message,
-                          resumed.error().hint, ""});
 }
 
 }  // namespace clusterctl::controller

@@ -55,6 +55,20 @@ TEST_F(LeaseRig, NoRunStartsAfterTheDeadline) {
   EXPECT_EQ(calls(), 0U);
 }
 
+TEST_F(LeaseRig, AJobLearnsOfTheEndOnlyWhenItsControllerLeadsAgain) {
+  lease(line("1"));
+  begin();
+  expect_stopped("r1", "has run out");
+  std::stop_source stop;
+  stop.request_stop();
+  const auto phase = [&] {
+    return runs->follow("r1", stop.get_token(), [](std::string_view) {}).phase;
+  };
+  EXPECT_EQ(phase(), Phase::kRunning);
+  lease(line(kFarAway, "8"));
+  EXPECT_EQ(phase(), Phase::kInterrupted);
+}
+
 TEST_F(LeaseRig, ALeaseThatAppearsDuringARunCounts) {
   orders({{"site", "gate:go"}});
   begin();
