@@ -50,7 +50,7 @@ def restored_controller(lab, live, tmp_path_factory):
 
 
 def write(c, node, name, rounds=1):
-    return c.submit("update", [node], services=["scribe"], vars={"scribe_name": name, "scribe_rounds": rounds})
+    return c.submit("update", [node], services=["scribe"], allow_outage=True, vars={"scribe_name": name, "scribe_rounds": rounds})
 
 
 def writers(lab, node):
@@ -100,13 +100,11 @@ def test_a_frozen_run_changes_nothing_after_the_newer_controller_has_come(lab, l
 
 def test_the_older_controller_is_refused_as_a_target_and_through_a_manager(lab, live, restored):
     assert restored.wait(write(restored, "node1", "restored"))["state"] == "succeeded"
-    lab.run("kill", "node1")
-    lab.run("start", "node1")
-    restored.until(lambda: lab.sh("node1", "docker node ls -q", check=False), 300)
-    for job in (live.wait(write(live, "node1", "live")), live.do("pause", ["node1"], state="failed")):
+    lab.sh("node1", "rm -r /run/clusterctl-gate")  # A reboot does that.
+    for job in (live.do("pause", ["node2"], state="failed"), live.wait(write(live, "node1", "live"))):
         assert "node1" in job["error"] and "serves another controller" in job["error"], live.explain(job)
     assert writers(lab, "node1") == ["nobody", "restored"]
-    assert lab.sh("node1", "docker node inspect -f '{{.Spec.Availability}}' self") == "active"
+    assert lab.sh("node1", "docker node ls --format '{{.Availability}}'").split() == ["Active"] * 2
 
 
 def test_playbooks_by_hand_pass(lab, live):
