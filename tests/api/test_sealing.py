@@ -266,3 +266,30 @@ def test_the_backup_of_a_standby_has_the_leaders_files_and_gives_a_single_contro
     assert (stopped.token(), stopped.ca_file.read_text(), (stopped.directory / "id_ed25519").read_text()) == (token, authority, ssh_key)
     assert [path.read_text() for path in (stopped.state_dir / "pki").rglob("*") if path.is_file()] == ["new"]
     assert secret_of_a_run(stopped) == MARK + "global"
+
+
+@pytest.mark.full
+def test_the_next_leader_goes_on_with_a_rotation_of_the_ssh_key():
+    with group.prepared(size=2) as two:
+        for public in two.directory.glob("c?/id_ed25519.pub"):
+            public.write_text(" ".join(public.read_text().split()[:2]) + " clusterctl\n")  # as from cluster init
+
+        def hand_over():
+            former, before = two.leader(), two.get("/v1/cluster").ok()["ssh_public_key"]
+            former.succeed("controller", "step-down")
+            assert two.leader() is not former and two.get("/v1/cluster").ok()["ssh_public_key"] == before
+            kept = [{path.relative_to(one.directory): path.read_bytes() for path in [one.directory / "id_ed25519", *one.state_dir.glob("pki/ssh/*")]}
+                    for one in two.controllers]
+            assert kept[0] == kept[1]
+            return len(kept[0])
+
+        two.start().add("m1", "service-master")
+        two.add("w1", "service-worker")
+        two.commission("m1", "w1")
+        two.double.orders(down=["w1"])
+        two.wait(two.submit("rotate-ssh-key")["id"], "failed")
+        unfinished = hand_over()
+        two.double.orders()
+        two.wait(two.submit("rotate-ssh-key")["id"], "succeeded")
+        two.wait_whole()
+        assert hand_over() < unfinished, "the retired key is gone on both"
