@@ -26,6 +26,10 @@ Status DaemonSetup::open() {
   isolate_trial();
   if (auto ok = open_catalog(); !ok) return ok;
   if (auto ok = check_programs(config); !ok) return ok;
+  const std::string key_file = sealing_place(config).file.string();
+  if (const fs::path note = backup::key_note(config.state_dir);
+      read_file(note).value_or("") != key_file)
+    (void)write_file_atomic(note, key_file, 0600);  // A backup can do without it.
   return notify::read_secrets(config.receivers);
 }
 

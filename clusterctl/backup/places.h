@@ -22,6 +22,11 @@ inline fs::path trial_marker(const fs::path& state_dir) {
   return state_dir / "trial";
 }
 
+// The daemon notes here where its sealing key is, for a backup that is not given the configuration.
+inline fs::path key_note(const fs::path& state_dir) {
+  return state_dir / "sealing-key.path";
+}
+
 inline fs::path trial_socket(const fs::path& state_dir) {
   return state_dir / "trial.sock";
 }

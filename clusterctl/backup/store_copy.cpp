@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "backup/contents.h"
+#include "backup/places.h"
 #include "lead/member.h"
 #include "store/copy.h"
 #include "store/etcd_store.h"
@@ -13,16 +14,15 @@ namespace clusterctl::backup {
 namespace {
 
 constexpr int kRingTries = 5;
-// systemd shows root the credentials of a running unit here.
-constexpr const char* kUnitCredentials = "/run/credentials/clusterctl.service";
 
 // Adds the keys of each place where the daemon may have found them.
-Status gather_keys(const fs::path& config, const store::SealingPlace& place, store::Ring& ring) {
+Status gather_keys(const fs::path& config, const fs::path& state_dir,
+                   const store::SealingPlace& place, store::Ring& ring) {
   const auto found = store::read_ring(place.file);
   if (!found) return fail(found.error());
   store::merge_ring(ring, *found);
   for (const fs::path& file : {config.empty() ? fs::path() : store::sealing_file_beside(config),
-                               fs::path(kUnitCredentials) / store::kSealingCredential})
+                               fs::path(read_file(key_note(state_dir), 4096).value_or(""))})
     store::merge_ring(ring, store::read_ring(file).value_or(store::Ring()));
   return {};
 }
@@ -98,10 +98,10 @@ Result<StoreCopy> copy_store(const fs::path& config, const fs::path& state_dir,
     // and after hold all that the copy needs, unless two rotations have run in between.
     StoreCopy out{scratch / fmt::format("{}.db", i), {}, {}};
     store::Ring ring;
-    Status done = gather_keys(config, place, ring);
+    Status done = gather_keys(config, state_dir, place, ring);
     if (done) done = copy_records(state_dir, out.file);
     const size_t before = ring.size();
-    if (done) done = gather_keys(config, place, ring);
+    if (done) done = gather_keys(config, state_dir, place, ring);
     store::SealingKeys keys(place, ring);
     if (done) done = open_copy(keys, out);
     if (done) return out;

@@ -197,6 +197,13 @@ def test_the_backup_of_an_earlier_release_is_restored_and_sealed(stopped, tmp_pa
     assert not [path for path in stopped.state_dir.glob("clusterctl.db*") if MARK.encode() in path.read_bytes()]
 
 
+def test_a_backup_that_is_given_only_the_state_directory_finds_the_key(daemon):
+    archive = daemon.directory / "state.tar"
+    done = daemon.cli("backup", str(archive), "--state-dir", str(daemon.state_dir))
+    assert done.returncode == 0, done.stderr
+    assert keys_in(key_file(daemon).read_text())[-1].encode() in archive.read_bytes()
+
+
 def test_the_files_of_a_single_controller_win(daemon):
     old = daemon.token()
     daemon.stop()
