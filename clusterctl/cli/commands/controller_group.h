@@ -1,4 +1,4 @@
-// What the `controller` commands share: a member's options, waiting for the group, and advice.
+// The options, waits and advice that the `controller` commands share.
 // Single-threaded.
 #pragma once
 
