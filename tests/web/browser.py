@@ -128,4 +128,4 @@ class Page:
     def errors(self):
         """Returns the browser's complaints, without those about refused requests."""
         return [entry["message"] for entry in self.driver.get_log("browser")
-                if entry["source"] != "network" or not re.search("/v1/|/readyz", entry["message"])]
+                if entry["source"] != "network" or not re.search("/v1/|/readyz|/healthz", entry["message"])]

@@ -1,8 +1,8 @@
 // Starts the page and follows changes of the address.
 import { address, replaceQuery } from "./address.js";
-import { send, problemOf } from "./daemon/requests.js";
-import { connect } from "./daemon/sync.js";
-import { onTokenChange, shareToken } from "./daemon/token.js";
+import { watchLeader } from "./daemon/leader.js";
+import { connect, redeem } from "./daemon/sync.js";
+import { onTokenChange } from "./daemon/token.js";
 import { loadView } from "./daemon/views.js";
 import { find } from "./dom.js";
 import { onKey } from "./keyboard.js";
@@ -35,17 +35,15 @@ function navigate(event) {
   find("main")?.focus({ preventScroll: true });
 }
 
-/** Signs in with the one-time code of `clusterctl ui`, if the address has one. */
+/** Signs in with the one-time code of `clusterctl ui` or a former leader's pass, if given. */
 async function start() {
   const { code } = address().query;
   if (!code) return connect();
   replaceQuery({ code: "" });
-  try {
-    shareToken((await send("POST", "sessions", { code })).token);
-  } catch (error) {
-    redraw({ signedOut: problemOf(error) });
-    connect();
-  }
+  const signedOut = await redeem(code);
+  if (!signedOut) return;
+  redraw({ signedOut });
+  connect();
 }
 
 history.scrollRestoration = "manual";
@@ -62,3 +60,4 @@ addEventListener("keydown", onKey);
 addEventListener("resize", () => redraw());
 document.addEventListener("visibilitychange", connect);
 start();
+watchLeader();

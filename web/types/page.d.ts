@@ -43,6 +43,7 @@ interface ViewData {
   tasks?: TaskList;
   backups?: Backup[];
   policy?: BackupPolicy;
+  controllers?: ControllerGroup;
   jobs?: Job[];
   next?: string;
   job?: Job;
@@ -100,6 +101,13 @@ interface Applicant {
   fingerprint: string;
 }
 
+/** The command with which a controller joins. */
+interface Invitation {
+  state: "made";
+  line: string;
+  expires: string;
+}
+
 interface Preview {
   plan?: Plan;
   changes?: FleetPlan;
@@ -107,13 +115,15 @@ interface Preview {
   note?: string;
   usage?: DiskUsage;
   /** The result of the action, which stays in the dialog. */
-  found?: Discovery | Adoption;
+  found?: Discovery | Adoption | Invitation;
 }
 
 /** How a family of actions talks to the daemon. */
 interface Method {
   /** A read-only token gets no link, because the preview is refused or tells it nothing. */
   needsWriter?: boolean;
+  /** Only a caller who may manage the controllers gets a link. */
+  needsOwner?: boolean;
   preview(kind: string, values: Values): Promise<Preview>;
   /** Returns the job to open, if there is one. An action that only shows something has no start. */
   start?(kind: string, values: Values, form: Form): Promise<Job | void>;

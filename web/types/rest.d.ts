@@ -126,6 +126,8 @@ interface Me {
   read_only: boolean;
   expires: string | null;
   page: string;
+  manages_controllers: boolean;
+  pass?: string;
 }
 
 interface Cluster {
@@ -234,6 +236,7 @@ interface Job {
   pause_requested: boolean;
   continues?: string;
   continued_by?: string;
+  resumed_by?: string;
   waiting?: { job?: string } | null;
   request: { reason?: string };
   stages: { name: string; state: string; batch: number }[];
@@ -371,4 +374,19 @@ interface FleetPlan {
   nodes: { name: string; what: string; fields?: FieldChange[] }[];
   globals: FieldChange[];
   warnings: Reason[];
+}
+
+interface Controller {
+  name: string;
+  url: string;
+  role: string;
+  voter: boolean;
+  version: string;
+  problems: string[];
+}
+
+interface ControllerGroup {
+  group: boolean;
+  controllers: Controller[];
+  failure?: string;
 }

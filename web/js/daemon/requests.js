@@ -4,6 +4,11 @@ import { BASE, token } from "./token.js";
 
 const TIMEOUT_MS = 30000;
 
+let announced = "";
+
+/** Returns the addresses of all controllers, or none if the daemon is a single one. */
+export const controllers = () => announced.split(/[\s,]+/).filter(url => /^https?:/.test(url));
+
 export class Refused extends Error {
   /** @param {Problem} problem */
   constructor(problem) {
@@ -33,7 +38,10 @@ export async function request(path, options = {}, timeoutMs = TIMEOUT_MS) {
     headers: { ...(token() && { Authorization: `Bearer ${token()}` }), ...options.headers },
   });
   setClock(response.headers.get("Date") ?? "");
-  if (response.ok) return response;
+  if (response.ok) {
+    announced = response.headers.get("Clusterctl-Controllers") ?? "";
+    return response;
+  }
   if (response.headers.get("Content-Type")?.includes("problem+json")) {
     throw new Refused(await response.json());
   }

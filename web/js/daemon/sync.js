@@ -6,9 +6,9 @@ import { withChecks } from "../fleet/checks.js";
 import { redraw, state } from "../state.js";
 import { now } from "../text.js";
 import { loadNodes } from "./nodes.js";
-import { get, getText, problemOf, retryDelay } from "./requests.js";
+import { get, getText, problemOf, retryDelay, send } from "./requests.js";
 import { followEvents } from "./stream.js";
-import { forgetToken } from "./token.js";
+import { forgetToken, shareToken } from "./token.js";
 import { JOB_FIELDS, loadView, viewNeedsPolling } from "./views.js";
 
 export const EVENTS_KEPT = 500;
@@ -76,7 +76,7 @@ async function loadAll() {
   lastSeq = state.events.at(-1)?.seq ?? last;
   const [changing, me, cluster, { jobs }, meanings] = await Promise.all([
     loadChanging(),
-    get("me"),
+    get("me?pass=true"),
     get("cluster"),
     get(`jobs?limit=10&fields=${JOB_FIELDS}`),
     state.fleet?.meanings ?? loadMeanings(),
@@ -139,9 +139,19 @@ async function refresh(signal) {
   if (state.fleet?.status.running_jobs.length || !address().view) redraw();
 }
 
+/**
+ * Opens a session with a code or a pass. Returns the refusal, if there is one.
+ * @param {string} code
+ */
+export const redeem = code =>
+  send("POST", "sessions", { code }).then(({ token }) => shareToken(token), problemOf);
+
 /** @param {Problem} problem */
-function askToSignIn(problem) {
+async function askToSignIn(problem) {
   connection.abort();
+  // A controller that leads again has forgotten its sessions.
+  const pass = problem.code === "session_ended" && state.fleet?.me.pass;
+  if (pass && !(await redeem(pass))) return;
   forgetToken();
   const signedOut = problem.code === "no_token" ? (state.signedOut ?? problem) : problem;
   redraw({ signedOut, fleet: null, events: [], view: {}, outage: null });

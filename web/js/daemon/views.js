@@ -1,5 +1,5 @@
 // Loads what only the open view needs. A job is polled, which keeps the browser at one stream.
-import { address } from "../address.js";
+import { address, href } from "../address.js";
 import { redraw, state } from "../state.js";
 import { get, getText, jobPath, nodePath, problemOf } from "./requests.js";
 
@@ -45,10 +45,19 @@ async function loadLog(path, known = { results: [] }) {
   };
 }
 
+/** @param {string} id */
+function goOnTo(id) {
+  const notice = "A new leader resumed the interrupted job as this one.";
+  addEventListener("hashchange", () => redraw({ notice }), { once: true });
+  location.replace(href(`/jobs/${id}`, { as: address().query.as }));
+}
+
 /** @param {string} id @param {boolean} withOutput @returns {Promise<ViewData>} */
 async function loadJob(id, withOutput) {
   const known = state.view;
   const job = await get(jobPath(known.job?.id ?? id)); // The id "last" could move to another job.
+  const followed = known.job ? !known.job.ended : address().query.follow;
+  if (followed && job.resumed_by && address().name === id) goOnTo(job.resumed_by);
   const path = jobPath(job.id);
   try {
     const [log, timeline, output] = await Promise.all([
@@ -97,6 +106,7 @@ async function load() {
     const [{ backups }, policy] = await Promise.all([get("backups"), get("backups/policy")]);
     return { backups, policy };
   }
+  if (view === "controllers") return { controllers: await get("controllers") };
   if (view !== "jobs") return {};
   if (id) return loadJob(id, query.as === "output");
   const after = query.after ? `&after=${encodeURIComponent(query.after)}` : "";
@@ -115,6 +125,8 @@ export async function loadView() {
 }
 
 export function viewNeedsPolling() {
-  const { job, timeline, problem } = state.view;
-  return (job && !job.ended) || timeline?.complete === false || problem?.status === 0;
+  const { job, timeline, controllers, problem } = state.view;
+  return (
+    controllers || (job && !job.ended) || timeline?.complete === false || problem?.status === 0
+  );
 }

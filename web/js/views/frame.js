@@ -1,12 +1,14 @@
 // Draws the frame of the page and chooses the view inside it.
 import { address } from "../address.js";
 import { lookUp } from "../collections.js";
+import { moveTo, otherControllers } from "../daemon/leader.js";
 import { find, h, show } from "../dom.js";
 import { openRows } from "../fleet/checks.js";
 import { isCutOff, state } from "../state.js";
 import { clock, day, dotted, now, number, person } from "../text.js";
 import { accountView, signInView } from "./account.js";
 import { backupsView } from "./backups.js";
+import { controllersView } from "./controllers.js";
 import { eventsView, lastEvent } from "./events.js";
 import { jobView } from "./job.js";
 import { jobsView } from "./job_list.js";
@@ -31,6 +33,7 @@ const VIEWS = {
   "jobs/": ["job", jobView],
   events: ["all-events", eventsView],
   backups: ["all-backups", backupsView],
+  controllers: ["all-controllers", controllersView],
   account: ["account", accountView],
 };
 
@@ -75,6 +78,12 @@ function navigation(fleet) {
   ];
 }
 
+/** A browser that does not trust a controller's certificate cannot ask it, but its user can. */
+function waysOut() {
+  const others = otherControllers().map(url => [" ", plainButton(url, () => moveTo(url))]);
+  return others.length > 0 && h("p.banner.others", "Another controller may take over:", others);
+}
+
 function banners() {
   const { outage, unready, outdated, fleet, notice } = state;
   const age = fleet && `What you see is from ${clock(state.currentAt, true)}. `;
@@ -83,6 +92,7 @@ function banners() {
     { key: "banners", role: "status" },
     outage &&
       h("p.banner.outage", sign("away"), `${outage.detail}. `, age, "The page keeps trying."),
+    isCutOff() && waysOut(),
     fleet &&
       !outage &&
       unready &&

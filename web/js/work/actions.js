@@ -1,5 +1,6 @@
 // The table of all actions. A new kind of job needs only a row; types/page.d.ts has the columns.
 import { CLUSTER_ACTIONS } from "./cluster_actions.js";
+import { CONTROLLER_ACTIONS } from "./controller_actions.js";
 import * as methods from "./methods.js";
 import * as offers from "./offers.js";
 
@@ -218,6 +219,7 @@ export const ACTIONS = {
   },
 
   ...CLUSTER_ACTIONS,
+  ...CONTROLLER_ACTIONS,
 
   resume: { label: "Resume", command: "job resume", method: methods.continuation },
   retry: {

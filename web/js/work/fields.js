@@ -13,6 +13,8 @@ export const FIELDS = {
   targets: { label: "Addresses", hint: "10.0.0.11-13, 10.0.1.0/24" },
   ssh_user: { label: "SSH user" },
   ssh_port: { label: "SSH port", type: "number", hint: "22" },
+  client_port: { label: "etcd's client port", type: "number", hint: "9008" },
+  peer_port: { label: "etcd's peer port", type: "number", hint: "9009" },
   jump: { label: "Jump host", hint: "user@host:port" },
   host_key: { label: "Host key", hint: "ssh-ed25519 AAAA…" },
   host_group: { label: "Group", choices: fleet => fleet.cluster.host_groups },

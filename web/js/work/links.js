@@ -11,7 +11,9 @@ import { ACTIONS } from "./actions.js";
  * @param {string} kind @param {Values} [values] @param {Child} label
  */
 export function actionLink(kind, values, label = ACTIONS[kind].label) {
-  if (state.fleet?.me.read_only && ACTIONS[kind].method?.needsWriter) return null;
+  const { method } = ACTIONS[kind];
+  if (state.fleet?.me.read_only && method?.needsWriter) return null;
+  if (!state.fleet?.me.manages_controllers && method?.needsOwner) return null;
   const href = viewHref({ do: kind, ...values });
   return h("a.act", { key: `${kind} ${label}`, href }, label, "…");
 }

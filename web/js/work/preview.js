@@ -2,7 +2,16 @@
 import { groupBy } from "../collections.js";
 import { h } from "../dom.js";
 import { count, dotted, pairs, someNames } from "../text.js";
-import { failure, plainButton, sign, table, warnings, withCode } from "../views/parts.js";
+import {
+  copyable,
+  failure,
+  plainButton,
+  sign,
+  table,
+  time,
+  warnings,
+  withCode,
+} from "../views/parts.js";
 import { FIELDS } from "./fields.js";
 import { replan, setInput } from "./form.js";
 import { actionLink } from "./links.js";
@@ -178,8 +187,15 @@ function swarmView({ id, address, error, members = [], globals, needs = [], ...f
   ];
 }
 
-/** @param {Discovery | Adoption} found */
+/** @param {Invitation} invitation */
+const invitationView = ({ line, expires }) => [
+  h("p.note", "Run this as root on each new controller, before ", time(expires), ":"),
+  h("p.command.invitation", copyable(line)),
+];
+
+/** @param {Discovery | Adoption | Invitation} found */
 function foundView(found) {
+  if ("line" in found) return invitationView(found);
   if (found.state === "running") return h("p.none", { role: "status" }, "Searching…");
   if ("address" in found) return swarmView(found);
   const { machines, silent } = found;
