@@ -134,7 +134,7 @@ def test_ansible_passes_the_gate_of_the_machine_on_which_a_task_runs(top, node):
     done = subprocess.run(["ansible-playbook", "-i", node.folder / "inventory.json", node.folder / "play.yml"], stdin=subprocess.DEVNULL, text=True,
                           env=dict(os.environ, ANSIBLE_CONFIG=str(top / "ansible.cfg"), LANG="C.UTF-8"), capture_output=True, check=False)
     assert sorted(path.name for path in node.folder.glob("*.[12]")) == ["by-hand.1", "new.1"], done
-    assert done.stdout.count("serves another controller") == 3
+    assert done.stdout.count('"msg": "the machine serves another controller') == 3
 
 
 def test_the_etcd_of_the_controllers_is_no_service_of_the_node(tmp_path, monkeypatch):
