@@ -268,7 +268,8 @@ def test_the_only_survivor_of_three_becomes_a_single_controller_with_everything(
     wait_for(lambda: survivor.view().get("majority") is False, "the survivor to notice", 60)
     survivor.send("POST", "/v1/controllers/disable", {}).problem(503, "no_majority")
     survivor.send("POST", "/v1/controllers/disable", {"force": True}).ok(202)
-    view = wait_for(lambda: (lambda seen: seen if seen.get("group") is False or "failure" in seen else None)(survivor.view()), "the rescue", 90)
+    wait_for(lambda: survivor.view().get("group") is False or "failure" in survivor.view(), "the rescue", 90)
+    view = survivor.view()
     assert "failure" not in view and view["term"] > term + 1000
     assert survivor.token() == token
     survivor.add("w1", "service-worker", "192.0.2.77")
