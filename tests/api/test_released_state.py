@@ -39,6 +39,8 @@ def test_routes_answer_as_released(state, opened):
     for answers in (old, new):
         del answers["/v1/cluster"]["ssh_public_key"], answers["/v1/inventory"]["all"]["vars"]["clusterctl_pki_dir"]
         del answers["/v1/events"]["events"][-1]["time"]  # the start of this daemon
+    # The catalog may gain capabilities.
+    assert set(old["/v1/cluster"].pop("capabilities", [])) <= set(new["/v1/cluster"]["capabilities"])
     old["/v1/status"].pop("health", None)  # The verdict depends on the age of the reports.
     for token in old["/v1/join-tokens"]["tokens"]:  # time has passed since the answers were recorded
         if datetime.datetime.fromisoformat(token["expires"]) < datetime.datetime.now(datetime.timezone.utc):

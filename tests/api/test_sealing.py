@@ -21,7 +21,7 @@ import released_state
 from harness import Daemon, wait_for
 
 MARK = "S3cret-"
-BEFORE_SEALING = pathlib.Path(__file__).parent / "released" / "30b40d64"
+BEFORE_SEALING = pathlib.Path(__file__).parent / "released" / "f2e2ca39"
 
 
 def succeeds(done):
