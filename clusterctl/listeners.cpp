@@ -161,8 +161,16 @@ Status Listeners::listen_compat() {
   return {};
 }
 
+// A leader that wakes from a freeze finds requests waiting, and its memory may be old by then.
+http::Response Listeners::answer(http::Request& request) const {
+  if (!group_ || fence_.holds()) return service_->handle(request);
+  api::StandbyFacts facts;
+  facts.self = group_->member().seat.name;
+  return api::answer_as_standby(request, *auth_, facts);
+}
+
 http::Application Listeners::application() {
-  http::Application out{[this](http::Request& r) { return service_->handle(r); }};
+  http::Application out{[this](http::Request& r) { return answer(r); }};
   if (config_.compat) out = api::compat::in_front_of(std::move(out));
   if (!config_.compat_host.empty()) {
     // listen.tcp may have the same port on another address.

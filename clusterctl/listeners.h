@@ -30,8 +30,11 @@ std::string socket_group(const DaemonConfig& config);
 class Listeners {
  public:
   // `group` is null for a single controller.
-  Listeners(const DaemonConfig& config, const Clock& clock, const lead::Group* group)
-      : config_(config), clock_(clock), group_(group) {}
+  Listeners(const DaemonConfig& config, const Clock& clock, lead::Group* group)
+      : config_(config),
+        clock_(clock),
+        group_(group),
+        fence_(group ? group->lease().fence() : store::Fence()) {}
 
   // Checks the operator's certificate and key without changing anything.
   static Status check(const DaemonConfig& config, Time now);
@@ -58,6 +61,7 @@ class Listeners {
   std::set<std::string> names() const;
   api::AuthOptions auth_options(const controller::Controller& controller) const;
   bool has_tcp() const { return !config_.tcp_host.empty() || !config_.compat_host.empty(); }
+  http::Response answer(http::Request& request) const;
   http::Application application();
   http::EngineOptions engine_options() const;
   Status listen_tcp();
@@ -66,6 +70,7 @@ class Listeners {
   const DaemonConfig& config_;
   const Clock& clock_;
   const lead::Group* const group_;
+  const store::Fence fence_;
   std::unique_ptr<access::Authority> authority_;
   std::string fingerprint_;
   std::string token_;

@@ -4,6 +4,7 @@ import contextlib
 import hashlib
 import hmac
 import json
+import signal
 import socket
 import sqlite3
 
@@ -255,6 +256,22 @@ def test_without_a_majority_the_former_leader_shows_its_memory_as_old_and_comes_
     leader.send("PATCH", "/v1/globals", {"vars": {"a": 1}}).problem(503, "no_majority")
     standbys[0].start()
     three.send("PATCH", "/v1/globals", {"vars": {"a": 1}}).ok()
+
+
+@pytest.mark.full
+def test_a_leader_that_wakes_from_a_freeze_does_not_answer_from_its_old_memory(three):
+    old = three.leader()
+    with contextlib.ExitStack() as stack:
+        waiting = [stack.enter_context(contextlib.closing(old.connection())) for _ in range(8)]
+        old.process.send_signal(signal.SIGSTOP)
+        three.add("n1")
+        for connection in waiting:
+            connection.request("GET", "/v1/nodes/n1")
+        old.process.send_signal(signal.SIGCONT)
+        for connection in waiting:
+            with contextlib.suppress(*group.TROUBLE):  # It may close its socket first.
+                assert connection.getresponse().status == 503
+    three.wait_whole()
 
 
 @pytest.mark.full
