@@ -25,8 +25,9 @@ struct FakeGroup {
   fakes::FakeTimer timer;
   std::string first = kUrlA, second = kUrlB;
   milliseconds takeover = std::chrono::hours(1);
-  std::string frozen;                      // this server takes requests and never answers
-  std::string dies_at_work;                // this server dies after it has taken a request
+  std::string frozen;        // this server takes requests and never answers
+  std::string dies_at_work;  // this server dies after it has taken a request
+  bool says_so = false;      // it only loses the lead during the commit, and answers that
   std::string socket_says = "not_leader";  // or "no_majority", "stale" or "unreachable"
   std::string announced = kUrlA + ", " + kUrlB;
   int passes = 0, oldest_good_pass = 1;
@@ -90,7 +91,8 @@ class FakeConnection final : public RestClient {
                        (key == request.headers.end() ? "" : " " + key->second));
     if (server() == g_.dies_at_work) {
       g_.first = "";
-      return lost("connection_lost");
+      if (!g_.says_so) return lost("connection_lost");
+      return answer({to_.endpoints[at_], 503, g_.announced, false, R"({"code": "not_leader"})"});
     }
     const bool silent = server() == g_.frozen || request.path == "/slow";
     for (int tenths = 0; silent && tenths < 500; ++tenths, g_.timer.at += milliseconds(100)) {
@@ -242,6 +244,19 @@ TEST_F(LeaderClientTest, OnlyAJobRequestIsRepeatedWhenItsFateIsUnknown) {
   }
   EXPECT_EQ(ask("POST"), "connection_lost");
   EXPECT_THAT(g_.taken, ElementsAre(kUrlA + " token"));
+}
+
+TEST_F(LeaderClientTest, AChangeIsNotRepeatedAfterALeaderHasLostTheLeadDuringIt) {
+  for (const auto& [path, outcome] :
+       {std::pair{"/v1/jobs", kUrlB}, {"/v1/nodes", std::string("connection_lost")}}) {
+    g_ = FakeGroup();
+    connect(socket_);
+    ask();
+    g_.dies_at_work = kUrlA;
+    g_.says_so = true;
+    g_.takeover = seconds(20);
+    EXPECT_EQ(ask("POST", path), outcome);
+  }
 }
 
 TEST_F(LeaderClientTest, AFrozenLeaderIsLeftWhenAnotherLeads) {
