@@ -4,6 +4,7 @@
 
 #include <tuple>
 
+#include "base/group_mark.h"
 #include "base/strings.h"
 #include "cli/commands/controller_group.h"
 #include "cli/commands/join_token.h"
@@ -115,15 +116,21 @@ class ControllerJoin final : public Command {
     return connect_pinned(session, *endpoint, "");
   }
 
+  // The client would wait for a missing socket if a former group has left its mark beside it.
+  static bool daemon_answers(Session& session, const ControllerSetup& setup) {
+    std::error_code ec;
+    const auto own = own_daemon(session, setup);
+    if (!own || !fs::exists(setup.socket, ec)) return false;
+    const auto answer = (*own)->send({"GET", kControllersPath, {}, std::nullopt, {}});
+    return answer || answer.error().reason != "unreachable";
+  }
+
   // The leader reserves a place in the group as soon as it is asked, so all checks come first.
   Status check_machine(Session& session, const ControllerSetup& setup) const {
     std::string root = "/";
     if (auto ok = no_start_ ? Status() : require_root(root); !ok) return ok;
     if (auto ok = check_no_controller(setup); !ok) return ok;
-    const auto own = own_daemon(session, setup);
-    if (!own) return fail(own.error());
-    const auto answer = (*own)->send({"GET", kControllersPath, {}, std::nullopt, {}});
-    if (answer || answer.error().reason != "unreachable") {
+    if (daemon_answers(session, setup)) {
       return fail(Code::kConflict, "second_daemon",
                   fmt::format("a daemon is running at unix:{}", setup.socket.string()),
                   "stop it first, or join on another machine");
@@ -181,7 +188,7 @@ class ControllerJoin final : public Command {
       return show(session, *setup, nullptr);
     }
     const auto group = start(session, *setup);
-    if (!group) return fail(give_up(group.error(), files));
+    if (!group) return fail(give_up(group.error(), *setup, files));
     files.keep();
     return show(session, *setup, *group);
   }
@@ -208,7 +215,7 @@ class ControllerJoin final : public Command {
   }
 
   // An etcd that may have got its vote must go on: without it, a group of two has no majority.
-  static Error give_up(Error error, StandbyFiles& files) {
+  static Error give_up(Error error, const ControllerSetup& setup, StandbyFiles& files) {
     const bool may_vote =
         error.reason != "no_vote" &&
         (error.reason == "interrupted" || run_program({"systemctl", "is-active", kEtcdUnitName}));
@@ -219,6 +226,7 @@ class ControllerJoin final : public Command {
     }
     std::ignore = run_program({"systemctl", "disable", "--now", "clusterctl"});
     std::ignore = run_program({"systemctl", "stop", kEtcdUnitName});
+    ::unlink(group_mark_of(setup.socket).c_str());
     error.message += "; the join was undone";
     return error;
   }

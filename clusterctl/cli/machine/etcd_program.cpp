@@ -16,7 +16,7 @@ constexpr std::chrono::minutes kAptWait{10};
 constexpr const char* kEtcdOwnUnit = "etcd.service";
 
 tl::unexpected<Error> no_etcd(const std::string& why) {
-  return fail(Code::kConflict, "no_etcd", "a group of controllers needs etcd, and " + why,
+  return fail(Code::kRefused, "no_etcd", "a group of controllers needs etcd, and " + why,
               "put etcd 3.4 or later into /usr/local/bin, then run this command again");
 }
 
@@ -36,7 +36,7 @@ Status install_etcd_package() {
   if (again) return {};
   const std::string& said = again.error().message;
   const size_t cause = said.rfind("E: ");
-  return fail(Code::kConflict, "no_etcd",
+  return fail(Code::kRefused, "no_etcd",
               "apt-get cannot install etcd-server: " +
                   (cause == std::string::npos ? said : said.substr(cause + 3)),
               "this machine has to reach a Debian mirror; then run this command again");

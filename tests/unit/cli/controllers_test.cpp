@@ -132,13 +132,12 @@ class ControllerJoinTest : public CliTest {
     std::string name = (fs::temp_directory_path() / "join.XXXXXX").string();
     ASSERT_NE(::mkdtemp(name.data()), nullptr);
     folder = name;
-    rest.on_lost("GET /v1/controllers", "unreachable");
   }
   void TearDown() override { fs::remove_all(folder); }
   int join() {
     return run({"controller", "join", "http://127.0.0.1:9007", "--token", "word", "--name", "c2",
                 "--address", "127.0.0.2", "--config", folder / "etc/clusterctl.yml", "--state-dir",
-                folder / "state", "--no-start"});
+                folder / "state", "--socket", folder / "c.sock", "--no-start"});
   }
 
   fs::path folder;
@@ -151,7 +150,7 @@ TEST_F(ControllerJoinTest, ItWaitsForItsTurnAndLeavesNothingAfterAFailure) {
                                         {"files", {{"ssh.private_key", "secret"}}}});
   EXPECT_NE(join(), 0);
   EXPECT_THAT(out(), HasSubstr("waiting for another controller"));
-  EXPECT_EQ(rest.requests.size(), 3U);
+  EXPECT_EQ(rest.requests.size(), 2U);
   EXPECT_EQ(rest.requests.back().headers.at("Authorization"), "Bearer word");
   EXPECT_TRUE(fs::is_empty(folder));
 }
