@@ -106,7 +106,8 @@ def test_a_join_behind_a_firewall_leaves_nothing(site):
     print(shown)
     assert "the join was undone" in shown and "9009" in shown
     assert site.on("node5", "find /etc/clusterctl /var/lib/clusterctl -mindepth 1 2>/dev/null || true") == ""
-    assert site.on("node5", "systemctl is-enabled clusterctl || systemctl is-active clusterctl clusterctl-etcd || true").split() == ["disabled", "inactive", "inactive"]
+    units = site.on("node5", "systemctl is-enabled clusterctl || systemctl is-active clusterctl clusterctl-etcd || true")
+    assert units.split() == ["disabled", "inactive", "inactive"]
     site.on("node4", "clusterctl global set base_reboot_wait=600")
 
 
