@@ -131,8 +131,28 @@ class GroupStorm(storm.Storm):
             self.daemon.wait_whole()
             before, leader = leader, self.daemon.leader()
             self.takeovers += leader is not before
+            if what in ("cut_from_nodes", "cut_from_all"):
+                self.verify_managers()
             if self.crashes:
                 return
+
+    def ask_for_each(self, kind, names):
+        for name in names:
+            self.daemon.send("POST", "/v1/jobs", {"kind": kind, "nodes": [name]})
+
+    def verify_managers(self):
+        """A controller that was cut off has seen them down, and refuses most work until they are verified."""
+        nodes = self.daemon.get("/v1/nodes").ok()["nodes"]
+        self.ask_for_each("verify", [node["name"] for node in nodes if (node["status"]["applied"] or {}).get("host_group") == "service-master"])
+
+    def way_on(self):
+        """Begins with what the refusals advise for nodes that did not answer during a cut."""
+        self.orders()
+        self.ask_for_each("check", storm.MANAGERS + storm.WORKERS)
+        self.calm()
+        self.verify_managers()
+        self.calm()
+        return super().way_on()
 
     def violations(self):
         self.witness.over.set()
