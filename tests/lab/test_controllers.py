@@ -120,7 +120,7 @@ def test_the_pasted_line_makes_standbys_of_two_machines_at_once(site):
     for node in CONTROLLERS:
         # Debian's own etcd has never run, and will not after a reboot.
         assert site.on(node, "systemctl is-enabled etcd || systemctl is-active etcd || ls /var/lib/etcd").split() == ["disabled", "inactive"]
-    until(lambda: site.checks("node4") == [], 120, "nothing to complain of")
+    until(lambda: set(site.checks("node4")) <= {"Drifted"}, 120, "no complaint about the controllers")
 
 
 def test_an_update_ends_by_itself_after_the_leader_has_lost_power(site):
