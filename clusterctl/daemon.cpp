@@ -117,6 +117,7 @@ Status Daemon::enter_group(lead::Member member, const std::stop_token& stop) {
   if (!group) return fail(group.error());
   group_ = std::move(*group);
   if (!group_->roster().removed && group_->lease().resume()) return lead_group();
+  (void)setup_.version_of_ansible();  // A takeover must not wait for it.
   // Otherwise the first callers would hear that the majority is lost.
   group_->await_majority(seconds(5), stop);
   return stand_by();

@@ -33,6 +33,11 @@ Status DaemonSetup::open() {
   return notify::read_secrets(config.receivers);
 }
 
+const Result<std::string>& DaemonSetup::version_of_ansible() {
+  if (!ansible_version_ || !*ansible_version_) ansible_version_ = ansible_version(config);
+  return *ansible_version_;
+}
+
 // A trial copy has the configuration of the live controller, and may run beside it.
 void DaemonSetup::isolate_trial() {
   trial = ::access(backup::trial_marker(config.state_dir).c_str(), F_OK) == 0;

@@ -3,6 +3,8 @@
 #pragma once
 
 #include <memory>
+#include <optional>
+#include <string>
 
 #include "base/clock.h"
 #include "base/ids.h"
@@ -20,6 +22,8 @@ struct DaemonSetup {
   // Reads the catalog and the receivers' secrets, and checks the programs.
   Status open();
   Result<controller::RoleVariables> read_variables() const;
+  // Asks Ansible once, which takes seconds on a busy machine. Only the main thread may call it.
+  const Result<std::string>& version_of_ansible();
 
   DaemonConfig config;
   bool trial = false;  // The state is a trial copy of a backup.
@@ -30,6 +34,8 @@ struct DaemonSetup {
  private:
   void isolate_trial();
   Status open_catalog();
+
+  std::optional<Result<std::string>> ansible_version_;
 };
 
 }  // namespace clusterctl

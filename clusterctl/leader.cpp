@@ -80,7 +80,7 @@ Status Leader::start(bool takeover) {
 
 // This comes late, because asking Ansible for its version would delay the resumed jobs.
 void Leader::describe() {
-  auto version = ansible_version(config_);
+  const auto& version = setup_.version_of_ansible();
   for (const auto& warning : ansible_warnings(config_, version)) log::warn("{}", warning);
   about_ = {CLUSTERCTL_VERSION, version.value_or("not found"), config_.playbooks.string(),
             listeners_->fingerprint(), [this] { return problems(); }};
