@@ -52,7 +52,7 @@ Status Daemon::run(const std::stop_token& stop) {
       pause_for(kForTheAnswer, stop);
       if (order->kind == Order::Kind::kEnable) alive = enable(order->seat, stop);
       if (order->kind == Order::Kind::kDisable) alive = disable();
-      if (order->kind == Order::Kind::kRescue) alive = rescue(stop);
+      if (order->kind == Order::Kind::kRescue) alive = rescue(order->by, stop);
     } else if (!group_) {
       orders_.wait(std::chrono::hours(1), stop);
     } else {
@@ -148,7 +148,11 @@ Status Daemon::start_leader() {
   log::info("this controller {} its group", takeover ? "takes the lead of" : "leads");
   leader_ = std::make_unique<Leader>(setup_, Standing{orders_, group_.get()}, std::move(*store));
   if (auto ok = leader_->start(takeover); !ok) return ok;
-  if (takeover) (void)write_file_atomic(led_file(state_dir()), epoch, 0600);
+  if (takeover) {
+    (void)write_file_atomic(led_file(state_dir()), epoch, 0600);
+    leader_->desk().note(controller::Caller::daemon("group"),
+                         "the controller " + group_->member().seat.name + " has taken the lead");
+  }
   leader_->report_to_group();
   (void)group_->refresh();  // The standbys learn at once where to send their callers.
   return {};

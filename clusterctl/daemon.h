@@ -47,7 +47,7 @@ class Daemon {
   Status enable(lead::Seat seat, const std::stop_token& stop);
   Status move_to_etcd(lead::Group& group, const std::stop_token& stop);
   Status disable();
-  Status rescue(const std::stop_token& stop);
+  Status rescue(const std::string& by, const std::stop_token& stop);
   Status copy_from_lone_etcd(const lead::Member& member, const std::stop_token& stop);
   Status leave_group();
 

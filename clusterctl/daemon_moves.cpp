@@ -94,7 +94,7 @@ Status Daemon::disable() {
   return lead_alone();
 }
 
-Status Daemon::rescue(const std::stop_token& stop) {
+Status Daemon::rescue(const std::string& by, const std::stop_token& stop) {
   lead::Member member = group_->member();
   standby_.reset();
   leader_.reset();
@@ -113,7 +113,11 @@ Status Daemon::rescue(const std::stop_token& stop) {
   }
   log::warn("this controller has left its group by force, with the state that its own etcd had");
   if (auto ok = leave_group(); !ok) return ok;
-  return lead_alone();
+  if (auto ok = lead_alone(); !ok) return ok;
+  leader_->desk().note(
+      controller::Caller::person(by),
+      "the last changes may be lost, because " + member.seat.name + " was forced out of its group");
+  return {};
 }
 
 Status Daemon::copy_from_lone_etcd(const lead::Member& member, const std::stop_token& stop) {

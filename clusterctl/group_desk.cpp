@@ -66,6 +66,7 @@ Json GroupDesk::view() const {
     if (!controller_ && roster.leader == roster.self) roster.leader.clear();
     out = lead::roster_view(roster);
     out["removed"] = roster.removed;
+    if (roster.removed) out["controllers"].clear();  // It hears nothing of the others any more.
     const lead::Entry* leader = roster.find(roster.leader);
     out["term"] = leader && leader->report ? leader->report->term : 0;
   }
@@ -86,7 +87,8 @@ Status GroupDesk::check_group() const {
 void GroupDesk::note(const Caller& caller, const std::string& message) const {
   if (!controller_) return;
   controller::Edit edit(controller_->core(), caller);
-  edit.change.add_event("cluster.updated", "", "", fmt::format("{} by {}", message, caller.name()));
+  edit.change.add_event("cluster.updated", "", "",
+                        caller.is_person() ? message + " by " + caller.name() : message);
   (void)edit.commit();
 }
 
@@ -135,7 +137,7 @@ Status GroupDesk::disable(bool force, const Caller& caller) {
   const lead::Roster roster = group_->roster();
   if (roster.removed) return fail(lead::removed_error(roster.self));
   if (!answers && !roster.majority && !controller_ && force)
-    return orders_.place({Order::Kind::kRescue});
+    return orders_.place({Order::Kind::kRescue, {}, caller.name()});
   if (!answers) {
     return fail(Code::kUnavailable, "no_majority", "the other controllers do not answer",
                 "if they are lost for good, wait ten seconds and repeat this with --force");
@@ -146,7 +148,7 @@ Status GroupDesk::disable(bool force, const Caller& caller) {
   }
   if (!others.empty()) {
     return fail(Code::kConflict, "not_last",
-                "the group has its majority, and its other controllers are " + join(others, ", "),
+                "the group has its majority, and still includes " + join(others, ", "),
                 "remove all but the leader with clusterctl controller rm, and disable it then");
   }
   note(caller, "the end of the group of controllers was requested");
@@ -189,7 +191,7 @@ Result<Json> GroupDesk::admit(const std::string& token, const Json& request,
   if (!invitation) return invitation;
   (*out)["group"] = std::move(*invitation);
   (*out)["sealing_keys"] = sealing_keys();
-  note(Caller::daemon("a token"),
+  note(Caller::daemon("join"),
        fmt::format("the controller {} at {} was admitted", seat->name, seat->address));
   return out;
 }
@@ -232,18 +234,16 @@ Status await_key_on_standbys(lead::Group& group, const std::string& key_id) {
   const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(20);
   for (;;) {
     if (auto ok = group.refresh(); !ok) return ok;
-    std::vector<std::string> without;
-    bool silent = false;
+    std::vector<std::string> without, silent;
     for (const lead::Entry& entry : group.roster().entries) {
-      silent = silent || !entry.report;
-      if (!entry.report || !contains(entry.report->keys, key_id))
-        without.push_back(entry.seat.name);
+      if (!entry.report) silent.push_back(entry.seat.name);
+      if (entry.report && !contains(entry.report->keys, key_id)) without.push_back(entry.seat.name);
     }
-    if (without.empty()) return {};
-    if (silent || std::chrono::steady_clock::now() > end) {
+    if (without.empty() && silent.empty()) return {};
+    if (!silent.empty() || std::chrono::steady_clock::now() > end) {
       return fail(Code::kConflict, "standby_missing",
                   fmt::format("the new sealing key has not reached {}, so the old one stays in use",
-                              join(without, ", ")),
+                              join(silent.empty() ? without : silent, ", ")),
                   "clusterctl controller ls says why; repair or remove it, and rotate again");
     }
     std::this_thread::sleep_for(std::chrono::milliseconds(200));

@@ -41,9 +41,11 @@ class GroupDesk final : public api::Controllers {
   // These are the keys in use. A wrong file on the leader must not replace those of the standbys.
   std::string sealing_keys() const override { return keys_->text(); }
 
+  // Adds an event about the group. A standby cannot, and does nothing.
+  void note(const Caller& caller, const std::string& message) const;
+
  private:
   Status check_group() const;
-  void note(const Caller& caller, const std::string& message) const;
 
   const DaemonSetup& setup_;
   lead::Orders& orders_;

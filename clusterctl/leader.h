@@ -36,6 +36,7 @@ class Leader {
   // Call these after start() has succeeded. The routes still answer reads after stop().
   controller::Controller& controller() { return *controller_; }
   const http::Router& router() const { return router_; }
+  const GroupDesk& desk() const { return *desk_; }
   // Tells the standbys where this leader listens.
   void report_to_group();
 

@@ -147,8 +147,7 @@ std::function<void()> said_once(Terminal& terminal, std::string line) {
 client::LeaderSearch leader_search(const Dependencies& d, bool quiet) {
   client::LeaderSearch out{d.connect, d.timer};
   out.keep_going = [&d] { return !d.terminal.interrupted(); };
-  if (!quiet)
-    out.on_wait = said_once(d.terminal, "no leader answers; waiting for a controller to take over");
+  if (!quiet) out.on_wait = said_once(d.terminal, "no leader answers; waiting for one");
   out.on_stale = said_once(
       d.terminal, "warning: this may be out of date: the controller has lost its majority");
   return out;

@@ -287,6 +287,9 @@ class LeaderClient final : public RestClient {
       error.hint = "the change may have been made; check that before you repeat it";
     } else if (error.reason == "unreachable" && !server().starts_with("unix:")) {
       error.hint = "run clusterctl controller ls on one of the controllers";
+    } else if (error.reason == "unreachable") {
+      error.hint =
+          "start it with systemctl start clusterctl, or use another controller of its group";
     }
     return error;
   }

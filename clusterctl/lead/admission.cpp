@@ -76,7 +76,7 @@ Status check_beside(const Entry& entry, const Seat& seat) {
   const std::string remove = "if that one is gone, run clusterctl controller rm " + name;
   if (name == seat.name) {
     return fail(Code::kConflict, "duplicate", "the group already has a controller " + name,
-                "choose another name with --name; " + remove);
+                "choose another name with --name" + (entry.report ? "" : "; " + remove));
   }
   if (share_a_port(entry.seat, seat)) {
     return fail(Code::kConflict, "duplicate",
@@ -85,8 +85,9 @@ Status check_beside(const Entry& entry, const Seat& seat) {
   }
   if (!entry.voter) {
     return fail(Code::kConflict, "learner_pending",
-                fmt::format("the controller {} is still joining", name),
-                "try again in a moment; " + remove);
+                fmt::format("the controller {} {}", name,
+                            entry.started ? "is still joining" : "has not started yet"),
+                "controllers join one at a time; " + remove);
   }
   if (entry.report && entry.report->etcd_answers) return {};
   return fail(Code::kConflict, "standby_missing",

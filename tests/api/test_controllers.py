@@ -166,7 +166,9 @@ def test_a_step_down_waits_for_the_stage_and_the_new_leader_has_logs_and_backups
     assert three.leader() is not former and three.leader().view()["term"] == term + 1
     assert three.get(f"/v1/jobs/{done['id']}/log").body == log
     assert three.get("/v1/backups/latest").ok()["state"] == "ok"
+    assert three.leader().name + " has taken the lead" in three.get("/v1/events").body
     wait_for(lambda: roles(former).get(former.name) == "standby", "the former leader to stand by")
+    assert "stands by already" in former.succeed("controller", "step-down")
     with pytest.raises(ConnectionRefusedError), socket.create_connection((former.address, former.port)):
         pass
 
@@ -289,6 +291,7 @@ def test_the_only_survivor_of_three_becomes_a_single_controller_with_everything(
     view = survivor.view()
     assert "failure" not in view and view["term"] > term + 1000
     assert survivor.token() == token
+    wait_for(lambda: f"{survivor.name} was forced out of its group by uid:" in survivor.get("/v1/events").body, "the event")
     survivor.add("w1", "service-worker", "192.0.2.77")
     survivor.commission("w1")
     assert three.double.variables("site")["w1"]["db_password"] == SECRET
@@ -297,11 +300,11 @@ def test_the_only_survivor_of_three_becomes_a_single_controller_with_everything(
 @pytest.mark.full
 def test_a_new_sealing_key_reaches_all_controllers_first_and_etcd_holds_no_secret(three):
     three.send("PATCH", "/v1/globals", {"vars": {"db_password": SECRET}}).ok()
-    leader, (away, _) = three.leader(), three.standbys()
+    leader, (away, present) = three.leader(), three.standbys()
     before = (leader.directory / "sealing.key").read_text()
     away.stop()
     refused = leader.cli("cluster", "rotate", "sealing-key", "--yes")
-    assert refused.returncode != 0 and away.name in refused.stderr
+    assert refused.returncode != 0 and away.name in refused.stderr and present.name not in refused.stderr
     away.start()
     three.wait_whole()
     leader.succeed("cluster", "rotate", "sealing-key", "--yes")

@@ -72,7 +72,7 @@ def test_commands_and_a_follower_go_with_the_lead():
             assert second.succeed("ui") == first.url + "/\n"
             assert second.succeed("node", "ls", "-q", *remote_options(two)) == "n1\n"
             events.shows('"n1"')
-            second.succeed("controller", "step-down")
+            first.succeed("controller", "step-down")
             second.succeed("node", "add", "n2", "--addr", "192.0.2.32", *remote_options(two))
             assert two.leader() is second
             has_every_event_once(events, two, "n2")

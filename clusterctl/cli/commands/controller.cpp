@@ -83,9 +83,14 @@ class ControllerStepDown final : public Command {
   Result<int> run(Session& session) override {
     const auto before = session.get(kControllersPath);
     if (!before) return fail(before.error());
+    const std::string old = text(*before, "leader"), self = text(*before, "self");
+    // Otherwise the machine that is about to be rebooted might become the leader.
+    if (!old.empty() && self != old) {
+      return show_group_change(session, *before, old,
+                               fmt::format("{} stands by already, and {} leads", self, old));
+    }
     const auto asked = session.call("POST", controllers_route("step-down"), Json::object());
     if (!asked) return fail(asked.error());
-    const std::string old = text(*before, "leader");
     tell_step(session, old + " hands over as soon as no stage of a job is running");
     const auto after = wait_for_successor(session, *before);
     if (!after) return fail(after.error());
@@ -220,12 +225,14 @@ class ControllerDisable final : public Command {
     for (const Json& c : field(group, "controllers")) {
       if (field(c, "name") != field(group, "self")) others.push_back(text(c, "name"));
     }
-    session.terminal.err(fmt::format(
-        "The other controllers{} must be off and must never start again with their state.\n",
-        others.empty() ? "" : " (" + join(others, ", ") + ")"));
+    session.terminal.err(
+        fmt::format("The other controllers{} must be off and must never start again with their "
+                    "state. The last changes may be lost.\n",
+                    others.empty() ? "" : " (" + join(others, ", ") + ")"));
     const std::string answer = session.terminal.ask("Type \"they are off\" to go on: ", false);
     if (lower(trim(answer)) == "they are off") return {};
-    return fail(Code::kRefused, "declined", "nothing was done");
+    return fail(Code::kRefused, "declined",
+                "the answer was not \"they are off\"; nothing was done");
   }
 
   bool force_ = false, others_are_off_ = false;

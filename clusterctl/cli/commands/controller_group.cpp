@@ -102,7 +102,9 @@ std::string group_warning(const Json& group) {
     ++voters;
     if (text(controller, "role") != "missing") ++present;
   }
-  if (voters < 2) return "warning: one controller has no standby; add two more";
+  if (voters < 2)
+    return "warning: one controller has no standby; add two more, or end the group with clusterctl "
+           "controller disable";
   if (voters < kSafeControllers)
     return "warning: two controllers are not yet safe, since losing either stops both; add a third";
   return present - 1 > voters / 2 ? "" : "warning: losing one more controller stops all of them";

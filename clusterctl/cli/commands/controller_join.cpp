@@ -167,7 +167,7 @@ class ControllerJoin final : public Command {
         error.hint = "clusterctl controller token on the leader prints a new line";
       if (error.reason != "learner_pending" || session.timer.now() > end || !go_on())
         return fail(std::move(error));
-      if (first) tell_step(session, "waiting for another controller that is just joining");
+      if (first) tell_step(session, "waiting, because " + error.line());
       session.timer.sleep(kTurnPoll);
     }
   }
