@@ -256,9 +256,12 @@ class LeaderClient final : public RestClient {
     leave_server();
     if (lost && !repeatable) return false;
     if (at_once) return true;
-    const bool over = has_lasted(waiting_since_, true, search_.patience) |
-                      has_lasted(no_majority_since_, why == "no_majority", kElectionWait) |
-                      has_lasted(no_socket_since_, no_socket, kSocketWait);
+    // Each call also starts or stops its own watch, so none may be skipped.
+    const bool no_leader_for_long = has_lasted(waiting_since_, true, search_.patience);
+    const bool no_majority_for_long =
+        has_lasted(no_majority_since_, why == "no_majority", kElectionWait);
+    const bool no_socket_for_long = has_lasted(no_socket_since_, no_socket, kSocketWait);
+    const bool over = no_leader_for_long || no_majority_for_long || no_socket_for_long;
     return !over && search_.timer.now() < deadline && pause(keep_going);
   }
 

@@ -82,9 +82,10 @@ class RightsTest : public controller::ControllerTest {
 
 TEST_F(RightsTest, OnlyPublicRoutesNeedNoToken) {
   auto answers = ask_all("");
-  EXPECT_THAT(answers["ok"], UnorderedElementsAre("GET /healthz", "POST /v1/sessions",
-                                                  "POST /v1/join", "POST /v1/join/leave",
-                                                  "GET /v1/join/install", "GET /v1/join/package"));
+  EXPECT_THAT(answers["ok"],
+              UnorderedElementsAre("GET /healthz", "POST /v1/sessions", "POST /v1/join",
+                                   "POST /v1/join/leave", "GET /v1/join/install",
+                                   "GET /v1/join/package", "POST /v1/controllers/join"));
   EXPECT_EQ(answers["ok"].size() + answers["no_token"].size(), router_.routes().size());
   options_.open_rights.push_back(Right::kReadMetrics);
   answers["ok"].insert("GET /metrics");
@@ -118,40 +119,55 @@ TEST_F(RightsTest, APublicRouteDoesNotOpenOtherMethodsOfItsPath) {
   EXPECT_EQ(code_of(ask("", "OPTIONS", "/healthz")), "no_token");
 }
 
-TEST_F(RightsTest, OnlyTheDaemonsOwnTokenManagesTokens) {
-  std::set<std::string> managing{"POST /v1/tokens", "DELETE /v1/tokens/{t}", "POST /v1/join-tokens",
-                                 "DELETE /v1/join-tokens/{id}"};
-  EXPECT_EQ(ask_all(own_)["ok"].size(), router_.routes().size());
+const std::set<std::string> kRoutesOfStandbys{"GET /v1/copies", "GET /v1/copies/file",
+                                              "GET /v1/copies/sealing-keys"};
+
+TEST_F(RightsTest, OnlyTheDaemonsOwnTokenManagesTokensAndControllers) {
+  std::set<std::string> managing{"POST /v1/tokens",
+                                 "DELETE /v1/tokens/{t}",
+                                 "POST /v1/join-tokens",
+                                 "DELETE /v1/join-tokens/{id}",
+                                 "POST /v1/controllers/enable",
+                                 "POST /v1/controllers/tokens",
+                                 "POST /v1/controllers/step-down",
+                                 "POST /v1/controllers/disable",
+                                 "DELETE /v1/controllers/{name}"};
+  const size_t for_people = router_.routes().size() - kRoutesOfStandbys.size();
+  EXPECT_EQ(ask_all(own_)["only_by_standby"], kRoutesOfStandbys);
+  EXPECT_EQ(ask_all(own_)["ok"].size(), for_people);
   auto answers = ask_all(named_token("abcdefgh2345", false));
   EXPECT_EQ(answers["not_by_token"], managing);
-  EXPECT_EQ(answers["ok"].size() + managing.size(), router_.routes().size());
+  EXPECT_EQ(answers["ok"].size() + managing.size(), for_people);
 
   const auto session = sessions_.open({"uid:7"}, clock_.now());
   ASSERT_TRUE(session);
   answers = ask_all(session->text);
   managing.insert("POST /v1/sign-in-codes");
   EXPECT_EQ(answers["not_by_session"], managing);
-  EXPECT_EQ(answers["ok"].size() + managing.size(), router_.routes().size());
+  EXPECT_EQ(answers["ok"].size() + managing.size(), for_people);
 }
 
 TEST_F(RightsTest, AReadOnlyTokenGetsOnlyReadingSigningInAndDryRuns) {
   const std::string reader = named_token("abcdefgh2345", true);
   const std::set<std::string> always = ask_all(reader)["ok"];
-  std::set<std::string> expected{"POST /v1/join", "POST /v1/join/leave", "POST /v1/sessions",
-                                 "POST /v1/sign-in-codes", "DELETE /v1/sessions/current"};
+  std::set<std::string> expected{
+      "POST /v1/join",          "POST /v1/join/leave",         "POST /v1/sessions",
+      "POST /v1/sign-in-codes", "DELETE /v1/sessions/current", "POST /v1/controllers/join"};
   for (const http::Route& route : router_.routes()) {
     if (route.method == "GET") expected.insert("GET " + route.pattern);
   }
   expected.erase("GET /v1/backups/{b}/archive");  // It holds the secrets of the cluster.
+  for (const std::string& route : kRoutesOfStandbys) expected.erase(route);
   EXPECT_EQ(always, expected);
   const auto also = [&](const std::string& query, const std::string& body) {
     std::set<std::string> out = ask_all(reader, query, body)["ok"];
     std::erase_if(out, [&](const std::string& route) { return always.contains(route); });
     return out;
   };
-  EXPECT_THAT(also("?dry_run=true", ""),
-              UnorderedElementsAre("PATCH /v1/cluster", "POST /v1/nodes/{n}/rename",
-                                   "POST /v1/nodes/{n}/confirm-hardware"));
+  EXPECT_THAT(
+      also("?dry_run=true", ""),
+      UnorderedElementsAre("PATCH /v1/cluster", "POST /v1/nodes/{n}/rename",
+                           "POST /v1/nodes/{n}/confirm-hardware", "POST /v1/sealing-key/rotate"));
   EXPECT_THAT(
       also("", R"({"dry_run": true})"),
       UnorderedElementsAre("POST /v1/jobs", "POST /v1/jobs/{id}/resume", "POST /v1/jobs/{id}/retry",
