@@ -210,6 +210,7 @@ def test_a_machine_that_lost_only_its_state_keeps_its_configuration(stopped):
     stopped.config_file.write_text("# A comment stays.\n" + stopped.config_file.read_text())
     archive = backup(stopped)
     shutil.rmtree(stopped.state_dir / "playbooks", ignore_errors=True)
+    (stopped.state_dir / "sealing-key.path").unlink()  # Each start writes it.
     before = {path: content for path, content in files_in(stopped.directory).items() if content}
     shutil.rmtree(stopped.state_dir)
     succeeds(run(stopped, "restore", archive))

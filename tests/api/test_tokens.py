@@ -14,7 +14,8 @@ from harness import BINARY, SLOW, wait_for
 
 METHODS = ("get", "put", "post", "patch", "delete")
 OPEN = {("get", "/healthz"), ("post", "/v1/sessions"), ("post", "/v1/join"), ("post", "/v1/join/leave"),
-        ("get", "/v1/join/install"), ("get", "/v1/join/package")}  # those of join: tests/api/test_join.py
+        ("get", "/v1/join/install"), ("get", "/v1/join/package"),  # those of join: tests/api/test_join.py
+        ("post", "/v1/controllers/join")}  # tests/api/test_controllers.py
 
 
 @pytest.fixture(params=["tcp", "tls"])
