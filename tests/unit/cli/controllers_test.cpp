@@ -149,7 +149,7 @@ TEST_F(ControllerJoinTest, ItWaitsForItsTurnAndLeavesNothingAfterAFailure) {
                                         {"config", "ssh: {private_key: /etc/key}"},
                                         {"files", {{"ssh.private_key", "secret"}}}});
   EXPECT_NE(join(), 0);
-  EXPECT_THAT(out(), HasSubstr("waiting for another controller"));
+  EXPECT_THAT(out(), HasSubstr("waiting, because c3 is joining"));
   EXPECT_EQ(rest.requests.size(), 2U);
   EXPECT_EQ(rest.requests.back().headers.at("Authorization"), "Bearer word");
   EXPECT_TRUE(fs::is_empty(folder));
