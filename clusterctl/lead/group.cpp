@@ -166,7 +166,7 @@ Status Group::refresh() {
   const std::lock_guard serial(refreshing_);
   const Instant begin = std::chrono::steady_clock::now();
   // A full etcd takes no report and can still be read.
-  const Status sent = send_report();
+  Status sent = send_report();
   if (!sent && sent.error().reason == "no_majority") return sent;
   auto read = read_roster();
   if (!read) return fail(read.error());

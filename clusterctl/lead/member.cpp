@@ -217,7 +217,7 @@ Status remove_member(const fs::path& state_dir) {
 Result<fs::path> find_etcd() {
   const char* path = std::getenv("PATH");
   for (const std::string& folder : split(path ? path : "/usr/local/bin:/usr/bin", ':')) {
-    const fs::path program = fs::path(folder) / "etcd";
+    fs::path program = fs::path(folder) / "etcd";
     if (program.is_absolute() && ::access(program.c_str(), X_OK) == 0) return program;
   }
   return fail(Code::kRefused, "no_etcd", "etcd is not installed on this controller",
