@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/ids.h"
 #include "base/strings.h"
 
 namespace clusterctl::lead {
@@ -13,6 +14,11 @@ constexpr std::chrono::seconds kBacklogTime{1};
 
 bool is_backup(const std::string& name) {
   return name.starts_with("backups/");
+}
+
+// The id of a run is a ULID, before which a survey puts its kind. Any other name is the operator's.
+bool is_run_name(const std::string& name) {
+  return ulid_time(name.substr(name.rfind('-') + 1)).has_value();
 }
 
 // A backup gets its name only when it is whole.
@@ -127,7 +133,7 @@ void Copier::tidy_runs(const std::set<std::string>& offered) const {
   std::error_code ec;
   for (const fs::path& run : entries_of(folders_.runs)) {
     const std::string id = run.filename().string();
-    if (FileLock::held(run / "lock")) continue;
+    if (!is_run_name(id) || FileLock::held(run / "lock")) continue;
     if (!offered.contains(id)) {
       fs::remove_all(run, ec);
       continue;

@@ -90,7 +90,7 @@ Status write_folder(const Member& member, const std::string& authority, const st
 
 Status create_folder(Member member, const std::string& authority, const std::string& secret) {
   const fs::path dir = member.dir;
-  member.dir += ".new";
+  member.dir.replace_filename(".group.creating");
   std::error_code ec;
   fs::remove_all(member.dir, ec);
   Status done = write_folder(member, authority, secret);
@@ -206,7 +206,7 @@ Status remove_member(const fs::path& state_dir) {
   std::error_code ec;
   for (const char* name : {"lease", "leader"}) fs::remove(state_dir / name, ec);
   // A half-removed folder would look damaged, so it gets another name first.
-  const fs::path old = state_dir / "group.old";
+  const fs::path old = state_dir / ".group.removing";
   fs::remove_all(old, ec);
   if (::rename(group_dir(state_dir).c_str(), old.c_str()) != 0 && errno != ENOENT)
     return fail(errno_error("remove", group_dir(state_dir)));

@@ -77,16 +77,21 @@ TEST_F(CopierTest, ABackupGoesOnlyWhenItsRecordHasGone) {
   EXPECT_TRUE(fs::exists(standby_.backups / "operators.tar"));
 }
 
-TEST_F(CopierTest, AFormerLeaderKeepsOnlyTheLogsOfItsRuns) {
-  runs_ = {"r1"};
-  put(leader_.runs / "r1/output.log", "one\n");
-  put(standby_.runs / "r1/output.log", "one\ntwo\n");
-  put(standby_.runs / "r1/secrets.json", "secret");
-  put(standby_.runs / "expired/output.log", "old\n");
+TEST_F(CopierTest, AFormerLeaderKeepsOnlyTheLogsOfItsRunsAndTheOperatorsFiles) {
+  const std::string run = "01mavdxnp0y2ggzbchhgzexyww", expired = "01mavejspxgxh5gya75tn61jgh";
+  runs_ = {run};
+  put(leader_.runs / run / "output.log", "one\n");
+  put(standby_.runs / run / "output.log", "one\ntwo\n");
+  put(standby_.runs / run / "secrets.json", "secret");
+  put(standby_.runs / expired / "output.log", "old\n");
+  put(standby_.runs / (expired + ".kept") / "output.log", "old\n");
+  put(standby_.runs / "notes.txt", "mine");
   copy_all();
-  EXPECT_EQ(read_file(standby_.runs / "r1/output.log").value(), "one\ntwo\n");
-  EXPECT_FALSE(fs::exists(standby_.runs / "r1/secrets.json"));
-  EXPECT_FALSE(fs::exists(standby_.runs / "expired"));
+  EXPECT_EQ(read_file(standby_.runs / run / "output.log").value(), "one\ntwo\n");
+  EXPECT_FALSE(fs::exists(standby_.runs / run / "secrets.json"));
+  EXPECT_FALSE(fs::exists(standby_.runs / expired));
+  EXPECT_TRUE(fs::exists(standby_.runs / (expired + ".kept")));
+  EXPECT_TRUE(fs::exists(standby_.runs / "notes.txt"));
 }
 
 TEST_F(CopierTest, NoNameLeadsToAnotherFile) {
