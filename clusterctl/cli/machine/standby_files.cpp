@@ -93,11 +93,13 @@ StandbyFiles::StandbyFiles(ControllerSetup setup, std::string address, bool own_
       own_socket_(own_socket),
       state_before_(entries_of(setup_.state_dir)) {}
 
-// A daemon that has run in between has added files of its own.
+// A daemon that has run in between has added files of its own. Any other new file is not ours.
 StandbyFiles::~StandbyFiles() {
   if (kept_) return;
   std::error_code ignored;
-  for (const fs::path& entry : entries_of(setup_.state_dir)) {
+  for (const char* name : {"group", "clusterctl.db", "clusterctl.db-wal", "clusterctl.db-shm",
+                           "clusterctl.db.lock", "sealing-key.path", "runs", "cluster-backups"}) {
+    const fs::path entry = setup_.state_dir / name;
     if (!state_before_.contains(entry)) fs::remove_all(entry, ignored);
   }
 }
