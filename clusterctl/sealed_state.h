@@ -16,7 +16,7 @@
 
 namespace clusterctl {
 
-// What a controller of a group adds. A single controller leaves it empty.
+// The settings for sealing in a group. A single controller leaves them empty.
 struct GroupSealing {
   std::string member = {};                          // identifies this controller
   store::SealedStore::KeyHook before_new_key = {};  // waits until all standbys hold the key

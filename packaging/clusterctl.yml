@@ -52,7 +52,7 @@ looks:
   node_interval: 240
 
 group:
-  # Of three controllers (docs/controllers.md): a lost leader is replaced after so many seconds, 3 to 300. Give all the same value.
+  # A standby (docs/controllers.md) replaces a lost leader after so many seconds, 3 to 300. Give all controllers the same value.
   lease_seconds: 15
 
 # This opens a plain loopback port for contiv's client (docs/compat.md).

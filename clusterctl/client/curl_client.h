@@ -16,7 +16,7 @@
 
 namespace clusterctl::client {
 
-// What an answer says about a group of controllers.
+// The status and headers by which an answer describes a group of controllers.
 struct AnswerHead {
   Endpoint from;
   int status = 0;

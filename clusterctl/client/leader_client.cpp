@@ -24,7 +24,7 @@ constexpr milliseconds kProbeTimeout{2000};
 constexpr milliseconds kProbeInterval{3000};
 constexpr milliseconds kMissedHeartbeat{17000};
 
-// What a standby's socket says about the leader.
+// The leader's address and credentials, as a standby's socket gives them.
 struct Referral {
   Endpoint leader;
   std::string fingerprint, pass;

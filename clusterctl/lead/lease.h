@@ -50,7 +50,7 @@ class Lease {
  private:
   class Tenure;
   enum class Renewal { kDone, kTryAgain, kLost };
-  // What a standby knows of the latest tenure.
+  // The latest tenure, as a standby has observed it.
   struct Predecessor {
     int64_t epoch = 0;
     // From this time since boot on, its deadline has certainly passed.

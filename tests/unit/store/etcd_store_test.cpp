@@ -1,4 +1,4 @@
-// What the store on etcd does beyond the contract: its fence, lost answers, a full etcd and copies.
+// These tests go beyond the contract: they cover the fence, lost answers, a full etcd and copies.
 #include "store/etcd_store.h"
 
 #include <gtest/gtest.h>
