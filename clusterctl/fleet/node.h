@@ -129,6 +129,28 @@ struct Hardware {
   bool operator==(const Hardware&) const = default;
 };
 
+// A fault that a BMC reports for a machine or for its enclosure.
+struct HardwareFault {
+  std::string code;
+  std::string severity;  // "critical" or "major"
+  std::string text;
+  bool operator==(const HardwareFault&) const = default;
+};
+
+// The node's machine as the last scan of a BMC has found it.
+struct ScannedMachine {
+  std::string bmc;  // the name of the BMC that reports it
+  std::string model;
+  std::string form;           // "blade", "rack" or empty
+  std::string place;          // UCS Manager's DN, or the path of the Redfish system
+  std::string chassis, slot;  // the enclosure's serial and the slot in it, or empty
+  std::string profile;        // UCS Manager's service profile, or empty
+  std::string power;          // "on", "off" or "unknown"
+  Time seen{};
+  std::vector<HardwareFault> faults;
+  bool operator==(const ScannedMachine&) const = default;
+};
+
 // The evidence that identifies a node's machine (fleet/identity.h). The accepted identity may
 // differ from the last observed one. Placeholders are kept as they were reported.
 struct Identity {
@@ -206,6 +228,7 @@ struct NodeStatus {
   std::map<std::string, ServiceStatus> services;
   std::vector<Warning> warnings;
   std::optional<Hardware> hardware;
+  std::optional<ScannedMachine> machine;  // Set once a scan has matched the node.
   std::optional<Identity> identity;
   std::optional<Elsewhere> elsewhere;
   std::optional<Requested> requested;      // set if the machine joined by itself

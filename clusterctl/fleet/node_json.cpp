@@ -179,6 +179,22 @@ Hardware read_hardware(Reader& r, const Json& o) {
   return h;
 }
 
+ScannedMachine read_machine(Reader& r, const Json& o) {
+  ScannedMachine m;
+  m.bmc = r.text(o, "bmc");
+  m.model = r.text(o, "model");
+  m.form = r.text(o, "form");
+  m.place = r.text(o, "place");
+  m.chassis = r.text(o, "chassis");
+  m.slot = r.text(o, "slot");
+  m.profile = r.text(o, "profile");
+  m.power = r.text(o, "power");
+  m.seen = r.time(o, "seen").value_or(Time{});
+  for (const Json& f : r.objects(o, "faults"))
+    m.faults.push_back({r.text(f, "code"), r.text(f, "severity"), r.text(f, "text")});
+  return m;
+}
+
 Maintenance read_maintenance(Reader& r, const Json& o) {
   Maintenance m;
   m.kind = r.text(o, "kind");
@@ -230,6 +246,7 @@ NodeStatus read_status(Reader& r, const Json& o) {
   }
   if (o.contains("hardware") && !o["hardware"].is_null())
     s.hardware = read_hardware(r, r.object(o, "hardware"));
+  if (o.contains("machine")) s.machine = read_machine(r, r.object(o, "machine"));
   if (o.contains("identity") && !o["identity"].is_null())
     s.identity = read_identity(r, r.object(o, "identity"));
   if (o.contains("elsewhere") && !o["elsewhere"].is_null()) {
@@ -305,6 +322,22 @@ Json to_json(const Hardware& h) {
           {"memory_mb", h.memory_mb}};
 }
 
+Json to_json(const ScannedMachine& m) {
+  Json faults = Json::array();
+  for (const HardwareFault& f : m.faults)
+    faults.push_back({{"code", f.code}, {"severity", f.severity}, {"text", f.text}});
+  return {{"bmc", m.bmc},
+          {"model", m.model},
+          {"form", m.form},
+          {"place", m.place},
+          {"chassis", m.chassis},
+          {"slot", m.slot},
+          {"profile", m.profile},
+          {"power", m.power},
+          {"seen", format_time(m.seen)},
+          {"faults", std::move(faults)}};
+}
+
 Json to_json(const Identity& i) {
   return {{"serial", i.serial}, {"uuid", i.uuid}, {"host_key", i.host_key}, {"macs", i.macs}};
 }
@@ -362,6 +395,7 @@ Json to_json(const NodeStatus& s) {
            {"conditions", Json::array()},
            {"maintenance", s.maintenance ? to_json(*s.maintenance) : Json()},
            {"fence_runs", s.fence_runs}};
+  if (s.machine) out["machine"] = to_json(*s.machine);
   if (s.adopted) out["adopted"] = format_time(*s.adopted);
   for (const Condition& c : s.conditions) out["conditions"].push_back(to_json(c));
   for (const Warning& w : s.warnings) out["warnings"].push_back(to_json(w));

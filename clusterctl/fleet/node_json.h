@@ -21,6 +21,7 @@ Json to_json(const NodeStatus& status);
 Json to_json(const Member& member);
 Json to_json(const ServiceStatus& status);
 Json to_json(const Hardware& hardware);
+Json to_json(const ScannedMachine& machine);
 Json to_json(const Identity& identity);
 Json to_json(const Elsewhere& elsewhere);
 Json to_json(const Requested& requested);
