@@ -63,7 +63,7 @@ class Imc(TlsStandIn):
                  ROOT + "/Systems": collection(list(self.systems()))}
         for number, (path, server) in enumerate(self.systems().items(), 1):
             chassis = "%s/Chassis/%d" % (ROOT, number)
-            cards = {"%s/EthernetInterfaces/%d" % (path, n): {"MACAddress": mac} for n, mac in enumerate(server.macs)}
+            cards = {"%s/EthernetInterfaces/%d" % (path, n): {"Id": str(n), "Name": "eth%d" % n, "MACAddress": mac} for n, mac in enumerate(server.macs)}
             found.update(cards)
             found[path + "/EthernetInterfaces"] = collection(list(cards))
             found[path] = {
@@ -76,7 +76,8 @@ class Imc(TlsStandIn):
             if server.chassis:
                 enclosure = "%s/Chassis/%s" % (ROOT, server.chassis)
                 found[enclosure] = {"ChassisType": "Enclosure", "SerialNumber": server.chassis}
-                found[chassis].update(ChassisType="Blade", Links={"ContainedBy": link(enclosure)}, Location={"PartLocation": {"LocationOrdinalValue": server.slot}})
+                place = {"PartLocation": {"LocationOrdinalValue": server.slot}}
+                found[chassis].update(ChassisType="Blade", Links={"ContainedBy": link(enclosure)}, Location=place)
         return {path: {**link(path), **resource, **self.changes.get(path, {})} for path, resource in found.items()}
 
     def answer(self, request: Request) -> Reply:

@@ -25,7 +25,7 @@ startlan 1
   guid 0123456789abcdef0123456789abcdef
 endlan
 chassis_control "/bin/bash {hook}"
-user 2 true "{user}" "{password}" {privilege} 32 md5
+user 2 true "{user}" "{password}" admin 32 md5
 """
 COMMANDS = """mc_setbmc 0x20
 mc_add 0x20 0 no-device-sdrs 0x23 9 8 0x9f 0x1291 0xf02
@@ -51,7 +51,7 @@ def fru_of(server: Server) -> bytes:
 class IpmiSim(StandIn):
     scheme = "ipmi"
 
-    def __init__(self, servers: List[Server], user: str = "ops", password: str = "s3cret&<pass>", read_only: bool = False) -> None:
+    def __init__(self, servers: List[Server], user: str = "ops", password: str = "s3cret&<pass>") -> None:
         super().__init__(servers, user, password)
         self.server, = self.servers
         self.answer_after = 0.0
@@ -63,11 +63,10 @@ class IpmiSim(StandIn):
             self.port = probe.getsockname()[1]
         folder, fru = pathlib.Path(self.folder.name), fru_of(self.server)
         (folder / "hook").write_text(HOOK % self.hooks.server_address[1])
-        (folder / "lan.conf").write_text(CONFIGURATION.format(port=self.port, hook=folder / "hook", user=user, password=password,
-                                                              privilege="user" if read_only else "admin"))
+        (folder / "lan.conf").write_text(CONFIGURATION.format(port=self.port, hook=folder / "hook", user=user, password=password))
         (folder / "commands").write_text(COMMANDS.format(size=len(fru), fru=" ".join("0x%02x" % byte for byte in fru)))
-        self.process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", "ipmi_sim", "-n", "-c", folder / "lan.conf", "-f", folder / "commands", "-s", folder],
-                                        stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
+        command = ["ipmi_sim", "-n", "-c", folder / "lan.conf", "-f", folder / "commands", "-s", folder]
+        self.process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *command], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
         deadline = time.monotonic() + 60
         while " 0100007F:%04X " % self.port not in pathlib.Path("/proc/net/udp").read_text():
             assert self.process.poll() is None and time.monotonic() < deadline, "ipmi_sim does not start; scripts/setup installs it"

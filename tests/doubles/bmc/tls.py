@@ -35,6 +35,7 @@ class Reply(NamedTuple):
 class Handler(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
     disable_nagle_algorithm = True
+    close_connection = True
     server: Any
 
     def do_GET(self) -> None:
@@ -44,7 +45,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.close_connection = True
             return
         self.send_response(reply.status)
-        for name, value in {"Content-Length": str(len(reply.body)), **reply.headers}.items():
+        for name, value in {"Content-Length": str(len(reply.body)), "Connection": "close" if self.close_connection else "keep-alive",
+                            **reply.headers}.items():
             self.send_header(name, value)
         self.end_headers()
         self.wfile.write(reply.body)
@@ -56,7 +58,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 class Listener(http.server.ThreadingHTTPServer):
-    stand_in: Any
+    def __init__(self, port: int, stand_in: "TlsStandIn") -> None:
+        self.stand_in = stand_in
+        super().__init__(("127.0.0.1", port), Handler)
 
     def finish_request(self, request: Any, client_address: Any) -> None:
         with contextlib.suppress(OSError), self.stand_in.context.wrap_socket(request, server_side=True) as connection:
@@ -74,8 +78,8 @@ class TlsStandIn(StandIn):
         self.intercept: Callable[[Request], Optional[Reply]] = lambda request: None
         self.lock = threading.RLock()
         self.new_certificate()
-        self.listener = Listener(("127.0.0.1", port), Handler)
-        self.listener.stand_in, self.port = self, self.listener.server_address[1]
+        self.listener = Listener(port, self)
+        self.port = self.listener.server_address[1]
         threading.Thread(target=self.listener.serve_forever, args=(0.02,), daemon=True).start()
 
     def new_certificate(self, old_tls: bool = False) -> None:

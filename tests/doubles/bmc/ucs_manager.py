@@ -91,7 +91,7 @@ class UcsManager(TlsStandIn):
             call = ElementTree.fromstring(request.body)
             method = getattr(self, "do_" + call.tag)
         except (ElementTree.ParseError, AttributeError):
-            return Reply(200, element("error", {"cookie": "", "response": "yes", "errorCode": "ERR-xml-parse-error", "errorDescr": "XML PARSING ERROR"}).encode())
+            return Reply(200, b'<error cookie="" response="yes" errorCode="ERR-xml-parse-error" errorDescr="XML PARSING ERROR"/>')
         head = {"cookie": call.get("cookie", ""), "response": "yes"}
         try:
             if not call.tag.startswith("aaa") and head["cookie"] not in self.logins:

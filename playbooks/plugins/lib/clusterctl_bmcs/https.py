@@ -43,7 +43,7 @@ def tls_context(bmc: Bmc, ca: str) -> ssl.SSLContext:
         context.load_verify_locations(cadata=ca.encode("ascii", "ignore").decode())
     except (ssl.SSLError, ValueError):
         raise Problem("bmc_certificate", "the CA of %s is no certificate in PEM format; give another file" % bmc.name) from None
-    context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
+    context.verify_flags |= ssl.VerifyFlags["VERIFY_X509_PARTIAL_CHAIN"]  # The CA may be an intermediate one.
     return context
 
 
@@ -98,17 +98,17 @@ class Https:
         """Raises Lost if the request may have arrived, and another Problem if it has not. `connection` comes from `connect`."""
         client = http.client.HTTPConnection(self.bmc.host, self.bmc.port)
         client.auto_open = 0
-        client.sock = connection = connection or self.connect()
-        connection.settimeout(None)
+        client.sock = checked = connection or self.connect()
+        checked.settimeout(None)
         late = threading.Event()
 
         def give_up() -> None:
             late.set()
             with contextlib.suppress(OSError):
-                socket.socket.shutdown(client_socket, socket.SHUT_RDWR)
+                socket.socket.shutdown(checked, socket.SHUT_RDWR)
 
         # A socket's own timeout starts again with each byte, so it would not end an answer that trickles.
-        client_socket, timer = connection, threading.Timer(ANSWER_SECONDS, give_up)
+        timer = threading.Timer(ANSWER_SECONDS, give_up)
         timer.daemon = True
         try:
             timer.start()

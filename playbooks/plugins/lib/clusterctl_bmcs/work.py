@@ -5,16 +5,17 @@
 * A power state counts only when it has been read back, and a machine whose state is unknown gets no power order.
 """
 
+import contextlib
 import re
 import time
 
-from typing import Any, Callable, Dict, List, Mapping, Optional, Set
+from typing import Any, Callable, Dict, Iterator, List, Mapping, Optional, Set
 
 from .identity import Node, pick
 from .ipmi import Ipmi
 from .model import OFF, ON, UNKNOWN, BadArguments, Bmc, Driver, Lost, Machine, NotYet, Problem, one_line
 from .redfish import Redfish
-from .stopping import orderly, shielded
+from .stopping import Stopped, orderly, shielded
 from .ucsm import UcsManager
 
 DRIVERS: Dict[str, Callable[[Bmc], Driver]] = {"ucsm": UcsManager, "redfish": Redfish, "ipmi": Ipmi}
@@ -150,23 +151,23 @@ def tasks_of(action: str, arguments: Mapping[str, Any]) -> List[Task]:
     nodes = [Node(str(entry["node"]), one_line(entry.get("serial")), one_line(entry.get("uuid"))) for entry in machines]
     if len({node.name for node in nodes}) < len(nodes):
         raise BadArguments("machines names a node twice")
-    return [Task(node, action, float(wait)) for node in nodes]
+    return [Task(node, action, float(str(wait))) for node in nodes]
 
 
-def in_one_login(bmc: Bmc, tasks: List[Task], result: Dict[str, Any]) -> None:
-    """Scans if there are no tasks."""
-    driver = DRIVERS[bmc.protocol](bmc)
+@contextlib.contextmanager
+def logged_in(driver: Driver) -> Iterator[None]:
+    """Ends the login whatever happens, also after a signal."""
     with orderly():
         try:
-            driver.login()
-            if tasks:
-                carry_out(driver, tasks)
-            else:
-                result["machines"] = [reported(machine) for machine in driver.scan()]
-        finally:
-            with shielded():
-                driver.logout()
-            result["requests"] = driver.requests
+            try:
+                driver.login()
+                yield
+            finally:
+                with shielded():
+                    driver.logout()
+        except Stopped:
+            driver.logout()  # The signal may have come just before the shield.
+            raise
 
 
 def perform(arguments: Mapping[str, Any]) -> Dict[str, Any]:
@@ -178,9 +179,15 @@ def perform(arguments: Mapping[str, Any]) -> Dict[str, Any]:
         raise BadArguments("action must be one of " + ", ".join(ACTIONS))
     bmc, began = Bmc.of(arguments.get("bmc")), time.monotonic()
     tasks = [] if action == "scan" else tasks_of(str(action), arguments)
-    result: Dict[str, Any] = {"requests": 0}
+    result: Dict[str, Any] = {}
+    driver: Optional[Driver] = None
     try:
-        in_one_login(bmc, tasks, result)
+        driver = DRIVERS[bmc.protocol](bmc)
+        with logged_in(driver):
+            if tasks:
+                carry_out(driver, tasks)
+            else:
+                result["machines"] = [reported(machine) for machine in driver.scan()]
     except Problem as problem:
         result.update(problem.more, problem=problem.as_result())
         for task in tasks:
@@ -188,4 +195,4 @@ def perform(arguments: Mapping[str, Any]) -> Dict[str, Any]:
                 task.end(problem)
     if tasks:
         result["nodes"] = {task.node.name: task.as_result() for task in tasks}
-    return dict(result, changed=any(task.sent for task in tasks), seconds=round(time.monotonic() - began, 3))
+    return dict(result, changed=any(task.sent for task in tasks), requests=driver.requests if driver else 0, seconds=round(time.monotonic() - began, 3))
