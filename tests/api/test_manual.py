@@ -108,6 +108,11 @@ SCENES = {
         "editor() { sed -i 's/192.0.2./10.0.0./' \"$@\"; }", after="nodes_are Allocated 'node[1-7]'", shows="(?m)^dtr "),
     ("docs/discover.md", "Add workers"): Scene("add_cluster 6", after="nodes_are Allocated 'node[7-9]' '.spec.ssh.user == \"clusterctl\"'"),
     ("docs/firewalls.md", "Variables"): Scene(after="answers globals '.vars.base_cluster_networks | length == 2'"),
+    ("docs/installers.md", "NetBox"): Scene(f"install {TOP}/tests/doubles/netbox-inventory netbox.yml", after="""
+        answers nodes '[.nodes[] | [.name, .spec.addr, .spec.host_group, .spec.labels]] == [
+          ["node1", "10.0.0.11", "service-master", {failure_domain: "berlin/Rack 1"}],
+          ["node4", "10.0.0.14", "service-worker", {failure_domain: "paris/Rack 1"}], ["node5", "10.0.0.15", "service-worker", {}]]'
+        answers nodes 'all(.nodes[]; .spec.vars == {})'; answers globals '.vars == {}'""", again="ansible-inventory"),
     ("docs/jobs.md", "Watch a job"): Scene(JOB_AT_GATE + "(sleep 2; touch double/go) &", after="nodes_are Allocated node7"),
     ("docs/jobs.md", "Cancel a job"): Scene(
         JOB_AT_GATE + "(until_true compgen -G '/var/lib/clusterctl/runs/*/cancel'; touch double/go) &", codes=(1,),
