@@ -29,8 +29,7 @@ def playbook(folder, stand_in, action, *more_tasks):
     try:
         yield process
     finally:
-        with contextlib.suppress(ProcessLookupError):
-            os.killpg(process.pid, signal.SIGKILL)
+        cancel(folder, signal.SIGKILL)
         process.wait()
     assert [path.name for path in folder.rglob("*") if path.is_file() and b"s3cret" in path.read_bytes()] == ["hosts.json"]
 
@@ -43,17 +42,20 @@ def until(condition):
 
 
 def of_processes(name):
+    """Yields the id and this file of each process."""
     for path in pathlib.Path("/proc").glob("[0-9]*/" + name):
         with contextlib.suppress(OSError):
-            yield path.read_bytes()
+            yield int(path.parent.name), path.read_bytes()
 
 
-def cancel(process):
-    """Sends TERM again and again, as the shim of a run does, and returns True once the whole group has ended."""
-    with contextlib.suppress(ProcessLookupError):
-        os.killpg(process.pid, signal.SIGTERM)
-    states = (stat.rpartition(b") ")[2].split() for stat in of_processes("stat"))
-    return not any(fields[0] != b"Z" and int(fields[2]) == process.pid for fields in states if fields)
+def cancel(folder, number=signal.SIGTERM):
+    """Signals the processes of this playbook, and returns True if none is left. Newer releases of Ansible move their workers out of the
+    process group, so they are found by their environment. The shim of a run reaches them too, and repeats its TERM in the same way."""
+    own = [pid for pid, variables in of_processes("environ") if b"ANSIBLE_LOCAL_TEMP=%s\0" % bytes(folder / "tmp") in variables]
+    for pid in own:
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, number)
+    return not own
 
 
 def test_the_text_of_a_bmc_is_no_template(tmp_path):
@@ -80,10 +82,10 @@ def test_a_problem_of_the_bmc_is_a_result_and_a_wrong_task_a_failure(tmp_path):
 def test_a_cancel_during_the_wait_leaves_no_login_open(kind, tmp_path):
     with kind(domain(1)) as bmc:
         bmc.servers[0].ignores = ("shutdown",)
-        with playbook(tmp_path, bmc, "shutdown") as process:
+        with playbook(tmp_path, bmc, "shutdown"):
             until(lambda: bmc.orders)
             assert kind is not UcsManager or bmc.open_logins == 1
-            until(lambda: cancel(process))
+            until(lambda: cancel(tmp_path))
         assert (len(bmc.orders), bmc.open_logins) == (1, 0)
 
 
@@ -100,23 +102,23 @@ def test_a_cancel_in_the_middle_of_a_request_leaves_no_login_open(held, orders, 
         ucs.intercept = hold
         with playbook(tmp_path, ucs, "off") as process:
             assert arrived.wait(120)
-            cancel(process)
+            os.killpg(process.pid, signal.SIGTERM)
             process.wait(120)
             cancelled.set()
-            until(lambda: cancel(process))
+            until(lambda: cancel(tmp_path))
         assert (len(ucs.orders), ucs.open_logins) == (orders, 0) and b"aaaLogout" in ucs.requests[-1].body
 
 
 @FULL
 def test_ipmitool_has_no_password_in_its_arguments_and_logs_out_after_a_cancel(tmp_path):
     def look_and_obey(server, order):
-        lines.extend(line for line in of_processes("cmdline") if b"\0-p\0%d\0" % sim.port in line)
+        lines.extend(line for _, line in of_processes("cmdline") if b"\0-p\0%d\0" % sim.port in line)
         obey(server, order)
 
     with IpmiSim(domain(1)) as sim:
         lines, obey = [], sim.obey
         sim.obey, sim.answer_after, sim.servers[0].ignores = look_and_obey, 1, ("off",)
-        with playbook(tmp_path, sim, "off") as process:
+        with playbook(tmp_path, sim, "off"):
             until(lambda: sim.orders)
-            until(lambda: cancel(process))
+            until(lambda: cancel(tmp_path))
         assert lines and not [line for line in lines if b"s3cret" in line] and (len(sim.orders), sim.open_logins) == (1, 0)
