@@ -12,6 +12,7 @@
 #include "base/strings.h"
 #include "controller/state/core.h"
 #include "controller/vars/unknown_words.h"
+#include "fleet/failure_domain.h"
 #include "fleet/node_json.h"
 #include "fleet/selector.h"
 #include "fleet/words.h"
@@ -33,7 +34,9 @@ std::string role_of(const fleet::Node& node, const catalog::Catalog& catalog) {
 }
 
 Json view(const fleet::Node& node, const catalog::Catalog& catalog) {
-  return fleet::to_json(node, role_of(node, catalog));
+  Json out = fleet::to_json(node, role_of(node, catalog));
+  if (const auto domain = fleet::failure_domain(node)) out["failure_domain"] = to_json(*domain);
+  return out;
 }
 
 // Accepts an empty value or a word of the enum.

@@ -38,7 +38,7 @@ def tour_of_nodes(daemon):
         daemon.add(name, "service-master")
     for name in ("w1", "w2", "w3", "w4", "w5"):
         daemon.add(name, "service-worker")
-    daemon.add("spare", "")
+    daemon.add("spare", "", labels={"failure_domain": "r2"})
     daemon.get("/v1/nodes").ok()
     assert daemon.get("/v1/nodes?limit=2&lifecycle=Unallocated").ok()["next"]
     daemon.get("/v1/nodes/m1").ok()

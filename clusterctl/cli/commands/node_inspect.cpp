@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <map>
 
 #include "base/ssh_key.h"
 #include "base/strings.h"
@@ -66,6 +67,17 @@ std::string hardware_text(const Json& h) {
   if (number(field(h, "memory_mb")) > 0)
     out.push_back(fmt::format("{} MB", number(field(h, "memory_mb"))));
   return join(out, ", ");
+}
+
+// Returns "FOX1234 (the chassis serial from DMI)".
+std::string domain_text(const Json& domain) {
+  static const std::map<std::string, std::string_view> kSources{
+      {"label", "the label failure_domain"},
+      {"scan", "the chassis serial from a BMC's scan"},
+      {"dmi", "the chassis serial from DMI"}};
+  const auto source = kSources.find(text(domain, "source"));
+  if (source == kSources.end()) return text(domain, "name");
+  return fmt::format("{} ({})", text(domain, "name"), source->second);
 }
 
 // Describes the settings that the node requested when it joined.
@@ -170,6 +182,7 @@ std::string details_of(const Json& node, const NodePageStyle& style, const Fleet
          row("Versions", map_text(field(spec, "versions"))) +
          row("Variables", map_text(field(spec, "vars"))) +
          row("Hardware", hardware_text(field(status, "hardware"))) +
+         row("Domain", domain_text(field(node, "failure_domain"))) +
          row("Adopted", style.time(field(status, "adopted"))) +
          row("Created", style.time(field(node, "created"))) +
          style.table("Services", service_reports(node, health, style.now)) +
