@@ -8,6 +8,7 @@
 #include "base/time.h"
 #include "fleet/lifecycle.h"
 #include "fleet/words.h"
+#include "plan/domain_groups.h"
 #include "plan/kinds.h"
 #include "plan/majority.h"
 
@@ -181,9 +182,11 @@ std::vector<NodeList> OutagePlanner::batches() const {
   for (const Node* node : managers_) out.push_back({node});
   const Budget budget = workers_budget();
   const int may = std::max(1, budget.may), room = std::max(1, budget.room());
-  NodeList batch;
-  for (const Node* node : others_) {
-    const bool mixed = !batch.empty() && (is_away(*batch[0]) != is_away(*node) ||
+  const DomainGroups domains(context_.snapshot(), others_, workers_.unavailable);
+  NodeList workers = others_, batch;
+  domains.gather(workers);
+  for (const Node* node : workers) {
+    const bool mixed = !batch.empty() && (domains.separates(*batch[0], *node) ||
                                           is_lost(*batch[0]) != is_lost(*node));
     const int size = batch.empty() || is_away(*batch[0]) ? may : room;
     if (mixed || static_cast<int>(batch.size()) >= size) {
@@ -194,6 +197,11 @@ std::vector<NodeList> OutagePlanner::batches() const {
   }
   if (!batch.empty()) out.push_back(std::move(batch));
   return out;
+}
+
+void OutagePlanner::explain_batches(Plan& plan) const {
+  DomainGroups(context_.snapshot(), others_, workers_.unavailable)
+      .explain(workers_budget().room(), plan);
 }
 
 NodeList OutagePlanner::handing_over(const NodeList& batch) const {

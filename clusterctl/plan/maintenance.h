@@ -39,8 +39,10 @@ class OutagePlanner {
                    std::map<std::string, QuorumView>& quorum) const;
 
   // Returns one batch per manager, then batches of workers within the budget. Workers that are
-  // already unavailable get separate batches, and so do unreachable ones.
+  // already unavailable get separate batches, and so do unreachable ones and each failure domain.
   std::vector<NodeList> batches() const;
+  // Adds a note if failure domains keep the batches below the budget.
+  void explain_batches(Plan& plan) const;
   // Returns true if the worker is already unavailable (see WorkerState).
   bool is_away(const Node& node) const { return workers_.unavailable.count(node.id) != 0; }
 

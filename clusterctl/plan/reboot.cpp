@@ -52,6 +52,7 @@ class Reboot {
     plan_.quorum = std::move(quorum_);
     cut_at_canary(context_.request(), batches, plan_);
     leave_for_later(batches, plan_);
+    outage_.explain_batches(plan_);
     if (patches_ && reboots_)
       plan_.notes.emplace_back(
           "A node is drained only if it needs a reboot; otherwise it skips the stages in "

@@ -1,6 +1,6 @@
 // Plans update and the batches of service-upgrade, which converge nodes that stay in the cluster.
 // Managers go one at a time, each after an observation, and those that are down first
-// (plan/repair.h). Workers follow in batches within the budget.
+// (plan/repair.h). Workers follow in batches within the budget and one failure domain.
 // update_stages.h lists the stages, and job/rolling.h has the checks between batches.
 //
 // If the request names services, only those are checked, converged and verified, except that an
@@ -17,6 +17,7 @@
 #include "fleet/words.h"
 #include "plan/compared.h"
 #include "plan/context.h"
+#include "plan/domain_groups.h"
 #include "plan/installed_version.h"
 #include "plan/kinds.h"
 #include "plan/majority.h"
@@ -91,6 +92,7 @@ class Update {
   NodeList targets_;            // in the order of work
   NodeList managers_, others_;  // the targets; all quorum members count as managers
   NodeList installed_;          // further targets of an upgrade, which have its version already
+  std::optional<DomainGroups> domains_;  // of others_
   std::vector<NodeList> batches_;
   bool by_tool_ = false;   // the service's own tool upgrades the first batch
   bool accepted_ = false;  // the job is already running
@@ -224,8 +226,8 @@ void Update::sort_targets() {
   }
   put_repairs_first(context_, managers_);
   // Workers that are already unavailable go first, since they use none of the budget.
-  std::stable_partition(others_.begin(), others_.end(),
-                        [&](const Node* n) { return workers_.unavailable.count(n->id) != 0; });
+  domains_.emplace(context_.snapshot(), others_, workers_.unavailable);
+  domains_->gather(others_);
   targets_ = managers_;
   targets_.insert(targets_.end(), others_.begin(), others_.end());
 }
@@ -303,12 +305,13 @@ void Update::cut_workers() {
       problems_.add(Code::kConflict, budget_used_up(used, context_.snapshot()));
       return;
     }
-    const bool mixed = !batch.empty() && costs != (workers_.unavailable.count(batch[0]->id) == 0);
+    const bool mixed = !batch.empty() && domains_->separates(*batch[0], *node);
     const int size = costs ? room : may;
     if (mixed || static_cast<int>(batch.size()) >= size) close();
     batch.push_back(node);
   }
   close();
+  domains_->explain(room, plan_);
 }
 
 void Update::fill() {
