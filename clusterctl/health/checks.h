@@ -51,7 +51,7 @@ struct Finding {
   std::string job = {};
   std::optional<Level> level = {};  // These three replace those of the check.
   std::string advice = {};
-  Json request = {};  // a job that cures it
+  Json request = {};  // a job that cures it, on its node unless the request names others
 };
 using Findings = std::vector<Finding>;
 
@@ -101,6 +101,7 @@ inline constexpr std::string_view kOutOfSwarm = "OutOfSwarm";
 inline constexpr std::string_view kRebootDue = "RebootDue";
 inline constexpr std::string_view kSecurityUpdates = "SecurityUpdates";
 inline constexpr std::string_view kReplicasMissing = "ReplicasMissing";
+inline constexpr std::string_view kSharedChassis = "SharedChassis";
 inline constexpr std::string_view kStandbyLacksFile = "StandbyLacksFile";
 inline constexpr std::string_view kStandbyMissing = "StandbyMissing";
 inline constexpr std::string_view kUnhealthy = "Unhealthy";

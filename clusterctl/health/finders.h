@@ -11,7 +11,8 @@ namespace clusterctl::health {
 
 // These are about the whole cluster (cluster_finders.cpp).
 void find_majorities(const Facts& facts, Findings& out);
-void find_old_majority(const Facts& facts, Findings& out);  // old_majority.cpp
+void find_old_majority(const Facts& facts, Findings& out);    // old_majority.cpp
+void find_shared_chassis(const Facts& facts, Findings& out);  // shared_chassis.cpp
 void find_address(const Facts& facts, Findings& out);
 void find_isolation(const Facts& facts, Findings& out);
 void find_workloads(const Facts& facts, Findings& out);

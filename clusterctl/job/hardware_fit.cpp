@@ -5,6 +5,7 @@
 
 #include "plan/kinds.h"
 #include "plan/machines.h"
+#include "plan/shared_chassis.h"
 
 namespace clusterctl::job {
 
@@ -32,6 +33,17 @@ void refuse_machines(const Job& job, const StageStatus& stage, const fleet::Snap
     outcome.failures.push_back({node->id, "base", "check", p.message, p.hint, p.code});
     if (outcome.state == StageState::kSucceeded) outcome.state = StageState::kFailed;
   }
+}
+
+void renew_chassis_warning(Job& job, const StageStatus& stage, const fleet::Snapshot& fleet,
+                           const catalog::Catalog& catalog) {
+  if (!is_check(stage.def)) return;
+  plan::Plan plan = job.as_plan();
+  std::erase_if(plan.targets, [&](const std::string& id) {
+    const NodeOutcome* n = job.outcome(id);
+    return n && has_failed(*n);
+  });
+  plan::warn_of_shared_chassis(fleet, catalog, {&plan}, job.warnings);
 }
 
 }  // namespace clusterctl::job

@@ -13,4 +13,8 @@ namespace clusterctl::job {
 void refuse_machines(const Job& job, const StageStatus& stage, const fleet::Snapshot& fleet,
                      const catalog::Catalog& catalog, StageOutcome& outcome);
 
+// Judges the failure domains again after `check`, which may have read the first chassis serials.
+void renew_chassis_warning(Job& job, const StageStatus& stage, const fleet::Snapshot& fleet,
+                           const catalog::Catalog& catalog);
+
 }  // namespace clusterctl::job

@@ -7,6 +7,7 @@
 #include "job/evaluate.h"
 #include "job/fence.h"
 #include "job/gate.h"
+#include "job/hardware_fit.h"
 #include "job/host_names.h"
 #include "job/node_warnings.h"
 #include "job/outcome.h"
@@ -144,6 +145,7 @@ bool Stepper::conclude(StageStatus& stage, const run::RunState& state,
                fmt::format("{} {}", stage.def.name, to_word(stage.state))))
     return false;
   renew_rename_warning(job_, stage, *c_.surroundings.fleet(), c_.catalog);
+  renew_chassis_warning(job_, stage, *c_.surroundings.fleet(), c_.catalog);
   if (auto scrubbed = c_.runs.scrub(stage.run); !scrubbed) log::warn("{}", scrubbed.error().line());
   if (job_.reason.empty()) check_quorum(stage);
   if (job_.reason.empty()) check_returned(stage);

@@ -11,6 +11,7 @@
 #include "plan/context.h"
 #include "plan/drift.h"
 #include "plan/kinds.h"
+#include "plan/shared_chassis.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -82,6 +83,7 @@ class Steps {
       if (key != groups_.rbegin()->first) fleet = fleet_after(fleet, around_.catalog, step.plan);
       out_.steps.push_back(std::move(step));
     }
+    warn_of_final_domains();
   }
 
  private:
@@ -90,6 +92,16 @@ class Steps {
     std::vector<std::string> names;
     bool removes = false;
   };
+
+  // A later step may cure what an earlier one warns of, as a demotion does after a promotion.
+  void warn_of_final_domains() {
+    std::vector<const Plan*> plans;
+    for (Step& step : out_.steps) {
+      drop_shared_chassis(step.plan.warnings);
+      plans.push_back(&step.plan);
+    }
+    warn_of_shared_chassis(out_.after, around_.catalog, plans, out_.warnings);
+  }
 
   void add_uncommissioned(const Node& node, const NodeSpec& spec) {
     if (spec.allocation != fleet::Allocation::kInService) return set_aside_.push_back(&node);

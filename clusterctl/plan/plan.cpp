@@ -13,6 +13,7 @@
 #include "plan/last_replica.h"
 #include "plan/losses.h"
 #include "plan/majority.h"
+#include "plan/shared_chassis.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -148,6 +149,7 @@ Result<Plan> make_plan(const fleet::Snapshot& snapshot, const catalog::Catalog& 
     plan->warnings.push_back(std::move(*warning));
   warn_of_last_worker(snapshot, catalog, *plan);
   warn_of_last_replica(context, *plan);
+  warn_of_shared_chassis(snapshot, catalog, {&*plan}, plan->warnings);
   return plan;
 }
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <map>
 
 #include "ansible/ssh_args.h"
@@ -74,6 +75,15 @@ void add_cure(std::vector<Cure>& cures, Json offer, const health::Finding& findi
     same->nodes.push_back(finding.node->name);
 }
 
+// The request names its own nodes, which need not be those of the row.
+Cure cure_elsewhere(const Json& request) {
+  std::string label = plain_text(request["kind"]);
+  label[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(label[0])));
+  return {{{"label", label}, {"request", request}},
+          "",
+          get_strings(request, "nodes").value_or(std::vector<std::string>())};
+}
+
 // A command that takes one node becomes a loop, whose words are in the order of the row's nodes.
 std::string fallback_command(const health::Row& row, const std::vector<std::string>& nodes) {
   const std::string_view pattern = row.check->fallback.command;
@@ -107,8 +117,12 @@ Json fallback_cure(const health::Row& row) {
 Json cures_of(const health::Row& row, const Remedies& remedies) {
   std::vector<Cure> cures;
   for (const health::Finding& finding : row.findings) {
-    if (finding.node && finding.request.is_object())
+    if (!finding.node || !finding.request.is_object()) continue;
+    if (!finding.request.contains("nodes")) {
       add_cure(cures, {{"label", "Upgrade"}, {"request", finding.request}}, finding);
+    } else if (&finding == &row.findings.front()) {  // The row shows only this one's advice.
+      cures.push_back(cure_elsewhere(finding.request));
+    }
   }
   for (const fleet::Remedy candidate : row.check->remedies) {
     for (const health::Finding& finding : row.findings) {
