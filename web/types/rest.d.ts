@@ -142,6 +142,7 @@ interface FleetNode {
   id: string;
   name: string;
   role: string;
+  failure_domain?: { name: string; source: string; chassis: string; slot: string };
   /** The page adds the titles of the failing checks that name the node, by their codes. */
   checks?: Record<string, string>;
   spec: {

@@ -8,7 +8,7 @@ const FIELDS = [
   "status.conditions,status.maintenance,status.applied.availability,status.applied.capabilities",
   "status.services.*.version,status.services.*.healthy,status.services.*.message",
   "id,status.services.*.cause,status.hardware.macs",
-  "status.hardware.serial,status.hardware.chassis,status.hardware.slot,status.warnings",
+  "status.hardware.serial,failure_domain,status.hardware.slot,status.warnings",
 ];
 
 const asText = cached(JSON.stringify);

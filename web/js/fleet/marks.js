@@ -46,6 +46,7 @@ const CODES = {
   Pending: "free",
   Replaced: "free",
   ReplicasMissing: "warning",
+  SharedChassis: "warning",
   VersionsDiffer: "warning",
   WaitingForAcceptance: "ask",
 };

@@ -12,6 +12,9 @@ import { headline, link, placeholder, section, sign, table, time, warnings } fro
 import { rackFront } from "./racks.js";
 import { taskSection } from "./workloads.js";
 
+/** @type {Record<string, string>} */
+const DOMAIN_SOURCES = { label: "from its label", scan: "from a BMC's scan", dmi: "from DMI" };
+
 /** @param {FleetNode} node */
 function whereabouts(node) {
   const { rack, unit, slot } = place(node);
@@ -37,7 +40,7 @@ function services(node) {
 }
 
 /** @param {FleetNode} node */
-function machine({ id, spec, status }) {
+function machine({ id, spec, status, failure_domain: domain }) {
   const hardware = status.hardware ?? {};
   const facts = {
     Address: spec.addr,
@@ -46,7 +49,8 @@ function machine({ id, spec, status }) {
     Capabilities: (status.applied ?? spec).capabilities.join(", "),
     Model: dotted(hardware.vendor, hardware.model),
     Serial: hardware.serial,
-    Enclosure: hardware.chassis,
+    Enclosure: domain?.chassis,
+    Domain: domain && `${domain.name} (${DOMAIN_SOURCES[domain.source]})`,
     Size: hardware.cpus && `${hardware.cpus} CPUs, ${Math.round(+hardware.memory_mb / 1024)} GiB`,
     System: hardware.os && dotted(`${hardware.os} ${hardware.os_version}`, hardware.kernel),
     Labels: pairs(spec.labels).join(" "),

@@ -1,10 +1,9 @@
 // Draws the room from above and racks from the front. Only what is not healthy stands out.
 import { filterHref } from "../address.js";
-import { naturalOrder } from "../collections.js";
 import { h } from "../dom.js";
 import { filterTerm } from "../fleet/filter.js";
 import { MARKS, deviations, summary } from "../fleet/marks.js";
-import { place, placeText, rackRows, sortedGroups } from "../fleet/places.js";
+import { bays, enclosures, place, placeText, rackRows, shelves } from "../fleet/places.js";
 import { state } from "../state.js";
 import { count, dotted } from "../text.js";
 import { link, section, tallySign, tallyWords } from "./parts.js";
@@ -71,27 +70,37 @@ function slot(node, { tabStop, here, found, named }) {
  * @param {FleetNode[]} nodes @param {Emphasis} emphasis
  */
 export function rackFront(nodes, emphasis) {
-  const units = sortedGroups(nodes, node => place(node).unit).map(([unit, group]) => {
-    group.sort((a, b) => naturalOrder(place(a).slot, place(b).slot));
+  const roomy = emphasis.here || emphasis.named;
+  const rows = shelves(nodes).map(({ chassis, unit, nodes: group }) => {
+    const holdsBlades = chassis || (unit && group.length > 1);
     return h(
       "li",
-      { key: unit, class: unit && group.length > 1 ? "enclosure" : "server" },
-      (emphasis.here || emphasis.named) && h("span.unit", unit),
-      group.map(node => slot(node, emphasis)),
+      { key: chassis || unit, class: holdsBlades ? "enclosure" : "server" },
+      roomy && h("span.unit", unit),
+      roomy && chassis && h("span.serial", chassis),
+      (holdsBlades ? bays(group) : group).map(node =>
+        node ? slot(node, emphasis) : h("span.gap"),
+      ),
     );
   });
-  return h("ol", units.reverse());
+  return h("ol", rows);
 }
 
 /**
- * Shows each rack that has a found node. A few racks have room for names and units.
+ * Shows each rack, and each enclosure outside one, that has a found node.
+ * A few racks have room for names and units.
  * @param {FleetNode[]} found @param {FleetNode[]} all
  */
 export function racksView(found, all) {
   const racks = new Set(found.map(node => place(node).rack).filter(Boolean));
-  const shown = all.filter(node => racks.has(place(node).rack));
+  const racked = all.filter(node => racks.has(place(node).rack));
+  const isFound = new Set(found);
+  const loose = enclosures(all.filter(node => !place(node).rack))
+    .map(([, blades]) => blades)
+    .filter(blades => blades.some(node => isFound.has(node)));
+  const shown = racked.concat(...loose);
   const tabStop = (shown.find(node => node.name === state.tabStop) ?? shown[0])?.name;
-  const emphasis = { tabStop, found: new Set(found), named: shown.length <= MOST_NAMED };
+  const emphasis = { tabStop, found: isFound, named: shown.length <= MOST_NAMED };
   /** @param {[string, FleetNode[]]} entry */
   const elevation = ([rack, nodes]) =>
     h(
@@ -104,7 +113,9 @@ export function racksView(found, all) {
       ),
       rackFront(nodes, emphasis),
     );
-  const rows = rackRows(shown).map(([key, row]) => h("div.line-up", { key }, row.map(elevation)));
+  const rows = rackRows(racked).map(([key, row]) => h("div.line-up", { key }, row.map(elevation)));
+  const fronts = loose.map(blades => h("div.elevation", rackFront(blades, emphasis)));
+  if (fronts.length) rows.push(h("div.line-up.loose", { key: " " }, fronts));
   return [
     h("div.racks", { key: "racks", class: emphasis.named && "named" }, rows),
     h("p.none", { key: "unplaced" }, unplaced(found)),
