@@ -17,7 +17,8 @@ def without_comments(script):
 
 def page_files():
     yield "/", "text/html", (WEB / "index.html").read_text()
-    yield "/style.css", "text/css", "".join(path.read_text() for path in sorted(WEB.glob("css/**/*.css"), key=str))
+    style = "".join(path.read_text() for path in sorted(WEB.glob("css/**/*.css"), key=str))
+    yield "/style.css", "text/css", re.sub(r"(?m)^ *(/\*[^*\n]*\*/)?", "", style)
     for pattern, kind in (("icon.svg", "image/svg+xml"), ("js/**/*.js", "text/javascript")):
         for path in WEB.glob(pattern):
             yield f"/{path.relative_to(WEB)}", kind, without_comments(path.read_text()) if path.suffix == ".js" else path.read_text()
