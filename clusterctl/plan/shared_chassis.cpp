@@ -11,6 +11,7 @@
 #include "base/name_ranges.h"
 #include "base/strings.h"
 #include "fleet/conditions.h"
+#include "fleet/lifecycle.h"
 #include "plan/kinds.h"
 #include "plan/seats.h"
 
