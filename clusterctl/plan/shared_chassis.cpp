@@ -11,7 +11,7 @@
 #include "base/name_ranges.h"
 #include "base/strings.h"
 #include "fleet/conditions.h"
-#include "fleet/lifecycle.h"
+#include "fleet/words.h"
 #include "plan/kinds.h"
 #include "plan/seats.h"
 
