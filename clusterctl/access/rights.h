@@ -38,6 +38,8 @@ enum class Right {
   kFetchBackups,
   kManageControllers,
   kCopyState,
+  kReadMachines,
+  kManageBmcs,
   kCount,  // not a right
 };
 
@@ -113,6 +115,8 @@ inline constexpr std::array kRights{
               .sessions = false,
               .session_hint = "use the command line on a controller"},
     RightRule{.right = Right::kCopyState, .allows = "copy the leader's state", .standbys = true},
+    RightRule{Right::kReadMachines, "list BMCs and their machines", ReadOnly::kAllowed},
+    RightRule{Right::kManageBmcs, "add, change or remove BMCs"},
 };
 
 static_assert(

@@ -40,8 +40,12 @@ Status check_host(const Host& host, const RunInput& input) {
   if (auto ok = check_name("the node name", host.name); !ok) return ok;
   if (!is_word(host.id))
     return fail(Code::kInvalid, "bad_name", fmt::format("node {} has no usable id", host.name));
-  static const std::set<std::string> kReserved = {"all", "ungrouped", "clusterctl_targets",
-                                                  "clusterctl_peers", "clusterctl_gated"};
+  static const std::set<std::string> kReserved = {"all",
+                                                  "ungrouped",
+                                                  "clusterctl_targets",
+                                                  "clusterctl_peers",
+                                                  "clusterctl_gated",
+                                                  "clusterctl_bmcs"};
   if (!host.host_group.empty() && (!is_word(host.host_group) || kReserved.count(host.host_group))) {
     return fail(Code::kInvalid, "bad_name",
                 fmt::format("{}: the host group \"{}\" cannot be used", host.name,
@@ -175,6 +179,8 @@ std::string inventory_text(const RunInput& input) {
     // The playbooks give this group their shell plugin. Those of earlier releases have none.
     if (!host.gate.empty()) groups["clusterctl_gated"]["hosts"][host.name] = Ordered::object();
   }
+  for (const auto& [name, vars] : input.bmcs)
+    groups["clusterctl_bmcs"]["hosts"][host_of_bmc(name)] = unsafe_value(vars);
   Ordered children = Ordered::object();
   children["clusterctl_targets"]["hosts"] = std::move(targets);
   children["clusterctl_peers"]["hosts"] = std::move(peers);

@@ -42,7 +42,8 @@ struct RunInput {
   std::string run_id;
   std::string cluster_name;
   std::string controller_id;
-  std::vector<Host> hosts;  // targets in the order of work, then peers
+  std::vector<Host> hosts;           // targets in the order of work, then peers
+  std::map<std::string, Json> bmcs;  // the variables of each BMC that the run talks to, by name
   fleet::RunVars vars;
   bool also_verify = false;          // site.yml ends by verifying its targets.
   bool undo = false;                 // cleanup.yml removes only what the job `order` has made.
@@ -70,6 +71,11 @@ struct RunFiles {
 // Returns a line "service id node" for every recorded member id in the fleet. Playbooks use them to
 // detect a machine that was cloned from another node's disk.
 std::string member_lines(const SharedMap<fleet::Node>& nodes);
+
+// Returns the name of the BMC's host in an inventory. No node's name has an underscore.
+inline std::string host_of_bmc(const std::string& name) {
+  return "bmc_" + name;
+}
 
 // Returns the value with every string marked unsafe, so that Ansible evaluates no template.
 Json unsafe_value(const Json& value);

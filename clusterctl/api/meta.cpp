@@ -46,6 +46,7 @@ void add_routes(Router& router, Controller& controller, About about,
   add_token_routes(router, controller);
   add_sealing_key_route(router, controller, about.rotate_sealing_key);
   add_backup_routes(router, controller);
+  add_bmc_routes(router, controller);
   add_controller_routes(router, about.controllers, about.packages);
   add_sign_in_routes(router, controller, about.sessions);
   add_meta_routes(router, controller, std::move(about));

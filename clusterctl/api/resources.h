@@ -64,6 +64,8 @@ void add_metrics_route(Router& router, const controller::Controller& controller,
                        const notify::Notifier* notifier, const Meters& meters);
 // Adds GET and POST /v1/tokens and DELETE /v1/tokens/{t}.
 void add_token_routes(Router& router, controller::Controller& controller);
+// Adds /v1/bmcs with the routes below it, and GET /v1/machines.
+void add_bmc_routes(Router& router, controller::Controller& controller);
 // Adds /v1/backups and the routes below it.
 void add_backup_routes(Router& router, controller::Controller& controller);
 // Adds /v1/me, /v1/sign-in-codes and /v1/sessions.

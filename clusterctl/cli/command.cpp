@@ -115,6 +115,7 @@ Tree make_tree() {
   tree.nouns.push_back(job_noun());
   tree.nouns.push_back(cluster_noun());
   tree.nouns.push_back(controller_noun());
+  tree.nouns.push_back(bmc_noun());
   tree.nouns.push_back(global_noun());
   tree.nouns.push_back(inventory_noun());
   tree.nouns.push_back(revision_noun());

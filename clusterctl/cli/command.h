@@ -123,6 +123,7 @@ Noun workload_noun();
 Noun health_noun();
 Noun cluster_noun();
 Noun controller_noun();
+Noun bmc_noun();
 CommandPtr make_backup();
 CommandPtr make_restore();
 CommandPtr make_status();

@@ -25,6 +25,7 @@ enum class NameKind {
   kJoinTokens,
   kContexts,
   kControllers,
+  kBmcs,
   kChecks,
   kFailingChecks,
   kMutedChecks,

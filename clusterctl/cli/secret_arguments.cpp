@@ -7,7 +7,12 @@
 namespace clusterctl::cli {
 namespace {
 
-constexpr std::string_view kJoinToken = "CCTJ-", kTokenOption = "--token";
+constexpr std::string_view kJoinToken = "CCTJ-", kTokenOption = "--token",
+                           kPasswordOption = "--password";
+
+bool takes_secret(std::string_view option) {
+  return option == kTokenOption || option == kPasswordOption;
+}
 
 // A file reference is not itself a secret.
 bool names_a_file(std::string_view value) {
@@ -19,7 +24,7 @@ size_t secret_part(std::string_view word, bool value_of_token) {
   if (value_of_token) return names_a_file(word) ? std::string_view::npos : 0;
   if (const size_t token = word.find(kJoinToken); token != std::string_view::npos) return token;
   const size_t equals = word.find('=');
-  if (word.substr(0, equals) == kTokenOption && equals != std::string_view::npos)
+  if (takes_secret(word.substr(0, equals)) && equals != std::string_view::npos)
     return names_a_file(word.substr(equals + 1)) ? std::string_view::npos : equals + 1;
   // A JSON object of variables, also as "-e{…}" and "--extra-vars={…}".
   if (const size_t object = word.find('{'); object != std::string_view::npos)
@@ -38,7 +43,7 @@ size_t secret_part(std::string_view word, bool value_of_token) {
 void hide_secret_arguments(int argc, char** argv) {
   for (int i = 1; i < argc; ++i) {
     const std::string_view word(argv[i]);
-    const bool value_of_token = std::string_view(argv[i - 1]) == kTokenOption;
+    const bool value_of_token = takes_secret(argv[i - 1]);
     for (size_t at = secret_part(word, value_of_token); at < word.size(); ++at) argv[i][at] = '*';
   }
 }

@@ -64,6 +64,7 @@ enum class Remedy {
   kDecommissionAgain,
   kEndMaintenance,
   kForgetHostKey,
+  kPowerCycle,
   kRemoveAsDead,
   kRestoreAvailability,
   kUpdate,

@@ -247,6 +247,11 @@ std::string usable_uuid(std::string_view uuid) {
   return out;
 }
 
+std::string comparable_uuid(std::string_view uuid) {
+  const std::string usable = usable_uuid(uuid);
+  return usable.empty() ? "" : std::min(usable, swapped(usable));
+}
+
 std::string usable_mac(std::string_view mac) {
   std::string out = normal_mac(mac);
   return out.size() != 17 || one_character(out) ? "" : out;

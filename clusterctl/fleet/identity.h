@@ -54,6 +54,8 @@ std::string normal_mac(std::string_view text);
 std::string usable_serial(std::string_view serial);
 std::string usable_uuid(std::string_view uuid);
 std::string usable_mac(std::string_view mac);
+// Works like usable_uuid(), and gives the same text for both byte orders of a UUID.
+std::string comparable_uuid(std::string_view uuid);
 
 // Compares a node's accepted identity with the one now seen at its address, where its pinned host
 // key has answered. Pass `ignore_serial` if the serial is shared (see shared_serial).

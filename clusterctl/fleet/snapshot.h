@@ -46,6 +46,7 @@ struct OwnHost {
 };
 
 struct Backups;  // backups.h
+struct Bmcs;     // bmcs.h
 
 struct Snapshot {
   uint64_t revision = 0;
@@ -54,6 +55,7 @@ struct Snapshot {
   Cluster cluster;
   std::map<std::string, Tombstone> tombstones;  // by the id of the removed node
   std::shared_ptr<const Backups> backups;       // of the cluster's data; it may be null
+  std::shared_ptr<const Bmcs> bmcs;             // It may be null.
   OwnHost own_host;
   // Set when most nodes stopped answering at once, which suggests that the controller is cut off.
   // Presence values then date from before this time. It is not stored.

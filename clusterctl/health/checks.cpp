@@ -18,6 +18,7 @@ using enum Level;
 constexpr std::array<std::string_view, 4> kLevelWords{"ok", "warning", "unknown", "critical"};
 constexpr Fallback kInspect{"Show node", "clusterctl node inspect {first}", "inspect"};
 constexpr Fallback kShowDisk{"Show what takes the space", "clusterctl node disk {node}", "disk"};
+constexpr Fallback kScanAgain{"Scan again", "clusterctl bmc scan", "scan"};
 constexpr Fallback kListControllers{"", "clusterctl controller ls", ""};
 
 // clang-format off
@@ -25,7 +26,7 @@ const std::vector<Check> kOutages{
   {.code = kMajorityLost, .level = kCritical, .title = "the majority is lost",
    .meaning = "Too few members of a quorum service answer. It accepts no changes, and the swarm replaces no failed task.",
    .advice = "start the missing members, or power their machines on; if they are gone for good, run clusterctl cluster recover",
-   .remedies = {kUpdate, kVerify}, .fallback = {"Show managers", "clusterctl manager ls --refresh", "observe"},
+   .remedies = {kUpdate, kPowerCycle, kVerify}, .fallback = {"Show managers", "clusterctl manager ls --refresh", "observe"},
    .find = find_majorities, .outage = true},
   {.code = kOldMajority, .level = kCritical, .title = "the old majority is back",
    .meaning = "Enough managers that a recovery has given up are running to form the old cluster beside the new one. Workers and clients may follow either.",
@@ -52,7 +53,7 @@ const std::vector<Check> kOutages{
   {.code = kDisappeared, .title = "no answer",
    .meaning = "A commissioned node does not answer on its SSH port.",
    .advice = "check its power and network; if it is gone for good, remove it as dead",
-   .remedies = {kVerify, kRemoveAsDead}, .fallback = kInspect, .folds_under = {kMajorityLost}, .outage = true},
+   .remedies = {kPowerCycle, kVerify, kRemoveAsDead}, .fallback = kInspect, .folds_under = {kMajorityLost}, .outage = true},
   {.code = kEngineDown, .title = "the engine is down",
    .meaning = "The Docker engine of a node is stopped or does not answer, so nothing runs there.",
    .advice = "an update starts it again",
@@ -100,6 +101,13 @@ const std::vector<Check> kUpkeep{
    .meaning = "A verify has found a fault that no update can mend, such as a closed port.",
    .advice = "remove its cause, then verify the node",
    .remedies = {kVerify}, .fallback = kInspect, .find = find_warnings, .folds_under = {kDisappeared}},
+  {.code = kHardwareFault, .title = "the hardware has a fault",
+   .meaning = "The last scan has found a critical or major fault of a commissioned node's machine, or of its chassis.",
+   .advice = "repair it, then scan again; clusterctl node locate lights the machine's lamp",
+   .fallback = kScanAgain, .find = find_hardware_faults},
+  {.code = kScanFailed, .title = "the state of some hardware is not known",
+   .meaning = "The last scan of a BMC has failed, or it has had none. Its machines may have faults, and may not be switchable.",
+   .advice = "remove the cause, then scan again", .fallback = kScanAgain, .find = find_failed_scans},
   {.code = kCertificateEnds, .title = "a certificate needs renewal",
    .meaning = "The certificate of a service ends within 60 days. It is critical once it has ended.",
    .advice = "an update renews it", .remedies = {kUpdate}, .fallback = kInspect, .find = find_certificates},

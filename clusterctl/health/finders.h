@@ -20,6 +20,10 @@ void find_versions(const Facts& facts, Findings& out);
 void find_own_problems(const Facts& facts, Findings& out);
 void find_old_backups(const Facts& facts, Findings& out);  // backup_finders.cpp
 
+// These are about what BMCs have reported (hardware_finders.cpp).
+void find_hardware_faults(const Facts& facts, Findings& out);
+void find_failed_scans(const Facts& facts, Findings& out);
+
 // These are about single nodes (node_finders.cpp).
 void find_services(const Facts& facts, Findings& out);
 void find_unseen(const Facts& facts, Findings& out);

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "job/bmc_runs.h"
 #include "plan/kinds.h"
 
 namespace clusterctl::job {
@@ -23,6 +24,7 @@ bool has_passed(const StageStatus& stage, const NodeOutcome& node) {
   // A vital stage may have failed in the controller's own part, which names no node.
   const plan::StageType& type = type_of(stage.def);
   if (type.copies_data || (type.vital && stage.state == StageState::kFailed)) return false;
+  if (asks_bmcs(stage.def)) return false;           // Somebody may have switched the machine since.
   if (type_of(stage.def).any_target) return false;  // It may not have needed this node.
   return contains(stage.nodes, node.node) && node.stage != stage.def.name;
 }
@@ -89,6 +91,7 @@ std::vector<const NodeOutcome*> nodes_to_continue(const Job& job, const Selectio
 std::set<std::string> passed_stages(const Job& job, const NodeOutcome& node) {
   if (!node.cleanup.empty() && node.cleanup != "kept") return {};
   if (plan::kind_of(job.kind).recovers) return {};
+  if (auto cut = stages_before_power_on(job, node); !cut.empty()) return cut;
   // An unfinished node of rolling work starts from the beginning: its availability was restored
   // when the job stopped, and converging twice does no harm.
   const auto begins_anew = [](const StageStatus& s) {

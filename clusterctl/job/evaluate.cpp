@@ -9,6 +9,7 @@
 #include "base/name_lists.h"
 #include "base/strings.h"
 #include "fleet/words.h"
+#include "job/bmc_runs.h"
 #include "job/causes.h"
 #include "job/node_warnings.h"
 
@@ -60,6 +61,10 @@ class Evaluation {
     } else if (!result_.complete()) {
       out_.state = StageState::kFailed;
       broke_off(run, output, "ansible-playbook ended {} before its final statistics");
+    }
+    if (asks_bmcs(stage_.def)) {
+      read_bmc_answers(stage_, fleet_, result_, now_, out_);
+      return std::move(out_);
     }
     for (const std::string& id : stage_.nodes) target(id);
     for (const std::string& id : stage_.def.peers) peer(id);

@@ -29,8 +29,9 @@ struct StageOutcome {
   std::vector<Problem> warnings;         // what `cleanup` has left on purpose, with node names
   std::vector<NodeChange> observations;  // facts and presence, valid even if the stage failed
   std::map<std::string, Json> reports;   // clusterctl_report, by node id
-  std::string error;                     // a failure of the whole run that no target explains
-  std::string code, hint;                // These belong to `error`.
+  std::vector<Scan> scans;
+  std::string error;       // a failure of the whole run that no target explains
+  std::string code, hint;  // These belong to `error`.
 };
 
 // `output` is the end of the run's output, which explains a run that crashed. `hints` may be null.

@@ -3,6 +3,7 @@
 #include <set>
 #include <string_view>
 
+#include "job/bmc_runs.h"
 #include "job/causes.h"
 
 namespace clusterctl::job {
@@ -39,6 +40,7 @@ std::vector<std::string> fence_runs(const Context& context, const Job& job,
 }
 
 void note_fences(const StageStatus& stage, bool complete, StageOutcome& outcome) {
+  if (asks_bmcs(stage.def)) return;  // It has started nothing on the nodes.
   const bool broke_off = !complete || outcome.state == StageState::kInterrupted ||
                          outcome.state == StageState::kCancelled;
   const std::set<std::string_view> targets(stage.nodes.begin(), stage.nodes.end());

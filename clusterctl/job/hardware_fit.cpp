@@ -17,7 +17,7 @@ void refuse_machines(const Job& job, const StageStatus& stage, const fleet::Snap
     const plan::Kind& part = plan::kind_of(job.part_of(n.node));
     const auto place = job.work.changes.find(n.node);
     if (part.joins && place != job.work.changes.end()) places.insert(*place);
-    if (part.leaves && job.request.powered_off) seen.nodes.erase(n.node);  // It leaves first.
+    if (part.leaves && job.request.leaves_off()) seen.nodes.erase(n.node);  // It leaves first.
   }
   if (places.empty()) return;
   for (const NodeChange& change : outcome.observations) {

@@ -94,7 +94,7 @@ bool disrupts_managers(const Job& job) {
 
 bool urgent(const Job& job) {
   const plan::Kind& kind = plan::kind_of(job.kind);
-  return kind.recovers || (kind.leaves && job.request.force && job.request.powered_off);
+  return kind.recovers || (kind.leaves && job.request.force && job.request.leaves_off());
 }
 
 std::vector<std::optional<Conflict>> conflicts(const std::vector<const Job*>& jobs) {

@@ -89,12 +89,12 @@ void rebooted(const Job& job, const NodeOutcome& n, const fleet::Node& node, Nod
 }
 
 // A node whose services do not start while it is drained stays active during its reboot.
-fleet::Availability availability_in_reboot(const Job& job, const std::string& id) {
+fleet::Availability availability_in_reboot(const Job& job, const fleet::Node& node) {
   for (const StageStatus& s : job.stages) {
-    const auto to = s.def.availability.find(id);
+    const auto to = s.def.availability.find(node.id);
     if (drains(s.def) && to != s.def.availability.end()) return to->second;
   }
-  return fleet::Availability::kDrain;
+  return plan::last_availability(node);  // A cycle does not drain a silent node.
 }
 
 void not_rebooted(const Job& job, const NodeOutcome& n, const fleet::Node& node,
@@ -102,7 +102,7 @@ void not_rebooted(const Job& job, const NodeOutcome& n, const fleet::Node& node,
   if (!stays_in_maintenance(job, n)) return back_to_before(job, n, node, change);
   change.event = Event::kMaintenanceFailed;
   const bool theirs = node.status.maintenance && !plan::is_for_reboot(*node.status.maintenance);
-  if (!theirs) change.applied_availability = availability_in_reboot(job, n.node);
+  if (!theirs) change.applied_availability = availability_in_reboot(job, node);
 }
 
 }  // namespace

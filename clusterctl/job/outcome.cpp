@@ -3,10 +3,12 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "job/bmc_runs.h"
 #include "job/causes.h"
 #include "job/gate.h"
 #include "job/rollback.h"
 #include "plan/kinds.h"
+#include "plan/power.h"
 
 namespace clusterctl::job {
 namespace {
@@ -70,6 +72,7 @@ void record_outcome(Job& job, const StageStatus& stage, const StageOutcome& outc
       n->cleanup = "failed: " + failure.message;
     } else if (n && !has_failed(*n)) {
       mark_failed(*n, stage, failure, cancelled);
+      if (type_of(stage.def).cuts_power) n->hint = plan::with_way_around_bmc(job.request, n->hint);
     } else if (!n) {  // A delegate failed, so its work for the job's nodes was not done.
       const auto& about = stage.def.about;
       for (NodeOutcome& node : job.nodes) {
@@ -92,6 +95,10 @@ bool stops_job(Job& job, const StageStatus& stage, const StageOutcome& outcome) 
     return stop("cancelled", "cancelled on request");
   if (counts_members(stage.def) && !outcome.error.empty())
     return stop("observe_failed", outcome.error);
+  if (is_scan(stage.def) && !outcome.error.empty()) {
+    job.hint = outcome.hint;
+    return stop(outcome.code.empty() ? "run_failed" : outcome.code, outcome.error);
+  }
   if (type_of(stage.def).vital && !stage.undoes() && outcome.state == StageState::kFailed) {
     const auto failed = std::ranges::find_if(job.nodes, has_failed);
     const bool by_node = failed != job.nodes.end();

@@ -7,6 +7,7 @@
 
 #include "base/strings.h"
 #include "fleet/backups.h"
+#include "job/bmc_runs.h"
 #include "job/early_verify.h"
 #include "job/gate.h"
 #include "job/undo.h"
@@ -93,6 +94,7 @@ Json earlier_reports(const Job& job, const StageStatus& reader, const fleet::Sna
   for (const StageStatus& stage : job.stages) {
     for (const auto& [id, report] : stage.reports) {
       const plan::StageType& type = type_of(stage.def);
+      if (asks_bmcs(stage.def)) continue;
       if ((type.downloads || type.patches) && !contains(reader.nodes, id)) continue;
       const auto node = fleet.nodes.find(id);
       if (node != fleet.nodes.end()) out[stage.def.name][node->second.name] = report;
@@ -248,7 +250,12 @@ void note_rendered(Job& job, const StageStatus& stage, const fleet::Snapshot& fl
 
 Result<ansible::RunInput> make_run_input(const Context& context, const Job& job,
                                          const StageStatus& stage, const std::string& run_id) {
-  return InputBuilder(context, job, stage).build(run_id);
+  if (!asks_bmcs(stage.def)) return InputBuilder(context, job, stage).build(run_id);
+  ansible::RunInput in;
+  in.run_id = run_id;
+  in.cluster_name = context.surroundings.fleet()->cluster.name;
+  if (auto added = add_bmcs(context.surroundings, stage, in); !added) return fail(added.error());
+  return in;
 }
 
 }  // namespace clusterctl::job

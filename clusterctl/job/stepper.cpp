@@ -9,6 +9,7 @@
 #include "base/strings.h"
 #include "fleet/conditions.h"
 #include "job/backup_stages.h"
+#include "job/bmc_runs.h"
 #include "job/comparison.h"
 #include "job/conditional.h"
 #include "job/fence.h"
@@ -146,17 +147,7 @@ Stepper::Next Stepper::step(StageStatus& stage, std::stop_token stop) {
       return Next::kContinue;
     }
     if (observes_first(stage)) return Next::kContinue;
-    if (auto stop = leave_out_doubtful(job_, stage, *c_.surroundings.fleet())) {
-      give_up(stop->code, stop->message);
-      job_.hint = stop->hint;
-      return Next::kContinue;
-    }
-    plan::refresh_stage(stage.def, *c_.surroundings.fleet(), c_.catalog, job_.request, own_nodes());
-    choose_targets(stage);
-    if (stage.nodes.empty()) {
-      stage.state = StageState::kSkipped;
-      return Next::kContinue;
-    }
+    if (!choose_work(stage)) return Next::kContinue;
     if (const auto refused = take_out(stage)) return *refused;
     if (prepare(stage) == Next::kDetached) return Next::kDetached;
     if (is_final(stage.state)) return Next::kContinue;
@@ -179,10 +170,30 @@ Stepper::Next Stepper::step(StageStatus& stage, std::stop_token stop) {
     stage.started = c_.clock.now();
     const std::string message = fmt::format("{} on {} {}", stage.def.name, stage.nodes.size(),
                                             stage.nodes.size() == 1 ? "node" : "nodes");
-    if (!propose({}, "job.stage", message)) return Next::kDetached;
+    if (!propose({}, "job.stage", is_scan(stage.def) ? job_.title : message))
+      return Next::kDetached;
   }
   if (cancel_reaches(stage)) (void)c_.runs.cancel(stage.run, job_.cancel_now);
   return follow(stage, stop);
+}
+
+// Chooses the targets by the present fleet. Returns false if the stage is not to run.
+bool Stepper::choose_work(StageStatus& stage) {
+  const auto fleet = c_.surroundings.fleet();
+  std::optional<Problem> stop;
+  if (!asks_bmcs(stage.def)) stop = leave_out_doubtful(job_, stage, *fleet);
+  if (!stop) {
+    plan::refresh_stage(stage.def, *fleet, c_.catalog, job_.request, own_nodes());
+    choose_targets(stage);
+    stop = refuse_orders(job_, stage, *fleet);
+  }
+  if (stop) {
+    give_up(stop->code, stop->message);
+    job_.hint = stop->hint;
+    return false;
+  }
+  if (stage.nodes.empty() && !is_scan(stage.def)) stage.state = StageState::kSkipped;
+  return !is_final(stage.state);
 }
 
 // The thread ends here; the controller starts another one when the job is resumed.

@@ -29,6 +29,7 @@ class Stepper {
   Next step(StageStatus& stage, std::stop_token stop);
   Next pause(const StageStatus& stage, bool by_itself = false);
   std::optional<Next> take_out(const StageStatus& stage);
+  bool choose_work(StageStatus& stage);
   Next prepare(StageStatus& stage);
   Next follow(StageStatus& stage, std::stop_token stop);
   Next follow_orphan(StageStatus& stage, std::stop_token stop);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "job/backup_stages.h"
+#include "job/bmc_runs.h"
 #include "job/finish.h"
 #include "job/node_warnings.h"
 #include "job/stepper.h"
@@ -66,6 +67,7 @@ void Stepper::finish() {
                             more, more.empty() ? "" : ", with a longer limit");
   std::erase_if(job_.warnings, [](const Problem& w) { return w.code == "canary"; });
   explain_failed_backup(job_);
+  warn_of_machines_left_off(job_);
   add_node_warnings(job_, *c_.surroundings.fleet());
   auto changes = finish_job(job_, *c_.surroundings.fleet(), c_.catalog, c_.clock.now());
   propose(std::move(changes), "job.ended",

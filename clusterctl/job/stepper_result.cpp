@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "base/log.h"
+#include "job/bmc_runs.h"
 #include "job/comparison.h"
 #include "job/early_verify.h"
 #include "job/evaluate.h"
@@ -114,7 +115,9 @@ bool Stepper::conclude(StageStatus& stage, const run::RunState& state,
   stage.ended = now;
   stage.reports = std::move(outcome.reports);
 
-  record_outcome(job_, stage, outcome, touched_nodes(stage, *fleet, result, state));
+  record_outcome(job_, stage, outcome,
+                 asks_bmcs(stage.def) ? nodes_in_cycle(job_, stage)
+                                      : touched_nodes(stage, *fleet, result, state));
   record_comparison(job_, stage, *fleet, c_.catalog, result, outcome);
   record_drain_warnings(job_, stage, result);
   note_fences(stage, result.complete(), outcome);
@@ -141,9 +144,10 @@ bool Stepper::conclude(StageStatus& stage, const run::RunState& state,
     if (auto done = c_.surroundings.after_stage(job_, stage); !done)
       fail_stage(stage, done.error());
   }
-  if (!propose(std::move(outcome.observations), "job.stage",
-               fmt::format("{} {}", stage.def.name, to_word(stage.state))))
-    return false;
+  Proposal ended{job_, std::move(outcome.observations), "job.stage",
+                 fmt::format("{} {}", stage.def.name, to_word(stage.state))};
+  ended.scans = std::move(outcome.scans);
+  if (!store(ended)) return false;
   renew_rename_warning(job_, stage, *c_.surroundings.fleet(), c_.catalog);
   renew_chassis_warning(job_, stage, *c_.surroundings.fleet(), c_.catalog);
   if (auto scrubbed = c_.runs.scrub(stage.run); !scrubbed) log::warn("{}", scrubbed.error().line());

@@ -16,6 +16,7 @@
 #include "base/error.h"
 #include "base/ids.h"
 #include "catalog/catalog.h"
+#include "fleet/bmcs.h"
 #include "fleet/conditions.h"
 #include "fleet/lifecycle.h"
 #include "fleet/snapshot.h"
@@ -44,6 +45,7 @@ struct NodeChange {
   std::optional<std::string> interpreter;  // path of its Python; "" forgets it
   std::optional<fleet::Presence> presence;
   std::optional<Time> last_seen;
+  std::optional<std::string> power;        // as its BMC has just reported it
   std::optional<std::string> host_key;     // It is pinned unless a key is pinned already.
   bool undo_spec = false;                  // The spec values that the job set are taken back.
   bool wants_active = false;               // The desired availability becomes `active`.
@@ -60,6 +62,14 @@ struct NodeChange {
   }
 };
 
+// The result of scanning one BMC.
+struct Scan {
+  std::string bmc;
+  int64_t edition = 0;  // Bmc::edition of the settings that were used; 0 if the run has not said
+  fleet::Machines machines;
+  std::optional<Problem> problem;
+};
+
 // A job's next step. Its record and its changes to nodes are committed together or not at all.
 struct Proposal {
   Job job;
@@ -70,6 +80,7 @@ struct Proposal {
   // "budget", so two jobs cannot both take the last free place.
   bool takes_out = false;
   bool asks_for_pause = false;  // The job stays paused until somebody resumes it.
+  std::vector<Scan> scans = {};
 };
 
 struct Resolved {

@@ -137,8 +137,8 @@ void record_drain_warnings(Job& job, const StageStatus& stage, const ansible::Ru
 }
 
 bool was_refused(const NodeOutcome& node) {
-  return !node.touched &&
-         (node.code == "cannot_move" || node.code == "autolock" || was_shut_out(node));
+  return !node.touched && (node.code == "cannot_move" || node.code == "autolock" ||
+                           was_shut_out(node) || !plan::stage_type(node.stage).bmc_action.empty());
 }
 
 }  // namespace clusterctl::job

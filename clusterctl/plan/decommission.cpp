@@ -1,5 +1,5 @@
 // decommission: [observe] → [drain] → cleanup → [observe]; of nodes that are powered off for good:
-// [observe] → forget on a survivor → [observe].
+// [observe] → [cut-power] → forget on a survivor → [observe].
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -14,6 +14,7 @@
 #include "plan/context.h"
 #include "plan/kinds.h"
 #include "plan/majority.h"
+#include "plan/power.h"
 #include "plan/update_stages.h"
 #include "plan/withdrawal.h"
 
@@ -27,7 +28,7 @@ class Decommission {
   explicit Decommission(const Context& context)
       : context_(context),
         request_(context.request()),
-        dead_(request_.force && request_.powered_off) {}
+        dead_(request_.force && request_.leaves_off()) {}
 
   Result<Plan> make() {
     find_targets();
@@ -35,6 +36,7 @@ class Decommission {
     order();
     check_state();
     check_managers();
+    if (request_.cut_power) check_orders(context_, stage_name::kCutPower, targets_, problems_);
     if (!problems_.empty()) return problems_.refuse("nothing is decommissioned");
     fill();
     return std::move(plan_);
@@ -114,16 +116,17 @@ void Decommission::check_state() {
                   with_forced_removal_loss(fmt::format(
                       "bring it back and run `clusterctl node check {0}`; if it will never "
                       "answer, power it off: "
-                      "`clusterctl node decommission {0} --force --i-have-powered-it-off`",
-                      node->name)),
+                      "`clusterctl node decommission {0} --force {1}`",
+                      node->name, way_to_be_off(*node))),
                   node->name,
                   {"force", "powered_off"}});
     }
     if (node->status.presence == fleet::Presence::kDiscovered && dead_) {
       plan_.warnings.push_back(
           {"was_seen",
-           fmt::format("{} answered the last probe; it must be powered off before this job starts",
-                       node->name),
+           fmt::format("{} answered the last probe; {}", node->name,
+                       request_.cut_power ? "it loses its power without a drain or a shutdown"
+                                          : "it must be powered off before this job starts"),
            with_decommission_loss(fmt::format(
                "without --force it is cleaned as well: `clusterctl node decommission {}`",
                node->name)),
@@ -176,7 +179,7 @@ void Decommission::fill() {
   plan_.powered_off = dead_;
   plan_.title = targets_.size() == 1 ? fmt::format("decommission {}", targets_[0]->name)
                                      : fmt::format("decommission {} nodes", targets_.size());
-  if (dead_) plan_.title += " (powered off)";
+  if (dead_) plan_.title += request_.cut_power ? " (cut power)" : " (powered off)";
   const NodeList& known = staying_.empty() ? leaving_managers_ : staying_;
   const Json vars =
       known.empty() ? request_.vars
@@ -248,13 +251,14 @@ void Decommission::add_live_stages(const RunVars& vars) {
 
 void Decommission::add_dead_stages(const RunVars& vars) {
   const auto gone = ids_of(targets_);
+  const bool watch = peer_ && !leaving_managers_.empty();
+  if (watch) plan_.stages.push_back(context_.stage(stage_name::kObserve, staying_, vars, gone));
+  if (request_.cut_power) plan_.stages.push_back(bmc_stage(stage_name::kCutPower, targets_));
   if (!peer_) {
     plan_.warnings.push_back(
         {"nothing_to_forget", "no manager is left, so there is no membership to remove", "", ""});
     return;
   }
-  const bool watch = !leaving_managers_.empty();
-  if (watch) plan_.stages.push_back(context_.stage(stage_name::kObserve, staying_, vars, gone));
   RunVars forget = vars;
   forget.lost = lost_members(context_, targets_);
   plan_.stages.push_back(context_.stage(stage_name::kForget, {peer_}, std::move(forget), gone));

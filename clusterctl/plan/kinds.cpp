@@ -7,6 +7,7 @@
 #include "plan/backup.h"
 #include "plan/context.h"
 #include "plan/key_rotations.h"
+#include "plan/power.h"
 #include "plan/recovery.h"
 
 namespace clusterctl::plan {
@@ -44,8 +45,9 @@ using fleet::Event;
 // Fields that most kinds take.
 constexpr Fields kUsual{Field::kHostGroup, Field::kVars, Field::kKeepOnFailure};
 constexpr Fields kDraining{Field::kDeadline, Field::kAcceptDowntime};
-constexpr Fields kLeaving = kDraining | Fields{Field::kVars, Field::kKeepOnFailure, Field::kLevel,
-                                               Field::kPoweredOff, Field::kDrain};
+constexpr Fields kLeaving =
+    kDraining | Fields{Field::kVars,       Field::kKeepOnFailure, Field::kLevel,
+                       Field::kPoweredOff, Field::kCutPower,      Field::kDrain};
 constexpr Fields kOutOfService =
     kDraining | Fields{Field::kHostGroup, Field::kMaxUnavailable, Field::kOwner};
 constexpr Fields kInUse{Field::kKeepExisting, Field::kWipe};
@@ -247,7 +249,8 @@ constexpr std::array kTable{
          .adopts = true},
     Kind{.name = "recover",
          .make = plan_recover,
-         .takes = {Field::kFrom, Field::kPoweredOff, Field::kSkipBackup, Field::kVars},
+         .takes = {Field::kFrom, Field::kPoweredOff, Field::kCutPower, Field::kSkipBackup,
+                   Field::kVars},
          .in_maintenance = true,
          .gives_up_managers = true,
          .recovers = true},
@@ -267,6 +270,40 @@ constexpr std::array kTable{
          .make = plan_rotate_unlock_key,
          .takes = {Field::kVars, Field::kAlways},
          .in_maintenance = true},
+    Kind{.name = "scan",
+         .make = plan_scan,
+         .takes = {Field::kBmcs},
+         .targets = Targets::kBmcs,
+         .read_only = true},
+    Kind{.name = "power-off",
+         .make = plan_power_off,
+         .takes = {Field::kHostGroup, Field::kCutPower},
+         .recheck = recheck_power_off,
+         .in_maintenance = true,
+         .group_selects = true,
+         .switches = true},
+    Kind{.name = "power-on",
+         .make = plan_power_on,
+         .takes = {Field::kHostGroup},
+         .in_maintenance = true,
+         .group_selects = true,
+         .switches = true},
+    Kind{.name = "power-cycle",
+         .make = plan_power_cycle,
+         .takes = kOutOfService | Fields{Field::kVars, Field::kCutPower},
+         .events = kMaintained,
+         .recheck = recheck_power_cycle,
+         .in_maintenance = true,
+         .group_selects = true,
+         .maintenance = MaintenanceAction::kReboot,
+         .asks_budget = BudgetCheck::kUnlessForced,
+         .switches = true},
+    Kind{.name = "locate",
+         .make = plan_locate,
+         .takes = {Field::kHostGroup, Field::kLampOff},
+         .read_only = true,
+         .in_maintenance = true,
+         .group_selects = true},
 };
 
 constexpr std::string_view kFieldNames[] = {
@@ -302,6 +339,9 @@ constexpr std::string_view kFieldNames[] = {
     "canary",
     "no_reboot",
     "unasked",
+    "cut_power",
+    "off",
+    "bmcs",
     "force",
     "allow_outage",
 };

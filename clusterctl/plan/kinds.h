@@ -72,6 +72,9 @@ enum class Field : uint8_t {
   kCanary,
   kNoReboot,
   kUnasked,
+  kCutPower,
+  kLampOff,
+  kBmcs,
   kForce,
   kAllowOutage
 };
@@ -114,6 +117,7 @@ struct NodeEvents {
 enum class Targets {
   kNodes,     // the nodes that the request names or selects
   kManagers,  // all nodes that are managers when the job starts
+  kBmcs,      // no nodes, but the BMCs of Request::bmcs
   kPair,      // one node and its replacement (Request::with)
   kHeirs      // the named successors of all managers; the planner adds those and the workers
 };
@@ -218,6 +222,8 @@ struct Kind {
   bool asks_for_updates = false;
   // A request that names and selects no nodes means all. Only maintenance_targets reads this.
   bool defaults_to_all = false;
+  // The aim of the job is to switch power, as a verb of `clusterctl node power`.
+  bool switches = false;
 };
 
 // Returns all kinds in table order.

@@ -20,7 +20,8 @@ using fleet::Lifecycle;
 std::string command_words(std::string_view kind) {
   std::string out(kind);
   const MaintenanceAction action = kind_of(kind).maintenance;
-  if (action == MaintenanceAction::kEnter || action == MaintenanceAction::kExit)
+  if (action == MaintenanceAction::kEnter || action == MaintenanceAction::kExit ||
+      kind_of(kind).switches)
     std::ranges::replace(out, '-', ' ');
   return out;
 }

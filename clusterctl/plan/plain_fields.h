@@ -29,6 +29,8 @@ inline constexpr std::array kPlainFields{
     PlainField{.field = Field::kFromBackup, .text = &Request::from_backup},
     PlainField{.field = Field::kNoReboot, .flag = &Request::no_reboot},
     PlainField{.field = Field::kUnasked, .flag = &Request::unasked},
+    PlainField{.field = Field::kCutPower, .flag = &Request::cut_power},
+    PlainField{.field = Field::kLampOff, .flag = &Request::lamp_off},
 };
 
 }  // namespace clusterctl::plan

@@ -112,7 +112,7 @@ std::vector<std::string> reached_targets(const Request& request, const Plan& pla
   std::vector<std::string> out = plan.targets;
   std::erase_if(out, [&](const std::string& id) {
     const auto part = plan.work.parts.find(id);
-    return request.powered_off && part != plan.work.parts.end() && kind_of(part->second).leaves;
+    return request.leaves_off() && part != plan.work.parts.end() && kind_of(part->second).leaves;
   });
   return out;
 }

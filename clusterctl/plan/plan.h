@@ -45,6 +45,10 @@ struct Request {
   std::string level = "state";
   bool force = false;
   bool powered_off = false;
+  // The BMC cuts the power at once. In a removal, that proves what `powered_off` only claims.
+  bool cut_power = false;
+  bool lamp_off = false;          // locate: the lamp is switched off
+  std::vector<std::string> bmcs;  // scan: their names; empty: all of them
   bool allow_outage = false;
   bool controller_host = false;  // commission: allows the controller's own machine as a target
   bool keep_on_failure = false;
@@ -84,6 +88,9 @@ struct Request {
   // A running job also sets what the comparison found, by node id. It has no value before the
   // check.
   std::optional<std::map<std::string, Compared>> compared;
+
+  // Returns true if the machines that the job removes are off by then, so that no run reaches them.
+  bool leaves_off() const { return powered_off || cut_power; }
 };
 Result<Request> parse_request(const Json& body);
 // The timeouts of a request. They can be replaced when a job is resumed or retried.

@@ -1,8 +1,10 @@
-// Plans reboot and patch, which work on nodes batch by batch and may restart them.
+// Plans reboot, patch and power cycle, which work on nodes batch by batch and may restart them.
 // reboot: [observe] → batches of [observe] → [withdraw] → drain → [handover → observe] → reboot →
 // verify → [takeback] → restore. A node that somebody has taken into maintenance stays there.
 // patch fetches on all nodes first, and begins each batch with the stage `patch`. Only the nodes
 // that need a reboot afterwards go through the other stages, except for verify.
+// A cycle has shutdown or power-off → power-on → boot in place of reboot. It also takes nodes that
+// do not answer, and does not drain those, so that it needs no manager for them.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -11,6 +13,7 @@
 #include "plan/kinds.h"
 #include "plan/maintenance.h"
 #include "plan/no_drain.h"
+#include "plan/power.h"
 #include "plan/withdrawal.h"
 
 namespace clusterctl::plan {
@@ -33,21 +36,27 @@ class Reboot {
       : context_(context),
         patches_(patches),
         reboots_(!context.request().no_reboot),
+        cycles_(kind_of(context.request().kind).switches),
         targets_(maintenance_targets(context, {Lifecycle::kAllocated, Lifecycle::kMaintenance},
                                      problems_)),
         outage_(context, targets_, false) {}
 
   Result<Plan> make() {
     outage_.check_states(problems_);
-    if (problems_.empty()) {
+    if (cycles_) {
+      check_cycle();
+    } else if (problems_.empty()) {
       check_manager_access(context_, targets_, problems_);
       check_reachable();
       if (reboots_) outage_.check_risks(problems_, warnings_, quorum_);
     }
     auto batches = cut();
-    if (!problems_.empty())
-      return problems_.refuse(patches_ ? "nothing is patched" : "nothing is rebooted");
-    plan_ = maintenance_plan(context_, targets_, patches_ ? "patch" : "reboot");
+    if (!problems_.empty()) {
+      return problems_.refuse(patches_  ? "nothing is patched"
+                              : cycles_ ? "nothing is switched off"
+                                        : "nothing is rebooted");
+    }
+    plan_ = maintenance_plan(context_, targets_, command_words(context_.request().kind));
     plan_.warnings = std::move(warnings_);
     plan_.quorum = std::move(quorum_);
     cut_at_canary(context_.request(), batches, plan_);
@@ -79,9 +88,24 @@ class Reboot {
       problems_.add(
           Code::kConflict,
           Problem{"unreachable", fmt::format("{} does not answer", node->name),
-                  fmt::format("power-cycle it, then `clusterctl node verify {}`", node->name),
+                  node->status.machine
+                      ? fmt::format("`clusterctl node power cycle {}`", node->name)
+                      : fmt::format("power-cycle it, then `clusterctl node verify {}`", node->name),
                   node->name});
     }
+  }
+
+  void check_cycle() {
+    check_orders(context_, stage_name::kPowerOff, targets_, problems_);
+    if (!problems_.empty()) return;
+    NodeList answering = targets_;
+    std::erase_if(answering, [](const Node* node) { return OutagePlanner::is_lost(*node); });
+    if (!answering.empty()) {
+      check_manager_access(context_, answering, problems_);
+      OutagePlanner(context_, answering, false).check_risks(problems_, warnings_, quorum_);
+    }
+    for (Problem& p : check_cutting_silent(context_, targets_))
+      problems_.add(Code::kConflict, std::move(p));
   }
 
   // Splits the batches so that nodes that remain in maintenance are separate from the others.
@@ -113,9 +137,11 @@ class Reboot {
                           context_.run_vars(managers, context_.peer(ids_of(batch)), vars));
   }
 
-  void add_batch(const NodeList& batch) {
-    const bool stays = stays_in_maintenance(*batch[0]);
-    const NodeList handing = stays ? NodeList{} : outage_.handing_over(batch);
+  // Returns the ids of the nodes whose services have stepped aside.
+  std::set<std::string> take_out(const NodeList& batch, bool stays) {
+    // A node whose power is cut although it answers may hang, so nothing runs on it before.
+    const bool helps = !stays && !context_.request().cut_power;
+    const NodeList handing = helps ? outage_.handing_over(batch) : NodeList{};
     Stage drain = outage_.availability(stage_name::kDrain, batch, Availability::kDrain);
     for (const Node* node : batch) {
       const bool active = !stays && availability_before(*node) == Availability::kActive;
@@ -124,7 +150,7 @@ class Reboot {
       if (active) drain.availability[node->id] = Availability::kActive;
       plan_.warnings.push_back(std::move(*warning));
     }
-    const NodeList withdrawn = stays ? NodeList{} : withdrawing(context_, batch);
+    const NodeList withdrawn = helps ? withdrawing(context_, batch) : NodeList{};
     if (auto withdraw = withdraw_stage(context_, withdrawn)) add(std::move(*withdraw));
     if (!stays) add(std::move(drain));
     if (!handing.empty()) {
@@ -132,10 +158,24 @@ class Reboot {
                          false));
       add(outage_.observe());
     }
-    add(on_nodes("reboot", batch));
+    std::set<std::string> aside = ids_of(handing);
+    aside.merge(ids_of(withdrawn));
+    return aside;
+  }
+
+  void add_batch(const NodeList& batch) {
+    const bool stays = stays_in_maintenance(*batch[0]);
+    const bool silent = cycles_ && OutagePlanner::is_lost(*batch[0]);
+    std::set<std::string> returning = silent ? std::set<std::string>() : take_out(batch, stays);
+    if (cycles_) {
+      add(bmc_stage(way_off(context_.request(), *batch[0]), batch));
+      add(bmc_stage(stage_name::kPowerOn, batch));
+    }
+    add(on_nodes(cycles_ ? "boot" : "reboot", batch));
     add(on_nodes(stage_name::kVerify, batch), kHasWork);
-    std::set<std::string> returning = ids_of(handing);
-    returning.merge(ids_of(withdrawn));
+    for (const Node* node : batch) {  // An unfinished reboot or cycle may have left it aside.
+      if (cycles_ && !stays && node->status.maintenance) returning.insert(node->id);
+    }
     if (!returning.empty()) {
       Stage back =
           handover_stage(context_.snapshot(), context_.catalog(), "takeback", returning, true);
@@ -144,7 +184,11 @@ class Reboot {
     }
     if (stays) return;
     std::map<std::string, Availability> before;
-    for (const Node* node : batch) before[node->id] = availability_before(*node);
+    for (const Node* node : batch) {
+      if (!silent || last_availability(*node) != availability_before(*node))
+        before[node->id] = availability_before(*node);
+    }
+    if (before.empty()) return;
     Stage restore = availability_stage(context_.snapshot(), context_.catalog(), "restore", before);
     restore.vars.drain_deadline = 0;
     restore.restores = true;
@@ -152,7 +196,7 @@ class Reboot {
   }
 
   const Context& context_;
-  const bool patches_, reboots_;
+  const bool patches_, reboots_, cycles_;
   fleet::Problems problems_;
   std::vector<Problem> warnings_;
   std::map<std::string, QuorumView> quorum_;
@@ -165,6 +209,10 @@ class Reboot {
 }  // namespace
 
 Result<Plan> plan_reboot(const Context& context) {
+  return Reboot(context, false).make();
+}
+
+Result<Plan> plan_power_cycle(const Context& context) {
   return Reboot(context, false).make();
 }
 

@@ -67,7 +67,7 @@ std::vector<Problem> recheck_leaving(const Context& context, const Plan& plan) {
   const Request& request = context.request();
   std::map<std::string, QuorumView> views;
   return check_removing(context, known_targets(context, plan),
-                        plan.powered_off || (request.force && request.powered_off), views);
+                        plan.powered_off || (request.force && request.leaves_off()), views);
 }
 
 std::vector<Problem> recheck_stopping(const Context& context, const Plan& plan) {

@@ -1,4 +1,4 @@
-// A recovery has the stages assess → [save] → recover → [rejoin] → verify.
+// A recovery has the stages assess → [cut-power] → [save] → recover → [rejoin] → verify.
 #include "plan/recovery.h"
 
 #include <fmt/format.h>
@@ -9,6 +9,7 @@
 #include "fleet/lifecycle.h"
 #include "fleet/recognize.h"
 #include "plan/kinds.h"
+#include "plan/power.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -21,6 +22,7 @@ class RecoveryPlanner {
   Result<Plan> make() {
     find_survivor();
     if (survivor_) find_lost();
+    if (request_.cut_power) check_orders(context_, stage_name::kCutPower, lost_, problems_);
     if (!survivor_ || !problems_.empty()) return problems_.refuse("nothing is changed");
     add_targets();
     add_stages();
@@ -42,7 +44,7 @@ class RecoveryPlanner {
           Problem{"no_survivor", fmt::format("{} is not a manager in service", survivor_->name),
                   "`clusterctl cluster recover` shows the survivors", survivor_->name});
     }
-    if (request_.powered_off || request_.dry_run) return;
+    if (request_.leaves_off() || request_.dry_run) return;
     problems_.add(Code::kInvalid,
                   Problem{"needs_powered_off",
                           "a recovery is only safe if the dead managers stay switched off",
@@ -131,6 +133,8 @@ class RecoveryPlanner {
   void add_stages() {
     const auto stores = services_where([](const catalog::Service& s) { return s.quorum_members; });
     plan_.stages.push_back(assess_stage(context_, living_));
+    if (request_.cut_power && !lost_.empty())
+      plan_.stages.push_back(bmc_stage(stage_name::kCutPower, lost_));
     if (!request_.skip_backup) {
       plan_.stages.push_back(stage_on("save", {survivor_}, stores));
       plan_.stages.back().vars.own["clusterctl_backup_cold"] = true;

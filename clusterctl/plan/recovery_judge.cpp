@@ -185,7 +185,8 @@ class RecoveryJudge {
   void check_dead() {
     fleet::Problems ignored;
     const NodeList named = context_.named(ignored);
-    NodeList alive = cut_off();
+    // The port of a machine that hangs may still answer, until the job cuts its power.
+    NodeList alive = context_.request().cut_power ? NodeList() : cut_off();
     for (const Node* node : named) {
       if (std::ranges::count(seen_.living(), node) > 0) alive.push_back(node);
     }

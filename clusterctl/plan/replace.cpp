@@ -11,6 +11,7 @@
 #include "fleet/words.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
+#include "plan/power.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -23,7 +24,7 @@ class Replace {
       : context_(context),
         request_(context.request()),
         catalog_(context.catalog()),
-        dead_(request_.force && request_.powered_off) {}
+        dead_(request_.force && request_.leaves_off()) {}
 
   Result<Plan> make() {
     find();
@@ -140,8 +141,8 @@ void Replace::check_pair() {
                 with_forced_removal_loss(fmt::format(
                     "bring it back and run `clusterctl node check {0}`; if it will never "
                     "answer, power it off: `clusterctl node replace {0} --with {1} --force "
-                    "--i-have-powered-it-off`",
-                    old_->name, new_->name)),
+                    "{2}`",
+                    old_->name, new_->name, way_to_be_off(*old_))),
                 old_->name,
                 {"force", "powered_off"}});
   }
@@ -170,7 +171,7 @@ Request Replace::joining() const {
   r.level = "state";
   r.with.clear();
   // `powered_off` describes the old node. `force` is kept: it also covers other missing members.
-  r.powered_off = false;
+  r.powered_off = r.cut_power = false;
   return r;
 }
 
@@ -202,7 +203,8 @@ void Replace::plan_halves() {
   const fleet::Snapshot& now = context_.snapshot();
   if (dead_ && leaves_) {
     keep(make_plan(now, catalog_, leaving()), out_);
-    if (problems_.empty() && out_.stages.empty()) {
+    const auto forgets = [](const Stage& s) { return type_of(s).effect == Effect::kForgets; };
+    if (problems_.empty() && std::ranges::none_of(out_.stages, forgets)) {
       problems_.add(Code::kConflict,
                     Problem{"no_survivor",
                             fmt::format("no manager is left that could remove {} and admit {}",
@@ -251,8 +253,8 @@ void Replace::add(std::vector<Stage> stages, int batch) {
 
 void Replace::join_halves() {
   plan_.kind = context_.request().kind;
-  plan_.title = fmt::format("replace {} with {}{}", old_->name, new_->name,
-                            dead_ && leaves_ ? " (powered off)" : "");
+  plan_.title = fmt::format("replace {} with {}", old_->name, new_->name);
+  if (dead_ && leaves_) plan_.title += request_.cut_power ? " (cut power)" : " (powered off)";
   if (joins_) {
     plan_.targets.push_back(new_->id);
     plan_.work.parts[new_->id] = kind_name::kCommission;

@@ -65,7 +65,10 @@ const std::vector<std::string> kKeys{"keep_existing",
                                      "from_backup",
                                      "canary",
                                      "no_reboot",
-                                     "unasked"};
+                                     "unasked",
+                                     "cut_power",
+                                     "off",
+                                     "bmcs"};
 const std::vector<std::string> kLevels{"membership", "state", "packages", "images"};
 
 void one_of(fleet::Problems& problems, const std::string& value,
@@ -181,6 +184,16 @@ void read_services(fleet::Problems& problems, const Json& body, Request& r) {
   }
 }
 
+void read_bmcs(fleet::Problems& problems, const Json& body, Request& r) {
+  r.bmcs = problems.take(get_strings(body, "bmcs"));
+  std::ranges::sort(r.bmcs);
+  r.bmcs.erase(std::unique(r.bmcs.begin(), r.bmcs.end()), r.bmcs.end());
+  if (r.bmcs.size() > kMaxNodes || (r.bmcs.empty() && body.value("bmcs", Json()).is_array())) {
+    problems.add(Code::kInvalid, Problem{"bad_bmc", "\"bmcs\" is an empty or overlong list",
+                                         "name the BMCs, or leave the field out", ""});
+  }
+}
+
 // Reads one line of free text.
 std::string read_line(fleet::Problems& problems, const Json& body, const char* key,
                       size_t longest) {
@@ -240,6 +253,7 @@ Result<Request> parse_request(const Json& body) {
                               Problem{"too_many_capabilities", "too many capabilities",
                                       fmt::format("at most {}", fleet::kMaxListItems), ""});
   read_services(problems, body, r);
+  read_bmcs(problems, body, r);
   const std::string availability = problems.take(get_string(body, "availability"));
   if (!availability.empty()) {
     one_of(problems, availability, fleet::all_words<fleet::Availability>(), "unknown_word",
@@ -310,6 +324,7 @@ Json to_json(const Request& r) {
   if (r.always) out["always"] = true;
   if (r.deadline) out["deadline"] = *r.deadline;
   if (!r.services.empty()) out["services"] = r.services;
+  if (!r.bmcs.empty()) out["bmcs"] = r.bmcs;
   if (!r.version.empty()) out["version"] = r.version;
   for (const PlainField& f : kPlainFields) {
     if (f.given(r)) out[std::string(field_name(f.field))] = f.text ? Json(r.*f.text) : Json(true);

@@ -86,10 +86,10 @@ void check_pair(fleet::Problems& problems, const Request& r) {
 void check_in_use(fleet::Problems& problems, const Request& r) {
   check_field(problems, r, r.keep_existing, Field::kKeepExisting);
   check_field(problems, r, r.wipe, Field::kWipe);
-  if (r.wipe && kind_of(r.kind).leaves && (r.level == "membership" || r.powered_off)) {
+  if (r.wipe && kind_of(r.kind).leaves && (r.level == "membership" || r.leaves_off())) {
     refuse_field(problems, r, "wipe",
-                 r.powered_off ? "a machine that is powered off cannot be wiped"
-                               : "the level membership deletes nothing; leave out one of the two");
+                 r.leaves_off() ? "a machine that is powered off cannot be wiped"
+                                : "the level membership deletes nothing; leave out one of the two");
   }
   if (!r.keep_existing || !r.wipe) return;
   problems.add(Code::kInvalid,
@@ -104,6 +104,24 @@ void check_upgrade(fleet::Problems& problems, const Request& r) {
   problems.add(Code::kInvalid,
                Problem{"upgrade_form", "service-upgrade takes one service and its new version",
                        "`clusterctl service upgrade NAME --version VERSION`", ""});
+}
+
+void check_power(fleet::Problems& problems, const Request& r) {
+  const Kind& kind = kind_of(r.kind);
+  check_field(problems, r, !r.bmcs.empty(), Field::kBmcs);
+  if (!r.cut_power || !kind.takes.has(Field::kCutPower) || kind.switches) return;
+  if (r.powered_off) {
+    problems.add(
+        Code::kInvalid,
+        Problem{"cut_and_powered_off", "\"cut_power\" and \"powered_off\" cannot be combined",
+                "either let the BMC prove that the machine is off, or vouch for it", ""});
+  } else if (!r.force && !kind.recovers) {
+    problems.add(Code::kInvalid, Problem{"needs_force",
+                                         "\"cut_power\" needs \"force\" as well",
+                                         "the machine leaves without a cleanup; add --force",
+                                         "",
+                                         {"force"}});
+  }
 }
 
 void check_capabilities(fleet::Problems& problems, const Request& r) {
@@ -133,6 +151,7 @@ void check_request_fields(fleet::Problems& problems, const Request& r) {
   check_field(problems, r, r.controller_host, Field::kControllerHost,
               "only commission puts a machine into service");
   check_in_use(problems, r);
+  check_power(problems, r);
   check_upgrade(problems, r);
   check_rolling(problems, r);
   check_maintenance_fields(problems, r);

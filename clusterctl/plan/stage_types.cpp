@@ -22,6 +22,19 @@ constexpr StageType step_of_rotation(std::string_view name, Effect effect) {
           .any_target = true};
 }
 
+constexpr StageType order_to_bmc(std::string_view name, std::string_view action, Effect effect,
+                                 bool vital = false) {
+  return {.name = name,
+          .playbook = action == "scan" ? "scan.yml" : "power.yml",
+          .effect = effect,
+          .fences = false,
+          .keeps_peers = true,
+          .vital = vital,
+          .bmc_action = action,
+          .cuts_power = action == "off" || action == "shutdown",
+          .revives = action == "on"};
+}
+
 constexpr std::array kStageTypes{
     StageType{.name = stage_name::kCheck,
               .playbook = "check.yml",
@@ -126,6 +139,14 @@ constexpr std::array kStageTypes{
     step_of_rotation("read-unlock-key", Effect::kReads),
     step_of_rotation("renew-unlock-key", Effect::kChanges),
     StageType{.name = "confirm-unlock-key", .playbook = "rotate_keys.yml", .proof = Proof::kReport},
+    order_to_bmc("scan", "scan", Effect::kReads),
+    order_to_bmc("locate", "locate", Effect::kReads),
+    order_to_bmc("unlocate", "unlocate", Effect::kReads),
+    order_to_bmc("shutdown", "shutdown", Effect::kChanges),
+    order_to_bmc("power-off", "off", Effect::kChanges),
+    order_to_bmc("cut-power", "off", Effect::kChanges, true),  // A removal builds on its proof.
+    order_to_bmc("power-on", "on", Effect::kChanges),
+    StageType{.name = "boot", .playbook = "boot.yml", .falls_silent = true, .revives = true},
 };
 
 }  // namespace

@@ -79,6 +79,12 @@ struct StageType {
   bool sends_labels = false;
   // The run installs the operating system's updates.
   bool patches = false;
+  // The run gives this action to the BMCs of its targets, and contacts no node (job/bmc_runs.h).
+  std::string_view bmc_action = {};
+  // That action switches the machines off.
+  bool cuts_power = false;
+  // The stage brings back a machine that is off, so no observation of the quorum may hold it up.
+  bool revives = false;
 };
 
 std::span<const StageType> stage_types();

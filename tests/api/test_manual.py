@@ -63,7 +63,26 @@ secret, body = open("hook.secret", "rb").read().strip(), request.read(int(header
 assert signature.is_genuine(secret, headers, body) and not signature.is_genuine(secret, headers, body + b" ")'
 """
 
+# A stand-in for UCS Manager has the machines of all nodes, and writes the orders that it gets into a file.
+DOMAIN = """add_cluster; echo 's3cret&<pass>' >bmc.password
+PYTHONPATH=$TOP/tests/api /usr/bin/python3 -B -c '
+import hardware, pathlib, time
+ucs = hardware.UcsManager(hardware.blades(*("node%d" % n for n in range(1, 9))), port=8443)
+def note(request):
+    pathlib.Path("bmc.orders").write_text(" ".join(order for _, order in ucs.orders))
+ucs.intercept = note
+pathlib.Path("fingerprint").write_text(ucs.fingerprint)
+time.sleep(3600)' &
+until_true test -s fingerprint; FINGERPRINT=$(<fingerprint)
+"""
+SCANNED = DOMAIN + 'clusterctl bmc add dom1 ucsm://127.0.0.1:8443 --user ops --password @bmc.password --fingerprint "$FINGERPRINT"\n'
+
 SCENES = {
+    ("docs/hardware.md", "Add a BMC"): Scene(DOMAIN, codes=(1,), after="nodes_are Allocated 'node[1-6]' '.status.machine.power == \"on\"'", shows="S-node8"),
+    ("docs/hardware.md", "Bring back a node that hangs"): Scene(SCANNED, after='test "$(<bmc.orders)" = "shutdown on"; nodes_are Allocated node4'),
+    ("docs/hardware.md", "Work on a machine"): Scene(SCANNED, after='test "$(<bmc.orders)" = "locate shutdown on unlocate"; nodes_are Allocated node5'),
+    ("docs/hardware.md", "Remove a dead machine"): Scene(
+        SCANNED + orders(down=["node3"]), after='test "$(<bmc.orders)" = off; nodes_are Decommissioned node3; nodes_are Allocated node7'),
     ("docs/access.md", "Tokens"): Scene(after="clusterctl node check node7; answers jobs/last '.initiator == \"token:ann\"'", shows="node9"),
     ("docs/apply.md", "From an existing inventory"): Scene(before="", after="""
         nodes_are Allocated 'node[1-3]' '.spec.host_group == "service-master" and .spec.ssh.user == "ops"'

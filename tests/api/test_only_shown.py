@@ -5,6 +5,8 @@ import re
 
 import pytest
 
+from hardware import UcsManager, add_bmc, blades
+
 GOLDEN = pathlib.Path(__file__).parent / "golden"
 FILE = "all:\n  hosts:\n    n9: {ansible_host: 192.0.2.99}\n"
 COMMANDS = {
@@ -18,6 +20,7 @@ COMMANDS = {
     "cluster rotate": "ssh-key", "node patch": "--all",
     "node unlock": "m1 --var swarm_unlock_key=SWMKEY-1-x", "service upgrade": "docker --version 26.1",
     "cluster adopt": "m1", "cluster backup-policy": "--every 1d", "cluster recover": "--from m1", "node release-address": "m1",
+    "bmc scan": "", "node power": "cycle w1", "node locate": "w1",
 }
 
 
@@ -28,7 +31,9 @@ def site(cluster):
     cluster.double.orders(site="fail:2")
     cluster.failed = cluster.commission("n1", state="failed")["id"]
     cluster.double.orders()
-    return cluster
+    with UcsManager(blades("w1")) as ucs:
+        add_bmc(cluster, ucs)
+        yield cluster
 
 
 def everything(daemon):

@@ -5,6 +5,7 @@ import pytest
 from adopting import tour_of_adoption
 from bare import Bare
 from contract import Contract, watched
+from hardware import UcsManager, add_bmc, blades
 from harness import wait_for
 from joining import announcement, new_token
 from looking import WORKLOADS, health, turn_looks_on
@@ -237,6 +238,21 @@ def tour_of_discovery(bare):
     bare.search(targets=["127.0.1.1-2"])
 
 
+def tour_of_hardware(daemon):
+    name = next(node["name"] for node in daemon.get("/v1/nodes").ok()["nodes"] if node["status"]["applied"])
+    with UcsManager(blades(name, "nobody")) as ucs:
+        ucs.servers[0].faults = [("F0185", "major", "DIMM A1 is inoperable")]
+        add_bmc(daemon, ucs, fingerprint="", state="failed")
+        daemon.get("/v1/bmcs/dom1").ok()
+        daemon.wait(daemon.send("PATCH", "/v1/bmcs/dom1", {"ca": ucs.ca, "password": ucs.password}).ok()["job"], "succeeded")
+        add_bmc(daemon, ucs, "dom2", "failed", url="ucsm://127.0.0.1:1")
+        assert daemon.get("/v1/bmcs?limit=1").ok()["next"] and daemon.get("/v1/machines?limit=1").ok()["next"]
+        assert daemon.node(name)["status"]["machine"]["faults"]
+        daemon.wait(daemon.submit("locate", nodes=[name], off=True)["id"], "succeeded")
+    for bmc in ("dom1", "dom2"):
+        daemon.ask("DELETE", "/v1/bmcs/" + bmc).ok(204)
+
+
 def test_every_answer_is_as_described_and_everything_described_exists(stopped):
     receiver = Receiver(500)
     secret = stopped.directory / "secret"
@@ -252,7 +268,7 @@ def test_every_answer_is_as_described_and_everything_described_exists(stopped):
     faults = []
     contract = Contract(daemon.get("/openapi.json").json)
     watched(daemon, contract, faults)
-    for tour in (tour_of_the_cluster, tour_of_nodes, tour_of_jobs, tour_of_backups, tour_of_work, tour_of_plans, tour_of_ways_in):
+    for tour in (tour_of_the_cluster, tour_of_nodes, tour_of_jobs, tour_of_backups, tour_of_hardware, tour_of_work, tour_of_plans, tour_of_ways_in):
         tour(daemon)
     tour_of_discovery(bare)
     assert daemon.get("/v1/notifications?limit=1").ok()["next"] == "hook"

@@ -11,6 +11,7 @@ from ansible_double import QUORUM_SERVICES, Cancelled, Cluster, Events, Given, O
 from backup_double import backup
 from authority_double import authority
 from gate_double import Gates
+from power_double import boot, power, scan
 from restore_double import reconnect, redirect, restore
 from recover_double import assess, recover
 from rotation_double import rotate_keys, rotate_ssh
@@ -26,6 +27,7 @@ class Playbook(AdoptionMixin):
     backup = backup
 
     assess, recover = assess, recover
+    boot, power, scan = boot, power, scan
 
     def __init__(self, given, cluster, events, orders):
         self.given, self.cluster, self.events, self.orders = given, cluster, events, orders
@@ -500,6 +502,8 @@ def main():
     cluster = Cluster(folder)
     cluster.change(lambda nodes: given.record(folder))
     orders = Orders(folder, given.stem, cluster)
+    if orders.has("real"):
+        os.execvp("ansible-playbook", ["ansible-playbook", *sys.argv[1:]])
     events = Events(os.environ.get("CLUSTERCTL_RUN_DIR"))
     events.mute = orders.has("silent")
     playbook = Playbook(given, cluster, events, orders)

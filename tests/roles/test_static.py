@@ -98,6 +98,9 @@ def test_a_role_lists_no_platform_that_the_support_table_refuses(role):
 @pytest.mark.parametrize("name", PLAYBOOKS)
 def test_plays_follow_the_contract(name):
     for play in read(TOP / "playbooks" / (name + ".yml")):
+        if name in ("scan", "power"):  # They run on the control host, and must not reach a node.
+            assert (play["hosts"], play["connection"], play["become"], play["gather_facts"]) == ("clusterctl_bmcs", "local", False, False)
+            continue
         assert re.match(r"clusterctl_targets(:clusterctl_peers)?$", play["hosts"])
         assert play["strategy"] == "linear" and play["gather_facts"] is False and play["become"] is True and play["any_errors_fatal"] is False
         assert play["environment"] == {"CLUSTERCTL_RUN_ID": "{{ clusterctl_run_id | default('') }}"}

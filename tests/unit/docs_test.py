@@ -120,7 +120,7 @@ def test_links_lead_to_pages_and_headings():
 
 
 def test_the_kinds_of_events_are_those_of_the_sources():
-    kinds, kind = set(), r"((?:node|job|token|monitor|cluster|globals|daemon|health|backup)\.[a-z_]+)"
+    kinds, kind = set(), r"((?:node|job|token|monitor|cluster|globals|daemon|health|backup|bmc)\.[a-z_]+)"
     for room in ("controller", "job", "fleet", "health"):
         for path in sorted((TOP / "clusterctl" / room).rglob("*.*")):
             kinds |= set(re.findall('"%s"' % kind, path.read_text()))

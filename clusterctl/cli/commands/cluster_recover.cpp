@@ -55,6 +55,8 @@ class ClusterRecover final : public JobCommand {
     value(o, "from_backup", "--from-backup", "ID", "the backup to restore if no manager is left");
     o.flag("--i-have-powered-it-off", powered_off_,
            "confirm that the dead managers are off, and stay off until they are wiped");
+    o.flag("--cut-power", cut_power_,
+           "with --from: instead of that, let their BMCs switch them off and prove it");
     flag(o, "skip_backup", "--skip-backup", "with --from: do not save the survivor's data first");
     o.value("--identity", "FILE", identity_file_, "the age key file that opens the backup");
     o.value("--passphrase-file", "FILE", passphrase_file_,
@@ -87,9 +89,12 @@ class ClusterRecover final : public JobCommand {
       return usage("names belong to --from-backup", "name the survivor with --from NODE");
     if (!restores && !(identity_file_.empty() && passphrase_file_.empty()))
       return usage("--identity and --passphrase-file belong to --from-backup", "leave them out");
-    if (!restores && !given("from") && powered_off_)
+    if (restores && cut_power_)
+      return usage("--cut-power needs a survivor",
+                   "switch the old managers off, and pass --i-have-powered-it-off");
+    if (!restores && !given("from") && (powered_off_ || cut_power_))
       return usage("name the survivor with --from", "clusterctl cluster recover shows which one");
-    if (powered_off_ || only_plans() || (!restores && !given("from"))) return {};
+    if (powered_off_ || cut_power_ || only_plans() || (!restores && !given("from"))) return {};
     return usage("a recovery is only safe if the dead managers stay switched off",
                  "power them off, and confirm that with --i-have-powered-it-off");
   }
@@ -102,6 +107,7 @@ class ClusterRecover final : public JobCommand {
 
   Status complete(Json& body) const override {
     if (powered_off_) body["powered_off"] = true;
+    if (cut_power_) body["cut_power"] = true;
     if (!keys_.empty()) body["vars"] = keys_;
     return {};
   }
@@ -150,7 +156,7 @@ class ClusterRecover final : public JobCommand {
     return kExitOk;
   }
 
-  bool powered_off_ = false;
+  bool powered_off_ = false, cut_power_ = false;
   std::string identity_file_, passphrase_file_;
   Json keys_ = Json::object();
 };

@@ -148,6 +148,8 @@ void JobCommand::removal(Options& o) {
       .choices = {"membership", "state", "packages", "images"};
   flag(o, "powered_off", "--i-have-powered-it-off",
        "confirm that the machine is off for good; a surviving member removes it from the cluster");
+  flag(o, "cut_power", "--cut-power",
+       "instead of that, let its BMC switch the machine off and prove it; needs --force");
   o.flag("--no-drain", skip_drain_, "do not drain first; the tasks stop when their node leaves");
   deadline(o);
 }

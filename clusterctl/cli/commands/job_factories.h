@@ -19,6 +19,9 @@ CommandPtr make_node_decommission(const JobKind& kind);
 CommandPtr make_node_maintenance(const JobKind& kind);
 CommandPtr make_node_reboot(const JobKind& kind);
 CommandPtr make_node_patch(const JobKind& kind);
+CommandPtr make_node_power(const JobKind& kind);
+CommandPtr make_node_locate(const JobKind& kind);
+CommandPtr make_bmc_scan(const JobKind& kind);
 CommandPtr make_service_upgrade(const JobKind& kind);
 
 }  // namespace clusterctl::cli

@@ -80,6 +80,23 @@ std::string after_upgrade(Session&, const Json&, const Nodes&) {
   return "clusterctl service ls shows the versions";
 }
 
+std::string after_scan(Session&, const Json&, const Nodes&) {
+  return "clusterctl bmc machines lists the machines and their nodes";
+}
+
+std::string after_power_off(Session&, const Json&, const Nodes& names) {
+  return "clusterctl node power on " + names_for_shell(names);
+}
+
+std::string after_power_on(Session&, const Json&, const Nodes&) {
+  return "clusterctl node ls shows when they answer; a maintenance ends with node maintenance exit";
+}
+
+std::string after_locate(Session&, const Json& job, const Nodes& names) {
+  if (field(field(job, "request"), "off") == true) return "clusterctl node ls";
+  return "clusterctl node locate --off " + names_for_shell(names);
+}
+
 // --help lists the commands in this order. A new simple kind needs only a row with a name, a
 // summary and optional details.
 constexpr std::array kJobKinds{
@@ -107,6 +124,15 @@ constexpr std::array kJobKinds{
     JobKind{.name = "maintenance-exit", .verb = "maintenance"},
     JobKind{.name = "reboot", .make = make_node_reboot},
     JobKind{.name = "patch", .make = make_node_patch, .completes = NameKind::kCommissioned},
+    JobKind{.name = "power-off", .verb = "power", .make = make_node_power, .next = after_power_off},
+    JobKind{.name = "power-on", .verb = "power", .next = after_power_on},
+    JobKind{.name = "power-cycle", .verb = "power"},
+    JobKind{.name = "locate", .make = make_node_locate, .next = after_locate},
+    JobKind{.name = "scan",
+            .noun = "bmc",
+            .make = make_bmc_scan,
+            .next = after_scan,
+            .completes = NameKind::kBmcs},
     JobKind{.name = "unlock",
             .summary = "Unlock managers that autolock has locked, and verify them",
             .details =

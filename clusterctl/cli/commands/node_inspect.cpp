@@ -147,6 +147,27 @@ Table condition_reports(const Json& status, Time now) {
   return conditions;
 }
 
+// Shows what the node's BMC has last said about its machine.
+std::string machine_rows(const Json& machine, const NodePageStyle& style) {
+  if (!machine.is_object()) return "";
+  const std::string form = text(machine, "form"), model = text(machine, "model");
+  const TableCell seen = style.time(field(machine, "seen"));
+  const std::string power = text(machine, "power") + ", read ";
+  std::string out = style.row("BMC", text(machine, "bmc")) +
+                    style.row("Machine", model + (form.empty()      ? ""
+                                                  : form == "blade" ? " (blade)"
+                                                                    : " (rack server)")) +
+                    style.row("Chassis", text(machine, "chassis")) +
+                    style.row("Slot", text(machine, "slot")) +
+                    style.row("Profile", text(machine, "profile")) +
+                    style.row("Power", {power + seen.exact, power + seen.brief});
+  for (const Json& fault : field(machine, "faults")) {
+    out += style.row("Fault", fmt::format("{} {}: {}", text(fault, "severity"), text(fault, "code"),
+                                          text(fault, "text")));
+  }
+  return out;
+}
+
 Result<std::string> workloads_on(Session& session, const Json& node, const FleetHealth& health) {
   if (!health.is_known() || !is_commissioned(node)) return "";
   const auto tasks =
@@ -183,6 +204,7 @@ std::string details_of(const Json& node, const NodePageStyle& style, const Fleet
          row("Variables", map_text(field(spec, "vars"))) +
          row("Hardware", hardware_text(field(status, "hardware"))) +
          row("Domain", domain_text(field(node, "failure_domain"))) +
+         machine_rows(field(status, "machine"), style) +
          row("Adopted", style.time(field(status, "adopted"))) +
          row("Created", style.time(field(node, "created"))) +
          style.table("Services", service_reports(node, health, style.now)) +

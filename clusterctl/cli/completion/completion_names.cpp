@@ -39,6 +39,8 @@ constexpr Place kPlaces[] = {
     {"cluster", "recover", "--from", NameKind::kCommissioned},
     {"cluster", "token", "NAMES", NameKind::kTokens},
     {"controller", "rm", "NAME", NameKind::kControllers},
+    {"bmc", "update", "NAME", NameKind::kBmcs},
+    {"bmc", "rm", "NAMES", NameKind::kBmcs},
     {"health", "mute", "CODE", NameKind::kFailingChecks},
     {"health", "unmute", "CODE", NameKind::kMutedChecks},
     {"health", "", "CODE", NameKind::kChecks},
@@ -137,6 +139,7 @@ constexpr List kLists[] = {
     {NameKind::kTokens, "/v1/tokens", "tokens", "name", "kind", ""},
     {NameKind::kJoinTokens, "/v1/join-tokens", "tokens", "id", "state", ""},
     {NameKind::kControllers, "/v1/controllers", "controllers", "name", "role", ""},
+    {NameKind::kBmcs, "/v1/bmcs", "bmcs", "name", "url", ""},
     {NameKind::kChecks, "/v1/health/checks", "checks", "code", "meaning", ""},
     {NameKind::kWorkloads, "/v1/workloads", "workloads", "name", "image", ""},
 };

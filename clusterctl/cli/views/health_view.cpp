@@ -26,6 +26,7 @@ constexpr CostRule kCostRules[] = {
      true},
     {"decommission", "", "it deletes the node's containers and volumes", true},
     {"", "allow_outage", "the cluster has no majority while a manager is worked on", true},
+    {"power-cycle", "", "whatever still runs on the machine stops without warning"},
     {"update", "", "it may drain the nodes and restart their services"},
     {"service-upgrade", "", "it restarts the service on every node that it upgrades"},
     {"drain", "", "it moves the tasks off the nodes"},

@@ -54,7 +54,9 @@ Result<plan::Request> continuation_request(const State& now, const job::Job& old
                                            const job::Selection& what) {
   if (auto ok = job::check_continuable(old); !ok) return fail(ok.error());
   const auto chosen = job::nodes_to_continue(old, what);
-  if (chosen.empty() && !(old.nodes.empty() && what.resume)) return nothing_matches(old, what);
+  const bool scans = plan::kind_of(old.kind).targets == plan::Targets::kBmcs;
+  if (chosen.empty() && !(old.nodes.empty() && (what.resume || scans)))
+    return nothing_matches(old, what);
   std::vector<std::string> ids;
   plan::Request request = old.request;
   // The planner of a replacement, a restore or a recovery works out what remains.

@@ -37,7 +37,7 @@ std::multimap<std::string_view, const job::Job*> holders_of_nodes(const State& n
 
 std::string duplicate_hint(const job::Job& job, const plan::Request& request) {
   // That job waits for a machine that, according to this request, will never answer.
-  if (request.powered_off && !job.request.powered_off)
+  if (request.leaves_off() && !job.request.leaves_off())
     return fmt::format("clusterctl job cancel {}, then the same command again", job.id);
   return job.state == job::State::kPaused
              ? fmt::format("it is paused: clusterctl job resume {}", job.id)

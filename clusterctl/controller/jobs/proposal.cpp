@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "catalog/service.h"
+#include "controller/jobs/bmc_results.h"
 #include "controller/jobs/former_managers.h"
 #include "controller/jobs/service_version.h"
 #include "controller/jobs/takeover.h"
@@ -149,6 +150,7 @@ Status commit_proposal(Edit& edit, const job::Proposal& proposal) {
     job.resource_version = stored->second->resource_version + 1;
   }
   put_node_changes(edit, proposal, job);
+  put_bmc_results(edit, proposal);
   note_former_managers(edit, job);
   forget_votes(edit, proposal);
   recognize_machines(edit, proposal);

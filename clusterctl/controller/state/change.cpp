@@ -18,7 +18,8 @@ namespace {
 bool concerns_fleet(const Change& change) {
   return !change.nodes.empty() || !change.removed_nodes.empty() || !change.tombstones.empty() ||
          change.globals || change.cluster || change.isolated_since || !change.secrets.empty() ||
-         !change.confirmed_nodes.empty() || !change.backups.empty() || change.backup_policy;
+         !change.confirmed_nodes.empty() || !change.backups.empty() || change.backup_policy ||
+         !change.bmcs.empty() || !change.machines.empty();
 }
 
 void change_backups(fleet::Snapshot& snapshot, const Change& change) {
@@ -33,6 +34,20 @@ void change_backups(fleet::Snapshot& snapshot, const Change& change) {
     }
   }
   snapshot.backups = std::move(backups);
+}
+
+void change_bmcs(fleet::Snapshot& snapshot, const Change& change) {
+  if (change.bmcs.empty() && change.machines.empty()) return;
+  auto bmcs = std::make_shared<fleet::Bmcs>(fleet::bmcs_of(snapshot));
+  for (const auto& [name, bmc] : change.bmcs) {
+    bmcs->all.erase(name);
+    if (bmc) bmcs->all[name] = *bmc;
+  }
+  for (const auto& [name, machines] : change.machines) {
+    bmcs->machines.erase(name);
+    if (machines) bmcs->machines[name] = std::make_shared<fleet::Machines>(*machines);
+  }
+  snapshot.bmcs = std::move(bmcs);
 }
 
 // Copies the fleet only if necessary. Most steps of a job change nothing but the job.
@@ -52,6 +67,7 @@ std::shared_ptr<const fleet::Snapshot> changed_fleet(const State& state, const C
     }
   }
   change_backups(*fleet, change);
+  change_bmcs(*fleet, change);
   if (change.globals) fleet->globals = *change.globals;
   if (change.cluster) fleet->cluster = *change.cluster;
   if (change.isolated_since) fleet->isolated_since = *change.isolated_since;

@@ -19,6 +19,7 @@
 #include "controller/state/revision.h"
 #include "controller/state/stored_plan.h"
 #include "fleet/backups.h"
+#include "fleet/bmcs.h"
 #include "fleet/snapshot.h"
 #include "health/memory.h"
 #include "job/job.h"
@@ -51,6 +52,8 @@ struct Change {
   std::optional<health::Memory> health = std::nullopt;
   std::map<std::string, std::optional<fleet::Backup>> backups = {};  // by id; nullopt: remove
   std::optional<fleet::BackupPolicy> backup_policy = std::nullopt;
+  std::map<std::string, std::optional<fleet::Bmc>> bmcs = {};           // by name; nullopt: remove
+  std::map<std::string, std::optional<fleet::Machines>> machines = {};  // by the name of their BMC
   // A look has found these nodes as they were. Their newer times are published but not stored.
   std::map<std::string, fleet::Node> confirmed_nodes = {};
   bool folds_events = false;  // see fold_events(); the nodes' histories keep every entry

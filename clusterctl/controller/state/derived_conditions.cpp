@@ -7,6 +7,7 @@
 
 #include "base/strings.h"
 #include "controller/state/event_log.h"
+#include "controller/state/matched_machines.h"
 #include "controller/state/moved_managers.h"
 #include "fleet/conditions.h"
 #include "fleet/node.h"
@@ -103,6 +104,7 @@ void update_condition(Change& change, const fleet::Node& now, std::string_view t
 std::optional<std::string> DerivedConditions::derive(const State& before,
                                                      const catalog::Catalog& catalog, Time now,
                                                      Change& change) const {
+  match_machines(before, change);
   if (!derive_all_ && !changes_inputs(before, change)) return std::nullopt;
   note_moved_managers(*before.fleet, catalog, change);
   const State after = apply(before, change);

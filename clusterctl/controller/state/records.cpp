@@ -39,6 +39,12 @@ fleet::Cluster cluster_from(const Json& j) {
   return c;
 }
 
+Json machines_record(const fleet::Machines& machines) {
+  Json list = Json::array();
+  for (const fleet::Machine& machine : machines) list.push_back(fleet::to_json(machine));
+  return {{"v", 1}, {"machines", std::move(list)}};
+}
+
 // The data read so far. Histories and plans are assembled from several records.
 struct Collected {
   Stored out;
@@ -46,6 +52,7 @@ struct Collected {
   std::map<std::string, NodeHistory> history;
   std::map<std::string, std::vector<Json>> plans;
   fleet::Backups backups;
+  fleet::Bmcs bmcs;
 };
 
 struct Item {
@@ -148,6 +155,17 @@ constexpr RecordKind kRecordKinds[] = {
        return taken(fleet::backup_from_record(item.value),
                     [&](fleet::Backup backup) { r.backups.all[item.id] = std::move(backup); });
      }},
+    {"bmcs/",
+     [](Collected& r, const Item& item) {
+       r.bmcs.all[item.id] = fleet::bmc_from_record(item.value);
+       return Status();
+     }},
+    {"machines/",
+     [](Collected& r, const Item& item) {
+       r.bmcs.machines[item.id] = std::make_shared<fleet::Machines>(
+           fleet::read_machines(item.value.value("machines", Json::array()), item.id, Time{}));
+       return Status();
+     }},
     {"backup_policy",
      [](Collected& r, const Item& item) {
        r.backups.policy = fleet::backup_policy_from(item.value);
@@ -218,6 +236,7 @@ Result<Stored> read_records(const std::vector<store::Record>& records, fleet::Ow
     state.plans[id] = std::make_shared<StoredPlan>(std::move(*plan));
   }
   r.fleet->backups = std::make_shared<fleet::Backups>(std::move(r.backups));
+  r.fleet->bmcs = std::make_shared<fleet::Bmcs>(std::move(r.bmcs));
   state.fleet = std::move(r.fleet);
   return std::move(r.out);
 }
@@ -241,6 +260,8 @@ void put_records(const State& before, const Change& change, Batch& batch) {
   batch.set("backups/", change.backups, fleet::backup_record);
   if (change.backup_policy)
     batch.put("backup_policy", fleet::backup_policy_record(*change.backup_policy));
+  batch.set("bmcs/", change.bmcs, fleet::bmc_record);
+  batch.set("machines/", change.machines, machines_record);
   batch.set("tokens/", change.tokens, record);
   batch.set(kJoinTokenPrefix, change.join_tokens, record);
   batch.set(kRemovedMachinePrefix, change.removed_machines, record);

@@ -9,6 +9,7 @@
 #include "fleet/words.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
+#include "plan/power.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -20,6 +21,8 @@ struct Case {
   const fleet::Node& node;
   const job::Job* job;  // the job that caused the problem, if it is still kept
   bool indispensable;
+  bool lacks_majority;  // It votes in a service that has no majority.
+  const fleet::Snapshot& fleet;
 
   bool is(Lifecycle lifecycle) const { return node.status.lifecycle == lifecycle; }
   bool is_away() const { return node.status.presence == fleet::Presence::kDisappeared; }
@@ -85,6 +88,18 @@ Json clean_up(const Case& c) {
   return c.is(Lifecycle::kUnallocated) ? decommission(c) : Json();
 }
 
+// A node in an operator's maintenance may be off on purpose.
+Json power_cycle(const Case& c) {
+  const auto& stay = c.node.status.maintenance;
+  if (!c.is_away() || !c.node.status.machine || !plan::serves(c.node) ||
+      (stay && !plan::is_for_reboot(*stay)) || fleet::identity_block(c.node, false) ||
+      plan::check_switch(c.fleet, {}, plan::stage_type(plan::stage_name::kPowerOff), c.node))
+    return {};
+  Json out = c.request("power-cycle");
+  if (c.lacks_majority) out["allow_outage"] = true;
+  return out;
+}
+
 Json remove_as_dead(const Case& c) {
   if (!c.is_away() || !next(c.node, fleet::Event::kDecommission)) return {};
   Json out = c.request(plan::kind_name::kDecommission);
@@ -139,6 +154,7 @@ constexpr std::array kTable{
     Row{kDecommissionAgain, "Decommission again", decommission_again},
     Row{kEndMaintenance, "End maintenance", end_maintenance},
     Row{kForgetHostKey, "Forget host key", forget_host_key},
+    Row{kPowerCycle, "Power cycle", power_cycle},
     Row{kRemoveAsDead, "Remove as dead", remove_as_dead},
     Row{kRestoreAvailability, "Restore availability", restore_availability},
     Row{kUpdate, "Update", update},
@@ -152,6 +168,9 @@ static_assert(kTable.size() == static_cast<size_t>(kVerify) + 1);
 
 Remedies::Remedies(const State& state, const std::vector<fleet::View>& views) : state_(state) {
   for (const fleet::View& view : views) {
+    for (const fleet::SeenMember& member : view.members) {
+      if (view.count().margin() < 0) without_majority_.insert(member.node);
+    }
     if (view.members.size() > 2) continue;
     for (const fleet::SeenMember& member : view.members) {
       if (member.reachable) indispensable_.insert(member.node);
@@ -167,7 +186,8 @@ Json Remedies::offer(const std::vector<fleet::Remedy>& candidates, const fleet::
                      const std::string& job_id) const {
   const auto job = state_.jobs.find(job_id);
   const remedy::Case c{node, job == state_.jobs.end() ? nullptr : job->second.get(),
-                       indispensable_.contains(node.id)};
+                       indispensable_.contains(node.id), without_majority_.contains(node.id),
+                       *state_.fleet};
   Json out = Json::array();
   for (const fleet::Remedy candidate : candidates) {
     const remedy::Row& row = *std::ranges::find(remedy::kTable, candidate, &remedy::Row::remedy);

@@ -28,6 +28,7 @@ class Remedies {
  private:
   const State& state_;
   std::set<std::string> indispensable_;  // ids of members whose service is too small to spare one
+  std::set<std::string> without_majority_;  // ids of members whose service has lost its majority
   std::set<std::pair<std::string_view, std::string_view>> under_way_;  // node id and kind of job
 };
 

@@ -74,7 +74,7 @@ std::vector<NodeProblem> problems_of_node(const fleet::Node& node, const fleet::
   if (node.status.presence == fleet::Presence::kDisappeared && fleet::is_commissioned(node)) {
     out.push_back({.code = health::code::kDisappeared,
                    .message = "does not answer",
-                   .remedies = {kVerify, kRemoveAsDead},
+                   .remedies = {kPowerCycle, kVerify, kRemoveAsDead},
                    .since = node.status.last_seen});
   }
   if (!node.status.applied) return out;

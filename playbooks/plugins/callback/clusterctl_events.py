@@ -35,6 +35,7 @@ LIMIT = 4000
 STDERR_LIMIT = 2000
 CANCELLED = 250
 FACT_LIMIT = 256 * 1024
+LARGE_FACTS = {"clusterctl_machines": 3 * 1024 * 1024}  # A line may have 4 MiB.
 # Actions that run on the control host only; everything else has put a module on a node.
 CONTROL = {
     "add_host", "assert", "debug", "fail", "group_by", "import_playbook", "import_role", "import_tasks", "include_role",
@@ -127,7 +128,7 @@ def is_wanted_fact(name):
     return name.startswith("clusterctl_service_") or name in (
         "clusterctl_hardware", "clusterctl_problems", "clusterctl_warnings", "clusterctl_scheduling", "clusterctl_differences",
         "clusterctl_contents", "clusterctl_drain_findings", "clusterctl_restart_problem", "clusterctl_unseen", "clusterctl_report",
-        "clusterctl_labelled", "clusterctl_label_findings", "clusterctl_updates")
+        "clusterctl_labelled", "clusterctl_label_findings", "clusterctl_updates", "clusterctl_machines", "clusterctl_power")
 
 
 class CallbackModule(CallbackBase):
@@ -336,7 +337,7 @@ class CallbackModule(CallbackBase):
         if not isinstance(facts, dict):
             return
         for name in sorted(facts):
-            if is_wanted_fact(name) and len(str(facts[name])) <= FACT_LIMIT:
+            if is_wanted_fact(name) and len(str(facts[name])) <= LARGE_FACTS.get(name, FACT_LIMIT):
                 self.write("fact", host=part(result, "host").get_name(), name=name, value=facts[name])
 
     @quiet

@@ -24,13 +24,16 @@ def spoken(seconds):
 
 class ActionModule(ActionBase):
     TRANSFERS_FILES = False
-    _VALID_ARGS = frozenset(("order", "wait", "delay"))
+    _VALID_ARGS = frozenset(("order", "wait", "delay", "switched_on"))
 
     def run(self, tmp=None, task_vars=None):
         result = super(ActionModule, self).run(tmp, task_vars)
         del tmp
         arguments = dict(self._task.args)
         wait = int(arguments.pop("wait", 900))
+        if arguments.pop("switched_on", False):  # Any boot is a new one, since the machine was off.
+            wait = int(self._templar.template(task_vars.get("base_reboot_wait", wait)))
+            return self.wait_for_boot(dict(result, changed=False), {}, wait, task_vars)
         ordered = self._execute_module("clusterctl_reboot", module_args=arguments, task_vars=task_vars)
         if ordered.get("failed") or not ordered.get("boot_id"):
             result.update(ordered, failed=True)
@@ -47,7 +50,7 @@ class ActionModule(ActionBase):
         said = "it did not go down"
         while True:
             seen = self.look(task_vars)
-            new = seen.get("boot_id") and (seen["boot_id"] != ordered["boot_id"] or not ordered.get("ordered"))
+            new = seen.get("boot_id") and (not ordered.get("ordered") or seen["boot_id"] != ordered["boot_id"])
             if new and seen.get("state", "").strip() not in STARTING:
                 result["boot_id"] = seen["boot_id"]
                 return result
@@ -60,7 +63,7 @@ class ActionModule(ActionBase):
             # Frequent attempts would keep a firewall's rate limit closed for ever.
             limited = refusals.rejected_by_firewall(seen.get("error", ""))
             time.sleep(min(refusals.RATE_LIMIT_SECONDS, max(end - time.monotonic(), 0)) if limited else PAUSE)
-        result["msg"] = "did not come back within %s of its reboot: %s" % (spoken(wait), said)
+        result["msg"] = "did not come back within %s of its %s: %s" % (spoken(wait), "reboot" if ordered else "power cycle", said)
         result["unreachable" if seen.get("error") else "failed"] = True
         return result
 

@@ -14,6 +14,7 @@ description:
 options:
   order: {type: str, default: "", description: Name of the order. Empty is a new one each time.}
   look: {type: bool, default: false, description: Only say which boot this is.}
+  switched_on: {type: bool, default: false, description: Order nothing and only wait, for base_reboot_wait if that is set.}
   delay: {type: int, default: 2, description: Seconds between the order and the reboot, for the answer to get through.}
   wait: {type: int, default: 900, description: Seconds that the node may take until it runs in a new boot.}
 author: [clusterctl]
@@ -59,6 +60,7 @@ def main():
     module = AnsibleModule(argument_spec=dict(
         order=dict(type="str", default=""),
         look=dict(type="bool", default=False),
+        switched_on=dict(type="bool", default=False),
         delay=dict(type="int", default=2),
         wait=dict(type="int", default=900),
     ))

@@ -104,6 +104,9 @@ argument_specs:
   reboot:
     short_description: Reboot once per request and wait for the node to return
     options: *options
+  after_boot:
+    short_description: Restore what a boot has reset
+    options: *options
   packages:
     short_description: Install the packages of every service of the host
     options: *options

@@ -447,3 +447,34 @@ node rm:
   show: ["node rm n2"]
   refuse: ["node rm w1", "node rm nobody"]
   complete: ["node rm n"]
+node power:
+  refuse: ["node power cycle w1 --yes", "node power off", "node power reset w1"]
+  complete: ["node power ", "node power cycle w"]
+node locate:
+  refuse: ["node locate w1", "node locate"]
+  complete: ["node locate w"]
+bmc:
+  refuse: ["bmc nothing"]
+  complete: ["bmc "]
+bmc add:
+  refuse: ["bmc add dom1 https://127.0.0.1:1 --user ops", "bmc add dom1 ucsm://127.0.0.1:1 --user ops --password sesame"]
+  complete: ["bmc add dom1 ucsm://127.0.0.1:1 --"]
+bmc ls:
+  show: ["bmc ls"]
+  json: ["bmc ls"]
+  refuse: ["bmc ls dom1"]
+  complete: ["bmc ls --o"]
+bmc update:
+  refuse: ["bmc update dom1", "bmc update dom1 --user ops"]
+  complete: ["bmc update dom1 --"]
+bmc scan:
+  refuse: ["bmc scan", "bmc scan dom1"]
+  complete: ["bmc scan --p"]
+bmc machines:
+  show: ["bmc machines"]
+  json: ["bmc machines"]
+  refuse: ["bmc machines dom1"]
+  complete: ["bmc machines --o"]
+bmc rm:
+  refuse: ["bmc rm dom1"]
+  complete: ["bmc rm --o"]

@@ -13,6 +13,7 @@ from typing import Any, Callable, Dict, Iterator, List, Mapping, Optional, Set
 
 from .identity import Node, pick
 from .ipmi import Ipmi
+from .lease import Lease
 from .model import OFF, ON, UNKNOWN, BadArguments, Bmc, Driver, Lost, Machine, NotYet, Problem, one_line
 from .redfish import Redfish
 from .stopping import Stopped, orderly, shielded
@@ -21,7 +22,7 @@ from .ucsm import UcsManager
 DRIVERS: Dict[str, Callable[[Bmc], Driver]] = {"ucsm": UcsManager, "redfish": Redfish, "ipmi": Ipmi}
 GOALS = {"off": OFF, "shutdown": OFF, "on": ON}
 ACTIONS = ("scan", "state", *GOALS, "locate", "unlocate")
-FATAL = ("bmc_login", "bmc_certificate")  # After these, nothing more is sent to the BMC.
+FATAL = ("bmc_login", "bmc_certificate", "other_controller")  # After these, nothing more is sent to the BMC.
 SETTLE_SECONDS = 30  # A machine between two states gets this long to reach one.
 FIRST_PAUSE, LONGEST_PAUSE = 0.1, 3.0
 MOST_FAULTS, MOST_MACS = 20, 64
@@ -31,8 +32,8 @@ REPORTED = ("serial", "uuid", "model", "form", "place", "chassis", "slot", "prof
 class Task:
     """A task takes one node through an action."""
 
-    def __init__(self, node: Node, action: str, wait: float) -> None:
-        self.node, self.action, self.wait = node, action, wait
+    def __init__(self, node: Node, action: str, wait: float, lease: Lease) -> None:
+        self.node, self.action, self.wait, self.lease = node, action, wait, lease
         self.machine = Machine("")
         self.power, self.done = UNKNOWN, False
         self.sent: Set[str] = set()
@@ -76,6 +77,7 @@ class Task:
             return
         order = "stay-off" if machine.power == goal else self.action
         if not goal:
+            self.lease.require(driver.bmc.name)
             driver.order(machine, order)
             self.sent.add(order)
             self.end()
@@ -85,6 +87,7 @@ class Task:
             self.end(self.unconfirmed(driver.bmc.name, "its service profile would switch it on again" if machine.power == goal else machine.power_said))
 
     def send(self, driver: Driver, order: str) -> None:
+        self.lease.require(driver.bmc.name)
         try:
             driver.order(self.machine, order)
         except Lost as lost:
@@ -151,7 +154,8 @@ def tasks_of(action: str, arguments: Mapping[str, Any]) -> List[Task]:
     nodes = [Node(str(entry["node"]), one_line(entry.get("serial")), one_line(entry.get("uuid"))) for entry in machines]
     if len({node.name for node in nodes}) < len(nodes):
         raise BadArguments("machines names a node twice")
-    return [Task(node, action, float(str(wait))) for node in nodes]
+    lease = Lease()
+    return [Task(node, action, float(str(wait)), lease) for node in nodes]
 
 
 @contextlib.contextmanager

@@ -1,0 +1,118 @@
+#include "fleet/machine_index.h"
+
+#include <fmt/format.h>
+
+#include "fleet/identity.h"
+
+namespace clusterctl::fleet {
+namespace {
+
+std::string key_of_serial(const std::string& serial) {
+  const std::string usable = usable_serial(serial);
+  return usable.empty() ? "" : "serial " + usable;
+}
+
+std::string key_of_uuid(const std::string& uuid) {
+  const std::string usable = comparable_uuid(uuid);
+  return usable.empty() ? "" : "UUID " + usable;
+}
+
+std::string doubt_about(const Node& node, const std::vector<const Machine*>& claims) {
+  const Machine& first = *claims.front();
+  if (const Machine& last = *claims.back(); claims.size() > 1) {
+    return first.found.bmc == last.found.bmc
+               ? fmt::format("{} reports several machines that could be {}", first.found.bmc,
+                             node.name)
+               : fmt::format("the BMCs {} and {} both claim {}", first.found.bmc, last.found.bmc,
+                             node.name);
+  }
+  const std::string ours = key_of_uuid(known_identity(node).uuid), theirs = key_of_uuid(first.uuid);
+  if (ours.empty() || theirs.empty() || ours == theirs) return "";
+  return fmt::format("{} reports the serial of {} with another UUID, so its profile may have moved",
+                     first.found.bmc, node.name);
+}
+
+}  // namespace
+
+MachineIndex::MachineIndex(const Snapshot& snapshot) {
+  for (const auto& [bmc, machines] : bmcs_of(snapshot).machines) {
+    for (const Machine& machine : *machines) {
+      const std::string serial = key_of_serial(machine.serial);
+      machines_[serial.empty() ? key_of_uuid(machine.uuid) : serial].push_back(&machine);
+    }
+  }
+  machines_.erase("");
+  if (machines_.empty()) return;
+  for (const auto& [id, node] : snapshot.nodes) {
+    if (node.spec.acceptance != Acceptance::kAccepted) continue;
+    const Identity identity = known_identity(node);
+    for (const std::string& key : {key_of_serial(identity.serial), key_of_uuid(identity.uuid)}) {
+      if (machines_.contains(key)) nodes_[key].push_back(&node);
+    }
+  }
+}
+
+MachineMatch MachineIndex::of(const Node& node) const {
+  MachineMatch out;
+  if (nodes_.empty() || node.spec.acceptance != Acceptance::kAccepted) return out;
+  const Identity identity = known_identity(node);
+  for (const std::string& key : {key_of_serial(identity.serial), key_of_uuid(identity.uuid)}) {
+    const auto holders = nodes_.find(key);
+    if (holders == nodes_.end()) continue;
+    const std::vector<const Machine*>& found = machines_.at(key);
+    out.claims.insert(out.claims.end(), found.begin(), found.end());
+    for (const Node* other : holders->second) {
+      if (other->id == node.id) continue;
+      out.doubt = fmt::format("{} and {} have the same {}", node.name, other->name,
+                              key.substr(0, key.find(' ')));
+      break;
+    }
+  }
+  if (!out.claims.empty() && out.doubt.empty()) out.doubt = doubt_about(node, out.claims);
+  return out;
+}
+
+tl::expected<const Machine*, Problem> MachineIndex::require(const Node& node) const {
+  const MachineMatch match = of(node);
+  if (const Machine* machine = match.machine()) return machine;
+  if (!match.doubt.empty()) {
+    return tl::unexpected(Problem{"wrong_machine", match.doubt,
+                                  "`clusterctl bmc machines` shows what the last scans have found",
+                                  node.name});
+  }
+  const Identity identity = known_identity(node);
+  Problem none{"no_bmc", fmt::format("no BMC has reported the machine of {}", node.name),
+               "add its BMC with `clusterctl bmc add`, or run `clusterctl bmc scan`", node.name};
+  if (node.spec.acceptance != Acceptance::kAccepted) {
+    none.message = fmt::format("{} is not accepted, so no machine is matched to it", node.name);
+    none.hint = fmt::format("`clusterctl node accept {}`", node.name);
+  } else if (usable_serial(identity.serial).empty() && usable_uuid(identity.uuid).empty()) {
+    none.message = fmt::format("neither a serial number nor a UUID of {} is known", node.name);
+    none.hint = fmt::format("`clusterctl node check {}` reads them", node.name);
+  }
+  return tl::unexpected(std::move(none));
+}
+
+Json machines_view(const Snapshot& snapshot) {
+  const MachineIndex index(snapshot);
+  std::map<const Machine*, std::pair<std::string, std::string>> nodes;  // a name, or the doubt
+  for (const auto& [id, node] : snapshot.nodes) {
+    const MachineMatch match = index.of(node);
+    for (const Machine* machine : match.claims)
+      nodes[machine] = {match.machine() ? node.name : "", match.doubt};
+  }
+  Json out = Json::array();
+  for (const auto& [bmc, machines] : bmcs_of(snapshot).machines) {
+    for (size_t i = 0; i < machines->size(); ++i) {
+      const Machine& machine = (*machines)[i];
+      Json one = to_json(machine);
+      one["id"] = fmt::format("{}/{}", bmc, i + 1);
+      one["node"] = nodes[&machine].first;
+      one["doubt"] = nodes[&machine].second;
+      out.push_back(std::move(one));
+    }
+  }
+  return out;
+}
+
+}  // namespace clusterctl::fleet
