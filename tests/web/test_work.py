@@ -191,8 +191,8 @@ LINKS = {
     "unlock": "nodes=m1", "backup": "", "rotate-ssh-key": "", "rotate-join-tokens": "", "rotate-swarm-ca": "", "rotate-etcd-ca": "", "rotate-unlock-key": "",
     "patch": "nodes=m1,w1&canary=1", "rotate-sealing-key": "",
 }
-# These kinds need a cluster in another state, so test_cluster.py plans them.
-OTHER_KINDS = {"adopt", "recover", "restore", "release-address"}
+# These kinds need a cluster in another state, so test_cluster.py and test_hardware.py plan them.
+OTHER_KINDS = {"adopt", "recover", "restore", "release-address", "scan", "power-off", "power-on", "power-cycle", "locate"}
 
 
 @pytest.mark.full

@@ -44,6 +44,8 @@ interface ViewData {
   backups?: Backup[];
   policy?: BackupPolicy;
   controllers?: ControllerGroup;
+  bmcs?: Bmc[];
+  machines?: Machine[];
   jobs?: Job[];
   next?: string;
   job?: Job;

@@ -162,6 +162,7 @@ interface FleetNode {
     adopted?: string;
     applied: { availability: string; capabilities: string[] } | null;
     services: Record<string, ServiceFact>;
+    machine?: ScannedMachine;
     hardware: Record<string, string> | null;
     requested?: {
       host_group?: string;
@@ -335,6 +336,34 @@ interface Adoption {
   needs?: { variable: string; why: string }[];
   later: Reason[];
   warnings: Reason[];
+}
+
+interface Bmc {
+  name: string;
+  url: string;
+  user: string;
+  state: string;
+  scanned: string | null;
+  failure?: { message: string; hint: string };
+  job?: string;
+}
+
+interface ScannedMachine {
+  bmc: string;
+  model: string;
+  form: string;
+  chassis: string;
+  slot: string;
+  profile: string;
+  power: string;
+  seen: string;
+  faults: { code: string; severity: string; text: string }[];
+}
+
+interface Machine extends ScannedMachine {
+  serial: string;
+  node: string;
+  doubt: string;
 }
 
 interface Backup {

@@ -7,7 +7,7 @@ const FIELDS = [
   "spec.host_group,spec.labels,status.lifecycle,status.presence,status.last_seen",
   "status.conditions,status.maintenance,status.applied.availability,status.applied.capabilities",
   "status.services.*.version,status.services.*.healthy,status.services.*.message",
-  "id,status.services.*.cause,status.hardware.macs",
+  "id,status.machine.power,status.services.*.cause,status.hardware.macs",
   "status.hardware.serial,failure_domain,status.hardware.slot,status.warnings",
 ];
 

@@ -83,6 +83,17 @@ async function loadWorkloads() {
   return list;
 }
 
+/** @param {string} list */
+async function loadAll(list) {
+  let page = await get(list);
+  const items = page[list];
+  while (page.next) {
+    page = await get(`${list}?after=${encodeURIComponent(page.next)}`);
+    items.push(...page[list]);
+  }
+  return items;
+}
+
 /** @param {Record<string, string>} filter */
 const loadTasks = filter => get(`workloads/tasks?${new URLSearchParams(filter)}`);
 
@@ -105,6 +116,10 @@ async function load() {
   if (view === "backups") {
     const [{ backups }, policy] = await Promise.all([get("backups"), get("backups/policy")]);
     return { backups, policy };
+  }
+  if (view === "hardware") {
+    const [bmcs, machines] = await Promise.all(["bmcs", "machines"].map(loadAll));
+    return { bmcs, machines };
   }
   if (view === "controllers") return { controllers: await get("controllers") };
   if (view !== "jobs") return {};

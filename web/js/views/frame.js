@@ -10,6 +10,7 @@ import { accountView, signInView } from "./account.js";
 import { backupsView } from "./backups.js";
 import { controllersView } from "./controllers.js";
 import { eventsView, lastEvent } from "./events.js";
+import { hardwareView } from "./hardware.js";
 import { jobView } from "./job.js";
 import { jobsView } from "./job_list.js";
 import { scrollLog } from "./job_log.js";
@@ -34,6 +35,7 @@ const VIEWS = {
   events: ["all-events", eventsView],
   backups: ["all-backups", backupsView],
   controllers: ["all-controllers", controllersView],
+  hardware: ["all-hardware", hardwareView],
   account: ["account", accountView],
 };
 

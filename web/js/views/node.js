@@ -8,6 +8,7 @@ import { isCutOff, state } from "../state.js";
 import { dotted, pairs, person, shortVersion } from "../text.js";
 import { nodeActions } from "../work/links.js";
 import { causeLists } from "./causes.js";
+import { powerOf } from "./hardware.js";
 import { headline, link, placeholder, section, sign, table, time, warnings } from "./parts.js";
 import { rackFront } from "./racks.js";
 import { taskSection } from "./workloads.js";
@@ -42,6 +43,7 @@ function services(node) {
 /** @param {FleetNode} node */
 function machine({ id, spec, status, failure_domain: domain }) {
   const hardware = status.hardware ?? {};
+  const found = status.machine;
   const facts = {
     Address: spec.addr,
     Login: dotted(spec.ssh.user, `port ${spec.ssh.port}`),
@@ -53,6 +55,9 @@ function machine({ id, spec, status, failure_domain: domain }) {
     Domain: domain && `${domain.name} (${DOMAIN_SOURCES[domain.source]})`,
     Size: hardware.cpus && `${hardware.cpus} CPUs, ${Math.round(+hardware.memory_mb / 1024)} GiB`,
     System: hardware.os && dotted(`${hardware.os} ${hardware.os_version}`, hardware.kernel),
+    BMC: found && dotted(found.bmc, found.model, found.form, found.slot && `slot ${found.slot}`),
+    Profile: found?.profile,
+    Power: found && powerOf(found),
     Labels: pairs(spec.labels).join(" "),
     "Last seen": time(status.last_seen, true),
     Id: id,

@@ -63,6 +63,7 @@ function serviceTable(fleet) {
     mayUpdate && actionLink("update"),
     actionLink("observe"),
     h("a.act", { href: "#/backups" }, "Backups and keys"),
+    h("a.act", { href: "#/hardware" }, "Hardware"),
     h("a.act", { href: "#/controllers" }, "Controllers"),
   ];
   const rows = fleet.services.map(service => serviceRow(service, fleet));

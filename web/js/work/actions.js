@@ -1,6 +1,7 @@
 // The table of all actions. A new kind of job needs only a row; types/page.d.ts has the columns.
 import { CLUSTER_ACTIONS } from "./cluster_actions.js";
 import { CONTROLLER_ACTIONS } from "./controller_actions.js";
+import { HARDWARE_ACTIONS } from "./hardware_actions.js";
 import * as methods from "./methods.js";
 import * as offers from "./offers.js";
 
@@ -10,7 +11,7 @@ const USUAL = ["timeout", "vars", "keep_on_failure"];
 const DRAINING = ["max_unavailable", "deadline", "accept_downtime"];
 const ROLLING = [...DRAINING, "max_failures", "drain", ...USUAL];
 const IN_USE = ["keep_existing", "wipe"];
-const LEAVING = ["deadline", "accept_downtime", "no_drain", "force", "powered_off"];
+const LEAVING = ["deadline", "accept_downtime", "no_drain", "force", "powered_off", "cut_power"];
 const PLACEMENT = ["host_group", "capabilities"];
 
 /**
@@ -69,6 +70,22 @@ export const ACTIONS = {
     more: ["no_reboot", "canary", "owner", ...DRAINING, "max_failures"],
     offered: offers.changeable,
   },
+  "power-cycle": {
+    label: "Power cycle",
+    command: "node power cycle",
+    more: ["cut_power", ...DRAINING],
+    offered: offers.mayCycle,
+    danger: true,
+  },
+  "power-off": {
+    label: "Power off",
+    command: "node power off",
+    more: ["cut_power"],
+    offered: offers.mayPowerOff,
+    danger: true,
+  },
+  "power-on": { label: "Power on", command: "node power on", offered: offers.mayPowerOn },
+  locate: { label: "Locate", fields: ["off"], offered: offers.hasBmc, rare: true },
   verify: { label: "Verify", offered: offers.inUse },
   unlock: {
     label: "Unlock",
@@ -220,6 +237,7 @@ export const ACTIONS = {
 
   ...CLUSTER_ACTIONS,
   ...CONTROLLER_ACTIONS,
+  ...HARDWARE_ACTIONS,
 
   resume: { label: "Resume", command: "job resume", method: methods.continuation },
   retry: {

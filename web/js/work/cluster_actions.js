@@ -65,7 +65,7 @@ export const CLUSTER_ACTIONS = {
     command: "cluster recover",
     method: methods.recover,
     waiting: "The daemon asks the managers. That takes up to 90 s.",
-    fields: ["from", "powered_off"],
+    fields: ["from", "powered_off", "cut_power"],
     more: ["skip_backup"],
     danger: true,
   },

@@ -66,6 +66,21 @@ export const changeable = node =>
   mayStop(node) &&
   (isGoverned() || node.role === "manager");
 
+/** @type {Test} */
+export const hasBmc = node => Boolean(node.status.machine) && trusted(node);
+
+/** @type {Test} */
+export const mayCycle = node =>
+  hasBmc(node) && serves(node) && (!answers(node) || changeable(node));
+
+/** @type {Test} */
+export const mayPowerOff = node =>
+  hasBmc(node) && node.status.machine?.power !== "off" && (unused(node) || inMaintenance(node));
+
+/** @type {Test} */
+export const mayPowerOn = node =>
+  hasBmc(node) && (node.status.machine?.power !== "on" || !answers(node));
+
 /** @type {(availability: string) => Test} */
 export const isNot = availability => node =>
   inService(node) && node.status.applied?.availability !== availability;

@@ -1,0 +1,61 @@
+// These rows of the table of actions keep the BMCs, with their requests.
+import { get, jobPath, send } from "../daemon/requests.js";
+
+/** @param {string} name */
+const bmcPath = name => `bmcs/${encodeURIComponent(name)}`;
+
+/**
+ * The daemon queues a scan with each change, and the page opens that job.
+ * @param {string} note @param {(values: Values) => Promise<Bmc>} save @returns {Method}
+ */
+const saving = (note, save) => ({
+  needsWriter: true,
+  preview: async () => ({ note }),
+  start: async (_, values) => get(jobPath(`${(await save(values)).job}`)),
+});
+
+const MORE = ["old_tls", "cipher_suite"];
+
+/** @type {Record<string, Action>} */
+export const HARDWARE_ACTIONS = {
+  scan: { label: "Scan", title: "Scan the BMCs", command: "bmc scan", positional: ["bmcs"] },
+  "bmc-add": {
+    label: "Add BMC",
+    title: "Add a BMC",
+    command: "bmc add",
+    method: saving(
+      "Without a fingerprint, the scan sends no password and shows the one that it finds.",
+      values => send("POST", "bmcs", values),
+    ),
+    required: ["name", "url", "user", "password"],
+    positional: ["name", "url"],
+    fields: ["fingerprint"],
+    more: MORE,
+  },
+  "bmc-update": {
+    label: "Change",
+    title: "Change a BMC",
+    command: "bmc update",
+    method: saving(
+      "Empty fields stay as they are. Another URL or fingerprint needs the password again.",
+      ({ name, ...values }) => send("PATCH", bmcPath(name), values),
+    ),
+    required: ["name"],
+    positional: ["name"],
+    fields: ["url", "user", "password", "fingerprint"],
+    more: MORE,
+  },
+  "bmc-rm": {
+    label: "Remove",
+    title: "Remove a BMC",
+    command: "bmc rm",
+    method: {
+      needsWriter: true,
+      preview: async () => ({ note: "Its password and machines are forgotten. The nodes stay." }),
+      start: async (_, { name }) => void (await send("DELETE", bmcPath(name))),
+    },
+    required: ["name"],
+    positional: ["name"],
+    danger: true,
+  },
+};
