@@ -114,7 +114,7 @@ def test_the_daemon_is_killed_between_off_and_on(lab, c, bmcs):
             killed.set()
 
     server.hook = switch_and_kill
-    job = c.submit("power-cycle", [WORKER], accept_downtime=True)["id"]
+    job = c.submit("power-cycle", [WORKER], accept_downtime=True)
     assert killed.wait(600)
     c.until(lambda: not product.processes_with(str(c.state)), 180, "the run ends without its daemon")
     assert server.power == "off" and orders(bmcs) == {WORKER: ["shutdown"]}
@@ -140,7 +140,7 @@ def test_a_frozen_manager_is_cut_proven_off_and_replaced(lab, c, bmcs):
 def test_a_recovery_cuts_two_frozen_managers(lab, c, bmcs):
     for name in ("node2", SPARE):
         lab.run("pause", name)
-    c.until(lambda: "does not have a leader" in lab.sh("node1", "timeout 30 docker node ls 2>&1", check=False), 300, "the majority is lost")
+    c.until(lambda: not lab.sh("node1", "timeout 30 docker node ls -q", check=False), 300, "the majority is lost")
     with timed("the recovery"):
         c.cli("cluster", "recover", "--from", "node1", "--cut-power", "--yes")
     assert orders(bmcs) == {"node2": ["off"], SPARE: ["off"]}
