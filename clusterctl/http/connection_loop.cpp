@@ -1,49 +1,32 @@
 #include "http/connection_loop.h"
 
 #include <fcntl.h>
-#include <fmt/format.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <sys/socket.h>
 
 #include <cerrno>
 
-#include "base/log.h"
 #include "http/problem.h"
 
 namespace clusterctl::http {
 namespace {
 
-constexpr int kAcceptAtOnce = 64;
 constexpr uint64_t kFirstConnection = 1000;  // smaller ids are listeners
 constexpr size_t kMaxDiscarded = 128 << 20;  // bytes discarded after refusing a request
 
 using RealClock = std::chrono::steady_clock;
 
-ssize_t send_some(int fd, std::string_view bytes) {
-  ssize_t n = 0;
-  do {
-    n = send(fd, bytes.data(), bytes.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
-  } while (n < 0 && errno == EINTR);
-  return n;
-}
-
 bool would_block() {
   return errno == EAGAIN || errno == EWOULDBLOCK;
-}
-
-Response busy(std::string_view what) {
-  return problem_response(Error{Code::kUnavailable, "busy", std::string(what), "try again", {}});
 }
 
 }  // namespace
 
 ConnectionLoop::ConnectionLoop(const EngineOptions& options, const Application& application,
-                               StreamHub& hub, Dispatch dispatch)
+                               StreamHub& hub, WorkQueue& queue)
     : options_(options),
       application_(application),
       hub_(hub),
-      dispatch_(std::move(dispatch)),
+      queue_(queue),
       writer_(options.idle_timeout),
       last_id_(kFirstConnection) {}
 
@@ -54,10 +37,11 @@ ConnectionLoop::~ConnectionLoop() {
 Status ConnectionLoop::start(std::vector<Listener> listeners) {
   if (auto opened = poller_.open(); !opened) return opened;
   for (Listener& listener : listeners) {
-    if (auto added = poller_.add(listener.fd(), accepting_.size() + 1, EPOLLIN); !added) {
+    if (auto added = poller_.add(listener.fd(), listeners_.size() + 1, EPOLLIN); !added) {
       return added;
     }
-    accepting_.emplace_back(std::move(listener));
+    listeners_.push_back(std::move(listener));
+    places_.emplace_back();
   }
   spare_.reset(open("/dev/null", O_RDONLY | O_CLOEXEC));
   thread_ = std::thread([this] { run(); });
@@ -122,10 +106,10 @@ void ConnectionLoop::run() {
 
 void ConnectionLoop::begin_drain() {
   draining_ = true;
-  accepting_.clear();
+  listeners_.clear();
   std::vector<uint64_t> unused;
   for (const auto& [id, c] : connections_) {
-    if (c.state == State::kReading || c.state == State::kLingering) unused.push_back(id);
+    if (!c.being_answered()) unused.push_back(id);
   }
   for (const uint64_t id : unused) drop(id);
 }
@@ -142,7 +126,7 @@ void ConnectionLoop::take_answers() {
     if (it != connections_.end()) {
       finish(id, it->second, std::move(answer));
     } else if (answer.stream) {
-      hub_.release();
+      hub_.release(answer.slot);
     }
   }
 }
@@ -168,65 +152,6 @@ void ConnectionLoop::on_due(uint64_t id) {
   Connection& c = it->second;
   if (c.state != State::kReading || c.reader.idle()) return drop(id);
   refuse(id, c, problem_response(408, "request_timeout", "the request took too long to arrive"));
-}
-
-void ConnectionLoop::accept_all(size_t index) {
-  if (index >= accepting_.size()) return;
-  for (int i = 0; i < kAcceptAtOnce; ++i) {
-    const int listener = accepting_[index].listener.fd();
-    Fd fd(accept4(listener, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
-    if (fd.valid()) {
-      admit(index, std::move(fd));
-      continue;
-    }
-    if (errno != EMFILE && errno != ENFILE) return;
-    // Accept and close it, or it would stay in the backlog and wake the loop forever.
-    log::warn("{}: out of file descriptors, turning a connection away",
-              accepting_[index].listener.name());
-    spare_.reset();
-    Fd(accept4(listener, nullptr, nullptr, SOCK_CLOEXEC)).reset();
-    spare_.reset(open("/dev/null", O_RDONLY | O_CLOEXEC));
-    return;
-  }
-}
-
-void ConnectionLoop::admit(size_t index, Fd fd) {
-  const std::shared_ptr<const TlsServer>& tls = accepting_[index].listener.tls();
-  const bool room = accepting_[index].connections < options_.max_connections || make_room(index);
-  if (!room) {
-    Response response = busy("too many connections");
-    add_date(response);
-    // With TLS, no response can be sent before the handshake.
-    if (!tls) send_some(fd.get(), writer_.write(RawRequest(), response, false).bytes);
-    return;
-  }
-  const uint64_t id = ++last_id_;
-  Connection& c = connections_.emplace(id, options_.limits).first->second;
-  const Transport transport = accepting_[index].listener.transport();
-  const int on = 1;
-  if (transport == Transport::kTcp) {
-    setsockopt(fd.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-  }
-  c.peer = peer_of(fd.get(), transport);
-  c.reader.on_large_body([this, &c](auto& head) { return application_.body_limit(head, c.peer); });
-  c.listener = index;
-  c.handshake = tls ? Handshake::kAwaited : Handshake::kDone;
-  c.io = tls ? tls->accept(std::move(fd)) : make_plain_stream(std::move(fd));
-  ++accepting_[index].connections;
-  ++counts_[static_cast<size_t>(transport)];
-  if (!c.io || !poller_.add(c.io->fd(), id, EPOLLIN | EPOLLONESHOT)) return drop(id);
-  due_in(id, options_.idle_timeout);
-}
-
-// Drops the listener's oldest connection that is not being answered. A new connection is safe until
-// max_connections newer ones arrive, so a flood of half-open ones cannot lock others out.
-bool ConnectionLoop::make_room(size_t index) {
-  for (const auto& [id, c] : connections_) {
-    if (c.listener != index || c.state == State::kHandling || c.state == State::kWriting) continue;
-    drop(id);
-    return true;
-  }
-  return false;
 }
 
 // Peeks at the first bytes on a TLS listener. Returns false if there are none or they are HTTP.
@@ -280,9 +205,7 @@ void ConnectionLoop::advance(uint64_t id, Connection& c) {
     const Rejection& why = c.reader.rejection();
     return refuse(id, c, problem_response(why.status, why.reason, why.message, why.hint));
   }
-  if (held_ > options_.max_buffered) {
-    return refuse(id, c, busy("too many requests are arriving at once"));
-  }
+  if (!fit_buffers(id, c)) return;
   if (c.reader.state() == RequestReader::State::kMore) {
     if (c.reader.take_expectation()) {
       // Any unsent part is sent before the response.
@@ -297,7 +220,7 @@ void ConnectionLoop::advance(uint64_t id, Connection& c) {
   c.in_flight = request.body.size();
   account(c);
   deadlines_.clear(id);
-  dispatch_(id, std::move(request), c.peer);
+  queue_.push({id, std::move(request), c.peer});
 }
 
 // After a response, parses a pipelined request or waits for the next one.
@@ -321,12 +244,13 @@ void ConnectionLoop::refuse(uint64_t id, Connection& c, Response response) {
 
 void ConnectionLoop::finish(uint64_t id, Connection& c, Answer answer) {
   c.in_flight = 0;
+  c.begun = false;
   account(c);
   if (answer.stream) {
     poller_.remove(c.io->fd());
     c.out.push(std::move(answer.bytes));
-    hub_.adopt({std::move(c.io), std::move(c.out), std::move(answer.stream), answer.chunked,
-                answer.heartbeat, std::move(answer.still_allowed)});
+    hub_.adopt({answer.slot, std::move(c.io), std::move(c.out), std::move(answer.stream),
+                answer.chunked, answer.heartbeat, std::move(answer.still_allowed)});
     return drop(id);
   }
   c.state = State::kWriting;
@@ -377,9 +301,7 @@ void ConnectionLoop::due_in(uint64_t id, std::chrono::milliseconds delay) {
 }
 
 void ConnectionLoop::account(Connection& c) {
-  const size_t now = c.reader.held() + c.in_flight;
-  held_ = held_ + now - c.held;
-  c.held = now;
+  c.bytes.set(c.reader.held() + c.in_flight);
 }
 
 void ConnectionLoop::drop(uint64_t id) {
@@ -387,9 +309,7 @@ void ConnectionLoop::drop(uint64_t id) {
   if (it == connections_.end()) return;
   Connection& c = it->second;
   if (c.io) poller_.remove(c.io->fd());
-  held_ -= c.held;
   deadlines_.clear(id);
-  if (c.listener < accepting_.size()) --accepting_[c.listener].connections;
   --counts_[static_cast<size_t>(c.peer.transport)];
   connections_.erase(it);
 }

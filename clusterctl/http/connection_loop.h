@@ -1,11 +1,12 @@
 // The event loop that accepts connections, reads requests and writes responses on one thread.
 // Slow, silent and half-open clients therefore cost a little memory but never a worker. Complete
-// requests go to `dispatch`, and responses come back through answer(). Public members may be called
+// requests go to the queue, and responses come back through answer(). Public members may be called
 // from any thread.
 #pragma once
 
 #include <array>
 #include <atomic>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -19,7 +20,9 @@
 #include "http/engine_options.h"
 #include "http/listener.h"
 #include "http/response_writer.h"
+#include "http/shares.h"
 #include "http/stream_hub.h"
+#include "http/work_queue.h"
 
 namespace clusterctl::http {
 
@@ -29,19 +32,16 @@ struct Answer {
   std::string bytes;  // the whole response, or only its head if `body` or `stream` is set
   SharedText body;    // sent after `bytes`
   bool keep_alive = false;
-  // If this is set, a slot in the hub has been reserved for it.
   std::unique_ptr<StreamSource> stream;
+  uint64_t slot = 0;  // the hub's slot that was reserved for `stream`
   bool chunked = true, heartbeat = false;
   StillAllowed still_allowed = {};
 };
 
 class ConnectionLoop {
  public:
-  // Runs on the loop's thread and must not block.
-  using Dispatch = std::function<void(uint64_t connection, RawRequest request, const Peer& peer)>;
-
   ConnectionLoop(const EngineOptions& options, const Application& application, StreamHub& hub,
-                 Dispatch dispatch);
+                 WorkQueue& queue);
   ~ConnectionLoop();
   ConnectionLoop(const ConnectionLoop&) = delete;
   ConnectionLoop& operator=(const ConnectionLoop&) = delete;
@@ -60,24 +60,25 @@ class ConnectionLoop {
   // The progress of the TLS handshake. A connection without TLS starts at kDone.
   enum class Handshake { kAwaited, kRunning, kDone };
   struct Connection {
-    explicit Connection(const RequestLimits& limits) : reader(limits) {}
+    Connection(const RequestLimits& limits, Peer who, Shares& places, Shares& buffered)
+        : peer(std::move(who)), place(places, peer, 1), bytes(buffered, peer, 0), reader(limits) {}
+    bool being_answered() const { return state == State::kHandling || state == State::kWriting; }
+
     std::unique_ptr<ByteStream> io;
     Peer peer;
+    Share place, bytes;  // in places_ and buffered_
     size_t listener = 0;
     State state = State::kReading;
     Handshake handshake = Handshake::kDone;
     RequestReader reader;
     size_t in_flight = 0;  // size of the request that a worker is handling
-    size_t held = 0;       // this connection's share of held_
+    bool begun = false;    // A worker is known to have taken that request.
     OutQueue out;
     bool close_after = false;
     size_t discarded = 0;
   };
-  struct Accepting {
-    explicit Accepting(Listener l) : listener(std::move(l)) {}
-    Listener listener;
-    size_t connections = 0;
-  };
+  // Returns the weight of a connection's client, or nothing if the connection must be spared.
+  using Ranking = std::function<std::optional<Weight>(const Connection&)>;
 
   void run();
   void take_answers();
@@ -87,7 +88,9 @@ class ConnectionLoop {
   void on_due(uint64_t id);
   void accept_all(size_t index);
   void admit(size_t index, Fd fd);
-  bool make_room(size_t index);
+  uint64_t choose_loser(const Ranking& rank);
+  bool make_room(const Connection& newcomer);
+  bool fit_buffers(uint64_t id, Connection& asking);
   bool detect_tls(uint64_t id, Connection& c);
   void read(uint64_t id, Connection& c);
   void advance(uint64_t id, Connection& c);
@@ -99,13 +102,13 @@ class ConnectionLoop {
   void discard(uint64_t id, Connection& c);
   void arm(uint64_t id, const Connection& c, uint32_t events);
   void due_in(uint64_t id, std::chrono::milliseconds delay);
-  void account(Connection& c);
+  static void account(Connection& c);
   void drop(uint64_t id);
 
   const EngineOptions& options_;
   const Application& application_;
   StreamHub& hub_;
-  const Dispatch dispatch_;
+  WorkQueue& queue_;
   Poller poller_;
   std::thread thread_;
   Mutex mutex_;
@@ -114,14 +117,15 @@ class ConnectionLoop {
   bool closed_ GUARDED_BY(mutex_) = false;
   std::array<std::atomic<size_t>, 2> counts_{};  // by Transport
   // Only the loop's thread uses the members below.
-  std::vector<Accepting> accepting_;
+  std::vector<Listener> listeners_;
+  std::deque<Shares> places_;                   // the connections of each listener
+  Shares buffered_;                             // the bytes of all requests
   std::map<uint64_t, Connection> connections_;  // ids grow: the first is the oldest
   Deadlines deadlines_;
   const ResponseWriter writer_;
   std::array<char, 64 << 10> scratch_;
   Fd spare_;  // closed briefly to accept and reject a connection when descriptors run out
   uint64_t last_id_ = 0;
-  size_t held_ = 0;
   bool draining_ = false;
 };
 

@@ -14,12 +14,7 @@ Engine::Engine(EngineOptions options, Application application)
       id_prefix_(random_hex(4)),
       writer_(options_.idle_timeout),
       hub_({options_.max_streams, options_.heartbeat, options_.write_timeout, options_.now}),
-      loop_(options_, application_, hub_,
-            [this](uint64_t connection, RawRequest request, const Peer& peer) {
-              const MutexLock lock(mutex_);
-              jobs_.push_back({connection, std::move(request), peer});
-              changed_.notify_one();
-            }) {}
+      loop_(options_, application_, hub_, queue_) {}
 
 Engine::~Engine() {
   stop();
@@ -50,11 +45,7 @@ Status Engine::start() {
 void Engine::stop() {
   listeners_.clear();
   loop_.stop();
-  {
-    const MutexLock lock(mutex_);
-    stopping_ = true;
-    changed_.notify_all();
-  }
+  queue_.stop();
   for (std::thread& worker : workers_) worker.join();
   workers_.clear();
   hub_.stop();
@@ -66,20 +57,10 @@ void Engine::wake() {
 }
 
 void Engine::work() {
-  while (true) {
-    Job job;
-    {
-      const MutexLock lock(mutex_);
-      while (jobs_.empty() && !stopping_) changed_.wait(mutex_);
-      if (stopping_) return;
-      job = std::move(jobs_.front());
-      jobs_.pop_front();
-    }
-    loop_.answer(serve(std::move(job)));
-  }
+  while (std::optional<Work> job = queue_.take()) loop_.answer(serve(std::move(*job)));
 }
 
-Answer Engine::serve(Job job) {
+Answer Engine::serve(Work job) {
   RawRequest& raw = job.request;
   Request request;
   request.id = fmt::format("{}-{}", id_prefix_, requests_.fetch_add(1) + 1);
@@ -91,7 +72,9 @@ Answer Engine::serve(Job job) {
 
   Response response = call(request);
   response.headers.emplace_back("X-Request-Id", request.id);
-  if (response.stream && raw.method != "HEAD" && !hub_.reserve()) {
+  const bool streams = response.stream && raw.method != "HEAD";
+  const uint64_t slot = streams ? hub_.reserve(request.peer) : 0;
+  if (streams && slot == 0) {
     response =
         problem_response(Error{Code::kTooMany,
                                "too_many_streams",
@@ -103,7 +86,8 @@ Answer Engine::serve(Job job) {
   add_date(response);
   Answer answer;
   answer.connection = job.connection;
-  if (response.stream && raw.method != "HEAD") {
+  if (slot != 0) {
+    answer.slot = slot;
     answer.bytes = stream_head(raw, response);
     answer.stream = std::move(response.stream);
     answer.chunked = raw.minor == 1;

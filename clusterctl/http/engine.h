@@ -4,13 +4,11 @@
 #pragma once
 
 #include <atomic>
-#include <deque>
 #include <memory>
 #include <string>
 #include <thread>
 #include <vector>
 
-#include "base/annotations.h"
 #include "http/application.h"
 #include "http/connection_loop.h"
 #include "http/engine_options.h"
@@ -18,6 +16,7 @@
 #include "http/message.h"
 #include "http/response_writer.h"
 #include "http/stream_hub.h"
+#include "http/work_queue.h"
 
 namespace clusterctl::http {
 
@@ -45,14 +44,8 @@ class Engine {
   void wake();
 
  private:
-  struct Job {
-    uint64_t connection = 0;
-    RawRequest request;
-    Peer peer;
-  };
-
   void work();
-  Answer serve(Job job);
+  Answer serve(Work job);
   Response call(Request& request);
 
   const EngineOptions options_;
@@ -62,11 +55,8 @@ class Engine {
   std::atomic<uint64_t> requests_{0};
   std::vector<Listener> listeners_;
   StreamHub hub_;
+  WorkQueue queue_;
   ConnectionLoop loop_;
-  Mutex mutex_;
-  CondVar changed_;
-  std::deque<Job> jobs_ GUARDED_BY(mutex_);
-  bool stopping_ GUARDED_BY(mutex_) = false;
   std::vector<std::thread> workers_;
 };
 

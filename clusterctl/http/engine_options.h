@@ -12,6 +12,7 @@ namespace clusterctl::http {
 struct EngineOptions {
   RequestLimits limits;
   int workers = 8;  // threads that run handlers
+  // At each of the next three limits, the client that holds most gives way (shares.h).
   // This limit is per listener, so TCP clients cannot starve the Unix socket. It excludes streams.
   size_t max_connections = 2000;
   size_t max_streams = 2000;       // in total; further streams get 429

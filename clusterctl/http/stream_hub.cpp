@@ -36,6 +36,7 @@ struct StreamHub::Mailbox {
   Poller* poller GUARDED_BY(mutex) = nullptr;
   bool stopping GUARDED_BY(mutex) = false;
   std::vector<uint64_t> woken GUARDED_BY(mutex);
+  std::vector<uint64_t> evicted GUARDED_BY(mutex);
   std::vector<NewStream> fresh GUARDED_BY(mutex);
 
   void wake(uint64_t id) {
@@ -47,7 +48,9 @@ struct StreamHub::Mailbox {
 };
 
 StreamHub::StreamHub(StreamOptions options)
-    : options_(std::move(options)), mailbox_(std::make_shared<Mailbox>()) {}
+    : options_(std::move(options)),
+      slots_(options_.max_streams),
+      mailbox_(std::make_shared<Mailbox>()) {}
 
 StreamHub::~StreamHub() {
   stop();
@@ -74,16 +77,15 @@ void StreamHub::stop() {
   thread_.join();
 }
 
-bool StreamHub::reserve() {
-  size_t taken = slots_.load();
-  while (taken < options_.max_streams) {
-    if (slots_.compare_exchange_weak(taken, taken + 1)) return true;
-  }
-  return false;
-}
-
-void StreamHub::release() {
-  slots_.fetch_sub(1);
+uint64_t StreamHub::reserve(const Peer& peer) {
+  const uint64_t slot = ++last_id_;
+  const uint64_t loser = slots_.claim(slot, peer);
+  if (loser == slot) return 0;
+  if (loser == 0) return slot;
+  const MutexLock lock(mailbox_->mutex);
+  mailbox_->evicted.push_back(loser);
+  if (mailbox_->poller) poller_.wake();
+  return slot;
 }
 
 void StreamHub::adopt(NewStream stream) {
@@ -95,7 +97,7 @@ void StreamHub::adopt(NewStream stream) {
       return;
     }
   }
-  release();  // stopped: the connection closes with `stream`
+  release(stream.slot);  // stopped: the connection closes with `stream`
 }
 
 void StreamHub::wake() {
@@ -120,18 +122,20 @@ void StreamHub::run() {
     mailbox_->poller = nullptr;
     rest.swap(mailbox_->fresh);
   }
-  slots_.fetch_sub(rest.size());
+  for (const NewStream& stream : rest) release(stream.slot);
   while (!streams_.empty()) close(streams_.begin()->first);
 }
 
 void StreamHub::take_mail() {
-  std::vector<uint64_t> woken;
+  std::vector<uint64_t> woken, evicted;
   std::vector<NewStream> fresh;
   {
     const MutexLock lock(mailbox_->mutex);
     woken.swap(mailbox_->woken);
+    evicted.swap(mailbox_->evicted);
     fresh.swap(mailbox_->fresh);
   }
+  for (const uint64_t id : evicted) close(id);
   for (NewStream& stream : fresh) open(std::move(stream));
   for (const uint64_t id : woken) {
     const auto it = streams_.find(id);
@@ -141,7 +145,8 @@ void StreamHub::take_mail() {
 }
 
 void StreamHub::open(NewStream fresh) {
-  const uint64_t id = ++last_id_;
+  const uint64_t id = fresh.slot;
+  if (!slots_.holds(id)) return;  // It was evicted on its way here.
   Stream& stream = streams_[id];
   stream.io = std::move(fresh.io);
   stream.out = std::move(fresh.out);
@@ -340,7 +345,7 @@ void StreamHub::close(uint64_t id) {
   deadlines_.clear(id);
   leave(id, it->second);
   streams_.erase(it);
-  release();
+  release(id);
 }
 
 }  // namespace clusterctl::http

@@ -21,6 +21,7 @@
 #include "base/poller.h"
 #include "http/deadlines.h"
 #include "http/message.h"
+#include "http/stream_slots.h"
 
 namespace clusterctl::http {
 
@@ -34,6 +35,7 @@ struct StreamOptions {
 
 // A connection that is handed to the hub. The caller must have reserved a slot for it.
 struct NewStream {
+  uint64_t slot = 0;
   std::unique_ptr<ByteStream> io;
   OutQueue out;  // the response head, which is sent first
   std::unique_ptr<StreamSource> source;
@@ -53,14 +55,15 @@ class StreamHub {
   // Ends all streams without their last chunk, so that clients see a broken stream and not an end.
   void stop();
 
-  // Reserves a slot, or returns false if none is free. The end of the stream or release() frees it.
-  bool reserve();
-  void release();
+  // Reserves a slot and returns it, or 0. The end of the stream or release() frees it. If all are
+  // in use, a stream of a client that holds more is broken off (stream_slots.h).
+  uint64_t reserve(const Peer& peer);
+  void release(uint64_t slot) { slots_.release(slot); }
   void adopt(NewStream stream);
   // Rechecks the deadlines, for tests that advance the clock.
   void wake();
   // Returns the number of slots in use.
-  size_t count() const { return slots_.load(); }
+  size_t count() const { return slots_.count(); }
 
  private:
   struct Stream {
@@ -102,7 +105,8 @@ class StreamHub {
   void close(uint64_t id);
 
   const StreamOptions options_;
-  std::atomic<size_t> slots_{0};
+  StreamSlots slots_;
+  std::atomic<uint64_t> last_id_{0};  // A stream's id is its slot.
   Poller poller_;
   const std::shared_ptr<Mailbox> mailbox_;
   std::thread thread_;
@@ -111,7 +115,6 @@ class StreamHub {
   std::map<uint64_t, Subscription> subscriptions_;  // ids are drawn from last_id_ too
   std::map<const Topic*, uint64_t> subscription_of_;
   Deadlines deadlines_;
-  uint64_t last_id_ = 0;
 };
 
 }  // namespace clusterctl::http

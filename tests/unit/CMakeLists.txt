@@ -65,7 +65,7 @@ foreach(room base access scan http fleet catalog ansible plan run store lead bac
 endforeach()
 add_custom_target(threaded_tests DEPENDS ${threaded_tests})
 # The engine's own tests a second time with TLS under them.
-clusterctl_add_tests(http_over_tls http_test FILTER "EngineTest.*:AbuseTest.*:StreamTest.*:TopicTest.*" ENVIRONMENT CLUSTERCTL_TEST_TLS=1)
+clusterctl_add_tests(http_over_tls http_test FILTER "EngineTest.*:AbuseTest.*:FairnessTest.*:StreamTest.*:TopicTest.*" ENVIRONMENT CLUSTERCTL_TEST_TLS=1)
 target_link_libraries(client_test PRIVATE clusterctl_http clusterctl_access)  # a server with TLS
 target_link_libraries(cli_test PRIVATE clusterctl_plan)  # the daemon's table of kinds
 # Tests of runs start the program. It has no threads there, so the build with the thread sanitizer takes the program of another build.

@@ -32,8 +32,9 @@ struct RawAnswer {
 class RawClient {
  public:
   static bool over_tls() { return std::getenv("CLUSTERCTL_TEST_TLS") != nullptr; }
-  static RawClient tcp(int port) {
-    RawClient out = plain(port);
+  // The connection comes from 127.0.0.`from`.
+  static RawClient tcp(int port, int from = 1) {
+    RawClient out = plain(port, from);
     if (over_tls()) out.shake_hands();
     return out;
   }
@@ -42,10 +43,14 @@ class RawClient {
     out.shake_hands(options);
     return out;
   }
-  static RawClient plain(int port) {
+  static RawClient plain(int port, int from = 1) {
     RawClient out(AF_INET);
     sockaddr_in address{};
     address.sin_family = AF_INET;
+    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK - 1 + from);
+    if (from != 1) {
+      EXPECT_EQ(bind(out.fd(), reinterpret_cast<sockaddr*>(&address), sizeof address), 0);
+    }
     address.sin_port = htons(static_cast<uint16_t>(port));
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     out.connect_to(reinterpret_cast<sockaddr*>(&address), sizeof address);
@@ -138,6 +143,12 @@ class RawClient {
     send(bytes);
     return answer();
   }
+  // Begins TLS on a plain connection.
+  void shake_hands(TestTlsOptions options = {}) {
+    ssl_ = test_tls_client(fd_.get(), options);
+    connected_ = connected_ && SSL_connect(ssl_.get()) == 1;
+    ERR_clear_error();
+  }
 
  private:
   explicit RawClient(int family) : fd_(socket(family, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
@@ -147,12 +158,6 @@ class RawClient {
   }
   void connect_to(const sockaddr* address, socklen_t size) {
     connected_ = connect(fd_.get(), address, size) == 0;
-  }
-
-  void shake_hands(TestTlsOptions options = {}) {
-    ssl_ = test_tls_client(fd_.get(), options);
-    connected_ = connected_ && SSL_connect(ssl_.get()) == 1;
-    ERR_clear_error();
   }
 
   Fd fd_;
