@@ -80,6 +80,15 @@ std::string sum_line(const std::string& name, const std::string& digest) {
   return fmt::format("{}  {}\n", digest, name);
 }
 
+// Members clash if they have the same name, or if one would be the folder of the other.
+bool clashes(const std::string& name, const std::set<std::string>& others) {
+  for (size_t slash = 0; (slash = name.find('/', slash + 1)) != std::string::npos;) {
+    if (others.contains(name.substr(0, slash))) return true;
+  }
+  const auto below = others.lower_bound(name + "/");
+  return others.contains(name) || (below != others.end() && below->starts_with(name + "/"));
+}
+
 Status check_name_length(const std::string& name) {
   if (name.size() <= kName.size) return {};
   return fail(Code::kRefused, "bad_name", fmt::format("the name {} is too long for a backup", name),
@@ -208,6 +217,9 @@ Result<bool> ArchiveReader::next(
   const std::string name = text_field(*header, kName);
   if (text_field(*header, kType) != "0")
     return damaged_archive(file_, name + " is not a regular file");
+  if (clashes(name, names_))
+    return damaged_archive(file_, fmt::format("\"{}\" clashes with another of its files", name));
+  names_.insert(name);
   if (*size > left_) return damaged_archive(file_, "it is cut off");
   Sha256Stream digest;
   uint64_t left = *size;

@@ -7,6 +7,7 @@
 #include <fstream>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -58,6 +59,7 @@ class ArchiveReader {
   std::optional<AgeReader> encrypted_;  // takes the place of in_
   fs::path file_;
   uint64_t left_ = 0;
+  std::set<std::string> names_;  // of the members so far
   std::string sums_;
 };
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "backup/archive.h"
+#include "base/controls.h"
 #include "base/digest.h"
 #include "base/strings.h"
 
@@ -14,7 +15,8 @@ namespace {
 constexpr size_t kMaxClusterManifestBytes = 1 << 20;
 
 bool stays_in_folder(const std::string& name) {
-  return one_line(name) == name && std::ranges::none_of(split(name, '/'), [](const auto& part) {
+  return !has_control_character(name) &&
+         std::ranges::none_of(split(name, '/'), [](const auto& part) {
            return part.empty() || part == "." || part == "..";
          });
 }

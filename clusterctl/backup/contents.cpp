@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/controls.h"
 #include "base/strings.h"
 #include "base/yaml.h"
 
@@ -37,7 +38,8 @@ Result<Json> parse_config(std::string_view text, const fs::path& file) {
 bool is_member_name(const std::string& name) {
   const auto parts = split(name, '/');
   const auto is_plain = [](const std::string& part) { return !part.empty() && part[0] != '.'; };
-  if (name != one_line(name) || !std::all_of(parts.begin(), parts.end(), is_plain)) return false;
+  if (has_control_character(name) || !std::all_of(parts.begin(), parts.end(), is_plain))
+    return false;
   if (parts.size() < 2) return name == kConfigMember;
   if (parts[0] == "keys") return parts.size() == 2;
   if (parts[0] != "state") return false;

@@ -47,7 +47,7 @@ Result<Manifest> read_manifest(ArchiveReader& in, const fs::path& archive) {
   if (format < 1) return damaged_archive(archive, "its manifest cannot be read");
   if (format > kFormat) return too_new(archive);
   const auto text = [&](std::string_view key) { return get_string(*json, key).value_or(""); };
-  return Manifest{text("created"), text("config"), text("state_dir")};
+  return Manifest{truncate_utf8(one_line(text("created")), 80), text("config"), text("state_dir")};
 }
 
 Status check_no_daemon(const fs::path& state_dir) {
@@ -112,8 +112,7 @@ class Restorer {
       if (!member) return fail(member.error());
       if (!*member) break;
       const auto& [name, content] = **member;
-      std::error_code ec;
-      if (!is_member_name(name) || fs::exists(scratch_ / name, ec))
+      if (!is_member_name(name))
         return damaged_archive(to_.archive, fmt::format("\"{}\" does not belong in it", name));
       fs::path folder = scratch_;
       for (const fs::path& part : fs::path(name).parent_path()) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/controls.h"
 #include "base/edit_distance.h"
 
 namespace clusterctl {
@@ -35,30 +36,6 @@ std::string lower(std::string_view text) {
   std::string out(text);
   for (char& c : out) {
     if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
-  return out;
-}
-
-std::string one_line(std::string_view text) {
-  std::string out;
-  out.reserve(text.size());
-  const auto byte = [&](size_t i) {
-    return i < text.size() ? static_cast<unsigned char>(text[i]) : 0;
-  };
-  for (size_t i = 0; i < text.size(); ++i) {
-    if (byte(i) < 0x20 || byte(i) == 0x7f) {
-      out += ' ';
-    } else if (byte(i) == 0xc2 && byte(i + 1) >= 0x80 &&
-               byte(i + 1) < 0xa0) {  // U+0080–9F: some terminals obey them
-      out += ' ';
-      i += 1;
-    } else if (byte(i) == 0xe2 && byte(i + 1) == 0x80 &&
-               (byte(i + 2) == 0xa8 || byte(i + 2) == 0xa9)) {  // U+2028, U+2029
-      out += ' ';
-      i += 2;
-    } else {
-      out += text[i];
-    }
   }
   return out;
 }
@@ -101,6 +78,24 @@ size_t utf8_length(std::string_view s) {
 }
 
 }  // namespace
+
+// A byte that is no UTF-8 becomes U+FFFD. A log would keep it, and some terminals would obey it.
+std::string one_line(std::string_view text) {
+  std::string out;
+  out.reserve(text.size());
+  while (!text.empty()) {
+    const size_t length = utf8_length(text);
+    if (length == 0) {
+      out += "\ufffd";
+    } else if (control_length(text) > 0) {
+      out += ' ';
+    } else {
+      out += text.substr(0, length);
+    }
+    text.remove_prefix(std::max<size_t>(length, 1));
+  }
+  return out;
+}
 
 bool contains(const std::vector<std::string>& list, std::string_view text) {
   return std::find(list.begin(), list.end(), text) != list.end();

@@ -5,6 +5,7 @@
 #include <charconv>
 
 #include "base/duration.h"
+#include "base/strings.h"
 
 namespace clusterctl {
 namespace {
@@ -66,10 +67,13 @@ Result<Time> parse_time(std::string_view s) {
                            day{static_cast<unsigned>(d)}};
   minutes ahead{0};
   ok = ok && take_offset(s, pos, ahead) && ymd.ok() && h < 24 && mi < 60 && sec < 60;
-  if (!ok)
-    return fail(Code::kInvalid, "bad_time", fmt::format("\"{}\" is not an RFC 3339 time", s),
-                "write 2026-11-30T10:26:02Z or 2026-11-30T11:26:02+01:00");
-  return Time{sys_days{ymd} + hours{h} + minutes{mi} + seconds{sec} + milliseconds{ms} - ahead};
+  const Time time =
+      sys_days{ymd} + hours{h} + minutes{mi} + seconds{sec} + milliseconds{ms} - ahead;
+  // An offset must not lead to a year that format_time() cannot write with four digits.
+  if (ok && time >= sys_days{year{0} / 1 / 1} && time < sys_days{year{10000} / 1 / 1}) return time;
+  return fail(Code::kInvalid, "bad_time",
+              fmt::format("\"{}\" is not an RFC 3339 time", truncate_utf8(one_line(s), 80)),
+              "write 2026-11-30T10:26:02Z or 2026-11-30T11:26:02+01:00");
 }
 
 Result<std::chrono::seconds> parse_duration(std::string_view text) {

@@ -55,8 +55,7 @@ bool holds_nul(const Json& value) {
 }  // namespace
 
 std::string shown(std::string_view text) {
-  std::string out = one_line(truncate_utf8(text, 60));
-  if (!valid_utf8(out)) out = "(not UTF-8)";
+  const std::string out = one_line(truncate_utf8(text, 60));
   return "\"" + out + (text.size() > 60 ? "…" : "") + "\"";
 }
 

@@ -82,6 +82,12 @@ std::string scalar(const Json& value) {
   return text;
 }
 
+// YAML allows a key of more than 1,024 characters only after a question mark.
+std::string key_text(const std::string& key, const std::string& pad) {
+  const std::string text = plain(key) ? key : in_quotes(key);
+  return text.size() <= 1000 ? text : "? " + text + "\n" + pad;
+}
+
 void write(std::string& out, const Json& value, size_t indent, bool in_list) {
   const std::string pad(indent, ' ');
   bool first = in_list;  // the first key shares the line of the dash
@@ -92,7 +98,7 @@ void write(std::string& out, const Json& value, size_t indent, bool in_list) {
   if (value.is_object()) {
     for (const auto& [key, item] : value.items()) {
       begin_line();
-      out += (plain(key) ? key : in_quotes(key)) + ":";
+      out += key_text(key, pad) + ":";
       if (is_nested(item)) {
         out += "\n";
         write(out, item, indent + 2, false);

@@ -8,6 +8,7 @@
 #include <system_error>
 
 #include "base/clock.h"
+#include "base/controls.h"
 #include "base/ids.h"
 #include "base/log.h"
 #include "base/process.h"
@@ -50,7 +51,7 @@ bool valid_id(std::string_view id) {
 
 bool valid_playbook(std::string_view name) {
   return !name.empty() && name.size() <= 128 && name.front() != '-' && name.front() != '.' &&
-         name.find('/') == name.npos && one_line(name) == name;
+         name.find('/') == name.npos && !has_control_character(name);
 }
 
 class FileRuns final : public Runs {

@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <ctime>
 
+#include "base/controls.h"
 #include "base/digest.h"
 #include "base/json.h"
 #include "base/log.h"
@@ -30,7 +31,7 @@ std::optional<StoredFile> file_in(const StoredFiles& files, const std::string& n
 // Locks, temporary files and keys that a run hands over begin with a dot.
 bool is_lasting(const std::string& entry) {
   return !entry.starts_with('.') && !entry.ends_with(".ansible_lockfile") &&
-         entry == one_line(entry);
+         !has_control_character(entry);
 }
 
 Status remove_file(const fs::path& path) {

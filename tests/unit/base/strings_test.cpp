@@ -46,8 +46,8 @@ TEST(OneLine, NothingInItMovesTheCursor) {
                      "b\xe2\x80\xa9"
                      "c\xc2\x85"),
             "a b c ");
-  EXPECT_EQ(one_line("größe \xe2\x82\xac \xc2"), "größe \xe2\x82\xac \xc2")
-      << "other text stays, a cut character too";
+  EXPECT_EQ(one_line("größe \xe2\x82\xac \xc2"), "größe \xe2\x82\xac \ufffd")
+      << "other text stays, but a cut character does not";
 }
 
 TEST(Nearest, FindsTheWordThatWasMeant) {

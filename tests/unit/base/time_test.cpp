@@ -72,6 +72,18 @@ TEST(Time, RefusesEverythingElse) {
   }
 }
 
+TEST(Time, RefusesWhatItCouldNotWriteAgain) {
+  EXPECT_TRUE(parse_time("9999-12-31T23:59:59.999Z"));
+  EXPECT_TRUE(parse_time("0000-01-01T00:00:00Z"));
+  EXPECT_FALSE(parse_time("9999-12-31T23:59:59-01:00"));
+  EXPECT_FALSE(parse_time("0000-01-01T00:00:00+01:00"));
+}
+
+TEST(Time, ARefusalIsOneShortLine) {
+  EXPECT_EQ(parse_time("a\nb\x1b").error().message, "\"a b \" is not an RFC 3339 time");
+  EXPECT_LT(parse_time(std::string(5000, 'x')).error().message.size(), 200U);
+}
+
 TEST(Time, HostileTextNeverCrashes) {
   EXPECT_TRUE(rc::check("parse_time(any)", [](std::string text) { (void)parse_time(text); }));
   EXPECT_TRUE(rc::check("parse_time(nearly)", [] {

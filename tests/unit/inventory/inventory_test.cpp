@@ -260,6 +260,12 @@ TEST(Yaml, IsReadBackAsTheSameValues) {
   }
 }
 
+TEST(Yaml, AVeryLongKeyIsReadBack) {
+  const std::string key(1100, 'k');
+  const Json value{{key, 1}, {"list", Json::array({{{key, {{"a", 2}}}, {"z", 3}}})}};
+  EXPECT_EQ(parse_yaml(to_yaml(value), "x"), value);
+}
+
 TEST(Yaml, Looks) {
   EXPECT_EQ(
       to_yaml(Json::parse(R"({"b":[{"x":1,"z":[2]},"t"],"a":{"addr":"10.0.0.1","v":"1.10"}})")),
