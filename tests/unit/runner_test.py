@@ -180,7 +180,7 @@ def test_a_suite_without_a_result_fails(tree, name, text):
 
 def test_arguments_choose_suites_and_parts(tree):
     assert tree.rows() == ["lint", "unit", "api", "web", "roles", "lab"]
-    assert tree.rows("asan", "tsan", "trixie", "asan") == ["asan", "tsan", "trixie"]
+    assert tree.rows("asan", "fuzz", "tsan", "trixie", "asan") == ["asan", "fuzz", "tsan", "trixie"]
     assert tree.rows("api", "--full") == ["api", "api-group", "api-storm", "api-failover", "api-asan"]
     assert tree.rows("--part", "lab-other", "--part", "web") == ["lab-other", "web"]
     assert tree.rows("--full") == [part.name for part in PARTS["PARTS"]]
