@@ -273,20 +273,34 @@ void read_looks(const Json& document, DaemonConfig& out, Status& status) {
   looks.number("per_minute", out.looks.per_minute, 1, 600);
 }
 
+void read_unix_roles(Section& listen, DaemonConfig& out, Status& status) {
+  std::map<std::string, std::string> words;
+  listen.text_map("unix_roles", words);
+  for (const auto& [group, word] : words) {
+    auto role = access::role_named(word);
+    if (role) out.unix_roles[group] = *role;
+    if (role || !status) continue;
+    role.error().message.insert(0, fmt::format("listen.unix_roles.{}: ", one_line(group)));
+    status = fail(role.error());
+  }
+}
+
 Result<DaemonConfig> decode(const Json& document) {
   DaemonConfig out;
   Status status;
   std::string tcp, unix_socket = out.unix_socket.string();
-  Section top(document, "",
-              {"listen", "state_dir", "log_level", "cluster_name", "ansible", "ssh", "jobs", "logs",
-               "monitor", "looks", "compat", "join", "auth", "tls", "notifications", "group"},
-              status);
+  Section top(
+      document, "",
+      {"listen", "state_dir", "log_level", "cluster_name", "ansible", "ssh", "jobs", "logs",
+       "monitor", "looks", "compat", "join", "auth", "tls", "notifications", "group", "audit"},
+      status);
   top.path("state_dir", out.state_dir);
   top.text("log_level", out.log_level);
   top.text("cluster_name", out.cluster_name);
-  Section listen(document, "listen", {"unix", "unix_group", "tcp", "tls"}, status);
+  Section listen(document, "listen", {"unix", "unix_group", "unix_roles", "tcp", "tls"}, status);
   listen.path("unix", out.unix_socket);
   listen.text("unix_group", out.unix_group);
+  read_unix_roles(listen, out, status);
   listen.text("tcp", tcp);
   std::optional<bool> tls;
   listen.flag("tls", tls);
@@ -308,6 +322,8 @@ Result<DaemonConfig> decode(const Json& document) {
   logs.number("keep_jobs", out.log_keep_jobs, 1, 100000);
   logs.duration("keep_days", out.log_keep_days, 0, 36500, std::chrono::days(1));
   logs.bytes("max_bytes", out.log_max_bytes, 1 << 20);
+  Section audit(document, "audit", {"keep_days"}, status);
+  audit.duration("keep_days", out.audit_keep_days, 1, 36500, std::chrono::days(1));
   Section monitor(document, "monitor", {"enabled", "interval", "timeout", "misses", "parallel"},
                   status);
   monitor.flag("enabled", out.monitor_enabled);

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "access/role.h"
 #include "base/error.h"
 #include "base/files.h"
 #include "look/settings.h"
@@ -19,7 +20,8 @@ struct DaemonConfig {
   fs::path file;  // the file that was read; empty: none
   fs::path unix_socket = "/run/clusterctl/clusterctl.sock";
   std::string unix_group;  // empty: "clusterctl" if there is such a group, else nobody but root
-  std::string tcp_host;    // empty: no TCP
+  std::map<std::string, access::Role> unix_roles;  // by the name of a further group
+  std::string tcp_host;                            // empty: no TCP
   int tcp_port = 0;
   bool tcp_tls = false;
   fs::path state_dir = "/var/lib/clusterctl";
@@ -35,6 +37,7 @@ struct DaemonConfig {
   int max_parallel_runs = 2;
   int keep_jobs = 500;
   int log_keep_jobs = 500, log_keep_days = 90;
+  int audit_keep_days = 400;
   int64_t log_max_bytes = 4LL << 30;
   bool monitor_enabled = true;
   int monitor_interval = 15, monitor_timeout = 5;  // seconds

@@ -175,7 +175,8 @@ Status GroupDesk::check_token(const std::string& token) {
 }
 
 Result<Json> GroupDesk::admit(const std::string& token, const Json& request,
-                              const std::string& from) {
+                              const controller::Trace& trace) {
+  const std::string from = trace.from == controller::Trace::kSocket ? "" : trace.from;
   const auto seat = lead::seat_from(request, {"", "", from});
   const auto version = get_string(request, "version", CLUSTERCTL_VERSION);
   if (!seat || !version) return fail(seat ? version.error() : seat.error());
@@ -191,7 +192,7 @@ Result<Json> GroupDesk::admit(const std::string& token, const Json& request,
   if (!invitation) return invitation;
   (*out)["group"] = std::move(*invitation);
   (*out)["sealing_keys"] = sealing_keys();
-  note(Caller::daemon("join"),
+  note(Caller::person("a token for controllers", "", trace),
        fmt::format("the controller {} at {} was admitted", seat->name, seat->address));
   return out;
 }

@@ -34,7 +34,8 @@ class GroupDesk final : public api::Controllers {
   Status disable(bool force, const Caller& caller) override;
   Result<Json> make_token(std::chrono::seconds ttl, const Caller& caller) override;
   Status check_token(const std::string& token) override;
-  Result<Json> admit(const std::string& token, const Json& seat, const std::string& from) override;
+  Result<Json> admit(const std::string& token, const Json& seat,
+                     const controller::Trace& trace) override;
   Status remove(const std::string& name, const Caller& caller) override;
   Json offer(bool all) const override;
   Result<std::string> piece(const std::string& name, int64_t offset) const override;

@@ -164,6 +164,7 @@ Result<controller::Settings> Leader::controller_settings() const {
   out.accept_policy = std::move(*policy);
   out.max_parallel_runs = config_.max_parallel_runs;
   out.keep_jobs = static_cast<size_t>(config_.keep_jobs);
+  out.keep_audit = std::chrono::days(config_.audit_keep_days);
   out.own_host.machine_id = this_machine_id();
   for (const std::string& name : this_host_names())
     out.own_host.addresses.insert(canonical_addr(name));
@@ -229,6 +230,8 @@ Status Leader::start_notifier(std::vector<notify::Receiver> receivers) {
   if (receivers.empty()) return {};
   notify::Options options;
   options.chance = make_random_source();
+  audit_source_ = std::make_unique<controller::AuditSource>(controller_->core());
+  options.audit = audit_source_.get();
   notify::TransportOptions transport;
   transport.user_agent = std::string("clusterctl/") + CLUSTERCTL_VERSION;
   notifications_ =

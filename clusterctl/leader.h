@@ -68,6 +68,7 @@ class Leader {
   std::unique_ptr<monitor::Prober> prober_;
   std::unique_ptr<monitor::ProberThread> prober_thread_;
   std::unique_ptr<controller::Notifications> notifications_;
+  std::unique_ptr<controller::AuditSource> audit_source_;
   std::unique_ptr<notify::Transport> transport_;
   std::unique_ptr<notify::Ledger> ledger_;
   std::unique_ptr<notify::Notifier> notifier_;

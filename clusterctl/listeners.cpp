@@ -5,13 +5,16 @@
 
 #include <cstdio>
 
+#include "access/socket_access.h"
 #include "api/compat/compat.h"
 #include "api/compat/listen_address.h"
 #include "api/large_bodies.h"
 #include "api/standby.h"
 #include "base/log.h"
 #include "base/process.h"
+#include "base/strings.h"
 #include "base/this_host.h"
+#include "controller/audit.h"
 #include "controller/state/core.h"
 
 namespace clusterctl {
@@ -45,6 +48,30 @@ std::string public_host(const DaemonConfig& config) {
 std::string socket_group(const DaemonConfig& config) {
   return config.unix_group.empty() && http::find_group("clusterctl") ? "clusterctl"
                                                                      : config.unix_group;
+}
+
+// A group may come from a name service that is down, which must not keep the daemon from starting.
+std::map<gid_t, access::Role> socket_roles(const DaemonConfig& config) {
+  std::map<gid_t, access::Role> out;
+  for (const auto& [name, role] : config.unix_roles) {
+    if (const auto group = http::find_group(name)) out.emplace(*group, role);
+  }
+  return out;
+}
+
+Status open_socket(http::Engine& engine, const DaemonConfig& config, bool in_group) {
+  if (auto ok = make_dirs(config.unix_socket.parent_path()); !ok) return ok;
+  if (auto ok = engine.listen_unix(config.unix_socket, socket_group(config)); !ok) return ok;
+  (void)api::mark_socket(config.unix_socket, in_group);
+  std::set<gid_t> groups;
+  for (const auto& [name, role] : config.unix_roles) {
+    if (const auto group = http::find_group(name)) {
+      groups.insert(*group);
+    } else {
+      log::warn("listen.unix_roles: there is no group {}; add it and restart", one_line(name));
+    }
+  }
+  return access::admit_groups(config.unix_socket, groups);
 }
 
 Status Listeners::check(const DaemonConfig& config, Time now) {
@@ -120,6 +147,7 @@ api::AuthOptions Listeners::auth_options(const controller::Controller& controlle
     for (const std::string& name : names()) out.hosts.push_back(name);
   }
   out.group = http::find_group(socket_group(config_));
+  out.group_roles = socket_roles(config_);
   out.sessions = sessions_.get();
   out.clock = &clock_;
   if (group_) out.group_secret = group_->secret();
@@ -196,22 +224,24 @@ http::EngineOptions Listeners::engine_options() const {
   return http::options_for(third ? descriptors / 4 * 3 : descriptors);
 }
 
-Status Listeners::open(const http::Router& router, const controller::Controller& controller,
+Status Listeners::open(const http::Router& router, controller::Controller& controller,
                        api::Meters& meters) {
   if (group_) sessions_->use_group(group_->secret(), token_);
   auth_ = std::make_unique<api::Auth>(auth_options(controller));
   api::ControllerUrls urls;
   if (group_) urls = [this] { return group_->roster().urls(); };
-  service_ = std::make_unique<api::Service>(router, *auth_, &meters.requests, std::move(urls));
+  service_ = std::make_unique<api::Service>(
+      router, *auth_, &meters.requests, std::move(urls),
+      [&controller](const controller::Caller& caller, std::string what) {
+        controller.audit().count_refusal(caller, std::move(what));
+      });
   engine_ = std::make_unique<http::Engine>(engine_options(), application());
   meters.engine = [&engine = *engine_] {
     return api::EngineNumbers{engine.connections(http::Transport::kUnix),
                               engine.connections(http::Transport::kTcp), engine.streams(),
                               engine.max_streams()};
   };
-  if (auto ok = make_dirs(config_.unix_socket.parent_path()); !ok) return ok;
-  if (auto ok = engine_->listen_unix(config_.unix_socket, socket_group(config_)); !ok) return ok;
-  (void)api::mark_socket(config_.unix_socket, group_ != nullptr);
+  if (auto ok = open_socket(*engine_, config_, group_ != nullptr); !ok) return ok;
   if (auto ok = listen_tcp(); !ok) return ok;
   if (auto ok = listen_compat(); !ok) return ok;
   if (auto ok = engine_->start(); !ok) return ok;

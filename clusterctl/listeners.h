@@ -26,6 +26,10 @@ bool is_any_address(const std::string& host);
 std::string public_host(const DaemonConfig& config);
 // Returns the group that may use the Unix socket, or "".
 std::string socket_group(const DaemonConfig& config);
+// Returns the roles of the groups of listen.unix_roles that exist.
+std::map<gid_t, access::Role> socket_roles(const DaemonConfig& config);
+// Makes the engine listen on the Unix socket, for all groups that may use it.
+Status open_socket(http::Engine& engine, const DaemonConfig& config, bool in_group);
 
 class Listeners {
  public:
@@ -52,8 +56,7 @@ class Listeners {
   const std::shared_ptr<api::Sessions>& sessions() const { return sessions_; }
   // Opens the sockets, prints their addresses to standard output and sets `meters.engine`. All
   // three arguments must stay alive until stop() returns.
-  Status open(const http::Router& router, const controller::Controller& controller,
-              api::Meters& meters);
+  Status open(const http::Router& router, controller::Controller& controller, api::Meters& meters);
   void stop();
 
  private:

@@ -28,6 +28,7 @@ api::AuthOptions socket_only(const DaemonSetup& setup) {
   api::AuthOptions out;
   out.hosts = setup.config.hosts;
   out.group = http::find_group(socket_group(setup.config));
+  out.group_roles = socket_roles(setup.config);
   out.clock = &setup.clock;
   return out;
 }
@@ -127,9 +128,7 @@ Status Standby::start() {
   const DaemonConfig& config = setup_.config;
   engine_ = std::make_unique<http::Engine>(
       http::options_for(1024), http::Application{[this](http::Request& r) { return answer(r); }});
-  if (auto ok = make_dirs(config.unix_socket.parent_path()); !ok) return ok;
-  if (auto ok = engine_->listen_unix(config.unix_socket, socket_group(config)); !ok) return ok;
-  (void)api::mark_socket(config.unix_socket, true);
+  if (auto ok = open_socket(*engine_, config, true); !ok) return ok;
   if (auto ok = engine_->start(); !ok) return ok;
   copying_ = std::jthread([this](const std::stop_token& stop) { keep_copying(stop); });
   std::printf("listening on unix:%s as a standby\n", config.unix_socket.c_str());

@@ -6,6 +6,8 @@ listen:
   # Who may use the socket is root on every node: root, and the members of this group.
   unix: /run/clusterctl/clusterctl.sock
   unix_group: clusterctl
+  # Further groups may use the socket with a role (docs/roles.md).
+  # unix_roles: {ops: operator, support: viewer}
   # With a token only (auth.token_file, clusterctl cluster token). Leave it out to listen on the socket alone. Another address than loopback,
   # or 0.0.0.0 for all, is listened on with TLS.
   tcp: 127.0.0.1:9007
@@ -39,6 +41,10 @@ logs:
   keep_jobs: 500
   keep_days: 90
   max_bytes: 4294967296
+
+audit:
+  # The record of who did what is kept for so many days (docs/audit.md).
+  keep_days: 400
 
 monitor:
   # Looks every so many seconds whether the SSH server of each node answers; so many misses in a row make it Disappeared.

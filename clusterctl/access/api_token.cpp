@@ -19,6 +19,15 @@ bool all_of(std::string_view text, std::string_view letters) {
   return text.find_first_not_of(letters) == std::string_view::npos;
 }
 
+std::optional<Grant> grant_of_token(const Json& record) {
+  const auto role = get_string(record, "role");
+  const auto scope = get_object(record, "scope");
+  if (!role || !scope) return std::nullopt;
+  const auto selector = get_string(*scope, "selector"), group = get_string(*scope, "host_group");
+  if (!selector || !group) return std::nullopt;
+  return Grant{role->empty() ? Roles() : Roles::of_words({*role}), {*selector, *group}};
+}
+
 }  // namespace
 
 std::string api_token_text(std::string_view id, std::string_view secret) {
@@ -46,7 +55,9 @@ Json token_view(const ApiToken& t) {
   return {{"id", t.id},
           {"kind", "api"},
           {"name", t.name},
-          {"read_only", t.read_only},
+          {"read_only", t.read_only || t.grant.only_reads()},
+          {"role", t.grant.roles.empty() ? Json() : Json(t.grant.roles.words().front())},
+          {"scope", to_json(t.grant.scope)},
           {"by", t.by},
           {"created", format_time(t.created)},
           {"expires", t.expires ? Json(format_time(*t.expires)) : Json()}};
@@ -57,6 +68,11 @@ Json to_record(const ApiToken& t) {
   out.erase("kind");
   out["v"] = 1;
   out["digest"] = t.digest;
+  // A program that knows no roles must take such a token for less than it is.
+  if (!t.grant.roles.empty()) out["read_only"] = true;
+  for (const char* key : {"role", "scope"}) {
+    if (out[key].is_null()) out.erase(key);
+  }
   return out;
 }
 
@@ -71,8 +87,10 @@ Result<ApiToken> api_token_from_record(const Json& record) {
   const auto created = parse_time(get_string(record, "created", "").value_or(""));
   const bool ends = record.contains("expires") && !record["expires"].is_null();
   const auto expires = parse_time(ends ? get_string(record, "expires", "").value_or("") : kNoEnd);
-  if (!out.id.empty() && !out.digest.empty() && read_only && created && expires) {
-    out.read_only = *read_only;
+  const auto grant = grant_of_token(record);
+  if (!out.id.empty() && !out.digest.empty() && read_only && created && expires && grant) {
+    out.grant = *grant;
+    out.read_only = *read_only && grant->roles.empty();
     out.created = *created;
     if (ends) out.expires = *expires;
     return out;

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "access/role.h"
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/json.h"
@@ -19,7 +20,8 @@ struct ApiToken {
   std::string by;      // the creator
   Time created{};
   std::optional<Time> expires;
-  bool read_only = false;  // reading and dry runs only
+  bool read_only = false;  // reading and dry runs only; a token with a role never has this
+  Grant grant = {};
 };
 
 // Returns "CCTA-1-<id>-<secret>". The id has 12 base32 characters, the secret 40 hex digits.

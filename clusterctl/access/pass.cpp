@@ -17,6 +17,8 @@ namespace {
 
 // In the order of Pass::Kind.
 constexpr std::array<std::string_view, 3> kPassKinds{"socket", "controller", "session"};
+// A leader that knows no roles refuses such a kind, instead of granting everything.
+constexpr std::string_view kWithRoles = "-with-roles";
 
 // Hexadecimal digits survive a header and a URL, and mask_tokens() hides them all.
 std::string pass_digits(std::string_view bytes) {
@@ -40,7 +42,11 @@ std::optional<Pass> pass_of(std::string_view content) {
   const auto json = parse_json_object(content, "the pass");
   if (!json) return std::nullopt;
   const auto text = [&](std::string_view key) { return get_string(*json, key).value_or(""); };
-  const auto kind = std::ranges::find(kPassKinds, text("kind"));
+  const auto roles = get_strings(*json, "roles");
+  std::string word = text("kind");
+  if (!roles || word.ends_with(kWithRoles) == roles->empty()) return std::nullopt;
+  if (!roles->empty()) word.resize(word.size() - kWithRoles.size());
+  const auto kind = std::ranges::find(kPassKinds, word);
   const auto expires = parse_time(text("expires"));
   if (kind == kPassKinds.end() || !expires || text("who").empty()) return std::nullopt;
   return Pass{static_cast<Pass::Kind>(kind - kPassKinds.begin()),
@@ -49,7 +55,9 @@ std::optional<Pass> pass_of(std::string_view content) {
               *expires,
               text("token"),
               get_bool(*json, "read_only").value_or(true),
-              parse_time(text("session_ends")).value_or(Time{})};
+              parse_time(text("session_ends")).value_or(Time{}),
+              Roles::of_words(*roles),
+              text("login")};
 }
 
 // Returns the content of a pass if its signature is right.
@@ -75,6 +83,11 @@ std::string sign_pass(const Pass& pass, std::string_view secret) {
     content["token"] = pass.token;
     content["read_only"] = pass.read_only;
     content["session_ends"] = format_time(pass.session_ends);
+  }
+  if (!pass.login.empty()) content["login"] = pass.login;
+  if (!pass.roles.empty()) {
+    content["kind"] = plain_text(content["kind"]) + std::string(kWithRoles);
+    content["roles"] = pass.roles.words();
   }
   const std::string signed_part = std::string(kPassPrefix) + pass_digits(dump_json(content));
   return signed_part + "-" + hmac_sha256_hex(secret, signed_part);

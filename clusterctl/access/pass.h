@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "access/role.h"
 #include "base/clock.h"
 #include "base/error.h"
 
@@ -18,7 +19,7 @@ inline constexpr std::chrono::seconds kPassClockDifference{120};
 
 struct Pass {
   enum class Kind {
-    kSocket,      // a caller of the issuer's Unix socket, with all of its rights
+    kSocket,      // a caller of the issuer's Unix socket, with its rights
     kController,  // a standby, which has only Right::kCopyState
     kSession,     // a browser session; it is no bearer token, but opens a session on a new leader
   };
@@ -30,6 +31,9 @@ struct Pass {
   std::string token = {};
   bool read_only = false;
   Time session_ends{};
+  // A caller of the socket and its session have these, as the issuer knows them.
+  Roles roles = {};
+  std::string login = {};
 
   bool operator==(const Pass&) const = default;
 };

@@ -2,16 +2,19 @@
 #include "controller/jobs/adoptions.h"
 
 #include "api/resources.h"
+#include "controller/audit.h"
 #include "http/body.h"
 
 namespace clusterctl::api {
 
 void add_adoption_routes(Router& router, controller::Controller& c) {
-  router.post("/v1/adoptions", Right::kEditNodes, [&c](const Request& r) -> Result<Response> {
+  router.post("/v1/adoptions", Right::kAdopt, [&c](const Request& r) -> Result<Response> {
     const auto body = http::json_body(r);
     if (!body) return fail(body.error());
     const auto started = c.adoptions().start(*body);
     if (!started) return fail(started.error());
+    c.audit().note(caller_of(r),
+                   "look at the swarm of " + get_string(*body, "address").value_or(""));
     return Response::json(*started, 202)
         .with("Location", "/v1/adoptions/" + plain_text(started->at("id")));
   });

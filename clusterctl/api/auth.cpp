@@ -10,6 +10,7 @@
 #include <array>
 
 #include "access/pass.h"
+#include "access/socket_access.h"
 #include "api/page.h"
 #include "base/ids.h"
 #include "base/strings.h"
@@ -78,15 +79,21 @@ Result<http::Identity> Auth::check(const Request& request, bool open) const {
 }
 
 Result<http::Identity> Auth::check_unix(const http::Peer& peer) const {
-  const bool member = options_.group && (peer.gid == *options_.group ||
-                                         std::find(peer.groups.begin(), peer.groups.end(),
-                                                   *options_.group) != peer.groups.end());
-  if (peer.uid == static_cast<uid_t>(-1) || (peer.uid != 0 && peer.uid != geteuid() && !member)) {
+  const auto is_in = [&peer](gid_t group) {
+    return peer.gid == group || std::ranges::count(peer.groups, group) > 0;
+  };
+  http::Identity out{fmt::format("uid:{}", peer.uid)};
+  const bool has_all =
+      peer.uid == 0 || peer.uid == geteuid() || (options_.group && is_in(*options_.group));
+  for (const auto& [group, role] : options_.group_roles) {
+    if (!has_all && is_in(group)) out.grant.roles.add(role);
+  }
+  if (peer.uid == static_cast<uid_t>(-1) || (!has_all && out.grant.roles.empty())) {
     return fail(Code::kForbidden, "not_allowed",
                 fmt::format("user {} may not use this daemon", static_cast<int64_t>(peer.uid)),
                 "run as root or as a member of the socket's group");
   }
-  return http::Identity{fmt::format("uid:{}", peer.uid)};
+  return out;
 }
 
 Status Auth::check_host(const Request& request) const {
@@ -117,6 +124,12 @@ Status Auth::check_browser(const Request& request) const {
   return fail(Code::kForbidden, "cross_site", "requests from pages of other sites are refused");
 }
 
+std::string login_of(const Request& request) {
+  const http::Peer& peer = request.peer;
+  if (peer.transport != http::Transport::kUnix) return request.identity.login;
+  return access::login_of(peer.pid, peer.uid);
+}
+
 std::optional<std::string> bearer_of(const Request& request) {
   const auto header = request.headers.get("Authorization");
   constexpr std::string_view kScheme = "bearer ";
@@ -142,7 +155,12 @@ Result<http::Identity> Auth::check_token(const Request& request) const {
 
 Result<http::Identity> Auth::check_session(std::string_view text) const {
   if (options_.sessions) {
-    const auto identity = options_.sessions->find(Sessions::id_of(text), options_.clock->now());
+    auto identity = options_.sessions->find(Sessions::id_of(text), options_.clock->now());
+    if (identity && identity->named_token) {
+      // A session that came from another leader does not know the scope of its token.
+      const auto token = options_.find_token(identity->token);
+      if (token) identity->grant = token->grant;
+    }
     if (identity && is_valid(*identity)) return *identity;
   }
   return fail(Code::kUnauthenticated, "session_ended", "the session has ended",
@@ -159,7 +177,7 @@ Result<http::Identity> Auth::check_pass(std::string_view text) const {
   if (!pass) return fail(pass.error());
   switch (pass->kind) {
     case access::Pass::Kind::kSocket:
-      return http::Identity{pass->who};
+      return http::Identity{.name = pass->who, .grant = {pass->roles}, .login = pass->login};
     case access::Pass::Kind::kController:
       return http::Identity{.name = "controller:" + pass->who, .standby = true};
     case access::Pass::Kind::kSession:
@@ -195,7 +213,9 @@ Result<http::Identity> Auth::check_named_token(const std::string& id, std::strin
         fmt::format("the token {} has expired on {}", token->name, format_time(*token->expires)),
         "make a new one: clusterctl cluster token create");
   }
-  return http::Identity{"token:" + token->name, true, id, token->read_only, token->expires};
+  http::Identity out{"token:" + token->name, true, id, token->read_only, token->expires};
+  out.grant = token->grant;
+  return out;
 }
 
 bool Auth::known_host(std::string_view authority, const http::Peer& peer) const {

@@ -3,7 +3,8 @@
 // after construction; any thread.
 //
 // Unix socket: the kernel identifies the caller. Root, the daemon's user and the members of one
-// group may do everything. The socket may be forwarded to a port, so a browser's Host is checked.
+// group may do everything, and further groups have a role. The socket may be forwarded to a port,
+// so a browser's Host is checked.
 // TCP: the caller needs a bearer token, the daemon's own, a named one or that of a session, or
 // a pass from a controller of the group.
 // Host and Origin must be a name of this daemon or the address that the client connected
@@ -11,6 +12,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -34,6 +36,7 @@ struct AuthOptions {
   const Clock* clock = nullptr;        // checks expiry; required for named tokens and sessions
   const Sessions* sessions = nullptr;  // null: no session is accepted
   std::string group_secret = {};       // signs passes; empty: no pass is accepted
+  std::map<gid_t, access::Role> group_roles = {};  // further groups that may use the Unix socket
 };
 
 class Auth {
@@ -63,6 +66,10 @@ class Auth {
 
   AuthOptions options_;
 };
+
+// Returns the user behind a caller of this or a standby's socket, or "". It may ask a name
+// service, so only requests that the audit records should need it.
+std::string login_of(const Request& request);
 
 // Returns the request's bearer token, if it has exactly one. The handler of a route with
 // Right::kPublic may check it by itself.

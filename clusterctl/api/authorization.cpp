@@ -8,6 +8,7 @@
 namespace clusterctl::api {
 namespace {
 
+using access::NamedTokens;
 using access::ReadOnly;
 
 bool is_dry_run_in_body(const Request& request, bool may_have_values) {
@@ -61,11 +62,13 @@ Status authorize(const Request& request, const http::Route* route) {
   if (caller.read_only) {
     if (auto ok = check_read_only(request, rule.read_only); !ok) return ok;
   }
-  if (!caller.session.empty() && !rule.sessions) {
+  if (auto ok = access::check_right(caller.name, caller.grant, route->right); !ok) return ok;
+  if (!caller.session.empty() && !rule.session_hint.empty()) {
     return fail(Code::kForbidden, "not_by_session", fmt::format("a session cannot {}", rule.allows),
                 std::string(rule.session_hint));
   }
-  if (caller.named_token && !rule.named_tokens) {
+  const bool by_role = rule.named_tokens == NamedTokens::kWithRole && !caller.grant.roles.empty();
+  if (caller.named_token && rule.named_tokens != NamedTokens::kAll && !by_role) {
     return fail(Code::kForbidden, "not_by_token",
                 fmt::format("a named token cannot {}", rule.allows),
                 "use the Unix socket, or the token of the daemon's token file");

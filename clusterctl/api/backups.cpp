@@ -9,6 +9,7 @@
 #include "api/fields.h"
 #include "api/resources.h"
 #include "base/log.h"
+#include "controller/audit.h"
 #include "controller/backups/backup_folder.h"
 #include "controller/backups/backup_upkeep.h"
 #include "fleet/backup_policy.h"
@@ -52,7 +53,8 @@ Result<Response> show_backup(controller::Core& core, const Request& r) {
   return Response::json(fleet::backup_view(**backup));
 }
 
-Result<Response> send_backup(controller::Core& core, const Request& r) {
+Result<Response> send_backup(controller::Controller& c, const Request& r) {
+  controller::Core& core = c.core();
   const auto snapshot = controller::scan_backups(core);
   const auto backup = fleet::find_usable_backup(*snapshot, r.param("b"));
   if (!backup) return fail(backup.error());
@@ -60,6 +62,7 @@ Result<Response> send_backup(controller::Core& core, const Request& r) {
   Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!file.valid()) return fail(errno_error("open", path));
   log::info("{} fetches backup {}", r.identity.name, (*backup)->id);
+  if (r.method == "GET") c.audit().note(caller_of(r), "download backup " + (*backup)->id);
   return Response::streamed("application/octet-stream",
                             std::make_unique<ArchiveStream>(std::move(file)))
       .with("Content-Disposition", fmt::format("attachment; filename=\"{}\"", (*backup)->file));
@@ -137,7 +140,8 @@ void add_backup_routes(Router& router, controller::Controller& c) {
   router.post("/v1/backups/expire", Right::kManageBackups, with_core(answer_backup_expiry));
   router.get("/v1/backups/{b}", Right::kRead, with_core(show_backup));
   router.del("/v1/backups/{b}", Right::kManageBackups, with_core(answer_backup_removal));
-  router.get("/v1/backups/{b}/archive", Right::kFetchBackups, with_core(send_backup));
+  router.get("/v1/backups/{b}/archive", Right::kFetchBackups,
+             [&c](const Request& r) { return send_backup(c, r); });
   router.post("/v1/backups/{b}/check", Right::kManageBackups, with_core(answer_backup_check));
 }
 

@@ -61,18 +61,11 @@ Result<Response> make_controller_token(Controllers& c, const Request& r,
   return Response::json(*made, 201);
 }
 
-// Returns "::1" for "[::1]:51034".
-std::string host_of_peer(const http::Peer& peer) {
-  if (peer.transport != http::Transport::kTcp) return "";
-  const std::string host = peer.address.substr(0, peer.address.rfind(':'));
-  return host.starts_with('[') ? host.substr(1, host.size() - 2) : host;
-}
-
 Result<Response> admit_controller(Controllers& c, const Request& r) {
   const std::string token = bearer_of(r).value_or("");
   if (auto ok = c.check_token(token); !ok) return fail(ok.error());
   const auto body = body_with(r, {"name", "address", "client_port", "peer_port", "version"});
-  auto answer = body ? c.admit(token, *body, host_of_peer(r.peer)) : body;
+  auto answer = body ? c.admit(token, *body, trace_of(r)) : body;
   if (!answer) return fail(answer.error());
   return Response::json(*answer);
 }

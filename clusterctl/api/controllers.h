@@ -28,7 +28,7 @@ class Controllers {
   virtual Status check_token(const std::string& token) = 0;
   // `from` is the caller's address, which is the default of the new controller's.
   virtual Result<Json> admit(const std::string& token, const Json& seat,
-                             const std::string& from) = 0;
+                             const controller::Trace& trace) = 0;
   virtual Status remove(const std::string& name, const Caller& caller) = 0;
 
   // Standbys copy these.

@@ -7,7 +7,7 @@
 namespace clusterctl::api {
 
 void add_discovery_routes(Router& router, controller::Controller& c) {
-  router.post("/v1/discoveries", Right::kEditNodes, [&c](const Request& r) -> Result<Response> {
+  router.post("/v1/discoveries", Right::kDiscover, [&c](const Request& r) -> Result<Response> {
     const auto body = http::json_body(r);
     if (!body) return fail(body.error());
     const auto started = c.discoveries().start(*body, caller_of(r));

@@ -8,6 +8,7 @@
 #include "api/node_search.h"
 #include "api/resources.h"
 #include "controller/health/look_requests.h"
+#include "controller/state/permission.h"
 #include "controller/views/health_view.h"
 #include "http/body.h"
 #include "http/paging.h"
@@ -75,7 +76,13 @@ Result<Response> list_tasks(const Controller& c, const Request& request) {
 
 Result<Response> examine_disks(Controller& c, const Request& request) {
   if (auto ok = http::no_body(request); !ok) return fail(ok.error());
-  const auto usage = controller::disk_usage(c.core(), request.param("n"));
+  const auto fleet = c.core().fleet();
+  const auto node = fleet->find(request.param("n"));
+  if (!node) return fail(node.error());
+  const controller::Caller caller = caller_of(request);
+  const controller::Permission permission(caller, *fleet, c.core().catalog());
+  if (auto ok = permission.check_nodes({(*node)->id}); !ok) return fail(ok.error());
+  const auto usage = controller::disk_usage(c.core(), (*node)->id);
   if (!usage) return fail(usage.error());
   return Response::json(*usage);
 }

@@ -11,6 +11,8 @@
 #include "base/time.h"
 #include "base/time_json.h"
 #include "controller/jobs/jobs.h"
+#include "controller/state/core.h"
+#include "controller/state/permission.h"
 #include "job/job_json.h"
 
 namespace clusterctl::api {
@@ -302,6 +304,7 @@ Result<StreamRequest> read_request(const Controller& c, const std::shared_ptr<Jo
   StreamRequest out;
   const auto job = c.jobs().find(r.param("id"));
   if (!job) return fail(job.error());
+  if (auto ok = check_log_in_scope(c, r, **job); !ok) return fail(ok.error());
   out.tails = tails;
   out.job = (*job)->id;
   out.file = file;
@@ -338,6 +341,12 @@ Response follow_text(std::shared_ptr<JobTails> tails, std::string job,
   StreamRequest request{std::move(tails), std::move(job), "output.log", {}, true};
   return Response::streamed("text/plain; charset=utf-8",
                             std::make_unique<FollowedText>(std::move(request), last_line));
+}
+
+Status check_log_in_scope(const Controller& c, const Request& request, const job::Job& job) {
+  if (request.identity.grant.scope.empty()) return {};
+  const controller::Caller caller = caller_of(request);
+  return controller::Permission(caller, *c.core().fleet(), c.core().catalog()).check_scope_of(job);
 }
 
 void add_job_stream_routes(Router& router, Controller& c) {

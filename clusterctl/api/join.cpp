@@ -45,7 +45,7 @@ std::string next_command(const fleet::Node& node) {
 Result<Response> take_join(Controller& c, http::RateLimit& limit, const Request& r) {
   const auto body = unauthenticated_body(limit, r);
   if (!body) return fail(body.error());
-  const auto joined = c.join_requests().join(*body);
+  const auto joined = c.join_requests().join(*body, trace_of(r));
   if (!joined) return fail(joined.error());
   const fleet::Node& node = joined->node;
   const auto fleet = c.core().fleet();
@@ -66,7 +66,7 @@ Result<Response> take_join(Controller& c, http::RateLimit& limit, const Request&
 Result<Response> take_leave(Controller& c, http::RateLimit& limit, const Request& r) {
   const auto body = unauthenticated_body(limit, r);
   if (!body) return fail(body.error());
-  const auto left = c.join_requests().leave(*body);
+  const auto left = c.join_requests().leave(*body, trace_of(r));
   if (!left) return fail(left.error());
   return Response::json({{"left", *left}}, *left ? 200 : 202);
 }
@@ -110,7 +110,7 @@ void add_join_routes(Router& router, Controller& c, const PackageOffer& packages
              },
              {"system"});
   router.get(
-      "/v1/join-tokens", Right::kReadTokens,
+      "/v1/join-tokens", Right::kReadJoinTokens,
       [&c](const Request& r) -> Result<Response> {
         Json tokens = Json::array();
         const auto now = c.core().state();
@@ -118,9 +118,9 @@ void add_join_routes(Router& router, Controller& c, const PackageOffer& packages
         return paged_answer(r, {{"tokens", std::move(tokens)}}, "tokens", true, "id");
       },
       http::paged());
-  router.post("/v1/join-tokens", Right::kManageTokens,
+  router.post("/v1/join-tokens", Right::kManageJoinTokens,
               [&c, packages](const Request& r) { return create_join_token(c, packages, r); });
-  router.del("/v1/join-tokens/{id}", Right::kManageTokens,
+  router.del("/v1/join-tokens/{id}", Right::kManageJoinTokens,
              [&c](const Request& r) { return revoke_join_token(c, r); });
 }
 

@@ -44,6 +44,7 @@ void add_routes(Router& router, Controller& controller, About about,
   add_metrics_route(router, controller, about, notifier, meters ? *meters : kNothingMeasured);
   add_health_routes(router, controller);
   add_token_routes(router, controller);
+  add_audit_routes(router, controller);
   add_sealing_key_route(router, controller, about.rotate_sealing_key);
   add_backup_routes(router, controller);
   add_bmc_routes(router, controller);

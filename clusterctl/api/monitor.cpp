@@ -11,7 +11,7 @@ using controller::Controller;
 Result<Response> take_event(Controller& c, const Request& request) {
   auto body = http::json_body(request);
   if (!body) return fail(body.error());
-  const auto seen = c.presence().report(*body);
+  const auto seen = c.presence().report(*body, {}, caller_of(request));
   if (!seen) return fail(seen.error());
   Json nodes = Json::array();
   for (const controller::Seen& s : *seen) {

@@ -186,7 +186,7 @@ void add_node_routes(Router& router, Controller& c) {
     if (!node) return fail(node.error());
     return changed_answer(*node, c, *body, 200, broken_by(*node, *before, c));
   });
-  router.del("/v1/nodes/{n}", Right::kEditNodes, [&c](const Request& r) -> Result<Response> {
+  router.del("/v1/nodes/{n}", Right::kRemoveNodes, [&c](const Request& r) -> Result<Response> {
     if (auto ok = http::no_body(r); !ok) return fail(ok.error());
     const auto versions = http::if_match(r);
     if (!versions) return fail(versions.error());

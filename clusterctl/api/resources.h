@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/caller.h"
 #include "api/http_types.h"
 #include "api/join_package.h"
 #include "api/sealing_key.h"
@@ -16,6 +17,7 @@
 #include "controller/controller.h"
 #include "controller/state/caller.h"
 #include "fleet/node.h"
+#include "job/job.h"
 #include "notify/notifier.h"
 
 namespace clusterctl::api {
@@ -66,6 +68,8 @@ void add_metrics_route(Router& router, const controller::Controller& controller,
 void add_token_routes(Router& router, controller::Controller& controller);
 // Adds /v1/bmcs with the routes below it, and GET /v1/machines.
 void add_bmc_routes(Router& router, controller::Controller& controller);
+// Adds GET /v1/audit and /v1/audit/verify.
+void add_audit_routes(Router& router, controller::Controller& controller);
 // Adds /v1/backups and the routes below it.
 void add_backup_routes(Router& router, controller::Controller& controller);
 // Adds /v1/me, /v1/sign-in-codes and /v1/sessions.
@@ -76,11 +80,6 @@ void add_sign_in_routes(Router& router, const controller::Controller& controller
 void add_cluster_routes(Router& router, controller::Controller& controller,
                         const notify::Notifier* notifier, About about);
 
-// Returns the sender of the request as the controller records it.
-inline controller::Caller caller_of(const Request& request, std::string reason = "") {
-  return controller::Caller::person(request.identity.name, std::move(reason));
-}
-
 // Returns the problems of the notifier, which may be null, and of the daemon.
 std::vector<Problem> own_problems(const notify::Notifier* notifier, const About& about);
 // Adds /v1/health and /v1/workloads with the routes below them, and /v1/nodes/{n}/disk-usage.
@@ -88,6 +87,10 @@ void add_health_routes(Router& router, controller::Controller& controller);
 
 // Returns the standard response for one node, with its ETag.
 Response node_answer(const fleet::Node& node, const controller::Controller& controller);
+
+// Fails unless the job lies within the caller's scope.
+Status check_log_in_scope(const controller::Controller& controller, const Request& request,
+                          const job::Job& job);
 
 // Returns 410 "log_expired" if the job's runs are no longer kept. Returns nullopt if they are kept
 // or the job does not exist.

@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "api/authorization.h"
+#include "api/hidden_variables.h"
 #include "api/page.h"
 #include "base/log.h"
 #include "base/strings.h"
@@ -34,6 +35,7 @@ bool is_open(const Auth& auth, const http::Match& match, const Request& request)
 Response Service::handle(Request& request) const {
   const auto begin = std::chrono::steady_clock::now();
   Response response = route(request);
+  refusals_.see(request, response);
   if (request.route != kPageRoute) response.headers.emplace_back("Cache-Control", "no-store");
   response.headers.emplace_back("X-Content-Type-Options", "nosniff");
   if (controllers_ && !request.identity.name.empty())
@@ -71,6 +73,7 @@ Response Service::route(Request& request) const {
     return http::problem_response(ok.error());
   if (!parsed) return http::problem_response(parsed.error());
   Response response = http::dispatch(match, request);
+  if (!access::may(request.identity.grant, Right::kReadVariables)) hide_variables(response);
   if (response.stream) response.still_allowed = auth_.still_allowed(request.identity);
   return response;
 }

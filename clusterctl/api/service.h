@@ -9,6 +9,7 @@
 #include "api/auth.h"
 #include "api/http_types.h"
 #include "api/meters.h"
+#include "api/refusal_guard.h"
 
 namespace clusterctl::api {
 
@@ -19,10 +20,15 @@ using ControllerUrls = std::function<std::vector<std::string>()>;
 class Service {
  public:
   // `times` records the duration of each request and may be null. `controllers` feeds the
-  // header Clusterctl-Controllers, and is null on a single controller.
+  // header Clusterctl-Controllers, and is null on a single controller. `count` tells the audit
+  // of each refusal, and may be null.
   Service(const Router& router, const Auth& auth, RequestTimes* times = nullptr,
-          ControllerUrls controllers = nullptr)
-      : router_(router), auth_(auth), times_(times), controllers_(std::move(controllers)) {}
+          ControllerUrls controllers = nullptr, CountRefusal count = nullptr)
+      : router_(router),
+        auth_(auth),
+        times_(times),
+        controllers_(std::move(controllers)),
+        refusals_(std::move(count)) {}
 
   Response handle(Request& request) const;
 
@@ -33,6 +39,7 @@ class Service {
   const Auth& auth_;
   RequestTimes* const times_;
   const ControllerUrls controllers_;
+  mutable RefusalGuard refusals_;
 };
 
 }  // namespace clusterctl::api

@@ -54,10 +54,10 @@ std::string Sessions::make_pass(const http::Identity& caller, Time now) const {
   const MutexLock lock(mutex_);
   if (group_secret_.empty()) return "";
   const Time ends = std::min(now + kLifetime, caller.expires.value_or(Time::max()));
-  return access::sign_pass(
-      {access::Pass::Kind::kSession, caller.name, issuer_, now + kPassLifetime,
-       caller.name == "token" ? own_token_mark_ : caller.token, caller.read_only, ends},
-      group_secret_);
+  return access::sign_pass({access::Pass::Kind::kSession, caller.name, issuer_, now + kPassLifetime,
+                            caller.name == "token" ? own_token_mark_ : caller.token,
+                            caller.read_only, ends, caller.grant.roles, caller.login},
+                           group_secret_);
 }
 
 std::optional<http::Identity> Sessions::take_pass(std::string_view text, Time now) {
@@ -72,7 +72,10 @@ std::optional<http::Identity> Sessions::take_pass(std::string_view text, Time no
       !used_passes_.emplace(id_of(text), pass->expires + access::kPassClockDifference).second)
     return std::nullopt;
   const std::string token = by_own_token ? "" : pass->token;
-  return http::Identity{pass->who, !token.empty(), token, pass->read_only, pass->session_ends};
+  http::Identity out{pass->who, !token.empty(), token, pass->read_only, pass->session_ends};
+  out.grant.roles = pass->roles;
+  out.login = pass->login;
+  return out;
 }
 
 Result<Sessions::Secret> Sessions::open(const http::Identity& caller, Time now) {

@@ -1,9 +1,13 @@
 // Routes that tell callers who they are, and that sign a browser in and out.
+#include <set>
+
+#include "api/auth.h"
 #include "api/authorization.h"
 #include "api/page.h"
 #include "api/resources.h"
 #include "base/time.h"
 #include "controller/state/core.h"
+#include "controller/state/permission.h"
 #include "http/body.h"
 #include "http/rate_limit.h"
 
@@ -16,16 +20,51 @@ constexpr int kSignInBurst = 30;
 constexpr std::chrono::seconds kSignInInterval{1};
 constexpr size_t kMaxSignInBody = 1024;
 
+// A session outlives the process that has asked for it, so it remembers the user.
+http::Identity with_login(const Request& r) {
+  http::Identity out = r.identity;
+  out.login = login_of(r);
+  return out;
+}
+
+// Adds what the page needs in order to offer only what the caller may do.
+void add_rights(const Controller& c, const Request& r, Json& out) {
+  out["rights"] = out["job_kinds"] = Json::array();
+  for (const access::RightRule& rule : access::kRights) {
+    if (has_right(r, rule.right)) out["rights"].push_back(rule.name);
+  }
+  for (const plan::Kind& kind : plan::kinds()) {
+    const bool for_workers = !kind.makes && (kind.targets == plan::Targets::kNodes ||
+                                             kind.targets == plan::Targets::kPair);
+    if ((for_workers || r.identity.grant.scope.empty()) && has_right(r, Right::kRunJobs) &&
+        has_right(r, controller::right_for(kind)))
+      out["job_kinds"].push_back(kind.name);
+  }
+  if (r.identity.grant.scope.empty()) return;
+  const auto fleet = c.core().fleet();
+  const controller::Caller caller = caller_of(r);
+  const controller::Permission permission(caller, *fleet, c.core().catalog());
+  std::set<std::string> names;
+  for (const auto& [id, node] : fleet->nodes) {
+    if (permission.check_record(node)) names.insert(node.name);
+  }
+  out["nodes"] = names;
+}
+
 Result<Response> who_am_i(const Controller& c, const Sessions& sessions, const Request& r) {
   const auto wants_pass = r.query_bool("pass");
   if (!wants_pass) return fail(wants_pass.error());
   const http::Identity& me = r.identity;
   Json out{{"name", me.name},
-           {"read_only", me.read_only},
+           {"read_only", me.read_only || me.grant.only_reads()},
+           {"roles", me.grant.roles.words()},
+           {"scope", access::to_json(me.grant.scope)},
            {"expires", me.expires ? Json(format_time(*me.expires)) : Json()},
            {"manages_controllers", has_right(r, Right::kManageControllers)},
            {"page", page_version()}};
-  const std::string pass = *wants_pass ? sessions.make_pass(me, c.core().clock().now()) : "";
+  add_rights(c, r, out);
+  const std::string pass =
+      *wants_pass ? sessions.make_pass(with_login(r), c.core().clock().now()) : "";
   if (!pass.empty()) out["pass"] = pass;
   return Response::json(out);
 }
@@ -39,7 +78,7 @@ Result<Response> create_code(const Controller& c, Sessions& sessions, const Requ
   const auto body = http::json_body(r, true);
   if (!body) return fail(body.error());
   if (auto ok = check_keys(*body, {}, "a request for a code"); !ok) return fail(ok.error());
-  return secret_answer("code", sessions.make_code(r.identity, c.core().clock().now()));
+  return secret_answer("code", sessions.make_code(with_login(r), c.core().clock().now()));
 }
 
 Result<Response> create_session(const Controller& c, Sessions& sessions, const Request& r) {

@@ -39,8 +39,10 @@ Response standby_response(const Request& request, const Auth& auth, const Standb
   Response out = http::problem_response(error);
   // A token has fewer rights than the socket, so its holder must not get a pass.
   if (!another_leads(facts) || request.peer.transport != http::Transport::kUnix) return out;
-  const access::Pass pass{access::Pass::Kind::kSocket, caller->name, facts.self,
-                          auth.now() + access::kPassLifetime};
+  access::Pass pass{access::Pass::Kind::kSocket, caller->name, facts.self,
+                    auth.now() + access::kPassLifetime};
+  pass.roles = caller->grant.roles;
+  pass.login = login_of(request);
   Json problem = http::problem_json(error, out.status);
   problem["leader"] = {{"name", facts.leader},
                        {"url", facts.leader_url},

@@ -121,6 +121,7 @@ Noun manager_noun();
 Noun service_noun();
 Noun workload_noun();
 Noun health_noun();
+Noun audit_noun();
 Noun cluster_noun();
 Noun controller_noun();
 Noun bmc_noun();

@@ -29,7 +29,8 @@ const std::map<std::string, std::string, std::less<>> kListMembers{
     {"/v1/plans", "plans"},           {"/v1/revisions", "revisions"},
     {"/v1/managers", "managers"},     {"/v1/services", "services"},
     {"/v1/events", "events"},         {"/v1/workloads", "workloads"},
-    {"/v1/workloads/tasks", "tasks"}, {"/v1/health/checks", "checks"}};
+    {"/v1/workloads/tasks", "tasks"}, {"/v1/health/checks", "checks"},
+    {"/v1/audit", "records"}};
 
 // An empty list is valid, but a missing list means that the response is malformed.
 Result<Json> checked_list(Result<Json> answer, const std::string& path, const std::string& server) {
@@ -104,7 +105,10 @@ Result<Json> Session::get_some(const std::string& path, Query query, const std::
       const auto left = *limit - static_cast<int64_t>(list.size());
       q.emplace_back("limit", std::to_string(std::min<int64_t>(left, kPageRows)));
     }
-    if (!after.empty()) q.emplace_back("after", after);
+    if (!after.empty()) {
+      std::erase_if(q, [](const auto& given) { return given.first == "after"; });
+      q.emplace_back("after", after);
+    }
     auto answer = get(path, q);
     if (!answer) return answer;
     const Json page = field(*answer, key);

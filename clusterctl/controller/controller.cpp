@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "controller/apply/plans.h"
+#include "controller/audit.h"
 #include "controller/backups/backup_folder.h"
 #include "controller/cluster_settings.h"
 #include "controller/health/full_looks.h"
@@ -61,6 +62,10 @@ Status record_start(Edit& edit) {
                                     edit.state()->jobs.size()));
   if (edit.core().settings().restored) {
     pause_restored_jobs(*edit.state(), edit.change);
+    edit.change.audit.push_back(
+        {.who = "daemon",
+         .act = "state-restore",
+         .what = "the state was replaced by a copy; what was recorded after the copy is lost"});
   } else if (edit.core().settings().takeover) {
     orphan_open_runs(edit);
   }
@@ -75,6 +80,7 @@ struct Controller::Parts {
   explicit Parts(Deps deps) : core(std::move(deps)) {}
 
   Core core;
+  Audit audit{core};
   Tokens tokens{core};
   JoinTokens join_tokens{core};
   JoinRequests join_requests{core, join_tokens};
@@ -91,7 +97,7 @@ struct Controller::Parts {
   Health health{core, looks};
   Steppers steppers{core, [this] { return health.outages(); }};
   JobControl job_control{core, jobs, steppers};
-  Scheduler scheduler{core, presence, steppers};
+  Scheduler scheduler{core, presence, steppers, audit};
 };
 
 Controller::Controller(Deps deps) : parts_(std::make_unique<Parts>(std::move(deps))) {}
@@ -128,6 +134,7 @@ void Controller::stop() {
   parts_->full_looks.stop();
   parts_->scheduler.stop();  // before the steppers, because it would launch new ones
   parts_->steppers.stop();
+  parts_->audit.stop();
 }
 
 void Controller::hold_stages(bool hold) {
@@ -143,6 +150,9 @@ Core& Controller::core() {
 }
 const Core& Controller::core() const {
   return parts_->core;
+}
+Audit& Controller::audit() {
+  return parts_->audit;
 }
 Tokens& Controller::tokens() {
   return parts_->tokens;

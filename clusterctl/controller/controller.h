@@ -12,6 +12,7 @@
 namespace clusterctl::controller {
 
 class Adoptions;
+class Audit;
 class ClusterSettings;
 class Core;
 class Discoveries;
@@ -47,6 +48,7 @@ class Controller {
 
   Core& core();
   const Core& core() const;
+  Audit& audit();
   Tokens& tokens();
   JoinTokens& join_tokens();
   JoinRequests& join_requests();

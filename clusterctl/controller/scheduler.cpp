@@ -7,6 +7,7 @@
 
 #include "base/log.h"
 #include "controller/apply/plans.h"
+#include "controller/audit.h"
 #include "controller/jobs/former_managers.h"
 #include "controller/jobs/job_queue.h"
 #include "controller/jobs/job_retention.h"
@@ -71,6 +72,7 @@ void Scheduler::do_periodic_work(Edit& edit) {
   mark_overdue_maintenance(edit);
   presence_.commit_delayed(edit);
   backup_schedule_.queue_due_job(edit);
+  audit_.keep(edit);
 }
 
 // Delays the next round, so that a failing store is not retried in a tight loop.

@@ -12,14 +12,15 @@
 
 namespace clusterctl::controller {
 
+class Audit;
 class Core;
 class Presence;
 class Steppers;
 
 class Scheduler {
  public:
-  Scheduler(Core& core, Presence& presence, Steppers& steppers)
-      : core_(core), presence_(presence), steppers_(steppers) {}
+  Scheduler(Core& core, Presence& presence, Steppers& steppers, Audit& audit)
+      : core_(core), presence_(presence), steppers_(steppers), audit_(audit) {}
 
   void start();
   // Joins the thread. It may be called repeatedly, and without start().
@@ -39,6 +40,7 @@ class Scheduler {
   Core& core_;
   Presence& presence_;
   Steppers& steppers_;
+  Audit& audit_;
   DriftPolicy drift_policy_;
   BackupSchedule backup_schedule_;
   Guarded<bool> store_refused_;  // a job could not start or continue in this round

@@ -8,11 +8,14 @@
 #include "base/digest.h"
 #include "base/ids.h"
 #include "base/mask.h"
+#include "base/strings.h"
 #include "base/time.h"
+#include "controller/nodes/node_records.h"
 #include "controller/state/core.h"
 #include "controller/state/edit.h"
 #include "fleet/input_checks.h"
 #include "fleet/problems.h"
+#include "fleet/selector.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -40,17 +43,68 @@ Result<std::optional<Time>> read_expiry(const Json& body, Time now) {
   return std::optional<Time>(*end);
 }
 
+tl::unexpected<Error> bad_scope(std::string message, std::string hint) {
+  return fail(Code::kInvalid, "bad_scope", std::move(message), std::move(hint));
+}
+
+Result<access::Scope> read_scope(const Json& body, const catalog::Catalog& catalog) {
+  const auto given = get_object(body, "scope");
+  if (!given) return fail(given.error());
+  if (auto ok = check_keys(*given, {"selector", "host_group"}, "a scope"); !ok)
+    return fail(ok.error());
+  const auto selector = get_string(*given, "selector"), group = get_string(*given, "host_group");
+  if (!selector || !group) return fail((selector ? group : selector).error());
+  if (auto parsed = fleet::Selector::parse(*selector); !parsed) return fail(parsed.error());
+  if (auto ok = check_host_group(catalog, *group); !ok) return fail(ok.error());
+  if (!group->empty() && catalog.host_group(*group)->manager) {
+    return bad_scope(fmt::format("{} is a group of managers, and no scope covers those", *group),
+                     "give a group of workers, or make the token without a scope");
+  }
+  access::Scope out{trim(*selector), *group};
+  // An unset variable in a script must not make a token for the whole fleet.
+  if (out.empty() && body.value("scope", Json()).is_object())
+    return bad_scope("the scope is empty", "give a selector or a host group, or leave it out");
+  return out;
+}
+
+Result<access::Grant> read_grant(const Json& body, const catalog::Catalog& catalog) {
+  auto scope = read_scope(body, catalog);
+  if (!scope) return fail(scope.error());
+  access::Grant out{{}, std::move(*scope)};
+  if (!body.value("role", Json()).is_null()) {
+    const auto role = get_string(body, "role").and_then(access::role_named);
+    if (!role) return fail(role.error());
+    if (get_bool(body, "read_only").value_or(false)) {
+      return fail(Code::kInvalid, "bad_role", "a token has a role or is read-only, but not both",
+                  "the roles viewer and auditor only read");
+    }
+    out.roles.add(*role);
+  }
+  if (!out.scope.empty() && (out.roles.empty() || out.only_reads())) {
+    return bad_scope("a scope limits what a token changes, so it needs a role that changes nodes",
+                     "give the role operator, enroller or admin");
+  }
+  return out;
+}
+
+std::string grant_in_words(const access::Grant& grant) {
+  if (grant.roles.empty()) return "";
+  return fmt::format(" ({}{}{})", grant.roles.words().front(), grant.scope.empty() ? "" : " of ",
+                     grant.scope.text());
+}
+
 }  // namespace
 
 Result<NewToken> Tokens::create(const Json& body, const Caller& caller) {
   fleet::Problems problems;
-  problems.take(check_keys(body, {"name", "expires", "read_only"}, "a token"));
+  problems.take(check_keys(body, {"name", "expires", "read_only", "role", "scope"}, "a token"));
   NewToken out;
   out.token.created = core_.clock().now();
   out.token.by = caller.name();
   out.token.name = problems.take(get_string(body, "name"));
   problems.take(fleet::check_word(out.token.name, "name of a token"));
   out.token.read_only = problems.take(get_bool(body, "read_only"));
+  out.token.grant = problems.take(read_grant(body, core_.catalog()));
   out.token.expires = problems.take(read_expiry(body, out.token.created));
   if (!problems.empty()) return problems.refuse("no token is created");
   out.token.id = core_.ids().node_id();
@@ -72,8 +126,11 @@ Result<NewToken> Tokens::create(const Json& body, const Caller& caller) {
                 fmt::format("there are {} tokens", now->tokens.size()), "revoke some first");
   }
   edit.change.tokens[out.token.id] = out.token;
-  edit.change.add_event("token.created", "", "",
-                        fmt::format("{} by {}", out.token.name, caller.name()));
+  const std::string told = out.token.name + grant_in_words(out.token.grant);
+  edit.change.add_event("token.created", "", "", fmt::format("{} by {}", told, caller.name()));
+  edit.change.audit.push_back(audit_entry_of(
+      caller, fmt::format("make the {}token {} with the id {}",
+                          out.token.read_only ? "read-only " : "", told, out.token.id)));
   if (auto done = edit.commit(); !done) return fail(done.error());
   return out;
 }
@@ -90,6 +147,15 @@ Status Tokens::revoke(std::string_view ref, const Caller& caller) {
                 "clusterctl cluster token ls lists them");
   }
   edit.change.tokens[found->first] = std::nullopt;
+  for (auto [id, made] : now->join_tokens) {
+    if (made.by != "token:" + found->second.name || state_word(made, edit.now()) != "active")
+      continue;
+    made.revoked = edit.now();
+    made.revoked_by = caller.name();
+    edit.change.join_tokens[id] = std::move(made);
+  }
+  edit.change.audit.push_back(audit_entry_of(
+      caller, fmt::format("revoke the token {} with the id {}", found->second.name, found->first)));
   edit.change.add_event("token.revoked", "", "",
                         fmt::format("{} by {}", found->second.name, caller.name()));
   return edit.commit();

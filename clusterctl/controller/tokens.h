@@ -24,9 +24,11 @@ class Tokens {
  public:
   explicit Tokens(Core& core) : core_(core) {}
 
-  // `body` is {"name", "expires"?: time or duration, "read_only"?}.
+  // `body` is {"name", "expires"?: time or duration, "read_only"?, "role"?,
+  // "scope"?: {"selector"?, "host_group"?}}.
   Result<NewToken> create(const Json& body, const Caller& caller);
-  // `ref` is an id or a name. The token stops working immediately.
+  // `ref` is an id or a name. The token stops working immediately, and so do the join tokens
+  // that it has made.
   Status revoke(std::string_view ref, const Caller& caller);
 
  private:

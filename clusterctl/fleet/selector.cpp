@@ -61,4 +61,14 @@ bool Selector::matches(const std::map<std::string, std::string>& labels) const {
   });
 }
 
+bool Selector::reads_a_change(const std::map<std::string, std::string>& before,
+                              const std::map<std::string, std::string>& after) const {
+  return std::ranges::any_of(terms_, [&](const Term& t) {
+    const auto was = before.find(t.key), is = after.find(t.key);
+    if (was == before.end() || is == after.end())
+      return (was == before.end()) != (is == after.end());
+    return was->second != is->second;
+  });
+}
+
 }  // namespace clusterctl::fleet

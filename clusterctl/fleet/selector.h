@@ -16,6 +16,9 @@ class Selector {
   // Blank text selects everything.
   static Result<Selector> parse(std::string_view text);
   bool matches(const std::map<std::string, std::string>& labels) const;
+  // Returns true if a label that a term names differs between the two.
+  bool reads_a_change(const std::map<std::string, std::string>& before,
+                      const std::map<std::string, std::string>& after) const;
   bool empty() const { return terms_.empty(); }
 
  private:

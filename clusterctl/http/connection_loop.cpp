@@ -142,6 +142,7 @@ void ConnectionLoop::on_event(uint64_t id) {
     case State::kLingering:
       return discard(id, it->second);
     case State::kHandling:
+    case State::kDelaying:
       return;
   }
 }
@@ -150,6 +151,7 @@ void ConnectionLoop::on_due(uint64_t id) {
   const auto it = connections_.find(id);
   if (it == connections_.end()) return;
   Connection& c = it->second;
+  if (c.state == State::kDelaying) return begin_writing(id, c);
   if (c.state != State::kReading || c.reader.idle()) return drop(id);
   refuse(id, c, problem_response(408, "request_timeout", "the request took too long to arrive"));
 }
@@ -253,10 +255,16 @@ void ConnectionLoop::finish(uint64_t id, Connection& c, Answer answer) {
                 answer.chunked, answer.heartbeat, std::move(answer.still_allowed)});
     return drop(id);
   }
-  c.state = State::kWriting;
   c.out.push(std::move(answer.bytes));
   c.out.push(std::move(answer.body));
   c.close_after = !answer.keep_alive || draining_;
+  if (answer.delay.count() == 0 || draining_) return begin_writing(id, c);
+  c.state = State::kDelaying;
+  due_in(id, answer.delay);
+}
+
+void ConnectionLoop::begin_writing(uint64_t id, Connection& c) {
+  c.state = State::kWriting;
   due_in(id, options_.write_timeout);
   write(id, c);
 }

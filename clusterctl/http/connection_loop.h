@@ -36,6 +36,7 @@ struct Answer {
   uint64_t slot = 0;  // the hub's slot that was reserved for `stream`
   bool chunked = true, heartbeat = false;
   StillAllowed still_allowed = {};
+  std::chrono::milliseconds delay{0};
 };
 
 class ConnectionLoop {
@@ -56,7 +57,7 @@ class ConnectionLoop {
   size_t count(Transport transport) const { return counts_[static_cast<size_t>(transport)].load(); }
 
  private:
-  enum class State { kReading, kHandling, kWriting, kLingering };
+  enum class State { kReading, kHandling, kDelaying, kWriting, kLingering };
   // The progress of the TLS handshake. A connection without TLS starts at kDone.
   enum class Handshake { kAwaited, kRunning, kDone };
   struct Connection {
@@ -97,6 +98,7 @@ class ConnectionLoop {
   void expect_request(uint64_t id, Connection& c);
   void refuse(uint64_t id, Connection& c, Response response);
   void finish(uint64_t id, Connection& c, Answer answer);
+  void begin_writing(uint64_t id, Connection& c);
   void write(uint64_t id, Connection& c);
   void linger(uint64_t id, Connection& c);
   void discard(uint64_t id, Connection& c);

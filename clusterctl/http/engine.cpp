@@ -95,6 +95,7 @@ Answer Engine::serve(Work job) {
     answer.still_allowed = std::move(response.still_allowed);
   } else {
     answer.keep_alive = raw.keep_alive;
+    answer.delay = response.delay;
     ResponseWriter::Written written = writer_.write(raw, response, raw.keep_alive);
     answer.bytes = std::move(written.bytes);
     answer.body = std::move(written.body);

@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "access/role.h"
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/json.h"
@@ -61,6 +62,8 @@ struct Identity {
   std::optional<Time> expires = {};
   std::string session = {};  // id of the browser session through which the caller acts, if any
   bool standby = false;      // the caller is another controller of the group
+  access::Grant grant = {};
+  std::string login = {};  // the user behind a caller of a socket; see access::login_of()
 };
 
 struct Request {
@@ -159,6 +162,7 @@ struct Response {
   std::unique_ptr<StreamSource> stream;  // replaces `body`
   bool heartbeat = false;                // for SSE: send a comment line after 15 s of silence
   StillAllowed still_allowed = {};       // for streams; set after the handler has run
+  std::chrono::milliseconds delay{0};    // It is sent so much later, and occupies no worker.
 
   static Response json(const Json& value, int status = 200);
   // Sends text that is already JSON.

@@ -5,6 +5,12 @@
 namespace clusterctl::http {
 
 bool RateLimit::admit(const std::string& address, Steady::time_point now) {
+  return reserve(address, std::chrono::milliseconds(0), now).has_value();
+}
+
+std::optional<std::chrono::milliseconds> RateLimit::reserve(const std::string& address,
+                                                            std::chrono::milliseconds longest,
+                                                            Steady::time_point now) {
   MutexLock lock(mutex_);
   if (full_at_.size() >= addresses_) {
     std::erase_if(full_at_, [&](const auto& entry) { return entry.second <= now; });
@@ -16,9 +22,10 @@ bool RateLimit::admit(const std::string& address, Steady::time_point now) {
   }
   Steady::time_point& full = full_at_.try_emplace(address, now).first->second;
   const Steady::time_point next = std::max(full, now) + interval_;
-  if (next - now > interval_ * burst_) return false;
+  const auto wait = std::chrono::ceil<std::chrono::milliseconds>(next - now - interval_ * burst_);
+  if (wait > longest) return std::nullopt;
   full = next;
-  return true;
+  return std::max(wait, std::chrono::milliseconds(0));
 }
 
 Status check_rate(RateLimit& limit, const Request& r) {

@@ -22,6 +22,12 @@ class RateLimit {
 
   // Returns false if the address has exceeded its limit.
   bool admit(const std::string& address, Steady::time_point now = Steady::now()) EXCLUDES(mutex_);
+  // Admits a request that can wait. Returns how long it must, or nullopt if that would be more than
+  // `longest`.
+  std::optional<std::chrono::milliseconds> reserve(const std::string& address,
+                                                   std::chrono::milliseconds longest,
+                                                   Steady::time_point now = Steady::now())
+      EXCLUDES(mutex_);
 
  private:
   const int burst_;

@@ -40,8 +40,13 @@ Notifier::Notifier(Options options, std::vector<Receiver> receivers, const Sourc
       clock_(clock) {
   const MutexLock lock(mutex_);
   for (Receiver& r : receivers) {
-    lanes_.emplace_back();
-    lanes_.back().to = std::move(r);
+    const bool wants_audit = r.events.erase(kAudit) > 0;
+    if (!r.events.empty()) lanes_.emplace_back().to = r;
+    if (!wants_audit || !options_.audit) continue;
+    r.name += "/audit";
+    r.events = {kAudit};
+    lanes_.emplace_back().to = std::move(r);
+    lanes_.back().is_audit = true;
   }
 }
 
@@ -49,11 +54,12 @@ Status Notifier::start() {
   auto cursors = ledger_.load();
   if (!cursors) return fail(cursors.error());
   const MutexLock lock(mutex_);
-  const uint64_t last = source_.since(UINT64_MAX - 1, 1).last;
   for (Lane& lane : lanes_) {
+    const uint64_t last = source_of(lane).since(UINT64_MAX - 1, 1).last;
+    const uint64_t start = lane.is_audit ? source_of(lane).since(0, 1).lost_to : last;
     const auto known = cursors->find(lane.to.name);
     // A store from a backup may be behind the cursor.
-    lane.settled = known == cursors->end() ? last : std::min(known->second, last);
+    lane.settled = known == cursors->end() ? start : std::min(known->second, last);
     lane.read = lane.settled;
   }
   save();
@@ -71,7 +77,7 @@ milliseconds Notifier::turn(const std::vector<Outcome>& outcomes) {
   for (Lane& lane : lanes_) {
     read_events(lane);
     if (lane.ticket) continue;
-    drop_expired(lane);
+    if (!lane.is_audit) drop_expired(lane);
     const Steady now = options_.now();
     while (!lane.ticket && !lane.waiting.empty() && lane.due <= now) send(lane);
     if (!lane.ticket && !lane.waiting.empty())
@@ -83,7 +89,10 @@ milliseconds Notifier::turn(const std::vector<Outcome>& outcomes) {
 
 void Notifier::read_events(Lane& lane) {
   while (true) {
-    const Source::Page page = source_.since(lane.read, kPage);
+    // Records of the audit wait in the store until there is room for them.
+    const size_t room = options_.queue - std::min(options_.queue, lane.waiting.size());
+    const Source::Page page =
+        source_of(lane).since(lane.read, lane.is_audit ? std::min(kPage, room) : kPage);
     if (page.lost_to > lane.read) {
       drop(lane, page.lost_to - lane.read, "are no longer kept");
       lane.read = page.lost_to;
@@ -123,7 +132,7 @@ void Notifier::take(Lane& lane, const Outcome& outcome) {
   lane.last_error = error;
   lane.last_failed = clock_.now();
   ++lane.failures;
-  if (lane.attempts >= options_.max_attempts) {
+  if (lane.attempts >= options_.max_attempts && !lane.is_audit) {
     drop(lane, 1, fmt::format("were tried {} times", lane.attempts));
     return settle(lane);
   }
@@ -162,7 +171,11 @@ void Notifier::drop_expired(Lane& lane) {
 void Notifier::send(Lane& lane) {
   const Event& event = lane.waiting.front();
   if (lane.body.empty()) {
-    const auto told = source_.describe(event.seq);
+    const auto told = source_of(lane).describe(event.seq);
+    if (!told && lane.is_audit && ++lane.attempts < options_.max_attempts) {
+      lane.due = options_.now() + delay_after(lane.attempts, options_);  // The store may be busy.
+      return;
+    }
     if (!told) {
       drop(lane, 1, "are no longer kept");
       return settle(lane);
@@ -182,8 +195,9 @@ Post Notifier::make_post(const Lane& lane, const Event& event) const {
   post.proxy = lane.to.proxy;
   post.body = lane.body;
   // The id is stable across restarts, so that a receiver can detect duplicates.
-  const std::string id =
-      sha256_hex(fmt::format("{}/{}/{}", source_.fleet_id(), lane.to.name, event.seq));
+  // After a restore the audit uses numbers again, so there the record itself counts.
+  const std::string id = sha256_hex(fmt::format("{}/{}/{}{}", source_.fleet_id(), lane.to.name,
+                                                event.seq, lane.is_audit ? lane.body : ""));
   const auto seconds =
       std::chrono::floor<std::chrono::seconds>(clock_.now()).time_since_epoch().count();
   const std::string timestamp = std::to_string(seconds);

@@ -4,6 +4,9 @@
 // is sent only when the previous one is settled. If an answer is lost, the delivery is repeated
 // with the same id.
 //
+// The audit is a second log with cursors of its own. A receiver gets all of its records, also those
+// from before it was configured, and none is ever dropped for waiting too long.
+//
 // It is passive: one thread calls start() and turn() (in the daemon, see notify_thread.h). view()
 // may be called from any thread.
 #pragma once
@@ -57,6 +60,7 @@ struct Options {
   // Returns a random number from 0 to 1. It shortens a delay by up to half, so that daemons do not
   // all retry at once.
   std::function<double()> chance = [] { return 0.0; };
+  const Source* audit = nullptr;  // null: no receiver gets the audit
 };
 
 class Notifier {
@@ -78,6 +82,7 @@ class Notifier {
  private:
   struct Lane {
     Receiver to;
+    bool is_audit = false;
     uint64_t read = 0;     // the last event read from the source
     uint64_t settled = 0;  // the cursor
     std::deque<Event> waiting;
@@ -92,6 +97,9 @@ class Notifier {
     bool unsaved = false;  // something was settled since the last save
   };
 
+  const Source& source_of(const Lane& lane) const {
+    return lane.is_audit ? *options_.audit : source_;
+  }
   void read_events(Lane& lane) REQUIRES(mutex_);
   void take(Lane& lane, const Outcome& outcome) REQUIRES(mutex_);
   void settle(Lane& lane) REQUIRES(mutex_);

@@ -148,7 +148,7 @@ const std::vector<std::string>& event_types() {
                                                   "node.condition", "node.presence",
                                                   "node.returned",  "node.maintenance_overdue",
                                                   "node.health",    kRaised,
-                                                  kCleared};
+                                                  kCleared,         kAudit};
   return kTypes;
 }
 

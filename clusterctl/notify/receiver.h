@@ -24,7 +24,10 @@ struct Receiver {
   std::string proxy;          // empty: none, whatever the environment says
 };
 
-// Returns the types of fleet events (openapi.json) that can be sent.
+// A receiver with this among its events gets the records of the audit.
+inline constexpr const char* kAudit = "audit";
+
+// Returns the types of fleet events (openapi.json) that can be sent, and kAudit.
 const std::vector<std::string>& event_types();
 
 // Parses the `notifications` setting, a list of {url, secret_file, name?, events?, ca_file?,

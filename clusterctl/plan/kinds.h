@@ -135,6 +135,13 @@ enum class BudgetCheck {
   kAlways
 };
 
+// Says which right a caller with a role needs for the job (controller/state/permission.h).
+enum class Weight {
+  kCluster,     // It works on the whole cluster, or sets a version. Only an admin may run it.
+  kMembership,  // It adds or removes nodes or their services. An admin with a scope may too.
+  kUpkeep       // It sets no variable and deletes no data, so operators may run it.
+};
+
 // One row of the table. A row must list its columns in this order.
 struct Kind {
   // The `kind` of requests and job records. It is stored, so it must never change.
@@ -224,6 +231,7 @@ struct Kind {
   bool defaults_to_all = false;
   // The aim of the job is to switch power, as a verb of `clusterctl node power`.
   bool switches = false;
+  Weight weight = Weight::kCluster;
 };
 
 // Returns all kinds in table order.

@@ -297,9 +297,14 @@ class Daemon:
     def token(self):
         return (self.directory / "token").read_text().strip()
 
-    def ask(self, method, path, body=None, headers=None, via="unix"):
-        """One request as it is: `body` is text or bytes."""
+    def ask(self, method, path, body=None, headers=None, via="unix", source=None):
+        """One request as it is: `body` is text or bytes. `source` is the loopback address from which it comes."""
         connection = self.connection(via)
+        connection.source_address = source and (source, 0)
+        return self.ask_on(connection, method, path, body, headers)
+
+    @staticmethod
+    def ask_on(connection, method, path, body, headers):
         try:
             connection.request(method, path, body=body, headers=headers or {})
             answer = connection.getresponse()

@@ -84,6 +84,14 @@ SCENES = {
     ("docs/hardware.md", "Remove a dead machine"): Scene(
         SCANNED + orders(down=["node3"]), after='test "$(<bmc.orders)" = off; nodes_are Decommissioned node3; nodes_are Allocated node7'),
     ("docs/access.md", "Tokens"): Scene(after="clusterctl node check node7; answers jobs/last '.initiator == \"token:ann\"'", shows="node9"),
+    ("docs/roles.md", "Give somebody a role"): Scene(
+        "add_cluster; clusterctl node label 'node[4-5]' rack=a", codes=(77,),
+        after="nodes_are Allocated node4 '.spec.availability == \"drain\"'; nodes_are Allocated node6 '.spec.availability == \"active\"'"),
+    ("docs/audit.md", "Who did it?"): Scene(
+        "add_cluster 7; clusterctl node commission node7 --yes; clusterctl node decommission node7 --yes --reason 'disk failed'; clusterctl node rm node7", shows="disk failed"),
+    ("docs/audit.md", "Verify it"): Scene("add_cluster", shows="the audit is intact"),
+    ("docs/audit.md", "Send it elsewhere"): Scene(
+        "(umask 077; openssl rand -hex 32 >/etc/clusterctl/hook.secret)", after="answers notifications '.receivers[0].name == \"archive/audit\"'"),
     ("docs/apply.md", "From an existing inventory"): Scene(before="", after="""
         nodes_are Allocated 'node[1-3]' '.spec.host_group == "service-master" and .spec.ssh.user == "ops"'
         nodes_are Allocated node4 '.spec.host_group == "service-worker"'

@@ -215,6 +215,10 @@ def tour_of_ways_in(daemon):
     assert daemon.get("/v1/tokens?limit=1").ok()["next"] == "reader"
     daemon.get("/v1/tokens?after=reader").ok()
     daemon.ask("DELETE", "/v1/tokens/reader").ok(204)
+    scoped = daemon.send("POST", "/v1/tokens", {"name": "rack", "role": "operator", "scope": {"selector": "rack=r1"}}).ok(201)
+    daemon.get("/v1/me", headers={"Authorization": "Bearer " + scoped["token"]}, via="tls").ok()
+    daemon.get("/v1/audit?after=" + daemon.get("/v1/audit?limit=1").ok()["next"]).ok()
+    daemon.get("/v1/audit/verify?anchor=1:" + "0" * 64).ok()
     daemon.send("PATCH", "/v1/cluster", {"accept_policy": "manual"}).ok()
     token = new_token(daemon, uses=5)
     joined = [daemon.send("POST", "/v1/join", announcement(token["token"], n, requested={"host_group": "service-worker", "labels": {"rack": "r1"}})).ok() for n in (1, 2)]
@@ -284,7 +288,7 @@ def test_every_answer_is_as_described_and_everything_described_exists(stopped):
     assert sorted(name for name in contract.fields_never_seen() if not name.startswith(("JobRequest.", "Controller"))) == ["Job.later", "Job.resumed_by", "Plan.later", "Plan.stages.about"]
 
 
-@pytest.mark.parametrize("path", ["/v1/nodes", "/v1/jobs", "/v1/plans", "/v1/revisions", "/v1/managers", "/v1/services", "/v1/notifications", "/v1/events", "/v1/tokens", "/v1/join-tokens"])
+@pytest.mark.parametrize("path", ["/v1/nodes", "/v1/jobs", "/v1/plans", "/v1/revisions", "/v1/managers", "/v1/services", "/v1/notifications", "/v1/events", "/v1/tokens", "/v1/join-tokens", "/v1/audit"])
 def test_bad_pages_are_400(daemon, path):
     for query in ("limit=0", "limit=-1", "limit=x", "limit=", "limit=99999999", "limit=1&limit=2", "after=1&after=2"):
         daemon.get("%s?%s" % (path, query)).problem(400)

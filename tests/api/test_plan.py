@@ -24,7 +24,7 @@ def test_small_commands_plan_and_change_nothing(fleet):
 PLANLESS = {"node ls", "node inspect", "node get", "node history", "job ls", "job inspect", "job logs", "job wait", "job cancel", "job pause", "cluster info", "global get",
             "inventory export", "inventory import", "service ls", "revision ls", "manager ls", "plan", "status", "events", "ui", "version", "completion", "serve", "cluster init", "cluster join", "cluster leave", "cluster token",
             "backup", "restore", "config get", "config set", "context ls", "context set", "context rm", "context use",
-            "bmc add", "bmc ls", "bmc update", "bmc rm", "bmc machines",
+            "bmc add", "bmc ls", "bmc update", "bmc rm", "bmc machines", "audit ls", "audit verify",
             "node disk", "workload ls", "workload ps", "health explain", "health mute", "health unmute",
             *("controller " + verb for verb in ("ls", "enable", "token", "join", "step-down", "rm", "disable"))}
 

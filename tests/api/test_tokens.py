@@ -10,6 +10,7 @@ import time
 
 import pytest
 
+from callers import SOURCES
 from harness import BINARY, SLOW, wait_for
 
 METHODS = ("get", "put", "post", "patch", "delete")
@@ -68,7 +69,7 @@ def test_every_route_refuses_who_has_no_right(reached):
                 continue
             body = None if method == "get" else "{}"
             given = dict(headers, **({} if body is None else {"Content-Type": "application/json"}))
-            daemon.ask(method.upper(), target, body, given, via=via).problem(status, code)
+            daemon.ask(method.upper(), target, body, given, via=via, source=next(SOURCES)).problem(status, code)
             refused += 1
     assert refused > 300
     assert world(daemon) == before
@@ -178,7 +179,7 @@ def test_tokens_outlive_the_daemon(daemon):
     daemon.get("/v1/nodes", headers=bearer(gone["token"]), via="tcp").problem(401, "wrong_token")
     listed = daemon.get("/v1/tokens").ok()["tokens"]
     assert listed == [{key: value for key, value in kept.items() if key != "token"}]
-    assert set(listed[0]) == {"id", "kind", "name", "read_only", "by", "created", "expires"}
+    assert set(listed[0]) == {"id", "kind", "name", "read_only", "role", "scope", "by", "created", "expires"}
 
 
 @pytest.mark.parametrize("body, code", [

@@ -9,7 +9,7 @@ ROOMS = ["access", "api", "base", "controller", "http", "job", "plan", "fleet", 
 WORD = r'"([a-z]+(?:_[a-z0-9]+)*)"'
 # What these say reaches nobody by its code: it is read at start, or becomes the text of a failed run. Nor does what contiv's routes say
 # (api/compat): those answer text.
-TEXT_ONLY = ["access/authority.cpp", "access/certificate.cpp", "access/private_file.cpp", "http/tls.cpp", "ansible/render.cpp", "ansible/events.cpp", "ansible/facts.cpp", "ansible/hints.cpp", "ansible/private_key.cpp", "ansible/ssh_args.cpp", "http/listener.cpp",
+TEXT_ONLY = ["access/authority.cpp", "access/certificate.cpp", "access/private_file.cpp", "access/socket_access.cpp", "http/tls.cpp", "ansible/render.cpp", "ansible/events.cpp", "ansible/facts.cpp", "ansible/hints.cpp", "ansible/private_key.cpp", "ansible/ssh_args.cpp", "http/listener.cpp",
              "base/error.cpp", "base/files.cpp", "base/process.cpp", "base/text_file.cpp", "base/yaml.cpp", "base/yaml_mistakes.cpp", "base/yaml_scalars.cpp", "notify/receiver.cpp",
              "store/sqlite_store.cpp", "store/sqlite_store_open.cpp", "store/sealing_keys.cpp", "store/kept_files.cpp", "notify/ledger.cpp",
              "lead/etcd_process.cpp"]
@@ -29,6 +29,7 @@ ELSEWHERE = {
     "nodes_gone": (REASON, '"nodes_gone"'), "cannot_move": ("409", '"cannot_move"'), "data_stays": (WARNING, "move it to shared storage"),
     **{code: (WARNING, '"%s"' % code) for code in ("secrets_in_clear", "sealing_unfinished", "sealing_key_gone")},
     "no_sealing_key": ("422", '"no_sealing_key"'), "no_tls": ("422", '"no_tls"'), "in_group": ("409", '"in_group"'), "no_standby": ("409", '"no_standby"'), "not_last": ("409", '"not_last"'),
+    **{code: (WARNING, '"%s"' % code) for code in ("audit_altered", "audit_missing", "audit_anchor")},
     # The role swarm reports these.
     "displaced": (WARNING, "note_displaced"), "label_taken": (WARNING, "note_displaced"), "labels_not_sent": (WARNING, "sends_labels"),
 }

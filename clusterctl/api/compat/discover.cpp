@@ -66,7 +66,7 @@ Result<Response> discover_addrs(controller::Controller& c, const Request& reques
 }  // namespace
 
 void add_discover_route(Router& router, controller::Controller& c) {
-  router.post("/discover/nodes", Right::kRunContivJobs,
+  router.post("/discover/nodes", Right::kDiscover,
               [&c](const Request& r) { return discover_addrs(c, r); });
 }
 

@@ -119,6 +119,7 @@ void add_info_routes(Router& router, Controller& c) {
       "/info/job/{label}", Right::kReadLogs, [&c, timelines](const Request& r) -> Result<Response> {
         const auto job = find_job(c, r.param("label"));
         if (!job) return fail(job.error());
+        if (auto ok = check_log_in_scope(c, r, **job); !ok) return fail(ok.error());
         const Json timeline = job::is_final((*job)->state) ? Json::object() : timelines->of(**job);
         return Response::json(job_view(**job, task_of(**job, timeline), log_lines(c, **job)));
       });
@@ -127,6 +128,7 @@ void add_info_routes(Router& router, Controller& c) {
              [&c, tails](const Request& r) -> Result<Response> {
                const auto job = find_job(c, r.param("label"));
                if (!job) return fail(job.error());
+               if (auto ok = check_log_in_scope(c, r, **job); !ok) return fail(ok.error());
                if (auto gone = log_expired(c, (*job)->id)) return std::move(*gone);
                return follow_text(tails, (*job)->id, last_line);
              });

@@ -56,8 +56,8 @@ Result<Response> take_event(Controller& c, const Request& request) {
       names.push_back({trim(*get_string(node, "label")), trim(*get_string(node, "serial"))});
     }
   }
-  const auto seen =
-      c.presence().report({{"name", lower(*name)}, {"nodes", std::move(nodes)}}, std::move(names));
+  const auto seen = c.presence().report({{"name", lower(*name)}, {"nodes", std::move(nodes)}},
+                                        std::move(names), caller_of(request));
   if (!seen) return fail(seen.error());
   return done();
 }

@@ -14,6 +14,7 @@
 #include "base/strings.h"
 #include "controller/jobs/jobs.h"
 #include "controller/state/core.h"
+#include "controller/state/permission.h"
 #include "fleet/input_checks.h"
 #include "fleet/words.h"
 #include "plan/plan.h"
@@ -179,6 +180,16 @@ Status check_no_active_job(const Controller& c) {
   return {};
 }
 
+// This comes before contiv's own checks, whose phrases would hide the reason.
+Status check_allowed(const Controller& c, const controller::Caller& caller, const std::string& kind,
+                     const Body& body) {
+  const auto fleet = c.core().fleet();
+  std::vector<std::string> ids;
+  for (const fleet::Node* node : find_all(*fleet, kind, body.nodes).value_or(Nodes()))
+    ids.push_back(node->id);
+  return controller::Permission(caller, *fleet, c.core().catalog()).check_nodes(ids);
+}
+
 Result<Response> work(Controller& c, JobGate& gate, const std::string& kind,
                       const Request& request) {
   auto body = read_body(request);
@@ -186,15 +197,18 @@ Result<Response> work(Controller& c, JobGate& gate, const std::string& kind,
   // A node in the URL overrides the nodes in the body.
   if (const auto it = request.params.find("name"); it != request.params.end())
     body->nodes = {it->second};
+  const controller::Caller caller = caller_of(request);
+  if (auto ok = check_allowed(c, caller, kind, *body); !ok) return fail(ok.error());
   MutexLock lock(gate.mutex);
   if (auto ok = check_no_active_job(c); !ok) return fail(ok.error());
   const auto refuse = [&](Error error) {
-    if (!leaves_workers_alone(c, kind, *body)) return fail(std::move(error));
+    if (error.code == Code::kForbidden || !leaves_workers_alone(c, kind, *body))
+      return fail(std::move(error));
     return fail(with_phrase_of_missing_manager(std::move(error), kind));
   };
   const auto wanted = job_request(c, kind, *body);
   if (!wanted) return refuse(wanted.error());
-  const auto accepted = c.jobs().create(*wanted, caller_of(request), "");
+  const auto accepted = c.jobs().create(*wanted, caller, "");
   if (!accepted) return refuse(with_phrase_of_code(accepted.error()));
   return done().with("Location", "/v1/jobs/" + accepted->job->id);
 }
@@ -206,8 +220,10 @@ void add_work_routes(Router& router, Controller& c) {
   for (const Transition& transition : transitions()) {
     const std::string kind(transition.kind);
     const auto handler = [&c, gate, kind](const Request& r) { return work(c, *gate, kind, r); };
-    router.post("/" + kind + "/nodes", Right::kRunContivJobs, handler);
-    router.post("/" + kind + "/node/{name}", Right::kRunContivJobs, handler);
+    const Right needed = controller::right_for(plan::kind_of(kind));
+    const Right right = needed == Right::kRunJobs ? Right::kRunContivJobs : needed;
+    router.post("/" + kind + "/nodes", right, handler);
+    router.post("/" + kind + "/node/{name}", right, handler);
   }
 }
 

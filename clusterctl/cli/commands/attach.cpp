@@ -194,6 +194,19 @@ int show_pause(Session& session, const Json& job) {
   return has_paused_after_canaries(job) ? kExitOk : detached(session, text(job, "id"));
 }
 
+// Waits like follow_job() for a caller that may not read the job's output.
+Result<std::optional<int>> wait_without_log(Session& session, Json& job) {
+  const std::string id = text(job, "id");
+  while (!is_final_state(text(job, "state"))) {
+    session.timer.sleep(milliseconds{500});
+    if (session.terminal.interrupted()) return detached(session, id);
+    auto now = get_with_retry(session, "/v1/jobs/" + client::escape(id));
+    if (!now) return fail(now.error());
+    job = std::move(*now);
+  }
+  return std::nullopt;
+}
+
 // Returns the exit code, or nullopt after it has replaced `job` with the job's final record.
 Result<std::optional<int>> follow_job(Session& session, Json& job, bool resumed, size_t& used) {
   const std::string id = text(job, "id"), path = "/v1/jobs/" + client::escape(id);
@@ -229,6 +242,7 @@ Result<std::optional<int>> follow_job(Session& session, Json& job, bool resumed,
   view.erase();
   // Only a job that has ended can lack its log, which a new leader may not have copied.
   const bool lacks_log = !ended && ended.error().reason == "log_expired";
+  if (!ended && ended.error().code == Code::kForbidden) return wait_without_log(session, job);
   if (!ended && !lacks_log) {
     Error error = ended.error();
     error.hint = fmt::format("the job keeps running; clusterctl job wait {} watches it again", id);

@@ -1,6 +1,7 @@
 // The command `cluster token create|ls|revoke`, for API tokens and, with --join, join tokens.
 #include <fmt/format.h>
 
+#include "access/role.h"
 #include "cli/cells.h"
 #include "cli/commands/bulk.h"
 #include "cli/commands/cluster_commands.h"
@@ -13,6 +14,17 @@
 namespace clusterctl::cli {
 namespace {
 
+// The text has no spaces, so that scripts find the later columns where they were.
+std::string access_of(const Json& token) {
+  std::string out = text(token, "role");
+  if (out.empty()) return field(token, "read_only") == true ? "read" : "all";
+  for (const char* key : {"host_group", "selector"}) {
+    if (const std::string part = text(field(token, "scope"), key); !part.empty()) out += ":" + part;
+  }
+  std::erase(out, ' ');
+  return out;
+}
+
 class ClusterToken final : public Command {
  public:
   ClusterToken() : Command("token", "Create, list and revoke API tokens and join tokens") {
@@ -21,11 +33,19 @@ class ClusterToken final : public Command {
         "An API token lets a person or program use the API over TCP. Its name appears in jobs,\n"
         "history and logs. A join token (--join) only lets new machines run\n"
         "clusterctl cluster join.\n\n"
+        "Roles:\n"
+        "  viewer    reads, but no variables and no logs\n"
+        "  auditor   reads everything but backups, also the audit\n"
+        "  operator  drains, maintains, reboots, patches and repairs; reads logs\n"
+        "  enroller  adds, discovers and accepts machines; makes join tokens\n"
+        "  admin     may do everything but manage tokens and controllers\n\n"
+        "--selector and --host-group limit what the token changes to those workers.\n\n"
         "A token is shown only once, when it is created; the daemon stores just a digest.\n\n"
         "A revoked token stops working at once, but work already started continues. You can\n"
         "revoke a leaked token by passing the token itself; its secret part is not sent.\n\n"
         "Examples:\n"
         "  clusterctl cluster token create --name ci --expires 30d\n"
+        "  clusterctl cluster token create --name ann --role operator --selector rack=a\n"
         "  clusterctl cluster token create --join --uses 20 --expires 2h\n"
         "  clusterctl cluster token create --name dashboard --read-only -q > token\n"
         "  clusterctl cluster token revoke ci";
@@ -41,12 +61,20 @@ class ClusterToken final : public Command {
             "2027-01-31T00:00:00Z; default: "
             "never (with --join: a lifetime of at most 30d, default 24h)");
     o.flag("--read-only", read_only_, "for create: the token can read but not change anything");
+    o.value("--role", "ROLE", role_, "for create: the token's role; default: root on every node")
+        .choices = access::role_words();
+    o.value("-l,--selector", "SELECTOR", selector_,
+            "for create --role: only the workers with these labels: k=v,k2!=v2");
+    o.value("-g,--host-group", "GROUP", host_group_,
+            "for create --role: only the workers of this host group");
     o.flag("--join", join_, "manage join tokens instead of API tokens");
     o.number("--uses", "N", uses_,
              "for create --join: how many machines may use the token; default: 1");
   }
 
   Result<int> run(Session& session) override {
+    if ((join_ || action_ != "create") && !(role_ + selector_ + host_group_).empty())
+      return usage("--role, --selector and --host-group are only for creating an API token");
     if (join_) return run_join(session);
     if (uses_) return usage("--uses requires create --join");
     if (action_ == "create") return create(session);
@@ -80,6 +108,9 @@ class ClusterToken final : public Command {
     Json body{{"name", name_}};
     if (!expires_.empty()) body["expires"] = expires_;
     if (read_only_) body["read_only"] = true;
+    if (!role_.empty()) body["role"] = role_;
+    if (!selector_.empty()) body["scope"]["selector"] = selector_;
+    if (!host_group_.empty()) body["scope"]["host_group"] = host_group_;
     auto made = session.call("POST", "/v1/tokens", std::move(body));
     if (!made) return fail(made.error());
     if (const auto token = session.required_text(*made, "token"); !token)
@@ -119,8 +150,7 @@ class ClusterToken final : public Command {
         continue;
       }
       table.add_cells(
-          {text(t, "id"), text(t, "name"), text(t, "kind"),
-           field(t, "read_only") == true ? "read" : "all",
+          {text(t, "id"), text(t, "name"), text(t, "kind"), access_of(t),
            field(t, "expires").is_null() ? "never" : time_cell(field(t, "expires"), now),
            time_cell(field(t, "created"), now), text(t, "by")});
     }
@@ -147,7 +177,7 @@ class ClusterToken final : public Command {
     return results.end();
   }
 
-  std::string action_, name_, expires_;
+  std::string action_, name_, expires_, role_, selector_, host_group_;
   std::vector<std::string> names_;
   std::optional<int64_t> uses_;
   bool read_only_ = false, join_ = false;

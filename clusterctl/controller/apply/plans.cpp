@@ -15,6 +15,7 @@
 #include "controller/state/change.h"
 #include "controller/state/core.h"
 #include "controller/state/edit.h"
+#include "controller/state/permission.h"
 #include "controller/vars/secrets.h"
 #include "controller/vars/unknown_words.h"
 #include "fleet/node.h"
@@ -50,10 +51,11 @@ Result<std::shared_ptr<const StoredPlan>> plan_of_key(const Edit& edit, const st
 }
 
 // Plans a single job request. Fills in `stored`, its secret `values` and the answer `shown`.
-Status plan_job(Core& core, const State& now, const Json& body, StoredPlan& stored,
-                std::map<std::string, Json>& values, Json& shown) {
+Status plan_job(Core& core, const State& now, const Json& body, const Caller& caller,
+                StoredPlan& stored, std::map<std::string, Json>& values, Json& shown) {
   auto request = plan::parse_request(body);
   if (!request) return fail(request.error());
+  if (auto ok = check_may_request(core, caller, *request); !ok) return ok;
   if (auto ok = check_request_values(core, *request); !ok) return ok;
   const auto survey = survey_for(core, *request);
   auto plan = plan_request(core, now, *request, survey ? &*survey : nullptr);
@@ -76,11 +78,39 @@ Status plan_job(Core& core, const State& now, const Json& body, StoredPlan& stor
   return {};
 }
 
+bool has_key(const Json& value, std::string_view key) {
+  return value.contains(key) ||
+         (value.is_structured() &&
+          std::ranges::any_of(value, [key](const Json& inner) { return has_key(inner, key); }));
+}
+
+// A desired state can hold variables, and its difference shows the present ones. So a caller that
+// may not set them can only preview changes of records, as the commands of nodes do.
+Status check_may_plan(const Caller& caller, const PlanRequest& request) {
+  const bool only_previews = request.changes.is_object() && request.dry_run && !request.work &&
+                             !request.prune && !has_key(request.changes, "vars") &&
+                             !has_key(request.changes, "globals");
+  if (!request.job.is_null() || only_previews) return {};
+  return caller.need(access::Right::kSetVariables, "the plan is of a desired state");
+}
+
+// Refuses the preview as the change itself would be, and drops what it tells of variables.
+Status limit_preview(Core& core, const Caller& caller, plan::Difference& d) {
+  if (!caller.grant().is_limited()) return {};
+  Edit edit(core, caller);
+  put_record_changes(edit, d);
+  for (plan::NodeDifference& node : d.nodes) {
+    std::erase_if(node.fields, [](const auto& one) { return one.field.starts_with("vars"); });
+  }
+  return Permission(caller, *edit.fleet(), core.catalog()).check_change(edit.change);
+}
+
 }  // namespace
 
 Result<Json> Plans::create(const Json& body, const Caller& caller, Idempotency* idempotency) {
   auto request = read_plan_request(body);
   if (!request) return fail(request.error());
+  if (auto ok = check_may_plan(caller, *request); !ok) return fail(ok.error());
   const std::string digest = request_digest("POST /v1/plans", body);
   if (idempotency && !idempotency->key.empty()) {
     // This comes before planning, which would find nothing to do after the plan was applied.
@@ -95,7 +125,7 @@ Result<Json> Plans::create(const Json& body, const Caller& caller, Idempotency* 
   std::map<std::string, Json> values;  // secret values by their final names
   Json shown;
   if (!request->job.is_null()) {
-    if (auto done = plan_job(core_, *now, request->job, stored, values, shown); !done)
+    if (auto done = plan_job(core_, *now, request->job, caller, stored, values, shown); !done)
       return fail(done.error());
   } else {
     DesiredStateReader reader(*now, core_.catalog(), core_.secret_names(), core_.variables().types,
@@ -111,6 +141,7 @@ Result<Json> Plans::create(const Json& body, const Caller& caller, Idempotency* 
     values = reader.take_values();
     auto d = difference_to(core_, *now, *wanted, stored.new_ids);
     if (!d) return fail(d.error());
+    if (auto ok = limit_preview(core_, caller, *d); !ok) return fail(ok.error());
     if (auto ok = foresee_steps(core_, request->look, *d); !ok) return fail(ok.error());
     for (Problem& warning : reader.take_warnings()) d->warnings.push_back(std::move(warning));
     warn_of_unknown_variables(*d, core_.variables().known);
@@ -171,6 +202,10 @@ Result<AppliedPlan> Plans::apply(std::string_view ref, const Caller& caller,
   if (!found && *made) return created_object_gone("the jobs of plan " + **made);
   if (!found) return fail(found.error());
   StoredPlan stored = **found;
+  if (stored.wanted) {
+    if (auto ok = caller.need(access::Right::kSetVariables, "the plan is of a desired state"); !ok)
+      return fail(ok.error());
+  }
   if (stored.applied) return AppliedPlan{stored.id, stored.jobs, true};  // asked for twice
   const auto now = edit.state();
   if (auto fits = check_pins(stored, *now); !fits) return fail(fits.error());

@@ -13,6 +13,7 @@
 #include "controller/state/core.h"
 #include "controller/state/edit.h"
 #include "controller/state/idempotency.h"
+#include "controller/state/permission.h"
 #include "controller/vars/secrets.h"
 #include "fleet/snapshot.h"
 #include "job/rolling.h"
@@ -28,6 +29,10 @@ using std::chrono::seconds;
 tl::unexpected<Error> already_ended(const job::Job& job) {
   return fail(Code::kConflict, "ended",
               fmt::format("job {} has ended: {}", job.id, to_word(job.state)));
+}
+
+Status check_may_steer(const Core& core, const Caller& caller, const job::Job& job) {
+  return Permission(caller, *core.fleet(), core.catalog()).check_job(job);
 }
 
 // A gate is the moment before a planned stage; in rolling work, before a batch.
@@ -116,6 +121,7 @@ Result<Accepted> withdraw_pause(Edit& edit, job::Job job, bool dry_run, const Or
 Result<job::Job> JobControl::cancel(std::string_view ref, bool immediately, const Caller& caller) {
   const auto found = jobs_.find(ref);
   if (!found) return fail(found.error());
+  if (auto ok = check_may_steer(core_, caller, **found); !ok) return fail(ok.error());
   Edit edit(core_, caller);
   const auto stored = core_.job((*found)->id);
   job::Job job = stored ? *stored : **found;
@@ -148,6 +154,7 @@ Result<job::Job> JobControl::cancel(std::string_view ref, bool immediately, cons
 Result<job::Job> JobControl::pause(std::string_view ref, const Caller& caller) {
   const auto found = jobs_.find(ref);
   if (!found) return fail(found.error());
+  if (auto ok = check_may_steer(core_, caller, **found); !ok) return fail(ok.error());
   Edit edit(core_, caller);
   const auto stored = core_.job((*found)->id);
   job::Job job = stored ? *stored : **found;
@@ -188,8 +195,10 @@ Result<Accepted> JobControl::continue_job(std::string_view ref, const job::Selec
        {"timeout", what.limits.timeout.value_or(seconds(0)).count()},
        {"silence_timeout", what.limits.silence_timeout.value_or(seconds(0)).count()}});
   std::optional<plan::Survey> survey;
-  if (const auto old = jobs_.find(ref); old && dry_run && what.look)
-    survey = survey_for_continuation(core_, **old, what);
+  if (const auto old = jobs_.find(ref)) {
+    if (auto ok = check_may_steer(core_, caller, **old); !ok) return fail(ok.error());
+    if (dry_run && what.look) survey = survey_for_continuation(core_, **old, what);
+  }
   Edit edit(core_, caller);
   const auto made = edit.find_key(key, digest);
   if (!made) return fail(made.error());
@@ -208,6 +217,7 @@ Result<Accepted> JobControl::continue_job(std::string_view ref, const job::Selec
   const auto now = edit.state();
   const auto request = continuation_request(*now, old, what);
   if (!request) return fail(request.error());
+  if (auto ok = check_may_request(core_, caller, *request); !ok) return fail(ok.error());
   auto plan = plan::make_plan(*now->fleet, core_.catalog(), *request);
   if (!plan) return fail(plan::limit_overrides(plan.error(), {}));
   if (dry_run) {

@@ -13,6 +13,7 @@
 #include "controller/nodes/node_records.h"
 #include "controller/nodes/secret_records.h"
 #include "controller/nodes/spec_overrides.h"
+#include "controller/state/permission.h"
 #include "controller/vars/unknown_words.h"
 #include "controller/vars/variable_types.h"
 #include "fleet/backups.h"
@@ -45,6 +46,10 @@ std::string duplicate_hint(const job::Job& job, const plan::Request& request) {
 }
 
 }  // namespace
+
+Status check_may_request(const Core& core, const Caller& caller, const plan::Request& request) {
+  return Permission(caller, *core.fleet(), core.catalog()).check_request(request);
+}
 
 Status check_request_values(const Core& core, const plan::Request& request) {
   if (auto ok = check_capabilities(request.capabilities, core.catalog(), *core.fleet()); !ok)

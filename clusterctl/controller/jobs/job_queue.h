@@ -25,6 +25,9 @@ struct Origin {
   const State* state = nullptr;  // the state in which that job has ended, unless it is committed
 };
 
+// Checks the caller's roles and scope. It comes before a survey, which already reaches the nodes.
+Status check_may_request(const Core& core, const Caller& caller, const plan::Request& request);
+
 // Checks the request's capabilities and the names and types of its variables.
 Status check_request_values(const Core& core, const plan::Request& request);
 

@@ -58,6 +58,7 @@ Result<Accepted> Jobs::create(const Json& body, const Caller& caller, const std:
                               const IfMatch& if_match) {
   auto request = plan::parse_request(body);
   if (!request) return fail(request.error());
+  if (auto ok = check_may_request(core_, caller, *request); !ok) return fail(ok.error());
   if (auto ok = check_request_values(core_, *request); !ok) return fail(ok.error());
 
   if (!request->from_backup.empty()) scan_backups(core_);  // It may just have been copied here.

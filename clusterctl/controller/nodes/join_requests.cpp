@@ -41,10 +41,10 @@ std::string leave_digest(const State& now, const std::string& id) {
 }
 
 // Nothing is committed for an unknown node, so its name does not matter.
-Caller leaving_node(const fleet::Snapshot& fleet, const std::string& id) {
+Caller leaving_node(const fleet::Snapshot& fleet, const std::string& id, const Trace& trace) {
   const auto node = fleet.nodes.find(id);
   const std::string name = node == fleet.nodes.end() ? "unknown" : node->second.name;
-  return Caller::person("node:" + name, "it asks to leave");
+  return Caller::person("node:" + name, "it asks to leave", trace);
 }
 
 // A token counts machines, not requests, so a repeated join does not use it up.
@@ -82,7 +82,7 @@ void report_refusal(Edit& edit, const fleet::Announcement& machine, const Error&
 
 }  // namespace
 
-Result<Joined> JoinRequests::join(const Json& body) {
+Result<Joined> JoinRequests::join(const Json& body, const Trace& trace) {
   // This comes first, so that a caller without a token learns nothing.
   auto token = tokens_.authenticate(body);
   if (!token) return fail(token.error());
@@ -97,7 +97,7 @@ Result<Joined> JoinRequests::join(const Json& body) {
                 "the controller has no SSH key of its own for the machine to authorize",
                 "set ssh.private_key in the daemon's configuration and restart it");
   }
-  Edit edit(core_, Caller::person("join:" + token->id));
+  Edit edit(core_, Caller::person("join:" + token->id, "", trace));
   token = tokens_.authenticate(body);  // another machine may have used it up
   if (!token) return fail(token.error());
   const Time now = edit.now();
@@ -134,7 +134,7 @@ Result<Joined> JoinRequests::join(const Json& body) {
   return out;
 }
 
-Result<bool> JoinRequests::leave(const Json& body) {
+Result<bool> JoinRequests::leave(const Json& body, const Trace& trace) {
   if (auto ok = check_keys(body, {"node", "secret", "dry_run"}, "a request to leave"); !ok)
     return fail(ok.error());
   const auto id = get_string(body, "node"), secret = get_string(body, "secret");
@@ -142,7 +142,7 @@ Result<bool> JoinRequests::leave(const Json& body) {
   if (!secret) return fail(secret.error());
   const auto dry_run = get_bool(body, "dry_run");
   if (!dry_run) return fail(dry_run.error());
-  Edit edit(core_, leaving_node(*core_.fleet(), *id));
+  Edit edit(core_, leaving_node(*core_.fleet(), *id, trace));
   const auto now = edit.state();
   const auto it = now->fleet->nodes.find(*id);
   // All callers without the secret get the same answer, which hides whether the node exists.

@@ -6,6 +6,7 @@
 
 #include "base/error.h"
 #include "base/json.h"
+#include "controller/state/caller.h"
 #include "fleet/join.h"
 #include "fleet/node.h"
 
@@ -28,11 +29,11 @@ class JoinRequests {
   // Takes the body of POST /v1/join. Fails with kUnauthenticated without a valid token, otherwise
   // with kInvalid or kConflict. A refusal does not use up the token. A conflict is recorded as an
   // event, and another host key also as a condition of the node.
-  Result<Joined> join(const Json& body);
+  Result<Joined> join(const Json& body, const Trace& trace = {});
   // Takes the body of POST /v1/join/leave: {"node", "secret", "dry_run"}. Returns true if the
   // machine is no longer a member. Otherwise operators see its request as a condition of the node.
   // A dry run only reports whether the machine is already out.
-  Result<bool> leave(const Json& body);
+  Result<bool> leave(const Json& body, const Trace& trace = {});
 
  private:
   Core& core_;

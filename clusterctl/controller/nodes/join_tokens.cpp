@@ -90,6 +90,8 @@ Result<NewJoinToken> JoinTokens::create(const Json& body, const Caller& caller) 
   t.by = caller.name();
   t.created = time;
   t.expires = time + *life;
+  if (const auto maker = now->tokens.find(caller.trace().token); maker != now->tokens.end())
+    t.expires = std::min(t.expires, maker->second.expires.value_or(t.expires));
   t.uses = *uses;
   const std::string& ca = core_.settings().ca_fingerprint;
   made.text = access::format({ca.empty() ? access::no_authority() : ca, t.id, secret});

@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "catalog/catalog.h"
+#include "controller/state/audit_record.h"
 #include "fleet/identity.h"
 #include "fleet/recognize.h"
 
@@ -27,6 +28,7 @@ struct Report {
   bool discovered = true;  // false if the machines have disappeared
   std::vector<fleet::Sighting> machines;
   std::vector<fleet::MonitorName> names;  // none, or one for each machine
+  AuditEntry audit;                       // its sender
   // The thread that processes the report fills these in, under the controller's lock.
   std::vector<Seen> seen;
   Status result;

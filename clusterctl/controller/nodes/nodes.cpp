@@ -10,6 +10,7 @@
 #include "controller/nodes/secret_records.h"
 #include "controller/state/core.h"
 #include "controller/state/edit.h"
+#include "controller/state/permission.h"
 #include "controller/vars/secrets.h"
 #include "controller/vars/unknown_words.h"
 #include "controller/vars/variable_types.h"
@@ -24,6 +25,17 @@
 #include "plan/plan.h"
 
 namespace clusterctl::controller {
+namespace {
+
+// The commit would refuse a node outside the scope too, but a dry run must not look allowed.
+Result<const fleet::Node*> within_reach(const Edit& edit, Result<const fleet::Node*> found) {
+  if (!found) return found;
+  const Permission permission(edit.caller(), *edit.fleet(), edit.core().catalog());
+  if (auto ok = permission.check_record(**found); !ok) return fail(ok.error());
+  return found;
+}
+
+}  // namespace
 
 Result<fleet::Node> Nodes::add(const Json& body, const Caller& caller, Idempotency* idempotency) {
   auto request = fleet::parse_new_node(body);
@@ -70,7 +82,7 @@ Result<fleet::Node> Nodes::patch(std::string_view ref, const Json& patch, const 
                                  const Caller& caller) {
   Edit edit(core_, caller);
   const auto snapshot = edit.fleet();
-  const auto found = snapshot->find(ref);
+  const auto found = within_reach(edit, snapshot->find(ref));
   if (!found) return fail(found.error());
   if (auto ok = check_version("node " + (*found)->name, (*found)->resource_version, if_match); !ok)
     return fail(ok.error());
@@ -79,6 +91,9 @@ Result<fleet::Node> Nodes::patch(std::string_view ref, const Json& patch, const 
   Json hidden = patch;
   if (patch.is_object() && patch.contains("spec") && patch["spec"].is_object() &&
       patch["spec"].contains("vars") && patch["spec"]["vars"].is_object()) {
+    // Whether the answer is a refusal must not tell whether a guessed value is the stored one.
+    if (auto ok = caller.need(access::Right::kSetVariables); !ok && !patch["spec"]["vars"].empty())
+      return fail(ok.error());
     if (auto ok = ansible::check_var_names(patch["spec"]["vars"], "spec.vars"); !ok)
       return fail(ok.error());
     if (auto ok = check_types(patch["spec"]["vars"], core_.variables().types, "spec.vars"); !ok)
@@ -114,7 +129,7 @@ Result<fleet::Node> Nodes::patch(std::string_view ref, const Json& patch, const 
 Status Nodes::remove(std::string_view ref, const IfMatch& if_match, const Caller& caller) {
   Edit edit(core_, caller);
   const auto now = edit.state();
-  const auto found = now->fleet->find_to_remove(ref);
+  const auto found = within_reach(edit, now->fleet->find_to_remove(ref));
   if (!found) return fail(found.error());
   const fleet::Node& node = **found;
   if (auto ok = check_version("node " + node.name, node.resource_version, if_match); !ok) return ok;
@@ -136,7 +151,7 @@ Result<fleet::Node> Nodes::confirm_hardware(std::string_view ref, const IfMatch&
                                             const Caller& caller, bool dry_run) {
   Edit edit(core_, caller);
   const auto now = edit.state();
-  const auto found = now->fleet->find(ref);
+  const auto found = within_reach(edit, now->fleet->find(ref));
   if (!found) return fail(found.error());
   if (auto ok = check_version("node " + (*found)->name, (*found)->resource_version, if_match); !ok)
     return fail(ok.error());
@@ -161,7 +176,7 @@ Result<fleet::Node> Nodes::rename(std::string_view ref, const Json& body, const 
   if (auto ok = check_not_reserved(core_.catalog(), name); !ok) return fail(ok.error());
   Edit edit(core_, caller);
   const auto now = edit.state();
-  const auto found = now->fleet->find(ref);
+  const auto found = within_reach(edit, now->fleet->find(ref));
   if (!found) return fail(found.error());
   const std::string id = (*found)->id, was = (*found)->name;
   if (auto ok = check_version("node " + (*found)->name, (*found)->resource_version, if_match); !ok)

@@ -30,11 +30,12 @@ void keep_name(const fleet::MonitorName& name, const fleet::Recognized& found,
 
 }  // namespace
 
-Result<std::vector<Seen>> Presence::report(const Json& body,
-                                           std::vector<fleet::MonitorName> names) {
+Result<std::vector<Seen>> Presence::report(const Json& body, std::vector<fleet::MonitorName> names,
+                                           const Caller& caller) {
   auto report = parse_report(body, core_.catalog());
   if (!report) return fail(report.error());
   if (report->discovered) report->names = std::move(names);
+  report->audit = audit_entry_of(caller, "a monitor has added the nodes or changed their records");
   reports_.push(&*report);
   // The commit may hold the reports of several senders, so none of them is its author.
   Edit edit(core_, Caller::daemon("monitor"));
@@ -71,8 +72,15 @@ void Presence::process(Edit& edit, Report& report, fleet::Snapshot& fleet) {
     if (const auto it = fleet.nodes.find(found.node); it != fleet.nodes.end())
       seen.node = it->second.name;
     report.seen.push_back(std::move(seen));
+    for (const std::string& id : changed) {
+      const fleet::Node* old = latest_record(edit, id);
+      const fleet::Node& node = fleet.nodes.at(id);
+      if (!old || old->spec != node.spec) report.audit.nodes.emplace_back(node.name, id);
+    }
     put_changed_nodes(edit, fleet, std::move(changed));
   }
+  // Mere presence is no act, and a monitor reports it all day.
+  if (!report.audit.nodes.empty()) edit.change.audit.push_back(report.audit);
 }
 
 // Returns false if only the node's presence has changed and the node is flapping. The change is

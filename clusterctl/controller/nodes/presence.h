@@ -27,7 +27,8 @@ class Presence final : public monitor::Fleet {
 
   // Takes the body of POST /v1/monitor/event. Concurrent calls share one commit. The nodes keep
   // `names`, which has one entry for each machine of the body, or none.
-  Result<std::vector<Seen>> report(const Json& body, std::vector<fleet::MonitorName> names = {});
+  Result<std::vector<Seen>> report(const Json& body, std::vector<fleet::MonitorName> names = {},
+                                   const Caller& caller = Caller::daemon("monitor"));
 
   std::shared_ptr<const fleet::Snapshot> fleet() const override;
   // Stores the prober's findings in order, in commits of a bounded size.

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "access/api_token.h"
+#include "controller/state/audit_record.h"
 #include "controller/state/event_log.h"
 #include "controller/state/history.h"
 #include "controller/state/idempotency.h"
@@ -56,6 +57,9 @@ struct Change {
   std::map<std::string, std::optional<fleet::Machines>> machines = {};  // by the name of their BMC
   // A look has found these nodes as they were. Their newer times are published but not stored.
   std::map<std::string, fleet::Node> confirmed_nodes = {};
+  // The commit adds the entries for a person's change, unless there are some, and those for jobs.
+  std::vector<AuditEntry> audit = {};
+  std::optional<AuditCut> audit_cut = std::nullopt;
   bool folds_events = false;  // see fold_events(); the nodes' histories keep every entry
 
   // `node` is a name and `job` an id; either may be empty.

@@ -2,6 +2,7 @@
 
 #include "controller/state/history.h"
 #include "controller/state/open_rotations.h"
+#include "controller/state/permission.h"
 #include "controller/state/ssh_keys.h"
 
 namespace clusterctl::controller {
@@ -23,6 +24,11 @@ Status Core::commit(Edit& edit, Change change) {
                 "this daemon shows a trial copy of a backup and changes nothing",
                 "ask the live controller, or restore the backup without --trial");
   }
+  const auto before = state();
+  const Caller& caller = edit.caller();
+  if (auto ok = Permission(caller, *before->fleet, catalog()).check_change(change); !ok) return ok;
+  for (AuditEntry& entry : audit_entries_of(*before, change, caller, audit_log().job_traces()))
+    change.audit.push_back(std::move(entry));
   follow_rotations(*state(), catalog(), clock().now(), change);
   const bool changes_keys = change.secrets.contains(kSshKeyRing);
   DerivedConditions& derived = derived_.get(edit);

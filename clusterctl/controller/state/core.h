@@ -55,6 +55,7 @@ class Core {
 
   EventLog& events() { return events_; }
   const EventLog& events() const { return events_; }
+  const AuditLog& audit_log() const { return writer_.audit(); }
   const Counters& counters() const { return counters_; }
   Wakeup& wakeup() { return wakeup_; }
   std::counting_semaphore<>& survey_slots() { return survey_slots_; }

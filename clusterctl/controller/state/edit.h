@@ -40,7 +40,8 @@ class Edit {
 
   // Stores `change` durably, all or nothing, and then publishes the new state. In either case
   // `change` is empty afterwards and the lock is still held, so another commit may follow.
-  // A caller who is a person becomes the author of each commit.
+  // A caller who is a person becomes the author of each commit, must be allowed to make the change
+  // (permission.h), and is recorded in the audit.
   Status commit();
   void discard() { change = {}; }
 

@@ -192,6 +192,7 @@ constexpr RecordKind kRecordKinds[] = {
 };
 
 Status read_record(const store::Record& record, Collected& out) {
+  if (record.key.starts_with(kAuditPrefix)) return {};  // AuditLog reads them on demand.
   auto value = parse_json(record.value, "record " + record.key, 64);
   if (!value) return damaged(value.error());
   for (const RecordKind& kind : kRecordKinds) {

@@ -18,6 +18,7 @@ struct Settings {
 
   int max_parallel_runs = 2;  // urgent jobs (job/locks.h) do not count
   size_t keep_jobs = 500;     // number of ended jobs that are kept, with their logs
+  std::chrono::days keep_audit{400};
   job::RunDefaults run_defaults;
   look::Settings looks;
   fleet::OwnHost own_host;  // the machine that the daemon runs on; empty if unknown

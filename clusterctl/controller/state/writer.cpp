@@ -35,6 +35,7 @@ Status Writer::load() {
     oldest_seq_ = stored->events.front().seq;
     last_seq_ = stored->events.back().seq;
   }
+  audit_.load(*records, stored->state);
   keys_.apply(stored->keys);
   events_.append(stored->events);
   publish(std::move(stored->state));
@@ -100,7 +101,9 @@ Status Writer::commit(Change change) {
   put_history(change, batch);
   put_revision(change, batch);
   put_events(change, batch);
+  AuditEnds audit_ends = audit_.put(change, clock_.now(), batch);
   if (auto done = journal_.commit(batch.operations()); !done) return done;
+  audit_.committed(change, std::move(audit_ends));
   if (!change.events.empty()) last_seq_ = change.events.back().seq;
   if (last_seq_ >= EventLog::kKept)
     oldest_seq_ = std::max(oldest_seq_, last_seq_ - EventLog::kKept + 1);

@@ -9,6 +9,7 @@
 
 #include "base/annotations.h"
 #include "base/clock.h"
+#include "controller/state/audit_log.h"
 #include "controller/state/change.h"
 #include "controller/state/event_log.h"
 #include "controller/state/journal.h"
@@ -20,7 +21,11 @@ class Writer {
  public:
   // `own_host` is copied into every snapshot and is not stored.
   Writer(store::Store& store, const Clock& clock, EventLog& events, fleet::OwnHost own_host = {})
-      : journal_(store), clock_(clock), events_(events), own_host_(std::move(own_host)) {}
+      : journal_(store),
+        audit_(store),
+        clock_(clock),
+        events_(events),
+        own_host_(std::move(own_host)) {}
 
   // Rolls an unfinished large change forward, then reads everything. Damage is an Error.
   Status load();
@@ -30,6 +35,7 @@ class Writer {
   Result<std::vector<store::Record>> load(std::string_view prefix) { return journal_.load(prefix); }
 
   const KeyTable& keys() const { return keys_; }
+  const AuditLog& audit() const { return audit_; }
 
   // See Journal.
   std::optional<Error> trouble() const { return journal_.trouble(); }
@@ -43,6 +49,7 @@ class Writer {
   void publish(State state) EXCLUDES(mutex_);
 
   Journal journal_;
+  AuditLog audit_;
   const Clock& clock_;
   EventLog& events_;
   const fleet::OwnHost own_host_;

@@ -76,4 +76,22 @@ std::optional<Json> Notifications::describe(uint64_t seq) const {
   return out;
 }
 
+notify::Source::Page AuditSource::since(uint64_t seq, size_t limit) const {
+  const AuditEnds ends = core_.audit_log().ends();
+  Page out;
+  out.last = ends.last;
+  if (seq + 1 < ends.first) out.lost_to = ends.first - 1;
+  for (uint64_t n = std::max(seq + 1, ends.first); n <= ends.last && out.events.size() < limit; ++n)
+    out.events.push_back({n, {}, notify::kAudit});
+  return out;
+}
+
+std::optional<Json> AuditSource::describe(uint64_t seq) const {
+  const auto record = core_.audit_log().record(seq);
+  if (!record) return std::nullopt;
+  const auto fleet = core_.fleet();
+  return Json{{"audit", *record},
+              {"cluster", {{"id", fleet->cluster.id}, {"name", fleet->cluster.name}}}};
+}
+
 }  // namespace clusterctl::controller

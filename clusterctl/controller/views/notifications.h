@@ -21,4 +21,17 @@ class Notifications final : public notify::Source {
   const Health& health_;
 };
 
+// Supplies the records of the audit, each under its own number.
+class AuditSource final : public notify::Source {
+ public:
+  explicit AuditSource(const Core& core) : core_(core) {}
+
+  Page since(uint64_t seq, size_t limit) const override;
+  std::optional<Json> describe(uint64_t seq) const override;
+  std::string fleet_id() const override { return core_.fleet()->cluster.id; }
+
+ private:
+  const Core& core_;
+};
+
 }  // namespace clusterctl::controller

@@ -327,6 +327,19 @@ status:
   json: ["status"]
   refuse: ["status x"]
   complete: ["status --w"]
+audit:
+  show: ["audit --act node-add --limit 2", "audit --who nobody"]
+  json: ["audit --act node-add --limit 1"]
+  refuse: ["audit --since yesterday", "audit --all --limit 3"]
+  complete: ["audit ", "audit --outcome "]
+audit ls:
+  show: ["audit ls --node m1 --act commission"]
+  refuse: ["audit ls x"]
+  complete: ["audit ls --node m"]
+audit verify:
+  json: ["audit verify"]
+  refuse: ["audit verify --anchor 7"]
+  complete: ["audit verify --"]
 events:
   show: ["events --since {seq}"]
   refuse: ["events --since x"]

@@ -6,9 +6,11 @@
 #include <set>
 
 #include "api/compat/compat.h"
+#include "api/hidden_variables.h"
 #include "api/resources.h"
 #include "api/service.h"
 #include "base/digest.h"
+#include "base/strings.h"
 #include "controller/fixture.h"
 
 namespace clusterctl::api {
@@ -157,6 +159,8 @@ TEST_F(RightsTest, AReadOnlyTokenGetsOnlyReadingSigningInAndDryRuns) {
     if (route.method == "GET") expected.insert("GET " + route.pattern);
   }
   expected.erase("GET /v1/backups/{b}/archive");  // It holds the secrets of the cluster.
+  expected.erase("GET /v1/audit");  // Such a token keeps the rights that it was made with.
+  expected.erase("GET /v1/audit/verify");
   for (const std::string& route : kRoutesOfStandbys) expected.erase(route);
   EXPECT_EQ(always, expected);
   const auto also = [&](const std::string& query, const std::string& body) {
@@ -189,6 +193,77 @@ TEST_F(RightsTest, AReadOnlyTokenIsRefusedBeforeOtherMistakesAreReported) {
   const Json problem = Json::parse(ask(reader, "POST", "/v1/jobs").body);
   EXPECT_EQ(problem["detail"], "the token ann is for reading only");
   EXPECT_EQ(problem["hint"], "it may ask for a dry run");
+}
+
+TEST_F(RightsTest, EachRouteThatChangesSomethingHasAWordInTheAudit) {
+  std::set<std::string> without;
+  for (const http::Route& route : router_.routes()) {
+    const std::string name = route.method + " " + route.pattern;
+    if (route.method != "GET" && route.right != Right::kRunContivJobs &&
+        route.right != Right::kChangeMembers && controller::act_of_route(name) == name)
+      without.insert(name);
+  }
+  EXPECT_THAT(without,
+              UnorderedElementsAre("POST /v1/sessions", "DELETE /v1/sessions/current",
+                                   "POST /v1/sign-in-codes", "POST /v1/nodes/{n}/disk-usage"));
+}
+
+TEST_F(RightsTest, TheManualListsEachRight) {
+  std::string table;
+  for (const access::RightRule& rule : access::kRights) {
+    if (rule.standbys) continue;
+    const std::string roles =
+        rule.roles == access::kEveryRole ? "all" : join(rule.roles.words(), ", ");
+    table += fmt::format("| `{}` | {} | {} | {} |\n", rule.name, rule.allows, roles,
+                         rule.scoped == access::Scoped::kYes ? "yes" : "no");
+  }
+  const std::string manual = read_file(SOURCE_DIR "/docs/roles.md", 1 << 20).value_or("");
+  EXPECT_TRUE(manual.ends_with("| --- |\n" + table)) << "docs/roles.md must end with:\n" << table;
+}
+
+TEST_F(RightsTest, AnAddressThatIsRefusedAgainAndAgainIsSlowedAndNobodyElse) {
+  std::vector<std::string> counted;
+  const Auth auth(options_);
+  const Service service(router_, auth, nullptr, nullptr,
+                        [&](const controller::Caller& caller, const std::string&) {
+                          counted.push_back(caller.trace().from);
+                        });
+  const auto from = [&](const std::string& address, const std::string& token) {
+    Request request;
+    request.method = "GET";
+    request.target = "/v1/nodes";
+    request.peer = {.transport = http::Transport::kTcp, .address = address + ":4711", .groups = {}};
+    request.headers.add("Host", "localhost");
+    request.headers.add("Authorization", "Bearer " + token);
+    return service.handle(request);
+  };
+  size_t delayed = 0, attempts = 1;
+  for (Response answer; (answer = from("10.0.0.9", "wrong")).status != 429; ++attempts) {
+    ASSERT_LT(attempts, 100000u);
+    ASSERT_EQ(answer.status, 401);
+    ASSERT_LE(answer.delay, RefusalGuard::kLongestDelay);
+    ASSERT_TRUE(attempts > RefusalGuard::kBurst || answer.delay.count() == 0);
+    delayed += answer.delay.count() > 0;
+  }
+  EXPECT_GE(delayed, 20u);
+  EXPECT_EQ(counted, std::vector<std::string>(attempts, "10.0.0.9"));
+  EXPECT_EQ(from("10.0.0.9", own_).status, 200);
+  EXPECT_EQ(from("10.0.0.9", own_).delay.count(), 0);
+  EXPECT_EQ(from("10.0.0.10", "wrong").delay.count(), 0);
+}
+
+TEST(HiddenVariables, ValuesGoAndEverythingElseStays) {
+  const auto hidden = [](const Json& value) {
+    return Json::parse(with_hidden_variables(dump_json(value)));
+  };
+  const Json vars{{"dsn", "a\"}{\\"}, {"deep", {{"vars", {{"x", 1}}}}}};
+  const Json without{{"dsn", kHiddenValue}, {"deep", kHiddenValue}};
+  EXPECT_EQ(hidden({{"a", {{{"vars", vars}}, {{"inventory_vars", vars}, {"z", 1}}}}}),
+            Json({{"a", {{{"vars", without}}, {{"inventory_vars", without}, {"z", 1}}}}}));
+  const Json harmless{
+      {"text", R"("vars":{"a":1})"}, {"navars", {{"a", 1}}}, {"vars", Json::object()}};
+  EXPECT_EQ(hidden(harmless), harmless);
+  EXPECT_EQ(with_hidden_variables(R"({"vars":{"cut":"sec)"), R"({"vars":{})");
 }
 
 }  // namespace

@@ -30,7 +30,9 @@ class FairnessTest : public EngineTest {
       order_.push_back(request.target);
     }
     while (request.target == "/held" && held_) fakes::pause();
-    return EngineTest::handle(request);
+    Response response = EngineTest::handle(request);
+    if (request.target == "/late") response.delay = std::chrono::seconds(3);
+    return response;
   }
   std::vector<std::string> order() {
     const std::lock_guard lock(mutex_);
@@ -87,6 +89,19 @@ TEST_F(FairnessTest, KeptHalfSentAndFollowingConnectionsOutliveAFlood) {
   feed_->push("data: still here\n\n");
   EXPECT_TRUE(follower.receive_until("still here"));
   EXPECT_TRUE(alive());
+}
+
+TEST_F(FairnessTest, ADelayedAnswerWaitsForItsTimeAndHoldsNoWorker) {
+  options_.workers = 1;
+  start();
+  RawClient& slowed = stranger();
+  deliver(slowed, get("/late"));
+  EXPECT_EQ(tcp().ask(get("/")).status, 200);
+  EXPECT_EQ(order().front(), "/late");
+  EXPECT_FALSE(slowed.readable(0));
+  advance(std::chrono::seconds(3));
+  EXPECT_EQ(slowed.answer().status, 200);
+  EXPECT_EQ(slowed.ask(get("/")).status, 200);
 }
 
 TEST_F(FairnessTest, HandshakesOutliveAFlood) {

@@ -368,5 +368,35 @@ TEST_F(NotifierTest, ShowsNoSecretAndNoPath) {
   EXPECT_THAT(notifier_->problems()[0].hint, Not(HasSubstr("very-secret-path")));
 }
 
+TEST_F(NotifierTest, TheAuditArrivesWholeHoweverLongTheReceiverIsDown) {
+  FakeSource audit;
+  for (uint64_t n = 1; n <= 7; ++n) audit.events[n] = {n, {}, kAudit};
+  options_.audit = &audit;
+  options_.queue = 2;
+  options_.max_attempts = 3;
+  receivers_[0].events = {kAudit};
+  start();
+  const auto answer = [&](int status) {
+    Outcome outcome;
+    outcome.ticket = transport_.posts.back().ticket;
+    outcome.status = status;
+    turn({outcome});
+  };
+  for (int day = 0; day < 5; ++day) {
+    answer(500);
+    clock_.advance(std::chrono::hours(24));
+    steady_.advance(std::chrono::hours(24));
+    turn();
+  }
+  std::vector<int> arrived;
+  for (int i = 0; i < 7; ++i) {
+    arrived.push_back(Json::parse(transport_.posts.back().body)["seq"]);
+    answer(204);
+    if (i == 3) start();
+  }
+  EXPECT_THAT(arrived, ElementsAre(1, 2, 3, 4, 5, 6, 7));
+  EXPECT_EQ(ledger_.cursors, (Cursors{{"a/audit", 7}}));
+}
+
 }  // namespace
 }  // namespace clusterctl::notify

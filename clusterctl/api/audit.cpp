@@ -1,0 +1,92 @@
+// These routes list and verify the audit.
+#include "controller/audit.h"
+
+#include <fmt/format.h>
+
+#include "api/fields.h"
+#include "api/resources.h"
+#include "base/duration.h"
+#include "base/numbers.h"
+#include "base/strings.h"
+#include "base/time.h"
+#include "controller/state/core.h"
+#include "http/paging.h"
+#include "http/problem.h"
+
+namespace clusterctl::api {
+namespace {
+
+// Reads a time, a day, or a duration that ends now.
+Result<std::optional<Time>> read_moment(const Request& request, const std::string& key, Time now) {
+  const std::string text = request.query_string(key);
+  if (text.empty()) return std::optional<Time>();
+  const char* time_of_day = key == "since" ? "T00:00:00Z" : "T23:59:59.999Z";
+  for (const std::string& spelling : {text, text + time_of_day}) {
+    if (const auto time = parse_time(spelling)) return std::optional(*time);
+  }
+  if (const auto ago = parse_duration_within(text, {.most = std::chrono::days(36500)}))
+    return std::optional<Time>(now - *ago);
+  return fail(Code::kInvalid, "bad_time",
+              fmt::format("\"{}\" is no value of {}", truncate_utf8(one_line(text), 80), key),
+              "give an age such as 12h or 30d, a day such as 2027-01-31, or a time in UTC");
+}
+
+Result<Response> list_audit(controller::Controller& c, const Request& r) {
+  const auto page = http::read_page(r, 100, 1000);
+  const auto after = page ? http::number_cursor(*page) : fail(page.error());
+  if (!after) return fail(after.error());
+  const Time now = c.core().clock().now();
+  const auto since = read_moment(r, "since", now), until = read_moment(r, "until", now);
+  if (!since || !until) return fail((since ? until : since).error());
+  const auto oldest_first = r.query_bool("oldest_first");
+  if (!oldest_first) return fail(oldest_first.error());
+  auto found =
+      c.audit().find({lower(r.query_string("node")), r.query_string("who"), r.query_string("act"),
+                      r.query_string("outcome"), r.query_string("from"), r.query_string("job"),
+                      *since, *until, *after, *oldest_first, page->limit});
+  if (!found) return fail(found.error());
+  Json out;
+  if (found->more) out["next"] = plain_text(found->records.back().value("number", Json(0)));
+  out["records"] = std::move(found->records);
+  return list_answer(r, std::move(out), "records");
+}
+
+Result<std::optional<controller::AuditAnchor>> read_anchor(const std::string& text) {
+  if (text.empty()) return std::optional<controller::AuditAnchor>();
+  const auto parts = split(lower(text), ':');
+  const int64_t number = parse_whole_number(parts.front()).value_or(0);
+  if (parts.size() == 2 && number > 0 && parts[1].size() == 64 &&
+      parts[1].find_first_not_of("0123456789abcdef") == std::string::npos)
+    return std::optional(controller::AuditAnchor{static_cast<uint64_t>(number), parts[1]});
+  return fail(Code::kInvalid, "bad_anchor",
+              fmt::format("\"{}\" is no anchor", truncate_utf8(one_line(text), 100)),
+              "give NUMBER:HASH of a record, as clusterctl audit verify prints it");
+}
+
+Result<Response> verify_audit(const controller::Controller& c, const Request& r) {
+  const auto anchor = read_anchor(r.query_string("anchor"));
+  const auto verdict = anchor ? c.core().audit_log().verify(*anchor) : fail(anchor.error());
+  if (!verdict) return fail(verdict.error());
+  const controller::AuditEnds& ends = verdict->ends;
+  return Response::json(
+      {{"intact", verdict->problems.empty()},
+       {"first", ends.first},
+       {"last", ends.last},
+       {"checked", verdict->checked},
+       {"anchor", ends.last == 0 ? "" : fmt::format("{}:{}", ends.last, ends.hash)},
+       {"keep_days", c.core().settings().keep_audit.count()},
+       {"problems", http::warnings_json(verdict->problems)}});
+}
+
+}  // namespace
+
+void add_audit_routes(Router& router, controller::Controller& c) {
+  router.get(
+      "/v1/audit", Right::kReadAudit, [&c](const Request& r) { return list_audit(c, r); },
+      http::paged(
+          {"node", "who", "act", "outcome", "from", "job", "since", "until", "oldest_first"}));
+  router.get("/v1/audit/verify", Right::kReadAudit,
+             [&c](const Request& r) { return verify_audit(c, r); }, {"anchor"});
+}
+
+}  // namespace clusterctl::api

@@ -1,0 +1,226 @@
+#include "controller/state/permission.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "base/name_ranges.h"
+#include "base/strings.h"
+#include "fleet/name_index.h"
+
+namespace clusterctl::controller {
+namespace {
+
+using access::Right;
+
+// Stages that undo a failure follow from the planned ones, which the caller was allowed to run.
+plan::Plan planned_work_of(const job::Job& job) {
+  plan::Plan out;
+  out.work.roles = job.work.roles;
+  out.work.changes = job.work.changes;
+  for (const job::NodeOutcome& n : job.nodes) out.targets.push_back(n.node);
+  for (const job::StageStatus& stage : job.stages) {
+    if (!stage.added_to_undo) out.stages.push_back(stage.def);
+  }
+  return out;
+}
+
+// A machine that waits to be accepted belongs to no scope yet, unless it was given a group.
+bool is_applicant(const fleet::Node& node) {
+  return node.spec.acceptance == fleet::Acceptance::kPending && node.spec.host_group.empty();
+}
+
+}  // namespace
+
+Right right_for(const plan::Kind& kind) {
+  switch (kind.weight) {
+    case plan::Weight::kUpkeep:
+      return Right::kRunJobs;
+    case plan::Weight::kMembership:
+      return Right::kChangeMembers;
+    case plan::Weight::kCluster:
+      break;
+  }
+  return Right::kWorkOnCluster;
+}
+
+Permission::Permission(const Caller& caller, const fleet::Snapshot& fleet,
+                       const catalog::Catalog& catalog)
+    : caller_(caller),
+      fleet_(fleet),
+      catalog_(catalog),
+      selector_(fleet::Selector::parse(caller.grant().scope.selector)) {}
+
+// A node counts as a manager from the moment that it is meant to be one.
+bool Permission::is_manager(const fleet::Node& node) const {
+  return plan::role_of(catalog_, node) == fleet::Role::kManager ||
+         (catalog_.host_group(node.spec.host_group) &&
+          catalog_.role(node.spec.host_group, node.spec.capabilities) == fleet::Role::kManager);
+}
+
+bool Permission::covers(const fleet::Node& node) const {
+  if (!is_scoped()) return true;
+  const std::string& group = caller_.grant().scope.host_group;
+  const auto& applied = node.status.applied;
+  const bool in_group = node.spec.host_group == group && (!applied || applied->host_group == group);
+  return (group.empty() || in_group) && selector_ && selector_->matches(node.spec.labels) &&
+         !is_manager(node);
+}
+
+tl::unexpected<Error> Permission::refuse_scoped(std::string_view what) const {
+  return fail(Code::kForbidden, "out_of_scope",
+              fmt::format("{} is limited to the workers of {} and cannot {}", caller_.name(),
+                          caller_.grant().scope.text(), what),
+              "it takes a token without a scope");
+}
+
+Status Permission::refuse_outside(std::vector<std::string> names) const {
+  if (names.empty()) return {};
+  std::ranges::sort(names);
+  names.erase(std::unique(names.begin(), names.end()), names.end());
+  auto refusal = refuse_scoped("reach " + join(name_ranges(names), ", "));
+  refusal.value().hint = "choose only nodes of the scope, or use a token without one";
+  return refusal;
+}
+
+Status Permission::check_nodes(const std::vector<std::string>& ids) const {
+  if (!is_scoped()) return {};
+  std::vector<std::string> outside;
+  for (const std::string& id : ids) {
+    const auto node = fleet_.nodes.find(id);
+    if (node == fleet_.nodes.end()) {
+      outside.push_back(id);
+    } else if (!covers(node->second)) {
+      outside.push_back(node->second.name);
+    }
+  }
+  return refuse_outside(std::move(outside));
+}
+
+Status Permission::check_record(const fleet::Node& node) const {
+  const bool may_accept = access::may(caller_.grant(), Right::kAcceptNodes);
+  return covers(node) || (may_accept && is_applicant(node)) ? Status()
+                                                            : refuse_outside({node.name});
+}
+
+Status Permission::check_fields(const plan::Request& request) const {
+  const std::string kind = plan::command_words(request.kind);
+  Status ok = caller_.need(Right::kRunJobs);
+  if (ok) ok = caller_.need(right_for(plan::kind_of(request.kind)), "the job is " + kind);
+  if (ok && (!request.vars.empty() || request.take_vars || !request.version.empty()))
+    ok = caller_.need(Right::kSetVariables, "the job has variables");
+  if (ok && plan::reassigns(request))
+    ok = caller_.need(Right::kChangeMembers, "the job sets a host group or capabilities");
+  if (ok && request.wipe) ok = caller_.need(Right::kChangeMembers, "the job wipes its nodes");
+  return ok;
+}
+
+// Peers, and nodes that a stage only reads, may lie outside: a drain works through a manager.
+Status Permission::check_reach(const plan::Plan& plan) const {
+  if (!is_scoped()) return {};
+  if (plan.targets.empty()) return refuse_scoped("reach a job that is about the whole cluster");
+  std::set<std::string> reached(plan.targets.begin(), plan.targets.end());
+  for (const plan::Stage& stage : plan.stages) {
+    if (plan::is_read_only(stage)) continue;
+    reached.insert(stage.nodes.begin(), stage.nodes.end());
+    reached.insert(stage.about.begin(), stage.about.end());
+  }
+  if (auto ok = check_nodes({reached.begin(), reached.end()}); !ok) return ok;
+  for (const auto& [id, wanted] : plan.work.changes) {
+    const auto known = fleet_.nodes.find(id);
+    if (known == fleet_.nodes.end()) continue;
+    fleet::Node after = known->second;
+    after.spec.host_group = wanted.host_group;
+    after.spec.capabilities = wanted.capabilities;
+    if (wanted.labels) after.spec.labels = *wanted.labels;
+    if (!covers(after)) return refuse_scoped(fmt::format("move {} out of that scope", after.name));
+  }
+  return {};
+}
+
+Status Permission::check_plan(const plan::Plan& plan) const {
+  if (auto ok = check_reach(plan); !ok) return ok;
+  if (std::ranges::none_of(plan.stages, plan::cleans)) return {};
+  return caller_.need(Right::kChangeMembers, "the job would remove a service with its data");
+}
+
+Status Permission::check_request(const plan::Request& request) const {
+  if (!caller_.grant().is_limited()) return {};
+  if (auto ok = check_fields(request); !ok) return ok;
+  if (const auto plan = plan::make_plan(fleet_, catalog_, request)) return check_plan(*plan);
+  std::vector<std::string> refs = request.nodes, ids;
+  if (!request.with.empty()) refs.push_back(request.with);
+  fleet::Problems unknown;  // the planner reports them
+  for (const auto& [name, node] : fleet::NameIndex(fleet_).find_all(refs, unknown))
+    ids.push_back(node->id);
+  return check_nodes(ids);
+}
+
+Status Permission::check_job(const job::Job& job) const {
+  if (!caller_.grant().is_limited()) return {};
+  if (auto ok = check_fields(job.request); !ok) return ok;
+  return check_plan(planned_work_of(job));
+}
+
+Status Permission::check_scope_of(const job::Job& job) const {
+  return check_reach(planned_work_of(job));
+}
+
+Status Permission::check_scoped_edit(const fleet::Node* before, const fleet::Node& after) const {
+  if (auto ok = before ? check_record(*before) : Status(); !ok) return ok;
+  const bool is_new = !before || is_applicant(*before);
+  if (!covers(after)) return refuse_scoped(fmt::format("put {} outside that scope", after.name));
+  if (!is_new && selector_->reads_a_change(before->spec.labels, after.spec.labels))
+    return refuse_scoped("change the labels that its scope is made of");
+  // The controller's key opens every node, so a chosen address could lead a job to any of them.
+  const bool chooses_machine =
+      !before || before->spec.addr != after.spec.addr || before->spec.ssh != after.spec.ssh;
+  if (chooses_machine && access::may(caller_.grant(), Right::kRunJobs))
+    return refuse_scoped("add a node or change how it is reached");
+  return {};
+}
+
+Status Permission::check_edit(const fleet::Node* before, const fleet::Node& after) const {
+  const fleet::NodeSpec none;
+  const fleet::NodeSpec& was = before ? before->spec : none;
+  Status ok = is_scoped() ? check_scoped_edit(before, after) : Status();
+  if (ok && (was.vars != after.spec.vars || was.versions != after.spec.versions))
+    ok = caller_.need(Right::kSetVariables, "they would change on " + after.name);
+  const bool edited = !before || was != after.spec || before->name != after.name;
+  if (ok && edited) ok = caller_.need(Right::kEditNodes);
+  if (ok && edited && before && fleet::is_commissioned(*before))
+    ok = caller_.need(Right::kEditMembers, before->name + " is commissioned");
+  return ok;
+}
+
+Status Permission::check_change(const Change& change) const {
+  if (!caller_.grant().is_limited()) return {};
+  const std::pair<bool, Right> whole[] = {
+      {change.globals.has_value(), Right::kSetVariables},
+      {change.cluster.has_value(), Right::kChangeCluster},
+      {change.health.has_value(), Right::kMuteChecks},
+      {change.backup_policy || !change.backups.empty(), Right::kManageBackups},
+      {!change.bmcs.empty(), Right::kManageBmcs},
+      {!change.tokens.empty(), Right::kManageTokens},
+      {!change.removed_nodes.empty(), Right::kRemoveNodes}};
+  for (const auto& [changed, right] : whole) {
+    if (auto ok = changed ? caller_.need(right) : Status(); !ok) return ok;
+  }
+  if (auto ok = check_nodes({change.removed_nodes.begin(), change.removed_nodes.end()}); !ok)
+    return ok;
+  std::set<std::string_view> in_jobs;  // A job's own changes of spec are part of its plan.
+  for (const auto& [id, job] : change.jobs) {
+    if (auto ok = check_job(job); !ok) return ok;
+    for (const job::NodeOutcome& n : job.nodes) in_jobs.insert(n.node);
+  }
+  for (const auto& [id, node] : change.nodes) {
+    if (in_jobs.contains(id)) continue;
+    const auto before = fleet_.nodes.find(id);
+    if (auto ok = check_edit(before == fleet_.nodes.end() ? nullptr : &before->second, node); !ok)
+      return ok;
+  }
+  return {};
+}
+
+}  // namespace clusterctl::controller
