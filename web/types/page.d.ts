@@ -46,6 +46,8 @@ interface ViewData {
   controllers?: ControllerGroup;
   bmcs?: Bmc[];
   machines?: Machine[];
+  records?: AuditRecord[];
+  verdict?: AuditVerdict;
   jobs?: Job[];
   next?: string;
   job?: Job;

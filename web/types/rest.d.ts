@@ -127,7 +127,36 @@ interface Me {
   expires: string | null;
   page: string;
   manages_controllers: boolean;
+  roles: string[];
+  scope: { selector: string; host_group: string } | null;
+  rights: string[];
+  job_kinds: string[];
+  /** The nodes inside the scope, if there is one. */
+  nodes?: string[];
   pass?: string;
+}
+
+interface AuditRecord {
+  number: number;
+  time: string;
+  who: string;
+  login: string;
+  token: string;
+  role: string;
+  from: string;
+  act: string;
+  what: string;
+  nodes: string[];
+  job: string;
+  reason: string;
+  outcome: string;
+}
+
+interface AuditVerdict {
+  intact: boolean;
+  checked: number;
+  anchor: string;
+  problems: Reason[];
 }
 
 interface Cluster {
@@ -225,6 +254,7 @@ interface JobNode {
 /** Jobs in lists have only the fields that daemon/views.js asks for. */
 interface Job {
   id: string;
+  kind: string;
   title: string;
   state: string;
   initiator: string;

@@ -1,6 +1,7 @@
 // Loads what only the open view needs. A job is polled, which keeps the browser at one stream.
 import { address, href } from "../address.js";
 import { redraw, state } from "../state.js";
+import { mayReadLog } from "../work/rights.js";
 import { get, getText, jobPath, nodePath, problemOf } from "./requests.js";
 
 export const JOB_FIELDS = "id title state initiator created started ended error nodes.state"
@@ -8,6 +9,11 @@ export const JOB_FIELDS = "id title state initiator created started ended error 
   .concat("stages.name", "stages.state", "stages.batch");
 export const LOG_LINES = 5000;
 const MOST_LANES = 60;
+const NO_LOG = {
+  status: 403,
+  code: "missing_right",
+  detail: "It takes the right read-logs for these nodes to see the log.",
+};
 
 let loadedPath = "";
 let latestLoad = 0;
@@ -61,9 +67,9 @@ async function loadJob(id, withOutput) {
   const path = jobPath(job.id);
   try {
     const [log, timeline, output] = await Promise.all([
-      loadLog(path, known.log),
+      mayReadLog(job) ? loadLog(path, known.log) : { results: [], problem: NO_LOG },
       job.nodes.length <= MOST_LANES ? get(`${path}/timeline`) : undefined,
-      withOutput ? getText(`${path}/log?tail=${LOG_LINES}`) : undefined,
+      withOutput && mayReadLog(job) ? getText(`${path}/log?tail=${LOG_LINES}`) : undefined,
     ]);
     return { job, log, timeline, output };
   } catch (error) {
@@ -97,6 +103,13 @@ async function loadAll(list) {
 /** @param {Record<string, string>} filter */
 const loadTasks = filter => get(`workloads/tasks?${new URLSearchParams(filter)}`);
 
+/** @param {Record<string, string>} query @returns {Promise<ViewData>} */
+async function loadAudit({ node, who, act, after, as }) {
+  // The check reads every record, so it is not repeated while the view is open.
+  const verdict = as && (state.view.verdict ?? (await get("audit/verify")));
+  return { ...(await get(href("audit", { node, who, act, after }).slice(1))), verdict };
+}
+
 /** @returns {Promise<ViewData>} */
 async function load() {
   const { view, id, name, query } = address();
@@ -122,6 +135,7 @@ async function load() {
     return { bmcs, machines };
   }
   if (view === "controllers") return { controllers: await get("controllers") };
+  if (view === "audit") return loadAudit(query);
   if (view !== "jobs") return {};
   if (id) return loadJob(id, query.as === "output");
   const after = query.after ? `&after=${encodeURIComponent(query.after)}` : "";

@@ -4,6 +4,7 @@ import { shareToken, token } from "../daemon/token.js";
 import { h } from "../dom.js";
 import { slashIsOn, toggleSlash } from "../keyboard.js";
 import { clock, dotted, person } from "../text.js";
+import { roleOf } from "../work/rights.js";
 import { failure, headline, section } from "./parts.js";
 
 /** @param {any} event */
@@ -47,15 +48,16 @@ export function signInView(problem) {
 
 /** @param {Fleet} fleet */
 export function accountView({ me }) {
-  const rights = me.read_only ? "may view and plan" : "may change the cluster";
+  const plain = me.read_only ? "may view and plan" : "may change the cluster";
   const slash = h("input", { type: "checkbox", checked: slashIsOn(), onchange: toggleSlash });
   return [
     headline(
       "well",
       `Signed in as ${person(me.name)}`,
-      dotted(rights, me.expires && `until ${clock(me.expires)}`),
+      dotted(me.roles.length ? roleOf(me) : plain, me.expires && `until ${clock(me.expires)}`),
       token() && h("button", { onclick: signOut }, "Sign out"),
     ),
+    me.roles.length > 0 && section("Rights", null, h("p.none", me.rights.join(", "))),
     section(
       "Keyboard",
       null,

@@ -7,6 +7,7 @@ import { ACTIONS } from "../work/actions.js";
 import { CLUSTER_ACTIONS } from "../work/cluster_actions.js";
 import { commandOf } from "../work/command.js";
 import { actionLink } from "../work/links.js";
+import { maySet } from "../work/rights.js";
 import { copyable } from "./parts.js";
 
 /** @param {string} href @param {string} label */
@@ -55,6 +56,7 @@ export function cureLinks(row, fleet, node) {
     const showing = lookUp(SHOWING, action);
     if (fleet.me.read_only && !["inspect", "workloads"].includes(action)) return null;
     if (showing) return showing(node ? [node] : nodes, label, node);
+    if (remedy.job && !maySet("retry", "vars")) return null;
     const { kind, values } = workOf(remedy, node);
     const isAmbiguous = remedies.filter(other => labelOf(other) === label).length > 1;
     const text = isAmbiguous ? `${label} (${nameOrCount(nodes)})` : label;

@@ -6,7 +6,9 @@ import { find, h, show } from "../dom.js";
 import { openRows } from "../fleet/checks.js";
 import { isCutOff, state } from "../state.js";
 import { clock, day, dotted, now, number, person } from "../text.js";
+import { has, roleOf } from "../work/rights.js";
 import { accountView, signInView } from "./account.js";
+import { auditView } from "./audit.js";
 import { backupsView } from "./backups.js";
 import { controllersView } from "./controllers.js";
 import { eventsView, lastEvent } from "./events.js";
@@ -33,6 +35,7 @@ const VIEWS = {
   jobs: ["all-jobs", jobsView],
   "jobs/": ["job", jobView],
   events: ["all-events", eventsView],
+  audit: ["whole-audit", auditView],
   backups: ["all-backups", backupsView],
   controllers: ["all-controllers", controllersView],
   hardware: ["all-hardware", hardwareView],
@@ -71,11 +74,12 @@ function navigation(fleet) {
       tab("workloads", "Workloads"),
       tab("jobs", "Jobs", status.running_jobs.length),
       tab("events", "Events"),
+      has("read-audit") && tab("audit", "Audit"),
     ),
     h(
       "span.me",
       isCutOff() ? h("span.live.off", "offline") : h("span.live", "live"),
-      link("#/account", person(me.name), me.read_only && " (read-only)"),
+      link("#/account", person(me.name), roleOf(me) && ` (${roleOf(me)})`),
     ),
   ];
 }

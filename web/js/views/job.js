@@ -4,6 +4,7 @@ import { h } from "../dom.js";
 import { state } from "../state.js";
 import { clock, count, dotted, someNames } from "../text.js";
 import { actionLink } from "../work/links.js";
+import { maySteer } from "../work/rights.js";
 import { jobFacts, progress, stateMark } from "./job_list.js";
 import { jobLog } from "./job_log.js";
 import { timelineChart } from "./job_timeline.js";
@@ -24,7 +25,7 @@ function controls(job) {
     retry: canContinue,
   };
   const links = Object.entries(offered).map(
-    ([kind, on]) => on && actionLink(kind, { job: job.id }),
+    ([kind, on]) => on && maySteer(job) && actionLink(kind, { job: job.id }),
   );
   return h("div.acts.controls", links);
 }

@@ -7,6 +7,7 @@ import { commandOf } from "./command.js";
 import { FIELDS } from "./fields.js";
 import { closeForm, currentForm, setInput, start, titleOf } from "./form.js";
 import { previewView, refusalView } from "./preview.js";
+import { maySet } from "./rights.js";
 
 const dialog = /** @type {HTMLDialogElement} */ (find("dialog"));
 /** @type {Form | null} */
@@ -64,7 +65,7 @@ function waiting({ action, input }) {
 /** @param {Form} form @param {Fleet} fleet */
 function body(form, fleet) {
   const { action, shown, preview, problem } = form;
-  const more = (action.more ?? []).filter(key => !shown.has(key));
+  const more = (action.more ?? []).filter(key => !shown.has(key) && maySet(form.kind, key));
   /** @param {string[]} keys */
   const fields = keys =>
     h(

@@ -5,6 +5,10 @@ import { redraw, state } from "../state.js";
 import { count, nameOrCount } from "../text.js";
 import { plainButton } from "../views/parts.js";
 import { ACTIONS } from "./actions.js";
+import { mayDo, maySet } from "./rights.js";
+
+/** @param {Values} [values] */
+const namesIn = values => `${values?.nodes ?? ""}`.split(",").filter(Boolean);
 
 /**
  * Returns null if the token could neither start the action nor see a plan of it.
@@ -14,6 +18,8 @@ export function actionLink(kind, values, label = ACTIONS[kind].label) {
   const { method } = ACTIONS[kind];
   if (state.fleet?.me.read_only && method?.needsWriter) return null;
   if (!state.fleet?.me.manages_controllers && method?.needsOwner) return null;
+  const given = Object.keys(values ?? {}).filter(key => values?.[key]);
+  if (!mayDo(kind, namesIn(values)) || !given.every(key => maySet(kind, key))) return null;
   const href = viewHref({ do: kind, ...values });
   return h("a.act", { key: `${kind} ${label}`, href }, label, "…");
 }
@@ -27,7 +33,9 @@ export function nodeActions(nodes) {
   const links = rare =>
     Object.entries(ACTIONS).map(([kind, { label, offered, single, ...action }]) => {
       if (!offered || Boolean(action.rare) !== rare || (single && nodes.length > 1)) return null;
-      const names = nodes.filter(offered).map(node => node.name);
+      const names = nodes
+        .filter(node => offered(node) && mayDo(kind, [node.name]))
+        .map(node => node.name);
       const text = names.length < nodes.length ? `${label} (${nameOrCount(names)})` : label;
       return names.length > 0 && actionLink(kind, { nodes: names.join() }, text);
     });

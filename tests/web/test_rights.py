@@ -1,0 +1,46 @@
+"""The page offers each role only what it may do, and shows the audit."""
+
+from callers import holder
+
+
+def offers(page, where, selector):
+    page.go(where)
+    page.find(selector)
+    return set(page.run("return [...document.querySelectorAll('main a.act')].map(one => one.textContent)"))
+
+
+def test_a_viewer_is_offered_nothing_and_is_never_refused(page, cluster):
+    page.open(cluster, "/account", holder(cluster, "ann", "viewer").token).shows("ann (viewer)", ".me")
+    for where, selector in {"/": ".services", "/nodes": ".tools", "/nodes/w1": "dl", "/backups": "section", "/jobs/last": ".results"}.items():
+        assert not [text for text in offers(page, where, selector) if text.endswith("…")], where
+    page.shows("It takes the right read-logs")
+    assert "Audit" not in page.texts("nav a")
+    cluster.restart()
+    assert cluster.get("/v1/audit?outcome=refused").ok()["records"] == []
+
+
+def test_a_scoped_operator_is_offered_upkeep_of_its_rack(page, cluster):
+    page.open(cluster, "/account", holder(cluster, "ann", "operator", scope={"selector": "rack=a2"}).token).shows("operator of rack=a2", ".me")
+    assert not {"Update…", "Verify…", "Check the managers…"} & offers(page, "/", ".services")
+    assert not offers(page, "/nodes/m1", "dl")
+    page.go("/nodes")
+    page.find(".tools")
+    offered = offers(page, "/nodes/w1", ".hands a")
+    assert {"Drain…", "Reboot…", "Patch…", "Update…"} <= offered and not {"Decommission…", "Label…", "Promote…", "Replace…"} & offered
+    page.click("Update…")
+    page.find(".steps")
+    page.lacks("dialog [name=vars], dialog [name=host_group]")
+    page.start()
+    page.job_is("succeeded")
+
+
+def test_an_auditor_filters_and_verifies_the_audit(page, cluster):
+    cluster.send("POST", "/v1/nodes/spare/reject", {"reason": "<b>not ours</b>"}).ok()
+    page.open(cluster, "/", holder(cluster, "ann", "auditor").token)
+    page.click("Audit")
+    page.shows("token-create", ".audit")
+    page.find("[name=node]").send_keys("spare\n")
+    page.until(lambda: len(page.texts(".audit tbody tr")) == 2, "the records of one node")
+    page.shows("<b>not ours</b>", ".audit")
+    page.click("Verify the chain")
+    page.shows("The audit is intact")

@@ -1,0 +1,77 @@
+// The audit shows who did what, with filters and the check of its chain.
+import { address, href, viewHref } from "../address.js";
+import { h, withValue } from "../dom.js";
+import { state } from "../state.js";
+import { count, dotted, someNames } from "../text.js";
+import { copyable, failure, link, placeholder, sign, table, time } from "./parts.js";
+
+const FILTERS = { node: "Node", who: "Who", act: "Act" };
+
+/** @type {Record<string, Mark>} */
+const MARKS = {
+  done: "well",
+  succeeded: "well",
+  queued: "free",
+  failed: "fault",
+  refused: "fault",
+};
+
+/**
+ * A redraw must not undo what the user has typed and not yet sent.
+ * @type {Record<string, string>}
+ */
+let typed = {};
+
+/** @param {any} event */
+function filter(event) {
+  event.preventDefault();
+  typed = {};
+  location.hash = href("/audit", Object.fromEntries(new FormData(event.target)));
+}
+
+/** @param {AuditRecord} one */
+const row = one => [
+  [time(one.time, true), h("small", `no. ${one.number}`)],
+  [one.who, h("small", dotted(one.login, one.token, one.role, one.from))],
+  [
+    dotted(one.act, one.nodes.length > 0 && someNames(one.nodes)),
+    h("small", dotted(one.what, one.reason, one.job && `job ${one.job}`)),
+  ],
+  [sign(MARKS[one.outcome] ?? "out"), one.outcome],
+];
+
+/** @param {AuditVerdict} verdict */
+const chain = ({ intact, checked, anchor, problems }) =>
+  intact
+    ? h("p.cure", `The audit is intact: ${count(checked, "record")}. Anchor: `, copyable(anchor))
+    : problems.map(one => failure(`The audit is not intact: ${one.message}`));
+
+export function auditView() {
+  const { records, next, verdict, problem } = state.view;
+  if (!records) return placeholder(problem);
+  const { query } = address();
+  const fields = Object.entries(FILTERS).map(([name, label]) =>
+    h(
+      "label",
+      label,
+      h("input", {
+        type: "text",
+        name,
+        value: typed[name] ?? query[name] ?? "",
+        oninput: withValue(text => (typed[name] = text)),
+      }),
+    ),
+  );
+  return [
+    h("h1", "Audit"),
+    h("form.fields", { key: viewHref(), onsubmit: filter }, fields, h("button", "Filter")),
+    verdict ? chain(verdict) : h("p.none", link(viewHref({ as: "verified" }), "Verify the chain")),
+    problem && failure(problem.detail, problem.hint),
+    table("audit", ["Time", "Who", "Act", "Outcome"], records.map(row)),
+    h(
+      "p.none",
+      !records.length && "No record matches.",
+      next && link(viewHref({ after: next }), "Older records"),
+    ),
+  ];
+}
