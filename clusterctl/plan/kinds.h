@@ -38,7 +38,7 @@ inline constexpr const char* kReleaseAddress = "release-address";
 inline constexpr const char* kBackup = "backup";
 }  // namespace kind_name
 
-// The request fields that only some kinds accept, in the order of kFieldNames in kinds.cpp.
+// The request fields that only some kinds accept, in the order of field_names.cpp.
 enum class Field : uint8_t {
   kCapabilities,
   kWith,

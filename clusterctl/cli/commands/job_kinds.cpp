@@ -89,7 +89,7 @@ std::string after_power_off(Session&, const Json&, const Nodes& names) {
 }
 
 std::string after_power_on(Session&, const Json&, const Nodes&) {
-  return "clusterctl node ls shows when they answer; a maintenance ends with node maintenance exit";
+  return "clusterctl node ls shows when the machines answer";
 }
 
 std::string after_locate(Session&, const Json& job, const Nodes& names) {
