@@ -49,6 +49,11 @@ def inputs_and_limits(name):
     return [f"-runs={TARGETS[name].runs}", "-use_cmp=0", "-use_memmem=0", "-seed_inputs=" + ",".join(sorted(map(str, seeds.iterdir())))]
 
 
+def fixed_addresses():
+    """The sanitizer's cache of types branches on addresses. Some containers forbid fixing them, and short runs then vary a little."""
+    return ["setarch", "-R"] if subprocess.run(["setarch", "-R", "true"], capture_output=True, check=False).returncode == 0 else []
+
+
 def share_of_lines(program, profile, patterns):
     files = [file for pattern in patterns.split() for file in (TOP / "clusterctl").glob(pattern + ".cpp")]
     merged = profile.with_suffix(".profdata")
@@ -84,8 +89,8 @@ def test_the_fuzzer_finds_nothing(name, scratch, tmp_path, record_property):
     seed = 1 + int(os.environ.get("CLUSTERCTL_TEST_SEED", "0"))  # With 0, libFuzzer would draw one.
     before = seconds_of_children()
     done = subprocess.run(
-        [program, f"-seed={seed}", f"-dict={HERE}/dictionaries/{name}", f"-artifact_prefix={findings}/{name}-", "-max_len=4096",
-         "-len_control=100", "-timeout=120", "-reload=0", "-print_funcs=0", "-print_final_stats=1", *inputs_and_limits(name)],
+        [*fixed_addresses(), program, f"-seed={seed}", f"-dict={HERE}/dictionaries/{name}", f"-artifact_prefix={findings}/{name}-",
+         "-max_len=4096", "-len_control=100", "-timeout=120", "-reload=0", "-print_funcs=0", "-print_final_stats=1", *inputs_and_limits(name)],
         env={"PATH": os.environ["PATH"], "TMPDIR": str(scratch), "LLVM_PROFILE_FILE": str(profile),
              "ASAN_OPTIONS": "malloc_context_size=2:quarantine_size_mb=16", "UBSAN_OPTIONS": "halt_on_error=1:print_stacktrace=1"},
         stderr=subprocess.PIPE, errors="replace", check=False)
