@@ -10,6 +10,7 @@
 
 #include "base/digest.h"
 #include "base/json.h"
+#include "base/strings.h"
 #include "base/time.h"
 
 namespace clusterctl::access {
@@ -103,7 +104,7 @@ Result<Pass> read_pass(std::string_view text, std::string_view secret, Time now)
   if (now >= pass->expires + kPassClockDifference) {
     return fail(Code::kUnauthenticated, "pass_expired",
                 fmt::format("the pass from {} expired on {}, and the leader's clock shows {}",
-                            pass->issuer, format_time(pass->expires), format_time(now)),
+                            one_line(pass->issuer), format_time(pass->expires), format_time(now)),
                 "synchronise the clocks of the controllers");
   }
   return std::move(*pass);
