@@ -33,7 +33,8 @@ def daemon_with_a_node(stopped):
 
 
 def everything_told(daemon):
-    paths = ["/v1/bmcs", "/v1/machines", "/v1/nodes", "/v1/jobs", "/v1/events", "/v1/health", "/v1/status", "/v1/globals", "/v1/inventory", "/metrics"]
+    paths = ["/v1/bmcs", "/v1/machines", "/v1/nodes", "/v1/jobs", "/v1/events", "/v1/health", "/v1/status", "/v1/globals", "/v1/inventory", "/v1/audit",
+             "/metrics"]
     paths += [f"/v1/jobs/{job['id']}/{part}" for job in daemon.get("/v1/jobs").ok()["jobs"] for part in ("log", "events", "timeline")]
     files = [path.read_bytes().decode(errors="replace") for path in daemon.state_dir.rglob("*") if path.is_file()]
     return " ".join([daemon.log(), *files, *(daemon.get(path).body for path in paths)])
