@@ -27,7 +27,7 @@ Result<std::optional<Time>> read_moment(const Request& request, const std::strin
   if (const auto ago = parse_duration_within(text, {.most = std::chrono::days(36500)}))
     return std::optional<Time>(now - *ago);
   return fail(Code::kInvalid, "bad_time",
-              fmt::format("\"{}\" is no value of {}", truncate_utf8(one_line(text), 80), key),
+              fmt::format("\"{}\" cannot be \"{}\"", key, truncate_utf8(one_line(text), 80)),
               "give an age such as 12h or 30d, a day such as 2027-01-31, or a time in UTC");
 }
 
@@ -59,7 +59,7 @@ Result<std::optional<controller::AuditAnchor>> read_anchor(const std::string& te
       parts[1].find_first_not_of("0123456789abcdef") == std::string::npos)
     return std::optional(controller::AuditAnchor{static_cast<uint64_t>(number), parts[1]});
   return fail(Code::kInvalid, "bad_anchor",
-              fmt::format("\"{}\" is no anchor", truncate_utf8(one_line(text), 100)),
+              fmt::format("\"{}\" is not an anchor", truncate_utf8(one_line(text), 100)),
               "give NUMBER:HASH of a record, as clusterctl audit verify prints it");
 }
 

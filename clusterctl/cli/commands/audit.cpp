@@ -148,7 +148,7 @@ class AuditVerify final : public Command {
 
 Noun audit_noun() {
   Noun noun{"audit",
-            "Show who did what, and verify that record",
+            "Show who did what, and verify the audit",
             {},
             {},
             std::make_unique<AuditList>("audit", "")};
