@@ -6,9 +6,12 @@
 #include "api/fields.h"
 #include "api/resources.h"
 #include "base/duration.h"
+#include "base/names.h"
 #include "base/numbers.h"
 #include "base/strings.h"
 #include "base/time.h"
+#include "controller/jobs/jobs.h"
+#include "controller/state/audit_words.h"
 #include "controller/state/core.h"
 #include "http/paging.h"
 #include "http/problem.h"
@@ -31,6 +34,25 @@ Result<std::optional<Time>> read_moment(const Request& request, const std::strin
               "give an age such as 12h or 30d, a day such as 2027-01-31, or a time in UTC");
 }
 
+// A filter that can match nothing must not look as if nobody had done it.
+Status check_audit_query(const controller::AuditQuery& query) {
+  static const std::vector<std::string> kOutcomes{
+      "done", "queued", "succeeded", "failed", "cancelled", "interrupted", "untouched", "refused"};
+  for (const auto& [key, word, words] : {std::tuple{"act", &query.act, &controller::audit_acts()},
+                                         std::tuple{"outcome", &query.outcome, &kOutcomes}}) {
+    if (word->empty() || contains(*words, *word)) continue;
+    const std::string near = nearest(*word, *words);
+    return fail(Code::kInvalid, "unknown_word",
+                fmt::format("the audit has no {} \"{}\"", key, truncate_utf8(one_line(*word), 80)),
+                near.empty() ? "known: " + join(*words, ", ") : "did you mean " + near + "?");
+  }
+  if (!query.from.empty() && query.from != controller::Trace::kSocket && !is_ip(query.from))
+    return fail(Code::kInvalid, "bad_query", "\"from\" must be an IP address or socket");
+  if (query.since && query.until && *query.since > *query.until)
+    return fail(Code::kInvalid, "bad_time", "\"since\" is later than \"until\"", "swap them");
+  return {};
+}
+
 Result<Response> list_audit(controller::Controller& c, const Request& r) {
   const auto page = http::read_page(r, 100, 1000);
   const auto after = page ? http::number_cursor(*page) : fail(page.error());
@@ -40,10 +62,20 @@ Result<Response> list_audit(controller::Controller& c, const Request& r) {
   if (!since || !until) return fail((since ? until : since).error());
   const auto oldest_first = r.query_bool("oldest_first");
   if (!oldest_first) return fail(oldest_first.error());
-  auto found =
-      c.audit().find({lower(r.query_string("node")), r.query_string("who"), r.query_string("act"),
-                      r.query_string("outcome"), r.query_string("from"), r.query_string("job"),
-                      *since, *until, *after, *oldest_first, page->limit});
+  controller::AuditQuery query{lower(r.query_string("node")),
+                               r.query_string("who"),
+                               r.query_string("act"),
+                               r.query_string("outcome"),
+                               r.query_string("from"),
+                               r.query_string("job"),
+                               *since,
+                               *until,
+                               *after,
+                               *oldest_first,
+                               page->limit};
+  if (auto ok = check_audit_query(query); !ok) return fail(ok.error());
+  if (const auto job = c.jobs().find(query.job)) query.job = (*job)->id;
+  auto found = c.audit().find(query);
   if (!found) return fail(found.error());
   Json out;
   if (found->more) out["next"] = plain_text(found->records.back().value("number", Json(0)));

@@ -6,13 +6,13 @@
 #include <functional>
 
 #include "api/http_types.h"
-#include "controller/state/caller.h"
+#include "controller/state/audit_record.h"
 #include "http/rate_limit.h"
 
 namespace clusterctl::api {
 
-// Gets the caller, whose name is empty if it is unknown, and one line about the refusal.
-using CountRefusal = std::function<void(const controller::Caller&, std::string what)>;
+// The entry's `who` is empty if the caller is unknown.
+using CountRefusal = std::function<void(controller::AuditEntry)>;
 
 class RefusalGuard {
  public:

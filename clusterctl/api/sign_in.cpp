@@ -34,10 +34,8 @@ void add_rights(const Controller& c, const Request& r, Json& out) {
     if (has_right(r, rule.right)) out["rights"].push_back(rule.name);
   }
   for (const plan::Kind& kind : plan::kinds()) {
-    const bool for_workers = !kind.makes && (kind.targets == plan::Targets::kNodes ||
-                                             kind.targets == plan::Targets::kPair);
-    if ((for_workers || r.identity.grant.scope.empty()) && has_right(r, Right::kRunJobs) &&
-        has_right(r, controller::right_for(kind)))
+    if ((controller::names_workers(kind) || r.identity.grant.scope.empty()) &&
+        has_right(r, Right::kRunJobs) && has_right(r, controller::right_for(kind)))
       out["job_kinds"].push_back(kind.name);
   }
   if (r.identity.grant.scope.empty()) return;

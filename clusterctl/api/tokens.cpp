@@ -6,13 +6,25 @@
 #include "api/fields.h"
 #include "api/resources.h"
 #include "controller/state/core.h"
+#include "controller/state/permission.h"
 #include "http/body.h"
 #include "http/paging.h"
+#include "http/problem.h"
 
 namespace clusterctl::api {
 namespace {
 
 using controller::Controller;
+
+bool covers_no_node(const Controller& c, const access::Grant& grant) {
+  const auto fleet = c.core().fleet();
+  const auto holder = controller::Caller::person("", "", {}, grant);
+  const controller::Permission permission(holder, *fleet, c.core().catalog());
+  for (const auto& [id, node] : fleet->nodes) {
+    if (permission.covers(node)) return false;
+  }
+  return !grant.scope.empty();
+}
 
 }  // namespace
 
@@ -35,6 +47,13 @@ void add_token_routes(Router& router, Controller& c) {
     if (!made) return fail(made.error());
     Json out = access::token_view(made->token);
     out["token"] = made->text;
+    if (covers_no_node(c, made->token.grant)) {
+      std::vector<Problem> warnings;
+      warnings.push_back({"empty_scope",
+                          "no worker is in the scope " + made->token.grant.scope.text(),
+                          "check its spelling with clusterctl node ls", ""});
+      out["warnings"] = http::warnings_json(warnings);
+    }
     return Response::json(out, 201).with("Location", "/v1/tokens/" + made->token.id);
   });
   router.del("/v1/tokens/{t}", Right::kManageTokens, [&c](const Request& r) -> Result<Response> {

@@ -75,8 +75,8 @@ void Audit::note(const Caller& caller, std::string what) {
     log::warn("the audit lacks an act of {}: {}: {}", caller.name(), what, done.error().line());
 }
 
-void Audit::count_refusal(const Caller& caller, std::string what) {
-  refusals_.count(audit_entry_of(caller, std::move(what)), core_.clock().now());
+void Audit::count_refusal(AuditEntry entry) {
+  refusals_.count(std::move(entry), core_.clock().now());
 }
 
 // While the store refuses, the counts keep growing in memory.

@@ -38,8 +38,8 @@ class Audit {
   // Records an act that changes no record, such as the download of a backup. If the store refuses,
   // the daemon's log gets the line and the act goes on: a full disk must not block a rescue.
   void note(const Caller& caller, std::string what);
-  // Never waits for the controller's lock. The caller's name is empty if it is unknown.
-  void count_refusal(const Caller& caller, std::string what);
+  // Never waits for the controller's lock. `entry.who` is empty for a stranger.
+  void count_refusal(AuditEntry entry);
 
   // The scheduler calls this each second. It stores the refusals that are due, and once an hour it
   // removes expired records.

@@ -68,11 +68,31 @@ def test_each_change_has_one_record_without_values_and_reads_have_none(cluster):
     assert [(one["act"], one["outcome"]) for one in records] == [
         ("global-set", "done"), ("node-add", "done"), ("node-rename", "done"), ("node-reject", "done"), ("verify", "queued"), ("verify", "succeeded"),
         ("join-token-create", "done"), ("join", "done"), ("monitor-report", "done"), ("backup", "queued"), ("backup", "succeeded"), ("backup-fetch", "done")]
-    assert "a_password, dsn" in records[0]["what"] and "vars=dsn" in records[4]["what"]
+    assert records[0]["what"].endswith("vars.a_password set; vars.dsn set") and "vars.dsn set" in records[1]["what"] and "vars=dsn" in records[4]["what"]
     assert (records[7]["who"], records[7]["from"]) == ("join:" + token["id"], "127.0.0.1")
     assert "hunter22" not in json.dumps(records) and token["token"] not in json.dumps(records)
     assert [one["act"] for one in audit(cluster, "node=n2")] == ["node-add", "node-rename", "node-reject"], "it is the same node under both names"
     assert all(one["hash"] == hash_of(one) for one in records) and all(a["hash"] == b["previous"] for a, b in zip(records, records[1:]))
+
+
+def test_a_record_says_what_changed(daemon):
+    daemon.add("n1", labels={"rack": "a", "old": "1"}, vars={"dsn": "hunter22"})
+    daemon.send("PATCH", "/v1/nodes/n1", {"spec": {"addr": "192.0.2.55", "labels": {"rack": "b", "old": None}, "vars": {"dsn": {"a": "hunter23"}}}}).ok()
+    daemon.send("POST", "/v1/nodes/n1/rename", {"name": "n2"}).ok()
+    daemon.send("PATCH", "/v1/cluster", {"drift_policy": "auto"}).ok()
+    daemon.send("PATCH", "/v1/backups/policy", {"keep": 3}).ok()
+    changed, renamed, cluster, policy = (one["what"] for one in audit(daemon)[1:])
+    assert changed.endswith(" → 192.0.2.55; labels.old removed; labels.rack: a → b; vars.dsn changed")
+    assert (renamed, cluster) == ("rename n1 to n2", "drift_policy: ask → auto") and "→ 3" in policy
+
+
+def test_each_refused_act_of_a_colleague_has_its_record(cluster):
+    eve = holder(cluster, "eve", "viewer")
+    for command in ("job logs last", "global get", "node decommission w1 --yes", "node decommission m1 --yes"):
+        assert eve.cli(*command.split()).returncode == 77
+    cluster.restart()
+    assert [one["act"] for one in audit(cluster, "outcome=refused&who=eve")].count("read") == 2
+    assert [one["who"] for one in audit(cluster, "outcome=refused&act=decommission&node=m1")] == ["token:eve"]
 
 
 def test_the_nodes_of_a_failed_job_keep_their_own_outcomes(workers):
@@ -146,6 +166,7 @@ def test_filters_and_pages_of_the_command(daemon):
     for arguments, numbers in {"--limit 2": "5 4", "--after 3": "4 5", "--after 0 --all": "1 2 3 4 5", "--since 1h --node N1": "2", "--until 2001-01-01": "",
                                "--who uid:0 --from socket --act node-add --outcome done --limit 1": "5", "--who uid": ""}.items():
         assert daemon.cli("audit", "-q", *arguments.split()).stdout.split() == numbers.split(), arguments
-    for arguments in (("--since", "yesterday"), ("verify", "--anchor", "7"), ("--all", "--limit", "1"), ("--outcome", "good")):
+    for arguments in (("--since", "yesterday"), ("verify", "--anchor", "7"), ("--all", "--limit", "1"), ("--outcome", "good"),
+                      ("--act", "decomission"), ("--from", "nowhere"), ("--since", "1d", "--until", "2d")):
         done = daemon.cli("audit", *arguments)
         assert done.returncode in (64, 65) and not done.stdout, arguments

@@ -138,7 +138,7 @@ def test_an_operator_does_the_daily_work_on_the_command_line(workers):
         assert done.returncode == 0, (command, done.stderr)
     assert workers.get("/v1/audit?outcome=refused").ok()["records"] == []
     done = ann.cli("node", "decommission", "w1", "--yes")
-    assert done.returncode == 77 and "lacks the right change-members" in done.stderr and "it takes the role admin" in done.stderr
+    assert done.returncode == 77 and "lacks the right change-members" in done.stderr and "only the role admin has it" in done.stderr
 
 
 def test_a_viewer_waits_for_a_job_without_its_log(cluster):
@@ -187,8 +187,6 @@ def test_an_enroller_brings_machines_in_and_leaves_members_alone(cluster):
     for method, path, body in (("PATCH", "/v1/nodes/m1", {"spec": {"addr": "192.0.2.78"}}), ("POST", "/v1/nodes/m1/forget-hostkey", {}),
                                ("PATCH", "/v1/nodes/n1", {"spec": {"vars": {"dsn": DSN}}}), ("DELETE", "/v1/nodes/n1", None),
                                ("POST", "/v1/nodes", {"name": "n2", "spec": {"addr": "192.0.2.79", "vars": {"dsn": DSN}}})):
-        if path.endswith("forget-hostkey"):
-            cluster.send("PATCH", "/v1/nodes/m1", {"spec": {"ssh": {"host_key": cluster.get("/v1/cluster").ok()["ssh_public_key"]}}}).ok()
         eve.send(method, path, body).problem(403, "missing_right")
     made = eve.send("POST", "/v1/join-tokens", {"expires": "30d", "uses": 2}).ok(201)
     assert made["expires"] == eve.get("/v1/me").ok()["expires"]

@@ -215,7 +215,7 @@ def tour_of_ways_in(daemon):
     assert daemon.get("/v1/tokens?limit=1").ok()["next"] == "reader"
     daemon.get("/v1/tokens?after=reader").ok()
     daemon.ask("DELETE", "/v1/tokens/reader").ok(204)
-    scoped = daemon.send("POST", "/v1/tokens", {"name": "rack", "role": "operator", "scope": {"selector": "rack=r1"}}).ok(201)
+    scoped = daemon.send("POST", "/v1/tokens", {"name": "rack", "role": "operator", "scope": {"selector": "rack=none"}}).ok(201)
     daemon.get("/v1/me", headers={"Authorization": "Bearer " + scoped["token"]}, via="tls").ok()
     daemon.get("/v1/audit?after=" + daemon.get("/v1/audit?limit=1").ok()["next"]).ok()
     daemon.get("/v1/audit/verify?anchor=1:" + "0" * 64).ok()

@@ -83,7 +83,7 @@ def test_the_refusal_names_all_nodes_outside(racks):
 def test_a_scoped_operator_does_all_its_work_inside(racks, scope):
     ann = holder(racks, "ann", "operator", scope=scope)
     for command in ("node drain w1", "node activate w1", "node maintenance enter w1 --yes", "node maintenance exit w1", "node reboot w2 --yes",
-                    "node patch w1 w2 --yes", "node update w1 --always --yes", "node verify w2", "job logs last"):
+                    "node patch --selector rack=a --host-group service-worker --yes", "node update w1 --always --yes", "node verify w2", "job logs last"):
         done = ann.cli(*command.split())
         assert done.returncode == 0, (command, done.stderr)
     racks.double.orders(verify="fail:1")
@@ -102,9 +102,15 @@ def test_a_scoped_admin_cannot_widen_its_scope(racks):
     for spec in ({"vars": {"dsn": "x"}}, {"vars": {"a_password": {"secret": "globals.a_password@1"}}}):
         bob.send("PATCH", "/v1/nodes/w1", {"spec": spec}).problem(403, "missing_right")
     bob.send("POST", "/v1/nodes", {"name": "n1", "spec": {"addr": "192.0.2.99", "labels": {"disk": "ssd"}}}).problem(403, "out_of_scope")
-    for command in ("node decommission w1 --yes", "node commission w1 --host-group service-worker --yes", "node decommission w1 --yes", "node rm w1"):
+    for command in ("node decommission w1 --yes", "node commission w1 --host-group service-worker --yes", "node decommission w1 --yes", "node rm w1",
+                    "node decommission w2 --force --i-have-powered-it-off --yes"):
         done = bob.cli(*command.split())
         assert done.returncode == 0, (command, done.stderr)
+
+
+def test_a_scope_without_workers_draws_a_warning(racks):
+    assert "no worker is in the scope rakc=a" in racks.cli("cluster", "token", "create", "--name", "a", "--role", "operator", "-l", "rakc=a").stderr
+    assert "no worker" not in racks.cli("cluster", "token", "create", "--name", "b", "--role", "operator", "-l", "rack=a").stderr
 
 
 def test_a_scoped_enroller_accepts_machines_only_into_its_scope(manual):

@@ -1,7 +1,7 @@
 // Reads and writes the part of the address after "#", which names the view and the open action.
 
 /** These parameters belong to views. All others belong to the action. */
-const VIEW_KEYS = ["q", "by", "as", "node", "stage", "after", "who", "act"];
+const VIEW_KEYS = ["q", "by", "as", "node", "stage", "after", "who", "act", "outcome", "since"];
 
 export function address() {
   const [, path, search] = /^#?([^?]*)\??(.*)$/.exec(location.hash) ?? [];

@@ -115,6 +115,7 @@ class ClusterToken final : public Command {
     if (!made) return fail(made.error());
     if (const auto token = session.required_text(*made, "token"); !token)
       return fail(token.error());
+    session.warnings(*made);
     if (session.structured()) {
       session.data(*made);
     } else if (session.names_only()) {

@@ -95,7 +95,8 @@ Result<NewJoinToken> JoinTokens::create(const Json& body, const Caller& caller) 
   t.uses = *uses;
   const std::string& ca = core_.settings().ca_fingerprint;
   made.text = access::format({ca.empty() ? access::no_authority() : ca, t.id, secret});
-  edit.change.what = "make join token " + t.id;
+  edit.change.what =
+      fmt::format("make join token {} (uses={} expires={})", t.id, t.uses, format_time(t.expires));
   drop_old(now->join_tokens, time, edit.change);
   edit.change.join_tokens[t.id] = t;
   edit.change.add_event(

@@ -87,6 +87,10 @@ Result<fleet::Node> Nodes::patch(std::string_view ref, const Json& patch, const 
   if (auto ok = check_version("node " + (*found)->name, (*found)->resource_version, if_match); !ok)
     return fail(ok.error());
   fleet::Node node = **found;
+  if (fleet::is_commissioned(node)) {
+    if (auto ok = caller.need(access::Right::kEditMembers, node.name + " is commissioned"); !ok)
+      return fail(ok.error());
+  }
   edit.change.what = "change " + node.name;
   Json hidden = patch;
   if (patch.is_object() && patch.contains("spec") && patch["spec"].is_object() &&

@@ -9,84 +9,16 @@
 #include "base/mask.h"
 #include "base/strings.h"
 #include "base/time.h"
+#include "controller/state/audit_words.h"
 #include "controller/state/change.h"
 
 namespace clusterctl::controller {
 namespace {
 
-constexpr size_t kMaxAuditText = 1000, kMaxNodeBytes = 64 << 10, kToldEvents = 5;
-
-// A job's act is its kind, so the routes that only queue one need no row.
-constexpr std::pair<std::string_view, std::string_view> kActs[] = {
-    {"POST /v1/nodes", "node-add"},
-    {"PATCH /v1/nodes/{n}", "node-change"},
-    {"DELETE /v1/nodes/{n}", "node-remove"},
-    {"POST /v1/nodes/{n}/accept", "node-accept"},
-    {"POST /v1/nodes/{n}/reject", "node-reject"},
-    {"POST /v1/nodes/{n}/forget-hostkey", "node-forget-hostkey"},
-    {"POST /v1/nodes/{n}/confirm-hardware", "node-confirm-hardware"},
-    {"POST /v1/nodes/{n}/rename", "node-rename"},
-    {"POST /v1/discoveries", "discover"},
-    {"POST /discover/nodes", "discover"},
-    {"POST /v1/adoptions", "adopt-look"},
-    {"POST /v1/monitor/event", "monitor-report"},
-    {"POST /monitor/event", "monitor-report"},
-    {"POST /v1/join", "join"},
-    {"POST /v1/join/leave", "leave"},
-    {"POST /v1/jobs", "job-start"},
-    {"POST /v1/jobs/{id}/cancel", "job-cancel"},
-    {"POST /v1/jobs/{id}/pause", "job-pause"},
-    {"POST /v1/jobs/{id}/resume", "job-resume"},
-    {"POST /v1/jobs/{id}/retry", "job-retry"},
-    {"POST /v1/plans", "plan"},
-    {"POST /v1/plans/{id}/apply", "apply"},
-    {"POST /v1/inventory/import", "import"},
-    {"PUT /v1/globals", "global-set"},
-    {"PATCH /v1/globals", "global-set"},
-    {"POST /globals", "global-set"},
-    {"POST /config", "global-set"},
-    {"PATCH /v1/cluster", "cluster-update"},
-    {"PUT /v1/health/mutes/{code}", "mute"},
-    {"DELETE /v1/health/mutes/{code}", "unmute"},
-    {"POST /v1/bmcs", "bmc-add"},
-    {"PATCH /v1/bmcs/{name}", "bmc-update"},
-    {"DELETE /v1/bmcs/{name}", "bmc-remove"},
-    {"POST /v1/tokens", "token-create"},
-    {"DELETE /v1/tokens/{t}", "token-revoke"},
-    {"POST /v1/join-tokens", "join-token-create"},
-    {"DELETE /v1/join-tokens/{id}", "join-token-revoke"},
-    {"POST /v1/sealing-key/rotate", "rotate-sealing-key"},
-    {"PATCH /v1/backups/policy", "backup-policy"},
-    {"POST /v1/backups/expire", "backup-expire"},
-    {"DELETE /v1/backups/{b}", "backup-remove"},
-    {"POST /v1/backups/{b}/check", "backup-check"},
-    {"GET /v1/backups/{b}/archive", "backup-fetch"},
-    {"POST /v1/controllers/enable", "controller-enable"},
-    {"POST /v1/controllers/disable", "controller-disable"},
-    {"POST /v1/controllers/tokens", "controller-token"},
-    {"POST /v1/controllers/join", "controller-join"},
-    {"POST /v1/controllers/step-down", "controller-step-down"},
-    {"DELETE /v1/controllers/{name}", "controller-remove"},
-};
+constexpr size_t kMaxAuditText = 1000, kMaxNodeBytes = 64 << 10;
 
 std::string audit_text(std::string_view text) {
   return truncate_utf8(one_line(mask_tokens(text)), kMaxAuditText);
-}
-
-// Returns the job's title with the options that it was given, and the names of its variables.
-std::string job_with_options(const job::Job& job) {
-  Json request = plan::to_json(job.request);
-  for (const char* told : {"kind", "nodes", "reason"}) request.erase(told);
-  std::vector<std::string> options;
-  for (const auto& [key, value] : request.items()) {
-    std::vector<std::string> words;
-    for (const auto& item : value.items())
-      words.push_back(value.is_object() ? item.key() : plain_text(item.value()));
-    options.push_back(value.is_boolean() ? key : key + "=" + join(words, ","));
-  }
-  if (!job.continuation.continues.empty())
-    options.push_back("continues=" + job.continuation.continues);
-  return options.empty() ? job.title : fmt::format("{} ({})", job.title, join(options, " "));
 }
 
 AuditEntry entry_of_job(const job::Job& job, Trace trace, std::string what, std::string outcome) {
@@ -103,7 +35,7 @@ AuditEntry entry_of_job(const job::Job& job, Trace trace, std::string what, std:
 void add_end_of_job(const job::Job& job, const Change& change, const Trace& trace,
                     std::vector<AuditEntry>& out) {
   std::string what = job.title;
-  if (!job.reason.empty()) what += fmt::format(" (the job {}: {})", to_word(job.state), job.reason);
+  if (job.state == job::State::kFailed) what += fmt::format(" (the job failed: {})", job.reason);
   if (job.chain.removes && !change.removed_nodes.empty()) what += "; the nodes are removed";
   std::map<std::string_view, AuditEntry> by_outcome;
   const auto entry = [&](std::string_view outcome) -> AuditEntry& {
@@ -117,33 +49,6 @@ void add_end_of_job(const job::Job& job, const Change& change, const Trace& trac
   }
   if (job.nodes.empty()) entry(to_word(job.state));
   for (auto& [outcome, one] : by_outcome) out.push_back(std::move(one));
-}
-
-std::string changed_globals(const Json& before, const Json& after) {
-  std::vector<std::string> names;
-  for (const auto& [name, value] : after.items()) {
-    if (!before.contains(name) || before[name] != value) names.push_back(name);
-  }
-  for (const auto& [name, value] : before.items()) {
-    if (!after.contains(name)) names.push_back(name + " (removed)");
-  }
-  return "global variables: " + join(names, ", ");
-}
-
-std::string summary_of(const State& before, const Change& change) {
-  std::vector<std::string> parts;
-  if (!change.what.empty()) parts.push_back(change.what);
-  if (change.globals) parts.push_back(changed_globals(before.fleet->globals, *change.globals));
-  for (const auto& [id, plan] : change.plans) {
-    if (plan) parts.push_back(plan->applied ? "plan " + id : "plan " + id + ": " + plan->title);
-  }
-  for (const Event& event : change.events) {
-    if (parts.size() > kToldEvents) break;
-    const bool is_told = event.type == "job.queued" || event.type == "globals.updated";
-    if (!is_told && !event.message.empty() && !contains(parts, event.message))
-      parts.push_back(event.message);
-  }
-  return join(parts, "; ");
 }
 
 // Leaves out the nodes of new jobs, which have entries of their own.
@@ -181,16 +86,11 @@ bool queues_only_a_job(const State& before, const Change& change) {
 
 }  // namespace
 
-std::string act_of_route(const std::string& route) {
-  const auto* row = std::ranges::find(kActs, route, [](const auto& one) { return one.first; });
-  return row == std::end(kActs) ? route : std::string(row->second);
-}
-
 AuditEntry audit_entry_of(const Caller& caller, std::string what) {
   const std::string& route = caller.trace().route;
   return {.who = caller.name(),
           .trace = caller.trace(),
-          .act = route.empty() ? "change" : act_of_route(route),
+          .act = act_of_route(route),
           .what = std::move(what),
           .reason = caller.reason()};
 }
@@ -199,7 +99,7 @@ std::vector<AuditEntry> audit_entries_of(const State& before, const Change& chan
                                          const Caller& caller, const JobTraces& traces) {
   std::vector<AuditEntry> out;
   if (caller.is_person() && change.audit.empty() && !queues_only_a_job(before, change)) {
-    AuditEntry& entry = out.emplace_back(audit_entry_of(caller, summary_of(before, change)));
+    AuditEntry& entry = out.emplace_back(audit_entry_of(caller, change_in_words(before, change)));
     add_changed_nodes(before, change, entry);
     const auto is_refusal = [](const Event& event) { return event.type.ends_with("_refused"); };
     if (std::ranges::any_of(change.events, is_refusal)) entry.outcome = "refused";
@@ -259,7 +159,7 @@ Json audit_record(const AuditEntry& entry, uint64_t number, Time time,
            {"previous", previous}};
   for (const auto& [name, id] : entry.nodes) {
     out["nodes"].push_back(name);
-    out["node_ids"].push_back(id);
+    if (!id.empty()) out["node_ids"].push_back(id);
   }
   out["hash"] = audit_hash(out);
   return out;

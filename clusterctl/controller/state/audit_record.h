@@ -40,8 +40,6 @@ struct AuditCut {
 
 // Returns an entry for this caller, with the word for its route as the act.
 AuditEntry audit_entry_of(const Caller& caller, std::string what = "");
-// Returns a word such as "node-remove", or the route itself if it has none.
-std::string act_of_route(const std::string& route);
 
 // The traces of the requests that queued the unfinished jobs, by job id.
 using JobTraces = std::map<std::string, Trace>;

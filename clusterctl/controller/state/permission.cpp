@@ -45,6 +45,11 @@ Right right_for(const plan::Kind& kind) {
   return Right::kWorkOnCluster;
 }
 
+bool names_workers(const plan::Kind& kind) {
+  return !kind.makes &&
+         (kind.targets == plan::Targets::kNodes || kind.targets == plan::Targets::kPair);
+}
+
 Permission::Permission(const Caller& caller, const fleet::Snapshot& fleet,
                        const catalog::Catalog& catalog)
     : caller_(caller),
@@ -80,7 +85,8 @@ Status Permission::refuse_outside(std::vector<std::string> names) const {
   std::ranges::sort(names);
   names.erase(std::unique(names.begin(), names.end()), names.end());
   auto refusal = refuse_scoped("reach " + join(name_ranges(names), ", "));
-  refusal.value().hint = "choose only nodes of the scope, or use a token without one";
+  refusal.value().hint =
+      "name only nodes of the scope; --host-group keeps managers out of a selection";
   return refusal;
 }
 
@@ -90,7 +96,7 @@ Status Permission::check_nodes(const std::vector<std::string>& ids) const {
   for (const std::string& id : ids) {
     const auto node = fleet_.nodes.find(id);
     if (node == fleet_.nodes.end()) {
-      outside.push_back(id);
+      outside.emplace_back("a removed node");
     } else if (!covers(node->second)) {
       outside.push_back(node->second.name);
     }
@@ -108,6 +114,8 @@ Status Permission::check_fields(const plan::Request& request) const {
   const std::string kind = plan::command_words(request.kind);
   Status ok = caller_.need(Right::kRunJobs);
   if (ok) ok = caller_.need(right_for(plan::kind_of(request.kind)), "the job is " + kind);
+  if (ok && is_scoped() && !names_workers(plan::kind_of(request.kind)))
+    return refuse_scoped("run " + kind + ", which is not about those alone");
   if (ok && (!request.vars.empty() || request.take_vars || !request.version.empty()))
     ok = caller_.need(Right::kSetVariables, "the job has variables");
   if (ok && plan::reassigns(request))
@@ -123,7 +131,9 @@ Status Permission::check_reach(const plan::Plan& plan) const {
   std::set<std::string> reached(plan.targets.begin(), plan.targets.end());
   for (const plan::Stage& stage : plan.stages) {
     if (plan::is_read_only(stage)) continue;
-    reached.insert(stage.nodes.begin(), stage.nodes.end());
+    // A survivor runs the stage that forgets a dead node.
+    if (plan::type_of(stage).effect != plan::Effect::kForgets)
+      reached.insert(stage.nodes.begin(), stage.nodes.end());
     reached.insert(stage.about.begin(), stage.about.end());
   }
   if (auto ok = check_nodes({reached.begin(), reached.end()}); !ok) return ok;

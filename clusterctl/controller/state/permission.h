@@ -19,6 +19,8 @@ namespace clusterctl::controller {
 
 // Returns the right that a job of this kind needs besides Right::kRunJobs.
 access::Right right_for(const plan::Kind& kind);
+// Returns false if such a job always reaches beyond the workers of a scope.
+bool names_workers(const plan::Kind& kind);
 
 class Permission {
  public:

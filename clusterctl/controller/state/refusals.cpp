@@ -1,6 +1,7 @@
 #include "controller/state/refusals.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -10,10 +11,13 @@ namespace clusterctl::controller {
 
 void Refusals::count(AuditEntry entry, Time now) {
   const MutexLock lock(mutex_);
-  Side& side = entry.who.empty() ? strangers_ : known_;
-  if (entry.who.empty()) entry.who = "nobody";
+  const bool is_known = !entry.who.empty();
+  Side& side = is_known ? known_ : strangers_;
+  if (!is_known) entry.who = "nobody";
   std::string key =
       fmt::format("{} {} {} {}", entry.who, entry.trace.token, entry.trace.login, entry.trace.from);
+  // A harmless attempt of a colleague must not hide a serious one that follows it.
+  if (is_known) key += fmt::format(" {} {} {}", entry.act, entry.trace.route, entry.nodes);
   if (side.tallies.size() >= kAddresses && !side.tallies.contains(key)) {
     key.clear();
     entry.trace.from = "other addresses";

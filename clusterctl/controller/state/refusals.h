@@ -34,7 +34,7 @@ class Refusals {
     Time since{}, due{};
   };
   struct Side {
-    std::map<std::string, Tally> tallies;  // by caller and address
+    std::map<std::string, Tally> tallies;  // by caller and address, and for a known one by act
     Time full_at{};                        // when the whole burst is available again
   };
   static void take_from(Side& side, Time now, bool all, std::vector<AuditEntry>& out);

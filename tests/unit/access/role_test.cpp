@@ -46,11 +46,11 @@ TEST(RoleTest, ARefusalNamesTheRightAndWhoHasIt) {
   const Grant grant = scoped_operator().grant;
   EXPECT_TRUE(check_right("token:ann", grant, Right::kRunJobs));
   EXPECT_EQ(check_right("token:ann", grant, Right::kRemoveNodes).error().line(),
-            "token:ann (operator) lacks the right remove-nodes, to remove nodes (it takes the role "
-            "admin)");
+            "token:ann (operator) lacks the right remove-nodes, to remove nodes (only the role "
+            "admin has it)");
   EXPECT_EQ(check_right("token:ann", grant, Right::kMuteChecks).error().line(),
             "token:ann (operator of service-worker with rack=a) lacks the right mute-checks, to "
-            "mute health checks (it takes the role operator or admin without a scope)");
+            "mute health checks (the roles operator and admin have it, without a scope)");
 }
 
 }  // namespace

@@ -12,6 +12,7 @@
 #include "base/digest.h"
 #include "base/strings.h"
 #include "controller/fixture.h"
+#include "controller/state/audit_words.h"
 
 namespace clusterctl::api {
 namespace {
@@ -199,9 +200,7 @@ TEST_F(RightsTest, EachRouteThatChangesSomethingHasAWordInTheAudit) {
   std::set<std::string> without;
   for (const http::Route& route : router_.routes()) {
     const std::string name = route.method + " " + route.pattern;
-    if (route.method != "GET" && route.right != Right::kRunContivJobs &&
-        route.right != Right::kChangeMembers && controller::act_of_route(name) == name)
-      without.insert(name);
+    if (controller::act_of_route(name) == "request") without.insert(name);
   }
   EXPECT_THAT(without,
               UnorderedElementsAre("POST /v1/sessions", "DELETE /v1/sessions/current",
@@ -224,10 +223,9 @@ TEST_F(RightsTest, TheManualListsEachRight) {
 TEST_F(RightsTest, AnAddressThatIsRefusedAgainAndAgainIsSlowedAndNobodyElse) {
   std::vector<std::string> counted;
   const Auth auth(options_);
-  const Service service(router_, auth, nullptr, nullptr,
-                        [&](const controller::Caller& caller, const std::string&) {
-                          counted.push_back(caller.trace().from);
-                        });
+  const Service service(router_, auth, nullptr, nullptr, [&](const controller::AuditEntry& entry) {
+    counted.push_back(entry.trace.from);
+  });
   const auto from = [&](const std::string& address, const std::string& token) {
     Request request;
     request.method = "GET";

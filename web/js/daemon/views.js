@@ -104,10 +104,13 @@ async function loadAll(list) {
 const loadTasks = filter => get(`workloads/tasks?${new URLSearchParams(filter)}`);
 
 /** @param {Record<string, string>} query @returns {Promise<ViewData>} */
-async function loadAudit({ node, who, act, after, as }) {
+async function loadAudit({ node, who, act, outcome, since, after, as }) {
   // The check reads every record, so it is not repeated while the view is open.
   const verdict = as && (state.view.verdict ?? (await get("audit/verify")));
-  return { ...(await get(href("audit", { node, who, act, after }).slice(1))), verdict };
+  return {
+    ...(await get(href("audit", { node, who, act, outcome, since, after }).slice(1))),
+    verdict,
+  };
 }
 
 /** @returns {Promise<ViewData>} */

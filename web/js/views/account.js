@@ -4,8 +4,8 @@ import { shareToken, token } from "../daemon/token.js";
 import { h } from "../dom.js";
 import { slashIsOn, toggleSlash } from "../keyboard.js";
 import { clock, dotted, person } from "../text.js";
-import { roleOf } from "../work/rights.js";
-import { failure, headline, section } from "./parts.js";
+import { has, roleOf } from "../work/rights.js";
+import { failure, headline, link, section } from "./parts.js";
 
 /** @param {any} event */
 function signIn(event) {
@@ -57,6 +57,7 @@ export function accountView({ me }) {
       dotted(me.roles.length ? roleOf(me) : plain, me.expires && `until ${clock(me.expires)}`),
       token() && h("button", { onclick: signOut }, "Sign out"),
     ),
+    has("read-audit") && h("p.none", link("#/audit", "The audit"), " says who did what."),
     me.roles.length > 0 && section("Rights", null, h("p.none", me.rights.join(", "))),
     section(
       "Keyboard",

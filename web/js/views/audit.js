@@ -5,7 +5,7 @@ import { state } from "../state.js";
 import { count, dotted, someNames } from "../text.js";
 import { copyable, failure, link, placeholder, sign, table, time } from "./parts.js";
 
-const FILTERS = { node: "Node", who: "Who", act: "Act" };
+const FILTERS = { node: "Node", who: "Who", act: "Act", outcome: "Outcome", since: "Since" };
 
 /** @type {Record<string, Mark>} */
 const MARKS = {
@@ -47,7 +47,8 @@ const chain = ({ intact, checked, anchor, problems }) =>
     : problems.map(one => failure(`The audit is not intact: ${one.message}`));
 
 export function auditView() {
-  const { records, next, verdict, problem } = state.view;
+  const { next, verdict, problem } = state.view;
+  const records = problem?.status === 400 ? [] : state.view.records;
   if (!records) return placeholder(problem);
   const { query } = address();
   const fields = Object.entries(FILTERS).map(([name, label]) =>
@@ -70,7 +71,7 @@ export function auditView() {
     table("audit", ["Time", "Who", "Act", "Outcome"], records.map(row)),
     h(
       "p.none",
-      !records.length && "No record matches.",
+      !records.length && !problem && "No record matches.",
       next && link(viewHref({ after: next }), "Older records"),
     ),
   ];
