@@ -87,7 +87,7 @@ std::vector<SharedFault> shared_faults(const std::vector<Fault>& faults) {
 }  // namespace
 
 void Findings::note(const std::string& text) {
-  if (!text.empty() && noted_.insert(text).second) notes_.push_back(text);
+  if (!text.empty() && noted_.insert(text).second) notes_.push_back(one_line(text));
 }
 
 Error Findings::refusal(const fs::path& inventory) const {
@@ -105,14 +105,16 @@ Error Findings::refusal(const fs::path& inventory) const {
     const std::string place = has_place ? "" : locator.place_of(fault);
     const bool names_hosts = !hosts.empty() && (hosts.size() > 1 || faults.size() == 1) &&
                              !fault.message.starts_with(shown_name(fault.host));
-    std::string line = (names_hosts ? shown_hosts(hosts) + ": " : "") + fault.message;
+    // A fault may name another host, whose name has not been checked either.
+    std::string line = (names_hosts ? shown_hosts(hosts) + ": " : "") + one_line(fault.message);
+    const std::string hint = one_line(fault.hint);
     if (faults.size() == 1) {
       if (!has_place) line.insert(0, (place.empty() ? shown_path(inventory) : place) + ": ");
-      return Error{Code::kRefused, fault.code, std::move(line), fault.hint, {}};
+      return Error{Code::kRefused, fault.code, std::move(line), hint, {}};
     }
     if (!place.empty()) line += " (" + place + ")";
     error.problems.push_back(
-        {fault.code, std::move(line), fault.hint, hosts.size() == 1 ? one_line(fault.host) : ""});
+        {fault.code, std::move(line), hint, hosts.size() == 1 ? one_line(fault.host) : ""});
   }
   return error;
 }
