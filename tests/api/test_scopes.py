@@ -108,6 +108,19 @@ def test_a_scoped_admin_cannot_widen_its_scope(racks):
         assert done.returncode == 0, (command, done.stderr)
 
 
+def test_no_limited_caller_changes_the_label_of_the_controllers_machine(racks):
+    def labels(value):
+        return {"spec": {"labels": {"controller-host": value}}}
+
+    bob, eve = holder(racks, "bob", "admin", scope=RACK), holder(racks, "eve", "enroller")
+    racks.add("n1")
+    racks.send("PATCH", "/v1/nodes/w1", labels("true")).ok()
+    for caller, node, value in ((bob, "w1", None), (bob, "w1", "false"), (bob, "w2", "true"), (eve, "n1", "true")):
+        caller.send("PATCH", "/v1/nodes/" + node, labels(value)).problem(403, "guarded_label")
+    bob.send("PATCH", "/v1/nodes/w1", {"spec": {"labels": {"owner": "bob"}}}).ok()
+    holder(racks, "ann", "admin").send("PATCH", "/v1/nodes/w1", labels(None)).ok()
+
+
 def test_a_scope_without_workers_draws_a_warning(racks):
     assert "no worker is in the scope rakc=a" in racks.cli("cluster", "token", "create", "--name", "a", "--role", "operator", "-l", "rakc=a").stderr
     assert "no worker" not in racks.cli("cluster", "token", "create", "--name", "b", "--role", "operator", "-l", "rack=a").stderr

@@ -7,6 +7,7 @@
 
 #include "base/name_ranges.h"
 #include "base/strings.h"
+#include "fleet/found.h"
 #include "fleet/name_index.h"
 
 namespace clusterctl::controller {
@@ -29,6 +30,22 @@ plan::Plan planned_work_of(const job::Job& job) {
 // A machine that waits to be accepted belongs to no scope yet, unless it was given a group.
 bool is_applicant(const fleet::Node& node) {
   return node.spec.acceptance == fleet::Acceptance::kPending && node.spec.host_group.empty();
+}
+
+// The label keeps the controller's own machine from being switched off, and lets it be
+// commissioned.
+Status check_own_host_label(const Caller& caller, const fleet::Node& node,
+                            const decltype(fleet::NodeSpec::labels)& wanted) {
+  const auto value = [](const auto& labels) {
+    const auto found = labels.find(fleet::kControllerHostLabel);
+    return found == labels.end() ? std::optional<std::string>() : found->second;
+  };
+  if (value(node.spec.labels) == value(wanted)) return {};
+  return fail(
+      Code::kForbidden, "guarded_label",
+      fmt::format("{} cannot change the label {} of {}, which guards the controller's own machine",
+                  caller.name(), fleet::kControllerHostLabel, node.name),
+      "it takes an admin without a scope");
 }
 
 }  // namespace
@@ -151,6 +168,11 @@ Status Permission::check_reach(const plan::Plan& plan) const {
 
 Status Permission::check_plan(const plan::Plan& plan) const {
   if (auto ok = check_reach(plan); !ok) return ok;
+  for (const auto& [id, wanted] : plan.work.changes) {
+    const auto node = fleet_.nodes.find(id);
+    if (!wanted.labels || node == fleet_.nodes.end() || !caller_.grant().is_limited()) continue;
+    if (auto ok = check_own_host_label(caller_, node->second, *wanted.labels); !ok) return ok;
+  }
   if (std::ranges::none_of(plan.stages, plan::cleans)) return {};
   return caller_.need(Right::kChangeMembers, "the job would remove a service with its data");
 }
@@ -201,6 +223,8 @@ Status Permission::check_edit(const fleet::Node* before, const fleet::Node& afte
   if (ok && edited) ok = caller_.need(Right::kEditNodes);
   if (ok && edited && before && fleet::is_commissioned(*before))
     ok = caller_.need(Right::kEditMembers, before->name + " is commissioned");
+  if (ok && before && caller_.grant().is_limited())
+    ok = check_own_host_label(caller_, *before, after.spec.labels);
   return ok;
 }
 
@@ -225,10 +249,11 @@ Status Permission::check_change(const Change& change) const {
     for (const job::NodeOutcome& n : job.nodes) in_jobs.insert(n.node);
   }
   for (const auto& [id, node] : change.nodes) {
-    if (in_jobs.contains(id)) continue;
-    const auto before = fleet_.nodes.find(id);
-    if (auto ok = check_edit(before == fleet_.nodes.end() ? nullptr : &before->second, node); !ok)
-      return ok;
+    const auto found = fleet_.nodes.find(id);
+    const fleet::Node* before = found == fleet_.nodes.end() ? nullptr : &found->second;
+    Status ok = in_jobs.contains(id) ? Status() : check_edit(before, node);
+    if (ok && before) ok = check_own_host_label(caller_, *before, node.spec.labels);
+    if (!ok) return ok;
   }
   return {};
 }
