@@ -8,6 +8,7 @@ import sqlite3
 import pytest
 
 from callers import Holder, holder
+from hardware import UcsManager, add_bmc
 from harness import wait_for
 from joining import announcement, new_token
 from test_notifications import SECRET, Receiver
@@ -84,6 +85,16 @@ def test_a_record_says_what_changed(daemon):
     changed, renamed, cluster, policy = (one["what"] for one in audit(daemon)[1:])
     assert changed.endswith(" → 192.0.2.55; labels.old removed; labels.rack: a → b; vars.dsn changed")
     assert (renamed, cluster) == ("rename n1 to n2", "drift_policy: ask → auto") and "→ 3" in policy
+
+
+def test_a_record_says_what_changed_of_a_bmc(daemon):
+    with UcsManager([]) as first, UcsManager([]) as second:
+        add_bmc(daemon, first)
+        for change in ({"user": "root"}, {"url": second.url, "ca": second.ca, "password": "hunter22"}):
+            daemon.wait(daemon.send("PATCH", "/v1/bmcs/dom1", change).ok()["job"])
+        user, moved = (one["what"] for one in audit(daemon, "act=bmc-update"))
+        assert user.endswith("; user: ops → root") and "hunter22" not in moved
+        assert moved.endswith(f"; authority set; fingerprint removed; url: {first.url} → {second.url}; password changed")
 
 
 def test_each_refused_act_of_a_colleague_has_its_record(cluster):

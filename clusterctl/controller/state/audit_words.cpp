@@ -98,7 +98,8 @@ void add_differences(const std::string& path, const Json& before, const Json& af
       add_differences(path + key + ".", was, is, parts);
     } else if (is.is_null()) {
       parts.push_back(path + key + " removed");
-    } else if (is_variable || key == "host_key" || plain_text(is).size() > kLongestToldValue) {
+    } else if (is_variable || key == "host_key" || key == "authority" ||
+               plain_text(is).size() > kLongestToldValue) {
       parts.push_back(path + key + (was.is_null() ? " set" : " changed"));
     } else {
       const std::string old = was.is_null() ? "" : plain_text(was);
@@ -113,6 +114,28 @@ Json settings_of(const fleet::Cluster& cluster) {
           {"accept_policy", cluster.accept_policy},
           {"max_unavailable", cluster.max_unavailable},
           {"drift_policy", cluster.drift_policy}};
+}
+
+// A setting that is not in use is left out.
+Json settings_of(const fleet::Bmc& bmc) {
+  const fleet::BmcConnection& c = bmc.connection;
+  Json out{{"url", c.url}, {"user", bmc.user}};
+  if (!c.fingerprint.empty()) out["fingerprint"] = c.fingerprint;
+  if (!c.ca.empty()) out["authority"] = c.ca;
+  if (c.old_tls) out["old_tls"] = true;
+  if (c.cipher_suite > 0) out["cipher_suite"] = c.cipher_suite;
+  return out;
+}
+
+void add_differences_of_bmcs(const fleet::Snapshot& fleet, const Change& change,
+                             std::vector<std::string>& parts) {
+  for (const auto& [name, bmc] : change.bmcs) {
+    if (!bmc) continue;
+    const auto old = fleet::find_bmc(fleet, name);
+    add_differences("", old ? settings_of(**old) : Json::object(), settings_of(*bmc), parts);
+    if (old && change.secrets.contains(fleet::password_secret(name)))
+      parts.emplace_back("password changed");
+  }
 }
 
 void add_differences_of_records(const fleet::Snapshot& fleet, const Change& change,
@@ -184,6 +207,7 @@ std::string change_in_words(const State& before, const Change& change) {
     if (repeats || std::ranges::count(kToldEvents, event.type) > 0) continue;
     if (!event.message.empty() && !contains(parts, event.message)) parts.push_back(event.message);
   }
+  add_differences_of_bmcs(*before.fleet, change, parts);
   return join(parts, "; ");
 }
 
