@@ -53,6 +53,8 @@ class StrictBuilder : public nlohmann::json_sax<Json> {
                    const nlohmann::detail::exception& e) override {
     std::string text =
         e.what();  // "[json.exception.parse_error.101] parse error at line 1, column 2: …"
+    // The library quotes what it has read last, which may be a password.
+    text.resize(std::min(text.find("; last read:"), text.size()));
     const size_t cut = text.find("] ");
     return stop(fmt::format("{} (byte {})", cut == std::string::npos ? text : text.substr(cut + 2),
                             position));
