@@ -20,6 +20,7 @@
       ansible.builtin.set_fact:
         clusterctl_power:
           v: 1
+          edition: "{{ clusterctl_bmc_edition | default(0) }}"
           nodes: "{{ clusterctl_answer.nodes }}"
           problem: "{{ clusterctl_answer.problem | default(false) }}"
 

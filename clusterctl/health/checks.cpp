@@ -85,6 +85,10 @@ const std::vector<Check> kOutages{
 };
 
 const std::vector<Check> kUpkeep{
+  {.code = kPoweredOff, .title = "the machine is switched off",
+   .meaning = "A BMC has read the machine of a node in service as off, and the node has not answered since.",
+   .advice = "switch it on, unless it is being removed",
+   .remedies = {kPowerCycle}, .fallback = kInspect, .find = find_machines_off, .folds_under = {kMajorityLost, kDisappeared}},
   {.code = kControllerTrouble, .title = "the controller has a problem",
    .meaning = "The daemon cannot write its store or reach a majority of the controllers (critical), seal its secrets, deliver notifications or renew its certificate.",
    .advice = "the daemon's log says more", .fallback = {"", "journalctl -u clusterctl", ""}, .find = find_own_problems},
@@ -105,8 +109,12 @@ const std::vector<Check> kUpkeep{
    .meaning = "The last scan has found a critical or major fault of a commissioned node's machine, or of its chassis.",
    .advice = "repair it, then scan again; clusterctl node locate lights the machine's lamp",
    .fallback = kScanAgain, .find = find_hardware_faults},
+  {.code = kMachineInDoubt, .title = "the machine is in doubt",
+   .meaning = "The scans do not show which machine is the node's. It cannot be switched, and its chassis and faults are not known from a BMC.",
+   .advice = "remove a BMC that is entered twice, or check the node if its hardware has changed; then scan again",
+   .fallback = {"", "clusterctl bmc machines", ""}, .find = find_doubtful_machines},
   {.code = kScanFailed, .title = "the state of some hardware is not known",
-   .meaning = "The last scan of a BMC has failed, or it has had none. Its machines may have faults, and may not be switchable.",
+   .meaning = "A BMC has failed its last scan, has had none, or has since shown another certificate or refused the login. Its machines may have faults, and may not be switchable.",
    .advice = "remove the cause, then scan again", .fallback = kScanAgain, .find = find_failed_scans},
   {.code = kCertificateEnds, .title = "a certificate needs renewal",
    .meaning = "The certificate of a service ends within 60 days. It is critical once it has ended.",

@@ -22,6 +22,8 @@ void find_old_backups(const Facts& facts, Findings& out);  // backup_finders.cpp
 
 // These are about what BMCs have reported (hardware_finders.cpp).
 void find_hardware_faults(const Facts& facts, Findings& out);
+void find_machines_off(const Facts& facts, Findings& out);
+void find_doubtful_machines(const Facts& facts, Findings& out);
 void find_failed_scans(const Facts& facts, Findings& out);
 
 // These are about single nodes (node_finders.cpp).

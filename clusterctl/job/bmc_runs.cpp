@@ -26,6 +26,17 @@ Problem problem_of_bmc(const std::string& bmc, const Json& told) {
     out.hint = out.message.substr(advice + 2);
     out.message.resize(advice);
   }
+  if (out.code == "bmc_refused" && out.message.find("; ") == std::string::npos) {
+    out.hint = out.message.find("HTTP 404") != std::string::npos
+                   ? fmt::format(
+                         "check the scheme and the port of the URL; "
+                         "`clusterctl bmc update {} --url URL` corrects them",
+                         bmc)
+                   : fmt::format(
+                         "check that the account may do this on the BMC; "
+                         "`clusterctl bmc update {} --user USER` takes another",
+                         bmc);
+  }
   if (out.code == "bmc_login") {
     out.hint = fmt::format(
         "`clusterctl bmc update {} --user USER --password @FILE` corrects the login", bmc);
@@ -107,6 +118,13 @@ class BmcAnswers {
     return {node.status.machine ? node.status.machine->bmc : "its BMC", nullptr};
   }
 
+  // A certificate or login that fails one order fails all, until somebody changes a setting.
+  void note_lockout(const std::string& bmc, const Json& fact, const Problem& problem) {
+    if ((problem.code == "bmc_certificate" || problem.code == "bmc_login") &&
+        std::ranges::count(out_.scans, bmc, &Scan::bmc) == 0)
+      out_.scans.push_back({bmc, get_int(fact, "edition").value_or(0), {}, problem});
+  }
+
   void read_order(const fleet::Node& node) {
     const plan::StageType& type = type_of(stage_.def);
     const auto [bmc, fact] = answer_about(node);
@@ -124,6 +142,7 @@ class BmcAnswers {
     std::optional<Problem> problem;
     if (told) {
       problem = problem_of_bmc(bmc, *told);
+      note_lockout(bmc, *fact, *problem);
     } else if (!own) {
       problem = no_answer(bmc);
     } else if (switches && power != (type.cuts_power ? "off" : "on")) {
@@ -170,6 +189,23 @@ bool was_proven(const Job& job, const std::string& node, bool off) {
   return std::ranges::any_of(job.stages, [&](const StageStatus& s) {
     return asks_bmcs(s.def) && type_of(s.def).cuts_power == off && reports_flag(s, node, "proven");
   });
+}
+
+void warn_of_cut_machines(Job& job) {
+  if (plan::kind_of(job.kind).switches ||
+      (job.reason.empty() && std::ranges::none_of(job.nodes, has_failed)))
+    return;
+  std::map<std::string, std::vector<std::string>> names;
+  for (const NodeOutcome& n : job.nodes) names[power_note(job, n.node)].push_back(n.name);
+  names.erase("");
+  for (const auto& [note, some] : names) {
+    job.warnings.push_back(
+        {"left_off",
+         fmt::format("{} of {} {}", some.size() == 1 ? "the machine" : "each machine",
+                     brief_names(some), note),
+         fmt::format("leave it off; `clusterctl job resume {}` goes on", job.id),
+         some.size() == 1 ? some[0] : ""});
+  }
 }
 
 }  // namespace
@@ -260,8 +296,22 @@ std::set<std::string> stages_before_power_on(const Job& job, const NodeOutcome& 
           plan::stage_name::kPowerOff};
 }
 
+std::string power_note(const Job& job, const std::string& node) {
+  const auto cuts = [](const std::string& name) { return plan::stage_type(name).cuts_power; };
+  const auto passed = job.continuation.passed.find(node);
+  bool off = passed != job.continuation.passed.end() && std::ranges::any_of(passed->second, cuts);
+  bool sent = false;
+  for (const StageStatus& s : job.stages) {
+    if (!type_of(s.def).cuts_power) continue;
+    off = off || reports_flag(s, node, "proven");
+    sent = sent || reports_flag(s, node, "sent");
+  }
+  if (!off) return sent ? "may have been switched off" : "";
+  return was_proven(job, node, false) ? "was switched off and on again" : "was switched off";
+}
+
 void warn_of_machines_left_off(Job& job) {
-  if (!is_cycle(job)) return;
+  if (!is_cycle(job)) return warn_of_cut_machines(job);
   std::vector<std::string> names;
   for (const NodeOutcome& n : job.nodes) {
     if (n.touched && !was_proven(job, n.node, false)) names.push_back(n.name);

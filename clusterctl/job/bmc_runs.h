@@ -42,4 +42,7 @@ std::set<std::string> stages_before_power_on(const Job& job, const NodeOutcome& 
 // Warns of the machines that a cycle has switched off and not on again.
 void warn_of_machines_left_off(Job& job);
 
+// Returns what the job has done to the node's machine, such as "was switched off", or else "".
+std::string power_note(const Job& job, const std::string& node);
+
 }  // namespace clusterctl::job

@@ -8,6 +8,7 @@
 #include "base/name_lists.h"
 #include "fleet/conditions.h"
 #include "fleet/words.h"
+#include "job/bmc_runs.h"
 #include "job/causes.h"
 #include "job/maintenance.h"
 #include "job/rollback.h"
@@ -18,6 +19,7 @@
 #include "plan/installed_version.h"
 #include "plan/key_rotations.h"
 #include "plan/kinds.h"
+#include "plan/power.h"
 
 namespace clusterctl::job {
 namespace {
@@ -49,6 +51,7 @@ class Finish {
     int bad = 0;
     const std::string why_stopped = reason_for_others(job_);
     for (NodeOutcome& n : job_.nodes) settle(n, why_stopped);
+    hint_at_power();
     const std::vector<UndoEntry> before = job_.undo_steps;
     close_undo_steps(job_);
     for (const NodeOutcome& n : job_.nodes) {
@@ -124,17 +127,36 @@ class Finish {
   // Decides the outcome of a node that has none yet when the job ends.
   void settle(NodeOutcome& n, const std::string& why_stopped) const {
     const bool open = n.state == OutcomeState::kPending || n.state == OutcomeState::kRunning;
+    const std::string power = power_note(job_, n.node);
     if (open && job_.reason.empty()) {
       n.state = was_not_needed(n) ? OutcomeState::kUntouched : OutcomeState::kSucceeded;
     } else if (open) {
-      n.state = !n.touched                   ? OutcomeState::kUntouched
+      n.state = !n.touched && power.empty()  ? OutcomeState::kUntouched
                 : job_.reason == "cancelled" ? OutcomeState::kCancelled
                                              : OutcomeState::kFailed;
       if (n.message.empty()) n.message = why_stopped;
     }
+    // The message of an order that has failed says itself what is known of the power.
+    if (has_failed(n) && !power.empty() && !plan::stage_type(n.stage).cuts_power)
+      n.message = fmt::format("its machine {}; {}", power, n.message);
     const bool changed = n.touched || holds_change(n.node);
     if (has_failed(n) && changed && n.cleanup.empty() && job_.request.keep_on_failure)
       n.cleanup = "kept";
+  }
+
+  // The end of a maintenance is tried anyway, since somebody may have pressed the power button.
+  void hint_at_power() {
+    if (plan::kind_of(job_.kind).maintenance != plan::MaintenanceAction::kExit) return;
+    std::vector<std::string> names;
+    for (NodeOutcome& n : job_.nodes) {
+      const auto node = fleet_.nodes.find(n.node);
+      if (!has_failed(n) || node == fleet_.nodes.end() || !plan::is_known_off(node->second))
+        continue;
+      names.push_back(n.name);
+      n.hint = fmt::format("its machine is off; `clusterctl node power on {}`", n.name);
+    }
+    if (names.empty()) return;
+    job_.hint = fmt::format("run `clusterctl node power on {}` first", name_arguments(names));
   }
 
   bool holds_change(const std::string& node) const {

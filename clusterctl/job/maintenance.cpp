@@ -155,14 +155,19 @@ void tell_way_out_of_maintenance(Job& job, const fleet::Snapshot& fleet,
   if (names.empty()) return;
   const bool one = names.size() == 1;
   const std::string command = "clusterctl node maintenance exit " + name_arguments(names);
+  const auto left_off = std::ranges::find(job.warnings, "left_off", &Problem::code);
+  const bool is_off = left_off != job.warnings.end();
   const std::string hint =
-      fmt::format("`{}` puts {} back into service", command, one ? "it" : "them");
+      is_off ? left_off->hint
+             : fmt::format("`{}` puts {} back into service", command, one ? "it" : "them");
   if (job.hint.empty()) job.hint = hint;
-  const bool told = job.hint.find(command) != std::string::npos;
-  job.warnings.push_back({"stays_in_maintenance",
-                          fmt::format("{} {} in maintenance, because the reboot did not finish",
-                                      brief_names(names), one ? "stays" : "stay"),
-                          told ? "" : hint, one ? names[0] : ""});
+  const bool told = is_off || job.hint.find(command) != std::string::npos;
+  job.warnings.push_back(
+      {"stays_in_maintenance",
+       fmt::format("{} {} in maintenance, because {} did not finish", brief_names(names),
+                   one ? "stays" : "stay",
+                   plan::kind_of(job.kind).switches ? "the power cycle" : "the reboot"),
+       told ? "" : hint, one ? names[0] : ""});
 }
 
 NodeChange maintenance_change(const Job& job, const NodeOutcome& n, const fleet::Node& node,

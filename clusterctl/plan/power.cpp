@@ -106,6 +106,14 @@ void check_orders(const Context& context, std::string_view stage, const NodeList
   }
 }
 
+bool is_known_off(const Node& node) {
+  const auto& machine = node.status.machine;
+  return machine && machine->power == "off" && node.status.last_seen <= machine->seen &&
+         std::ranges::all_of(node.status.services, [&](const auto& entry) {
+           return !entry.second.healthy || entry.second.observed <= machine->seen;
+         });
+}
+
 std::string with_way_around_bmc(const Request& request, std::string hint) {
   if (!request.cut_power || kind_of(request.kind).switches) return hint;
   if (!hint.empty()) hint += "; or ";

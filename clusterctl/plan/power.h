@@ -33,6 +33,9 @@ void check_orders(const Context& context, std::string_view stage, const NodeList
 // Adds the way around the BMC to a hint, if the request removes machines by cutting their power.
 std::string with_way_around_bmc(const Request& request, std::string hint);
 
+// Returns true if a BMC has last read the machine as off, and the node has not answered since.
+bool is_known_off(const Node& node);
+
 // Returns the option by which a hint tells to remove a dead node.
 inline const char* way_to_be_off(const Node& node) {
   return node.status.machine ? "--cut-power" : "--i-have-powered-it-off";

@@ -42,7 +42,7 @@ class Reboot {
         outage_(context, targets_, false) {}
 
   Result<Plan> make() {
-    outage_.check_states(problems_);
+    if (!cycles_ || !refuse_idle_machines()) outage_.check_states(problems_);
     if (cycles_) {
       check_cycle();
     } else if (problems_.empty()) {
@@ -93,6 +93,21 @@ class Reboot {
                       : fmt::format("power-cycle it, then `clusterctl node verify {}`", node->name),
                   node->name});
     }
+  }
+
+  // Returns true if a target is not commissioned and only needs to be switched on.
+  bool refuse_idle_machines() {
+    bool any = false;
+    for (const Node* node : targets_) {
+      if (is_commissioned(*node) || !is_known_off(*node)) continue;
+      any = true;
+      problems_.add(
+          Code::kConflict,
+          Problem{"transition",
+                  fmt::format("{} is not commissioned, and its machine is off", node->name),
+                  fmt::format("`clusterctl node power on {}`", node->name), node->name});
+    }
+    return any;
   }
 
   void check_cycle() {

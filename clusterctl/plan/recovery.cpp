@@ -48,7 +48,8 @@ class RecoveryPlanner {
     problems_.add(Code::kInvalid,
                   Problem{"needs_powered_off",
                           "a recovery is only safe if the dead managers stay switched off",
-                          "power them off, and confirm that with --i-have-powered-it-off",
+                          "add --cut-power if BMCs know their machines; or power them off, and "
+                          "confirm that with --i-have-powered-it-off",
                           "",
                           {"powered_off"}});
   }

@@ -45,9 +45,42 @@ def test_a_bmc_is_added_accepted_and_shown(cluster, ucs):
     for words in ("BMC: dom1", "UCSB-B200-M4 (blade)", "FOX-w1", "Slot: 4", "Power: on, read 20", "major F0185: DIMM A1 is inoperable"):
         assert words in shown
     assert "ScanFailed" not in checks(cluster) and checks(cluster)["HardwareFault"]["nodes"] == ["w1"]
+    assert not cluster.get("/v1/status").ok()["failed_jobs"], "a good scan mends the first one"
     assert not any(node["status"]["conditions"] for node in cluster.get("/v1/nodes").ok()["nodes"]), "a password is no variable, so nothing drifts"
     assert cluster.cli("bmc", "rm", "dom1").returncode == 0
     assert not machine_of(cluster, "w1") and not machines(cluster) and "HardwareFault" not in checks(cluster)
+
+
+@pytest.mark.full
+def test_only_nodes_with_the_same_faults_share_a_row(cluster, ucs):
+    for server, text in zip(ucs.servers, ("fan 1", "fan 1", "fan 2")):
+        server.faults = [("F0373", "major", text)]
+    add_bmc(cluster, ucs)
+    rows = [(row["nodes"], row["detail"]) for row in cluster.get("/v1/health").ok()["checks"] if row["code"] == "HardwareFault"]
+    assert sorted(rows) == [(["m1", "m2"], "major F0373: fan 1"), (["m3"], "major F0373: fan 2")]
+
+
+@pytest.mark.full
+def test_a_doubtful_match_is_a_finding(cluster, ucs):
+    add_bmc(cluster, ucs)
+    with UcsManager(blades("w1")) as second:
+        add_bmc(cluster, second, "dom2")
+    assert checks(cluster)["MachineInDoubt"]["nodes"] == ["w1"]
+    assert "in doubt: the BMCs dom1 and dom2 both claim w1" in cluster.cli("node", "inspect", "w1").stdout
+    assert cluster.cli("bmc", "rm", "dom2").returncode == 0 and "MachineInDoubt" not in checks(cluster)
+
+
+@pytest.mark.full
+def test_a_refusal_has_a_hint(daemon, ucs):
+    job = add_bmc(daemon, ucs, state="failed", url=ucs.url.replace("ucsm:", "redfish:"))
+    assert job["reason"] == "bmc_refused" and "bmc update dom1" in job["hint"]
+
+
+def test_broken_json_is_not_quoted(daemon):
+    for method, path in (("POST", "/v1/bmcs"), ("PATCH", "/v1/globals"), ("POST", "/v1/tokens")):
+        for body in ('{"password":"Zq7pw-broken', '{"password":"Zq7pw\\x"}', '{"password":"Zq7pw" x}'):
+            answer = daemon.ask(method, path, body, {"Content-Type": "application/json"})
+            assert answer.problem(400) and "Zq7pw" not in answer.body and "line 1, column" in answer.body
 
 
 @pytest.mark.full
@@ -102,9 +135,12 @@ def test_a_fault_that_is_found_during_an_upgrade_does_not_stop_it(cluster, ucs):
     job = cluster.submit("service-upgrade", services=["docker"], version="26.1", skip_backup=True)
     cluster.double.wait_gate("go")
     ucs.servers[3].faults = [("F0185", "critical", "DIMM A1 is inoperable")]
+    ucs.servers[3].power = "off"
+    ucs.servers += blades("m3")
+    ucs.servers[-1].slot = 8
     add_bmc(cluster, ucs)
     add_bmc(cluster, ucs, "dom2", "failed", url="ucsm://127.0.0.1:1")
-    assert {"HardwareFault", "ScanFailed"} <= set(checks(cluster))
+    assert {"HardwareFault", "ScanFailed", "PoweredOff", "MachineInDoubt"} <= set(checks(cluster))
     cluster.double.open_gate("go")
     cluster.wait(job["id"], "succeeded")
 
@@ -148,6 +184,7 @@ def test_bad_input_gets_one_line_without_the_password(daemon, ucs):
     for password in ("sesame-1", "@/nonexistent/sesame-1"):
         said = daemon.cli("bmc", "add", "dom1", ucs.url, "--user", "ops", "--password", password)
         assert said.returncode == 64 and "sesame" not in said.stderr
+    assert "--user" in daemon.cli("bmc", "add", "dom1", ucs.url).stderr
     daemon.send("POST", "/v1/jobs", {"kind": "scan"}).problem(409, "no_bmc")
     assert not daemon.get("/v1/jobs").ok()["jobs"]
     add_bmc(daemon, ucs)

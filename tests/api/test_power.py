@@ -30,6 +30,19 @@ def stages(job):
     return [stage["name"] for stage in job["stages"] if stage["state"] != "skipped"]
 
 
+def cures(daemon):
+    return {row["code"]: [one["command"] for one in row["remedies"]] for row in daemon.get("/v1/health").ok()["checks"]}
+
+
+def is_told_as_off(daemon, job, name):
+    node, = (one for one in job["nodes"] if one["name"] == name)
+    assert node["state"] in ("failed", "cancelled") and "machine was switched off" in node["message"], node
+    assert "left_off" in [warning["code"] for warning in job["warnings"]]
+    assert "machine was switched off" in daemon.get(f"/v1/nodes/{name}/history").body
+    record, = (one for one in daemon.get(f"/v1/audit?node={name}").ok()["records"] if one["job"] == job["id"] and one["outcome"] == node["state"])
+    assert "machine was switched off" in record["what"] and record["nodes"] == [name]
+
+
 def freeze(daemon, ucs, *names):
     """The nodes stop answering until their BMC switches them on."""
     down = list(names)
@@ -177,7 +190,9 @@ def test_rule_9_a_cycle_that_has_proven_off_only_switches_on(cluster, ucs, loss)
     if loss != "cancel":
         cluster.start().wait(job, "succeeded" if loss == "daemon" else "interrupted")
     if loss != "daemon":
-        assert "left_off" in [warning["code"] for warning in cluster.job(job)["warnings"]] and availability(cluster, "m1") == "drain"
+        is_told_as_off(cluster, cluster.job(job), "m1")
+        assert availability(cluster, "m1") == "drain" and "node power on m1" in cluster.cli("status").stdout
+        assert "maintenance exit" not in str(cures(cluster)) + str(cluster.job(job)["warnings"]) + cluster.job(job)["hint"]
         ucs.servers[0].power, ucs.servers[0].wish = "on", "up"  # Somebody has switched it on meanwhile, and it must not be cut again.
         assert cluster.cli("job", "resume", job).returncode == 0
     assert [order for _, order in ucs.orders] == (["shutdown", "on"] if loss == "daemon" else ["shutdown"])
@@ -209,12 +224,63 @@ def test_a_recovery_cuts_the_dead_managers_first(cluster, ucs):
     cluster.double.orders(down=["m1"])
     assert "majority of the managers answers" in cluster.cli(*command).stderr and not ucs.orders
     cluster.double.orders(down=["m1", "m2"])
+    assert "--from m3 --cut-power" in cluster.cli("cluster", "recover").stdout and "--cut-power" in cluster.cli("cluster", "recover", "--from", "m3").stderr
     ucs.servers[1].unknown_power = True
     assert cluster.cli(*command).returncode == 1 and not cluster.double.calls("recover") and cluster.lifecycle("m1") == "Allocated"
+    is_told_as_off(cluster, cluster.job("last"), "m1")
     ucs.servers[1].unknown_power = False
     assert cluster.cli(*command).returncode == 0
     assert stages(cluster.job("last")) == ["assess", "cut-power", "recover", "verify"] and ucs.orders == [("S-m1", "off"), ("S-m2", "off")]
     wait_for(lambda: sorted(cluster.double.members()) == ["m3", "w1"], "the dead managers to be gone")
+
+
+@pytest.mark.full
+def test_rule_8_the_cure_of_an_unfinished_removal_is_to_resume_it(cluster, ucs):
+    cluster.double.orders(down=["w1"], forget="fail:1")
+    job = do(cluster, "decommission", "w1", force=True, cut_power=True, state="failed")
+    is_told_as_off(cluster, job, "w1")
+    assert {commands[0] for commands in cures(cluster).values()} == {"clusterctl job resume " + job["id"]} and "node power" not in str(cures(cluster))
+    cluster.double.orders(down=["w1"])
+    assert cluster.cli("job", "resume", job["id"]).returncode == 0 and ucs.orders == [("S-w1", "off")]
+
+
+@pytest.mark.full
+def test_a_cycle_whose_machine_stays_off_is_not_cured_by_the_end_of_its_maintenance(cluster, ucs):
+    ucs.servers[3].ignores = ("on",)
+    job = do(cluster, "power-cycle", "w1", state="failed")
+    is_told_as_off(cluster, job, "w1")
+    assert "the power cycle did not finish" in str(job["warnings"]) and cures(cluster)["Failed"][0] == "clusterctl node power on w1"
+    ucs.servers[3].ignores = ()
+    do(cluster, "power-on", "w1")
+    assert cures(cluster)["Failed"][0] == "clusterctl node maintenance exit w1"
+
+
+def test_a_node_that_is_read_as_off_is_not_healthy(cluster, ucs):
+    for kind in ("verify", "power-on"):
+        ucs.servers[3].power = "off"
+        cluster.wait(cluster.submit("scan")["id"], "succeeded")
+        assert cures(cluster)["PoweredOff"] == ["clusterctl node power on w1"] and "switched off" in cluster.cli("node", "inspect", "w1").stdout
+        do(cluster, kind, "w1")
+        assert "PoweredOff" not in cures(cluster)
+
+
+@pytest.mark.full
+def test_hints_name_power_on_for_a_machine_that_is_off(cluster, ucs):
+    cluster.add("n1", "service-worker")
+    do(cluster, "check", "n1")
+    do(cluster, "maintenance-enter", "w1")
+    do(cluster, "power-off", "w1", "n1")
+    cluster.double.orders(down=["w1", "n1"])
+    assert "node power on w1" in do(cluster, "maintenance-exit", "w1", state="failed")["hint"]
+    assert "node power on n1" in refusal(cluster, "transition", "power-cycle", "n1")["hint"] and len(ucs.orders) == 2
+
+
+@pytest.mark.full
+def test_a_login_that_an_order_finds_refused_marks_the_bmc(cluster, ucs):
+    ucs.password = "changed"
+    do(cluster, "locate", "w1", state="failed")
+    bmc = cluster.get("/v1/bmcs/dom1").ok()
+    assert (bmc["state"], bmc["failure"]["code"], bmc["machines"]) == ("failed", "bmc_login", 5) and "ScanFailed" in cures(cluster)
 
 
 def test_bad_requests_change_nothing(cluster):

@@ -74,6 +74,7 @@ def test_rule_1_a_foreign_serial(c, kind):
         add_bmc(c, stand_in)
         stand_in.servers[0].serial = "FCH9"
         is_refused(c, stand_in, "wrong_machine", "FCH9")
+        assert ("service profile" in c.job("last")["nodes"][0]["hint"]) == (kind is UcsManager)
 
 
 def test_rule_1_two_systems_in_one_service(c):

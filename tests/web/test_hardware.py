@@ -33,6 +33,21 @@ def test_a_bmc_is_added_and_its_machines_are_shown(page, cluster, ucs):
 
 
 @pytest.mark.full
+def test_a_fault_is_a_warning_of_its_own_node_and_is_cured_by_a_scan(page, cluster, ucs):
+    ucs.servers[0].faults, ucs.servers[1].faults = [("F1", "major", "fan one")], [("F2", "major", "fan two")]
+    add_bmc(cluster, ucs)
+    page.open(cluster, "/nodes/w1")
+    page.shows("fan one", ".problems")
+    text = page.run("return document.body.innerText")
+    assert "fan two" not in text and "faulty" not in text
+    page.click("Scan again…")
+    page.find(START)
+    assert page.texts(".command code")[0] == "clusterctl bmc scan"
+    page.start()
+    page.job_is("succeeded")
+
+
+@pytest.mark.full
 def test_a_vanished_node_is_cycled_from_its_cure(page, cluster, ucs):
     add_bmc(cluster, ucs)
     page.open(cluster)

@@ -91,6 +91,8 @@ class BmcSettingsCommand : public Command {
                   "--password takes a file, because other users can read a command line",
                   "write --password @FILE, or --password - for standard input");
     }
+    if (body.contains("name") && user_.empty())
+      return fail(Code::kInvalid, "usage", "the BMC needs a user", "give it with --user USER");
     if (!body.empty()) return {};
     return fail(Code::kInvalid, "usage", "no setting is given", "clusterctl bmc update --help");
   }

@@ -32,6 +32,23 @@ std::vector<std::string> nodes_in_recovery_stage(const Json& plan, std::string_v
   return {};
 }
 
+// The dead managers are those that the plan does not assess.
+bool bmcs_know_the_dead(Session& session, const Json& plan) {
+  const std::vector<std::string> living = nodes_in_recovery_stage(plan, "assess");
+  const auto nodes = session.get_all("/v1/nodes", {}, "nodes");
+  if (!nodes) return false;
+  size_t dead = 0;
+  for (const Json& node : *nodes) {
+    const Json& status = field(node, "status");
+    if (text(node, "role") != "manager" || !field(status, "applied").is_object() ||
+        contains(living, text(node, "name")))
+      continue;
+    if (!field(status, "machine").is_object()) return false;
+    ++dead;
+  }
+  return dead > 0;
+}
+
 class ClusterRecover final : public JobCommand {
  public:
   explicit ClusterRecover(const JobKind& kind)
@@ -96,7 +113,9 @@ class ClusterRecover final : public JobCommand {
       return usage("name the survivor with --from", "clusterctl cluster recover shows which one");
     if (powered_off_ || cut_power_ || only_plans() || (!restores && !given("from"))) return {};
     return usage("a recovery is only safe if the dead managers stay switched off",
-                 "power them off, and confirm that with --i-have-powered-it-off");
+                 restores ? "power them off, and confirm that with --i-have-powered-it-off"
+                          : "add --cut-power if BMCs know their machines; or power them off, and "
+                            "confirm that with --i-have-powered-it-off");
   }
 
   std::string question(const std::vector<std::string>&) const override {
@@ -150,8 +169,9 @@ class ClusterRecover final : public JobCommand {
       session.line(survivor);
     } else {
       session.terminal.out(plan_text(*plan, viewport_of(session).without(2)));
-      session.next(
-          fmt::format("clusterctl cluster recover --from {} --i-have-powered-it-off", survivor));
+      session.next(fmt::format(
+          "clusterctl cluster recover --from {} {}", survivor,
+          bmcs_know_the_dead(session, *plan) ? "--cut-power" : "--i-have-powered-it-off"));
     }
     return kExitOk;
   }

@@ -10,7 +10,7 @@ bool is_unknown_to_daemon(const Error& error) {
 Result<FleetHealth> read_fleet_health(Session& session) {
   constexpr const char* kFields =
       "services,health.time,health.looks,health.checks.code,health.checks.title,"
-      "health.checks.nodes,health.checks.folded";
+      "health.checks.detail,health.checks.nodes,health.checks.folded";
   const auto status = session.get("/v1/status", {{"fields", kFields}});
   if (status) return FleetHealth(*status);
   if (is_unknown_to_daemon(status.error())) return FleetHealth();

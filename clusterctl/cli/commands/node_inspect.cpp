@@ -204,6 +204,7 @@ std::string details_of(const Json& node, const NodePageStyle& style, const Fleet
          row("Variables", map_text(field(spec, "vars"))) +
          row("Hardware", hardware_text(field(status, "hardware"))) +
          row("Domain", domain_text(field(node, "failure_domain"))) +
+         row("BMC", health.doubt_of(text(node, "name"))) +
          machine_rows(field(status, "machine"), style) +
          row("Adopted", style.time(field(status, "adopted"))) +
          row("Created", style.time(field(node, "created"))) +

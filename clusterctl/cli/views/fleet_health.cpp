@@ -25,12 +25,13 @@ FleetHealth::FleetHealth(const Json& status)
 }
 
 void FleetHealth::read_row(const Json& row) {
-  static const std::vector<std::string> kDown{"DiskFull", "Disappeared", "EngineDown", "OutOfSwarm",
-                                              "Unhealthy"};
+  static const std::vector<std::string> kDown{"DiskFull",   "Disappeared", "EngineDown",
+                                              "OutOfSwarm", "PoweredOff",  "Unhealthy"};
   const std::string code = text(row, "code"), title = text(row, "title");
   for (const std::string& name : texts(field(row, "nodes"))) {
     if (code == "NotSeen") unseen_.insert(name);
     if (code == "Disappeared") vanished_.insert(name);
+    if (code == "MachineInDoubt") doubts_[name] = text(row, "detail");
     if (contains(kDown, code)) outages_.emplace(name, title);
   }
 }
@@ -45,6 +46,11 @@ bool FleetHealth::is_old(const Json& node) const {
 std::string FleetHealth::outage_of(const std::string& name) const {
   const auto found = outages_.find(name);
   return found == outages_.end() ? "" : found->second;
+}
+
+std::string FleetHealth::doubt_of(const std::string& name) const {
+  const auto found = doubts_.find(name);
+  return found == doubts_.end() ? "" : "in doubt: " + found->second;
 }
 
 std::optional<bool> FleetHealth::reaches(const std::string& service,

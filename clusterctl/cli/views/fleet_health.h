@@ -27,6 +27,8 @@ class FleetHealth {
   bool is_old(const Json& node) const;
   // Returns the title of a check that finds the node or one of its services down, or "".
   std::string outage_of(const std::string& name) const;
+  // Returns why no machine of a BMC counts as the node's although some claim it, or "".
+  std::string doubt_of(const std::string& name) const;
 
   // Returns whether the members agree that they reach the node, or nothing if it does not vote.
   std::optional<bool> reaches(const std::string& service, const std::string& name) const;
@@ -44,7 +46,7 @@ class FleetHealth {
 
   std::optional<Time> oldest_current_;
   std::set<std::string> unseen_, vanished_;
-  std::map<std::string, std::string> outages_;
+  std::map<std::string, std::string> doubts_, outages_;
   Json services_;
   std::vector<std::string> leaders_;
 };

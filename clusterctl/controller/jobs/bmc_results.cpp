@@ -21,7 +21,7 @@ void keep_newer_power(const fleet::Machines& known, fleet::Machines& scanned) {
 }
 
 // A failed scan keeps the machines of the last one, since the BMC may be needed all the more.
-void put_scan(Edit& edit, const job::Scan& scan, const std::string& job_id) {
+void put_scan(Edit& edit, const job::Scan& scan, const job::Job& job) {
   const auto fleet = edit.fleet();
   const auto stored = fleet::find_bmc(*fleet, scan.bmc);
   if (!stored || (scan.edition != 0 && scan.edition != (*stored)->edition)) return;
@@ -29,7 +29,8 @@ void put_scan(Edit& edit, const job::Scan& scan, const std::string& job_id) {
   std::string message;
   if (const auto& problem = scan.problem) {
     bmc.failure = {problem->code, problem->message, problem->hint, edit.now()};
-    message = fmt::format("the scan of {} has failed: {}", bmc.name, problem->message);
+    message = fmt::format("{} {} has failed: {}", job.nodes.empty() ? "the scan of" : "an order to",
+                          bmc.name, problem->message);
   } else {
     bmc.failure.reset();
     bmc.scanned = edit.now();
@@ -39,7 +40,7 @@ void put_scan(Edit& edit, const job::Scan& scan, const std::string& job_id) {
                           machines.size() == 1 ? "machine" : "machines");
     edit.change.machines[bmc.name] = std::move(machines);
   }
-  edit.change.add_event("bmc.scanned", "", job_id, std::move(message));
+  edit.change.add_event("bmc.scanned", "", job.id, std::move(message));
   edit.change.bmcs[scan.bmc] = std::move(bmc);
 }
 
@@ -67,7 +68,7 @@ void put_power(Edit& edit, const job::Proposal& proposal) {
 
 void put_bmc_results(Edit& edit, const job::Proposal& proposal) {
   put_power(edit, proposal);
-  for (const job::Scan& scan : proposal.scans) put_scan(edit, scan, proposal.job.id);
+  for (const job::Scan& scan : proposal.scans) put_scan(edit, scan, proposal.job);
 }
 
 }  // namespace clusterctl::controller

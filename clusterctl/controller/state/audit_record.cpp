@@ -11,6 +11,7 @@
 #include "base/time.h"
 #include "controller/state/audit_words.h"
 #include "controller/state/change.h"
+#include "job/bmc_runs.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -37,17 +38,22 @@ void add_end_of_job(const job::Job& job, const Change& change, const Trace& trac
   std::string what = job.title;
   if (job.state == job::State::kFailed) what += fmt::format(" (the job failed: {})", job.reason);
   if (job.chain.removes && !change.removed_nodes.empty()) what += "; the nodes are removed";
-  std::map<std::string_view, AuditEntry> by_outcome;
-  const auto entry = [&](std::string_view outcome) -> AuditEntry& {
-    const auto [it, is_new] = by_outcome.try_emplace(outcome);
-    if (is_new) it->second = entry_of_job(job, trace, what, std::string(outcome));
+  std::map<std::pair<std::string_view, std::string>, AuditEntry> by_outcome;
+  const auto entry = [&](std::string_view outcome, const std::string& power) -> AuditEntry& {
+    const auto [it, is_new] = by_outcome.try_emplace({outcome, power});
+    if (is_new) {
+      it->second = entry_of_job(job, trace, power.empty() ? what : what + "; the machine " + power,
+                                std::string(outcome));
+    }
     return it->second;
   };
   for (const job::NodeOutcome& n : job.nodes) {
     const bool ended = n.state >= job::OutcomeState::kSucceeded;
-    entry(ended ? to_word(n.state) : to_word(job.state)).nodes.emplace_back(n.name, n.node);
+    const std::string power =
+        job.state == job::State::kSucceeded ? "" : job::power_note(job, n.node);
+    entry(ended ? to_word(n.state) : to_word(job.state), power).nodes.emplace_back(n.name, n.node);
   }
-  if (job.nodes.empty()) entry(to_word(job.state));
+  if (job.nodes.empty()) entry(to_word(job.state), "");
   for (auto& [outcome, one] : by_outcome) out.push_back(std::move(one));
 }
 

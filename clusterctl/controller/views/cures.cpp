@@ -42,6 +42,7 @@ std::string nodes_as_arguments(const std::vector<std::string>& names) {
 
 std::string command_of(const Cure& cure) {
   const std::string nodes = nodes_as_arguments(cure.nodes);
+  if (cure.offer.value("action", "") == "resume") return "clusterctl job resume " + cure.job;
   if (!cure.offer.contains("request"))
     return fmt::format("clusterctl node {} {}", plain_text(cure.offer["action"]), nodes);
   if (!cure.job.empty()) return "clusterctl job retry " + cure.job;
@@ -61,8 +62,8 @@ std::string command_of(const Cure& cure) {
   return out;
 }
 
-void add_cure(std::vector<Cure>& cures, Json offer, const health::Finding& finding) {
-  std::string job;
+void add_cure(std::vector<Cure>& cures, Json offer, const health::Finding& finding,
+              std::string job = "") {
   if (offer.contains("request")) {
     offer["request"].erase("nodes");
     if (offer["request"].contains("vars")) job = finding.job;
@@ -73,6 +74,19 @@ void add_cure(std::vector<Cure>& cures, Json offer, const health::Finding& findi
   // The findings are sorted by node.
   if (same->nodes.empty() || same->nodes.back() != finding.node->name)
     same->nodes.push_back(finding.node->name);
+}
+
+// The way out for a machine that an unfinished removal has switched off is to finish that removal.
+void add_resumes(std::vector<Cure>& cures, const health::Row& row, const Remedies& remedies) {
+  const auto is_for_the_dead = [](fleet::Remedy one) {
+    return one == fleet::Remedy::kPowerCycle || one == fleet::Remedy::kRemoveAsDead;
+  };
+  if (std::ranges::none_of(row.check->remedies, is_for_the_dead)) return;
+  for (const health::Finding& finding : row.findings) {
+    const std::string job = finding.node ? remedies.removal_to_resume(*finding.node) : "";
+    if (!job.empty())
+      add_cure(cures, {{"label", "Resume job"}, {"action", "resume"}}, finding, job);
+  }
 }
 
 // The request names its own nodes, which need not be those of the row.
@@ -116,6 +130,7 @@ Json fallback_cure(const health::Row& row) {
 
 Json cures_of(const health::Row& row, const Remedies& remedies) {
   std::vector<Cure> cures;
+  add_resumes(cures, row, remedies);
   for (const health::Finding& finding : row.findings) {
     if (!finding.node || !finding.request.is_object()) continue;
     if (!finding.request.contains("nodes")) {

@@ -2,9 +2,12 @@
 
 #include <algorithm>
 
+#include "fleet/bmcs.h"
 #include "fleet/conditions.h"
+#include "job/bmc_runs.h"
 #include "job/locks.h"
 #include "plan/kinds.h"
+#include "plan/power.h"
 
 namespace clusterctl::controller {
 
@@ -42,6 +45,13 @@ bool Mended::is_mended(const job::Job& failed, const job::NodeOutcome& outcome) 
 }
 
 bool Mended::covers(const job::Job& failed) {
+  if (!failed.stages.empty() && job::is_scan(failed.stages[0].def)) {
+    const Json names = failed.stages[0].def.vars.own.value(plan::kScannedBmcs, Json::array());
+    return std::all_of(names.begin(), names.end(), [&](const Json& name) {
+      const auto bmc = fleet::find_bmc(*state_.fleet, plain_text(name));
+      return !bmc || (!(*bmc)->failure && (*bmc)->scanned >= failed.created);
+    });
+  }
   const auto is_done = [](const job::NodeOutcome& n) {
     return n.state == job::OutcomeState::kSucceeded;
   };

@@ -17,7 +17,7 @@ class Mended {
   explicit Mended(const State& state) : state_(state) {}
 
   // Returns true if each node that the job did not finish is removed, has passed such a job since,
-  // or was repaired in another way.
+  // or was repaired in another way. A scan is mended once each of its BMCs is scanned or removed.
   bool covers(const job::Job& failed);
 
  private:

@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <array>
 
+#include "controller/jobs/resumable.h"
 #include "controller/vars/secrets.h"
 #include "fleet/lifecycle.h"
 #include "fleet/recognize.h"
 #include "fleet/words.h"
+#include "job/bmc_runs.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
 #include "plan/power.h"
@@ -23,6 +25,7 @@ struct Case {
   bool indispensable;
   bool lacks_majority;  // It votes in a service that has no majority.
   const fleet::Snapshot& fleet;
+  bool is_cut;  // A removal has switched it off, so no cure may switch it on.
 
   bool is(Lifecycle lifecycle) const { return node.status.lifecycle == lifecycle; }
   bool is_away() const { return node.status.presence == fleet::Presence::kDisappeared; }
@@ -88,13 +91,22 @@ Json clean_up(const Case& c) {
   return c.is(Lifecycle::kUnallocated) ? decommission(c) : Json();
 }
 
-// A node in an operator's maintenance may be off on purpose.
+bool may_switch(const Case& c, std::string_view stage) {
+  return c.node.status.machine && !c.is_cut && plan::serves(c.node) &&
+         !fleet::identity_block(c.node, false) &&
+         !plan::check_switch(c.fleet, {}, plan::stage_type(stage), c.node);
+}
+
+Json power_on(const Case& c) {
+  return may_switch(c, plan::stage_name::kPowerOn) ? c.request("power-on") : Json();
+}
+
+// A node in an operator's maintenance may be off on purpose. One that is off needs no cycle.
 Json power_cycle(const Case& c) {
   const auto& stay = c.node.status.maintenance;
-  if (!c.is_away() || !c.node.status.machine || !plan::serves(c.node) ||
-      (stay && !plan::is_for_reboot(*stay)) || fleet::identity_block(c.node, false) ||
-      plan::check_switch(c.fleet, {}, plan::stage_type(plan::stage_name::kPowerOff), c.node))
-    return {};
+  if (stay && !plan::is_for_reboot(*stay)) return {};
+  if (plan::is_known_off(c.node)) return power_on(c);
+  if (!c.is_away() || !may_switch(c, plan::stage_name::kPowerOff)) return {};
   Json out = c.request("power-cycle");
   if (c.lacks_majority) out["allow_outage"] = true;
   return out;
@@ -114,7 +126,12 @@ Json end_maintenance(const Case& c) {
   const bool fits = c.node.status.maintenance && plan::serves(c.node) &&
                     !has_condition(c.node.status, fleet::condition::kDirty) &&
                     !fleet::identity_block(c.node, false);
-  return fits ? c.request("maintenance-exit") : Json();
+  if (!fits) return {};
+  // A cycle that has ended during its order to switch on leaves the power unknown.
+  const auto& machine = c.node.status.machine;
+  const bool off =
+      plan::is_known_off(c.node) || (c.is_away() && machine && machine->power == "unknown");
+  return off ? power_on(c) : c.request("maintenance-exit");
 }
 
 Json restore_availability(const Case& c) {
@@ -177,17 +194,42 @@ Remedies::Remedies(const State& state, const std::vector<fleet::View>& views) : 
     }
   }
   for (const auto& [id, job] : state.jobs) {
+    const bool cuts = job->request.cut_power && !plan::kind_of(job->kind).switches;
+    if (cuts && job->state != job::State::kSucceeded) {
+      for (const job::NodeOutcome& n : job->nodes) {
+        if (!job::power_note(*job, n.node).empty()) cut_by_[n.node] = job.get();
+      }
+    }
     if (job::is_final(job->state)) continue;
     for (const job::NodeOutcome& n : job->nodes) under_way_.emplace(n.node, job->kind);
   }
 }
 
+// A node that has answered since, or was read as on, is no longer held off.
+const job::Job* Remedies::removal_of(const fleet::Node& node) const {
+  const auto found = cut_by_.find(node.id);
+  if (found == cut_by_.end()) return nullptr;
+  const job::Job& job = *found->second;
+  const auto& machine = node.status.machine;
+  const bool is_back =
+      job.ended && (node.status.last_seen > job.ended || (machine && machine->power == "on"));
+  return is_back ? nullptr : &job;
+}
+
+std::string Remedies::removal_to_resume(const fleet::Node& node) const {
+  const job::Job* job = removal_of(node);
+  return job && job::is_final(job->state) && Resumable(state_).check(*job) ? job->id : "";
+}
+
 Json Remedies::offer(const std::vector<fleet::Remedy>& candidates, const fleet::Node& node,
                      const std::string& job_id) const {
   const auto job = state_.jobs.find(job_id);
-  const remedy::Case c{node, job == state_.jobs.end() ? nullptr : job->second.get(),
-                       indispensable_.contains(node.id), without_majority_.contains(node.id),
-                       *state_.fleet};
+  const remedy::Case c{node,
+                       job == state_.jobs.end() ? nullptr : job->second.get(),
+                       indispensable_.contains(node.id),
+                       without_majority_.contains(node.id),
+                       *state_.fleet,
+                       removal_of(node) != nullptr};
   Json out = Json::array();
   for (const fleet::Remedy candidate : candidates) {
     const remedy::Row& row = *std::ranges::find(remedy::kTable, candidate, &remedy::Row::remedy);
@@ -197,6 +239,7 @@ Json Remedies::offer(const std::vector<fleet::Remedy>& candidates, const fleet::
       out.push_back({{"label", label}, {"action", std::move(made)}});
     } else if (made.is_object() &&
                !under_way_.contains({node.id, made["kind"].get_ref<const std::string&>()})) {
+      if (made["kind"] == "power-on") label = "Power on";
       if (made.contains("allow_outage")) label += " (with outage)";
       out.push_back({{"label", label}, {"request", std::move(made)}});
     }

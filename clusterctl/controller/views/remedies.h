@@ -3,6 +3,7 @@
 // the whole cluster may still refuse one. Pure; any thread.
 #pragma once
 
+#include <map>
 #include <set>
 #include <string>
 #include <string_view>
@@ -25,10 +26,16 @@ class Remedies {
   Json offer(const std::vector<fleet::Remedy>& candidates, const fleet::Node& node,
              const std::string& job_id) const;
 
+  // Returns the job that has cut the node's power to remove it and can be resumed, or "".
+  std::string removal_to_resume(const fleet::Node& node) const;
+
  private:
+  const job::Job* removal_of(const fleet::Node& node) const;
+
   const State& state_;
   std::set<std::string> indispensable_;  // ids of members whose service is too small to spare one
   std::set<std::string> without_majority_;  // ids of members whose service has lost its majority
+  std::map<std::string_view, const job::Job*> cut_by_;  // by node id: the last removal that cut it
   std::set<std::pair<std::string_view, std::string_view>> under_way_;  // node id and kind of job
 };
 

@@ -35,9 +35,10 @@ const muteLine = ({ until, by, reason }) =>
 function causeLine(row, fleet, node) {
   const { code, severity, title, advice, since, job, muted } = row;
   const check = { check: code };
+  const twins = rowsOf(fleet).some(one => one !== row && one.title === title);
   return h(
     "li",
-    { key: `${code} ${title}`, "data-check": code },
+    { key: `${code} ${title} ${twins ? row.range : ""}`, "data-check": code },
     muted ? sign("out", "muted") : sign(LEVEL_MARKS[severity], severity),
     h(
       "div",

@@ -6,6 +6,7 @@ import { nameOrCount } from "../text.js";
 import { ACTIONS } from "../work/actions.js";
 import { CLUSTER_ACTIONS } from "../work/cluster_actions.js";
 import { commandOf } from "../work/command.js";
+import { HARDWARE_ACTIONS } from "../work/hardware_actions.js";
 import { actionLink } from "../work/links.js";
 import { maySet } from "../work/rights.js";
 import { copyable } from "./parts.js";
@@ -34,10 +35,10 @@ const fitting = ({ remedies }, node) => remedies.filter(one => !node || one.node
  * @param {Remedy} remedy @param {string} node @returns {{kind: string, values: Values}}
  */
 function workOf({ request, action = "", job, nodes }, node) {
-  if (job) return { kind: "retry", values: { job } };
+  if (job) return { kind: action || "retry", values: { job } };
   const { kind, ...values } = request ?? {
     kind: action,
-    nodes: action in CLUSTER_ACTIONS ? undefined : nodes,
+    nodes: action in CLUSTER_ACTIONS || action in HARDWARE_ACTIONS ? undefined : nodes,
   };
   return { kind, values: node && values.nodes ? { ...values, nodes: node } : values };
 }
@@ -49,14 +50,14 @@ function workOf({ request, action = "", job, nodes }, node) {
 export function cureLinks(row, fleet, node) {
   const remedies = fitting(row, node);
   /** @param {Remedy} remedy */
-  const labelOf = ({ job, label }) => (job ? "Retry job" : label);
+  const labelOf = ({ job, action, label }) => (job && !action ? "Retry job" : label);
   return remedies.map(remedy => {
     const { action = "", nodes } = remedy;
     const label = labelOf(remedy);
     const showing = lookUp(SHOWING, action);
     if (fleet.me.read_only && !["inspect", "workloads"].includes(action)) return null;
     if (showing) return showing(node ? [node] : nodes, label, node);
-    if (remedy.job && !maySet("retry", "vars")) return null;
+    if (remedy.job && !action && !maySet("retry", "vars")) return null;
     const { kind, values } = workOf(remedy, node);
     const isAmbiguous = remedies.filter(other => labelOf(other) === label).length > 1;
     const text = isAmbiguous ? `${label} (${nameOrCount(nodes)})` : label;

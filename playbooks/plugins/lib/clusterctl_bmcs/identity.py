@@ -67,13 +67,15 @@ def pick(bmc: str, node: Node, machines: List[Machine]) -> Machine:
             raise wrong("%s has no usable serial, and no machine of %s has its UUID; check the node and scan again" % (node.name, bmc))
         raise wrong("%s has no machine with the serial %s of %s; scan again to find it" % (bmc, node.serial, node.name))
     machine = found[0]
+    # Only UCS Manager has service profiles, and its places begin with sys/.
+    cause = "its service profile has moved" if machine.place.startswith("sys/") else "its hardware has changed"
     if not by_serial and usable(machine.serial):
-        raise wrong("%s has the UUID of %s at %s, but with the serial %s instead of %s; if its service profile has moved, check the node and scan again"
-                    % (bmc, node.name, machine.place, machine.serial, node.serial or "none"))
+        raise wrong("%s has the UUID of %s at %s, but with the serial %s instead of %s; if %s, check the node and scan again"
+                    % (bmc, node.name, machine.place, machine.serial, node.serial or "none", cause))
     if usable_uuid(node.uuid) and usable_uuid(machine.uuid) and machine not in by_uuid:
-        raise wrong("%s has the serial of %s at %s, but with the UUID %s instead of %s; if its service profile has moved, check the node and scan again"
-                    % (bmc, node.name, machine.place, machine.uuid, node.uuid))
+        raise wrong("%s has the serial of %s at %s, but with the UUID %s instead of %s; if %s, check the node and scan again"
+                    % (bmc, node.name, machine.place, machine.uuid, node.uuid, cause))
     if by_uuid and machine not in by_uuid:
-        raise wrong("%s has the serial of %s at %s, but its UUID at %s; if its service profile has moved, check the node and scan again"
-                    % (bmc, node.name, machine.place, by_uuid[0].place))
+        raise wrong("%s has the serial of %s at %s, but its UUID at %s; if %s, check the node and scan again"
+                    % (bmc, node.name, machine.place, by_uuid[0].place, cause))
     return machine
