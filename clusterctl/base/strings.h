@@ -14,7 +14,7 @@ std::string trim(std::string_view text);
 std::string lower(std::string_view text);
 bool contains(const std::vector<std::string>& list, std::string_view text);
 // Replaces control characters and line breaks, including Unicode ones, with spaces. Use it to quote
-// untrusted text in a one-line message.
+// untrusted text in a one-line message. Bytes that are not UTF-8 become U+FFFD.
 std::string one_line(std::string_view text);
 // Returns the candidate with the smallest edit distance, or "" if none is close enough.
 std::string nearest(std::string_view word, const std::vector<std::string>& candidates);

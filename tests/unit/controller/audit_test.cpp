@@ -28,16 +28,16 @@ class AuditTest : public ControllerTest {
 
 TEST_F(AuditTest, AChangeAndItsRecordAreStoredTogetherOrNotAtAll) {
   controller_.reset();
-  fakes::FailingStore failing(*store_);
-  Controller own({failing, runs_, *catalog_, clock_, ids_, {}, settings_});
-  ASSERT_TRUE(own.start());
-  const Json body{{"name", "n1"}, {"spec", {{"addr", "10.0.0.1"}}}};
-  failing.arm(fakes::Way::kRefusedOnce, 1);
-  EXPECT_FALSE(own.nodes().add(body, kTester));
-  EXPECT_EQ(own.core().audit_log().ends().last, 0u);
-  failing.arm(fakes::Way::kDiesAfterWriting, 1);
-  EXPECT_FALSE(own.nodes().add(body, kTester));
-  own.stop();
+  // After a refusal the controller probes its store, so each way of failing gets a new one.
+  for (const auto way : {fakes::Way::kRefusedOnce, fakes::Way::kDiesAfterWriting}) {
+    fakes::FailingStore failing(*store_);
+    Controller own({failing, runs_, *catalog_, clock_, ids_, {}, settings_});
+    ASSERT_TRUE(own.start());
+    EXPECT_EQ(own.core().audit_log().ends().last, 0u);
+    failing.arm(way, 1);
+    EXPECT_FALSE(own.nodes().add({{"name", "n1"}, {"spec", {{"addr", "10.0.0.1"}}}}, kTester));
+    EXPECT_EQ(own.core().audit_log().ends().last, 0u);
+  }
   start();
   ASSERT_EQ(records().size(), 1u);
   EXPECT_EQ(records()[0]["node_ids"], Json::array({node("n1").id}));
