@@ -79,9 +79,14 @@ class StrictBuilder : public nlohmann::json_sax<Json> {
   std::string problem_;
 };
 
+// A key may come from the input, as the names in a catalog's "choices" do.
+std::string shown_key(std::string_view key) {
+  return truncate_utf8(one_line(key), kMaxQuoted);
+}
+
 tl::unexpected<Error> wrong_type(std::string_view key, std::string_view want, const Json& got) {
   return fail(Code::kInvalid, "wrong_type",
-              fmt::format("\"{}\" must be {}, not {}", key, want, got.type_name()));
+              fmt::format("\"{}\" must be {}, not {}", shown_key(key), want, got.type_name()));
 }
 
 tl::unexpected<Error> wrong_value(std::string_view key, std::string_view want, const Json& got,
@@ -89,7 +94,7 @@ tl::unexpected<Error> wrong_value(std::string_view key, std::string_view want, c
   const std::string quoted =
       got.is_structured() ? got.type_name() : truncate_utf8(one_line(dump_json(got)), 40);
   return fail(Code::kInvalid, "wrong_type",
-              fmt::format("\"{}\" must be {}, not {}", key, want, quoted), hint);
+              fmt::format("\"{}\" must be {}, not {}", shown_key(key), want, quoted), hint);
 }
 
 // Returns the control character with which the text begins, or 0.
@@ -181,7 +186,7 @@ Result<int64_t> get_int(const Json& object, std::string_view key, int64_t fallba
   if (const auto number = whole_number_of(*v)) return *number;
   if (v->is_number_unsigned()) {
     return fail(Code::kInvalid, "wrong_type",
-                fmt::format("\"{}\" is too large: {}", key, v->get<uint64_t>()));
+                fmt::format("\"{}\" is too large: {}", shown_key(key), v->get<uint64_t>()));
   }
   return wrong_value(key, "a whole number", *v, kWholeNumberHint);
 }
@@ -214,12 +219,11 @@ Status check_keys(const Json& object, const std::vector<std::string>& known,
   for (const auto& [key, value] : object.items()) {
     if (std::find(known.begin(), known.end(), key) != known.end()) continue;
     const std::string near = nearest(key, known);
-    return fail(
-        Code::kInvalid, "unknown_key",
-        fmt::format("{} does not know \"{}\"", what, truncate_utf8(one_line(key), kMaxQuoted)),
-        known.empty()  ? "it takes none; leave it out"
-        : near.empty() ? "known: " + join(known, ", ")
-                       : fmt::format("did you mean \"{}\"?", near));
+    return fail(Code::kInvalid, "unknown_key",
+                fmt::format("{} does not know \"{}\"", what, shown_key(key)),
+                known.empty()  ? "it takes none; leave it out"
+                : near.empty() ? "known: " + join(known, ", ")
+                               : fmt::format("did you mean \"{}\"?", near));
   }
   return {};
 }

@@ -127,6 +127,12 @@ TEST(JsonFields, DefaultsAndTypes) {
   EXPECT_FALSE(get_object(object, "l"));
 }
 
+TEST(JsonFields, AKeyWithControlCharactersIsShownOnOneLine) {
+  const Json object = {{"a\x04\nb", "text"}};
+  EXPECT_EQ(get_strings(object, "a\x04\nb").error().message,
+            "\"a  b\" must be a list of strings, not string");
+}
+
 TEST(JsonFields, ReadersOfWhatIsNoObjectGiveTheDefault) {
   EXPECT_EQ(*get_string(Json(5), "a", "d"), "d");
   EXPECT_EQ(*get_int(Json::array({1}), "a", 7), 7);
