@@ -29,9 +29,13 @@ Result<Response> show_bmc(controller::Core& core, const Request& r) {
 Result<Response> answer_new_bmc(controller::Core& core, const Request& r) {
   const auto body = http::json_body(r);
   if (!body) return fail(body.error());
-  const auto bmc = controller::add_bmc(core, *body, caller_of(r));
+  const auto key = http::idempotency_key(r);
+  if (!key) return fail(key.error());
+  controller::Idempotency idempotency{key->value_or("")};
+  const auto bmc = controller::add_bmc(core, *body, caller_of(r), idempotency);
   if (!bmc) return fail(bmc.error());
-  return Response::json(*bmc, 201).with("Location", "/v1/bmcs/" + plain_text(bmc->at("name")));
+  const std::string location = "/v1/bmcs/" + plain_text(bmc->at("name"));
+  return http::replayed(idempotency.repeated, Response::json(*bmc, 201).with("Location", location));
 }
 
 Result<Response> answer_bmc_change(controller::Core& core, const Request& r) {
@@ -61,7 +65,7 @@ void add_bmc_routes(Router& router, controller::Controller& c) {
     return [&c, handle](const Request& r) { return handle(c.core(), r); };
   };
   router.get("/v1/bmcs", Right::kReadMachines, with_core(list_bmcs), http::paged());
-  router.post("/v1/bmcs", Right::kManageBmcs, with_core(answer_new_bmc));
+  router.post_idempotent("/v1/bmcs", Right::kManageBmcs, with_core(answer_new_bmc));
   router.get("/v1/bmcs/{name}", Right::kReadMachines, with_core(show_bmc));
   router.patch("/v1/bmcs/{name}", Right::kManageBmcs, with_core(answer_bmc_change));
   router.del("/v1/bmcs/{name}", Right::kManageBmcs, with_core(answer_bmc_removal));

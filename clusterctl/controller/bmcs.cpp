@@ -34,7 +34,21 @@ Status check_bmc_unused(const State& now, const std::string& name) {
   return {};
 }
 
-Result<Json> commit_bmc(Edit& edit, fleet::BmcSettings settings, const char* event) {
+Json with_scan(const fleet::Snapshot& snapshot, const fleet::Bmc& bmc, const std::string& job) {
+  Json out = fleet::bmc_view(snapshot, bmc);
+  out["job"] = job;
+  return out;
+}
+
+// The password is left out, so that nobody can guess it from the stored digest.
+std::string digest_of_new_bmc(Json body) {
+  body.erase("password");
+  return request_digest("POST /v1/bmcs", body);
+}
+
+// An idempotency key remembers the id of the first scan, since the request names the BMC.
+Result<Json> commit_bmc(Edit& edit, fleet::BmcSettings settings, const char* event,
+                        const std::string& key = "", const std::string& digest = "") {
   fleet::Bmc& bmc = settings.bmc;
   const auto now = edit.state();
   for (const auto& [name, other] : fleet::bmcs_of(*now->fleet).all) {
@@ -56,21 +70,29 @@ Result<Json> commit_bmc(Edit& edit, fleet::BmcSettings settings, const char* eve
   if (!plan) return fail(plan.error());
   const auto job = put_new_job(edit, scan, *plan, Origin{edit.caller().name()});
   if (!job) return fail(job.error());
+  edit.remember_key(key, digest, job->id);
   if (auto done = edit.commit(); !done) return fail(done.error());
-  Json out = fleet::bmc_view(*edit.fleet(), bmc);
-  out["job"] = job->id;
-  return out;
+  return with_scan(*edit.fleet(), bmc, job->id);
 }
 
 }  // namespace
 
-Result<Json> add_bmc(Core& core, const Json& body, const Caller& caller) {
+Result<Json> add_bmc(Core& core, const Json& body, const Caller& caller, Idempotency& idempotency) {
   auto settings = fleet::read_bmc_settings(body, nullptr);
   if (!settings) return fail(settings.error());
   Edit edit(core, caller);
   const auto fleet = edit.fleet();
   const auto& all = fleet::bmcs_of(*fleet).all;
-  if (const std::string& name = settings->bmc.name; all.contains(name)) {
+  const std::string name = settings->bmc.name, digest = digest_of_new_bmc(body);
+  const auto scan = edit.find_key(idempotency.key, digest);
+  if (!scan) return fail(scan.error());
+  if (*scan) {
+    const auto known = fleet::find_bmc(*fleet, name);
+    if (!known) return created_object_gone("BMC " + name);
+    idempotency.repeated = true;
+    return with_scan(*fleet, **known, **scan);
+  }
+  if (all.contains(name)) {
     return fail(Code::kConflict, "name_taken", fmt::format("there is a BMC {} already", name),
                 fmt::format("clusterctl bmc update {} changes it", name));
   }
@@ -79,7 +101,7 @@ Result<Json> add_bmc(Core& core, const Json& body, const Caller& caller) {
                 "remove some first");
   }
   settings->bmc.created = edit.now();
-  return commit_bmc(edit, std::move(*settings), "bmc.added");
+  return commit_bmc(edit, std::move(*settings), "bmc.added", idempotency.key, digest);
 }
 
 Result<Json> update_bmc(Core& core, std::string_view name, const Json& body, const Caller& caller) {

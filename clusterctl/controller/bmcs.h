@@ -8,13 +8,14 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "controller/state/caller.h"
+#include "controller/state/idempotency.h"
 
 namespace clusterctl::controller {
 
 class Core;
 
 // Both queue a scan in the same commit. They return the BMC as the API shows it, with that "job".
-Result<Json> add_bmc(Core& core, const Json& body, const Caller& caller);
+Result<Json> add_bmc(Core& core, const Json& body, const Caller& caller, Idempotency& idempotency);
 Result<Json> update_bmc(Core& core, std::string_view name, const Json& body, const Caller& caller);
 
 // Forgets the BMC, its password and its machines.

@@ -51,6 +51,15 @@ def test_a_bmc_is_added_accepted_and_shown(cluster, ucs):
     assert not machine_of(cluster, "w1") and not machines(cluster) and "HardwareFault" not in checks(cluster)
 
 
+def test_a_repeated_request_with_its_key_adds_the_bmc_once(cluster, ucs):
+    body = settings_of(ucs)
+    first, again = (cluster.send("POST", "/v1/bmcs", body, {"Idempotency-Key": "once"}) for _ in range(2))
+    assert again.ok(201)["job"] == first.ok(201)["job"] and again.headers["Idempotency-Replayed"] == "true"
+    cluster.wait(first.json["job"])
+    assert cluster.send("POST", "/v1/bmcs", body).json["code"] == "name_taken"
+    assert cluster.send("POST", "/v1/bmcs", dict(body, name="dom2"), {"Idempotency-Key": "once"}).json["code"] == "idempotency_key"
+
+
 @pytest.mark.full
 def test_only_nodes_with_the_same_faults_share_a_row(cluster, ucs):
     for server, text in zip(ucs.servers, ("fan 1", "fan 1", "fan 2")):
