@@ -46,6 +46,13 @@ GroupSealing sealing_in(lead::Group* group) {
           [group](const std::string& key_id) { return await_key_on_standbys(*group, key_id); }};
 }
 
+fleet::Standbys standbys_of(const lead::Roster& roster) {
+  fleet::Standbys out{{}, roster.spare_votes()};
+  for (const lead::Entry* entry : roster.voting_standbys())
+    out.hosts.push_back({{canonical_addr(entry->seat.address)}, entry->report->machine_id});
+  return out;
+}
+
 }  // namespace
 
 Leader::Leader(DaemonSetup& setup, Standing standing, std::unique_ptr<store::Store> store)
@@ -168,6 +175,8 @@ Result<controller::Settings> Leader::controller_settings() const {
   out.own_host.machine_id = this_machine_id();
   for (const std::string& name : this_host_names())
     out.own_host.addresses.insert(canonical_addr(name));
+  if (const lead::Group* group = standing_.group)
+    out.own_host.standbys = [group] { return standbys_of(group->roster()); };
   out.ca_fingerprint = listeners_->fingerprint();
   if (!config_.ssh_private_key.empty()) {
     if (auto key = ansible::public_key_of(config_.ssh_private_key)) {

@@ -104,6 +104,7 @@ std::string playbooks_digest(const DaemonConfig& config) {
 
 lead::Report first_report(const DaemonConfig& config, const lead::Seat& seat) {
   lead::Report out;
+  out.machine_id = this_machine_id();
   out.url = api_url(config, seat, config.tcp_port);
   out.version = CLUSTERCTL_VERSION;
   out.playbooks = playbooks_digest(config);

@@ -2,6 +2,7 @@
 // It is immutable once published, so threads share it by pointer and read it without locks.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -39,10 +40,20 @@ struct Tombstone {
   Time since{};
 };
 
+struct Standbys;
+
 // The machine that the controller runs on. It is detected at startup and not stored.
 struct OwnHost {
   std::set<std::string> addresses;  // canonical spelling, and host names
   std::string machine_id;
+  // It asks the controller's group, which changes without a commit. A single controller has none.
+  std::function<Standbys()> standbys = {};
+};
+
+// The machines of the standby controllers that vote now, and how many of them the group can lose.
+struct Standbys {
+  std::vector<OwnHost> hosts;
+  int spare = 0;
 };
 
 struct Backups;  // backups.h

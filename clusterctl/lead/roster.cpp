@@ -95,7 +95,8 @@ Json to_json(const Report& report) {
           {"copy_trouble", report.copy_trouble},
           {"last_call", report.last_call},
           {"term", report.term},
-          {"etcd_answers", report.etcd_answers}};
+          {"etcd_answers", report.etcd_answers},
+          {"machine_id", report.machine_id}};
 }
 
 Report report_from(const Json& json) {
@@ -115,6 +116,7 @@ Report report_from(const Json& json) {
              text("last_call")};
   out.term = static_cast<uint64_t>(get_int(json, "term").value_or(0));
   out.etcd_answers = get_bool(json, "etcd_answers").value_or(false);
+  out.machine_id = text("machine_id");
   const Json settings = get_object(json, "settings").value_or(Json::object());
   for (const auto& [name, digest] : settings.items()) out.settings[name] = plain_text(digest);
   return out;
@@ -134,6 +136,20 @@ std::vector<const Entry*> Roster::ready_standbys() const {
       out.push_back(&entry);
   }
   return out;
+}
+
+std::vector<const Entry*> Roster::voting_standbys() const {
+  std::vector<const Entry*> out;
+  for (const Entry& entry : entries) {
+    if (entry.seat.name != leader && entry.voter && entry.report && entry.report->etcd_answers)
+      out.push_back(&entry);
+  }
+  return out;
+}
+
+int Roster::spare_votes() const {
+  const auto voters = std::ranges::count_if(entries, &Entry::voter);
+  return static_cast<int>(std::ssize(voting_standbys()) - voters / 2);
 }
 
 std::vector<std::string> Roster::urls() const {

@@ -29,6 +29,7 @@ struct Report {
   std::string last_call;
   uint64_t term = 0;  // of its last leadership
   bool etcd_answers = true;
+  std::string machine_id = {};
 };
 Json to_json(const Report& report);
 Report report_from(const Json& json);
@@ -51,6 +52,10 @@ struct Roster {
   const Entry* find(const std::string& name) const;
   // Returns the controllers that could take over now.
   std::vector<const Entry*> ready_standbys() const;
+  // Returns the standbys whose etcd votes now.
+  std::vector<const Entry*> voting_standbys() const;
+  // Returns how many of those may stop before the group loses its majority.
+  int spare_votes() const;
   // Returns the URLs of the controllers' APIs, the leader's first.
   std::vector<std::string> urls() const;
 };

@@ -18,14 +18,35 @@
 namespace clusterctl::plan {
 namespace {
 
+bool is_machine_of(const fleet::OwnHost& host, Node node) {
+  node.spec.labels.erase(fleet::kControllerHostLabel);
+  return fleet::match_own_host(host, node) != fleet::OwnHostMatch::kNothing;
+}
+
 // The label of the controller's machine outlives a failover, so two machine ids that differ
 // overrule it.
-bool runs_this_controller(const fleet::OwnHost& own, Node node) {
+bool runs_this_controller(const fleet::OwnHost& own, const Node& node) {
   const bool comparable =
       !own.machine_id.empty() && node.status.hardware && !node.status.hardware->machine_id.empty();
-  if (!comparable && fleet::is_confirmed_controller_host(node)) return true;
-  node.spec.labels.erase(fleet::kControllerHostLabel);
-  return fleet::match_own_host(own, node) != fleet::OwnHostMatch::kNothing;
+  return (!comparable && fleet::is_confirmed_controller_host(node)) || is_machine_of(own, node);
+}
+
+// Without a majority the leader stands down, and nobody would switch the machines on again.
+std::optional<Problem> check_standbys(const fleet::Snapshot& snapshot, NodeList nodes) {
+  if (!snapshot.own_host.standbys) return std::nullopt;
+  const fleet::Standbys standbys = snapshot.own_host.standbys();
+  std::erase_if(nodes, [&](const Node* node) {
+    return std::ranges::none_of(
+        standbys.hosts, [&](const fleet::OwnHost& host) { return is_machine_of(host, *node); });
+  });
+  if (nodes.empty() || std::ssize(nodes) <= standbys.spare) return std::nullopt;
+  const std::string& name = nodes.back()->name;
+  return Problem{
+      "standby_needed",
+      fmt::format("{} runs a standby controller, which the group needs for its majority", name),
+      standbys.spare > 0 ? "switch the machines of controllers one at a time"
+                         : "clusterctl controller ls shows which one to repair first",
+      name};
 }
 
 // A BMC has no gate, so the gates of the nodes speak for it.
@@ -70,6 +91,7 @@ std::optional<Problem> check_switch(const fleet::Snapshot& snapshot, const Reque
                    "let another controller lead, or use the BMC's own console", node.name};
   }
   if (!type.cuts_power) return std::nullopt;
+  if (auto needed = check_standbys(snapshot, {&node})) return needed;
   if (const Node* witness = witness_of_other_controller(snapshot, node)) {
     return Problem{"other_controller",
                    fmt::format("{} serves another controller, so this one switches nothing off",
@@ -104,6 +126,9 @@ void check_orders(const Context& context, std::string_view stage, const NodeList
             check_order(context.snapshot(), machines, context.request(), stage_type(stage), *node))
       problems.add(Code::kConflict, std::move(*problem));
   }
+  if (!problems.empty() || !stage_type(stage).cuts_power) return;
+  if (auto needed = check_standbys(context.snapshot(), nodes))
+    problems.add(Code::kConflict, std::move(*needed));
 }
 
 bool is_known_off(const Node& node) {

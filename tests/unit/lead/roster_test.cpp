@@ -32,6 +32,16 @@ TEST(Roster, ThreeEqualControllersHaveNoProblem) {
   EXPECT_EQ(three_controllers().ready_standbys().size(), 2U);
 }
 
+TEST(Roster, OnlyAStandbyWhoseEtcdAnswersIsASpareVote) {
+  Roster roster = three_controllers();
+  EXPECT_EQ(roster.spare_votes(), 1);
+  roster.entries[2].report->etcd_answers = false;
+  EXPECT_EQ(roster.spare_votes(), 0);
+  EXPECT_THAT(roster.voting_standbys(), ElementsAre(&roster.entries[1]));
+  roster.entries[2].voter = false;
+  EXPECT_EQ(roster.spare_votes(), 0) << "two voters need each other";
+}
+
 TEST(Roster, EachWayInWhichAStandbyIsOfNoUseIsNamed) {
   const std::pair<void (*)(Entry&), std::string> cases[] = {
       {[](Entry& e) { e.report.reset(); }, "standby_missing: c does not answer"},

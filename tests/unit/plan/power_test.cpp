@@ -59,6 +59,21 @@ TEST_F(PowerTest, TheMachineOfAFormerLeaderMayBeCut) {
   accepted(on("power-cycle", "w1"));
 }
 
+TEST_F(PowerTest, AStandbyIsCutOnlyIfItsGroupKeepsTheMajority) {
+  fleet_["m2"].status.hardware.emplace().machine_id = "b2";
+  fleet::Standbys standbys{{{{fleet_["w1"].spec.addr}, ""}, {{"192.0.2.250"}, "b2"}}, 1};
+  fleet_.snapshot().own_host.standbys = [&] { return standbys; };
+  accepted(on("power-cycle", "w1"));
+  Json both = on("power-cycle", "w1");
+  both["nodes"].push_back("m2");
+  EXPECT_EQ(refused(both), Codes{"standby_needed"});
+  standbys = {{standbys.hosts[0]}, 0};
+  EXPECT_EQ(refused(on("power-cycle", "w1")), Codes{"standby_needed"});
+  EXPECT_EQ(refused(on("decommission", "w1", true)), Codes{"standby_needed"});
+  accepted(on("power-on", "w1"));
+  accepted(on("power-cycle", "m2"));
+}
+
 TEST_F(PowerTest, ARecoveryCutsManagersThatHangAlthoughTheControllerSeemsIsolated) {
   fleet_.snapshot().isolated_since = fleet::at(200);
   Standing standing;
