@@ -35,7 +35,7 @@ class ClusterToken final : public Command {
         "clusterctl cluster join.\n\n"
         "Roles:\n"
         "  viewer    reads, but no variables and no logs\n"
-        "  auditor   reads everything but backups, also the audit\n"
+        "  auditor   reads everything, also the audit, but fetches no backup\n"
         "  operator  drains, maintains, reboots, patches and repairs; reads logs\n"
         "  enroller  adds, discovers and accepts machines; makes join tokens\n"
         "  admin     may do everything but manage tokens and controllers\n\n"

@@ -94,8 +94,8 @@ class NodeLabel final : public Command {
  public:
   NodeLabel() : Command("label", "Set or remove node labels") {
     details =
-        "Only operators set labels; a machine cannot label itself. The scheduler gets them\n"
-        "with the node's commission or its next clusterctl node update.\n\n"
+        "A machine cannot label itself. The scheduler gets the labels with the node's\n"
+        "commission or its next clusterctl node update.\n\n"
         "Examples:\n"
         "  clusterctl node label n4 rack=r3 old-       # sets rack, removes old\n"
         "  clusterctl node label -l rack=r3 zone=east  # labels every node in that rack";

@@ -47,7 +47,7 @@ class UiCommand final : public Command {
     details =
         "Prints the page's address. On a terminal, it also starts BROWSER, or xdg-open if there\n"
         "is a display. The page gets your rights for at most 12 hours, except that it cannot\n"
-        "manage tokens.";
+        "manage tokens or controllers.";
   }
   void options(Options& o) override {
     o.flag("--no-browser", no_browser_, "only print the address");
