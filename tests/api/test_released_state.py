@@ -1,11 +1,14 @@
 """What a released program has stored opens with this one, whole, and its routes answer as they did. See released/README.md."""
 
 import datetime
+import gzip
 import json
 import pathlib
+import shutil
 
 import pytest
 import released_state
+from test_backup import run, succeeds
 
 STATES = sorted(path.parent for path in pathlib.Path(__file__).parent.glob("released/*/store.sql"))
 
@@ -32,10 +35,11 @@ def missing(old, new, place=""):
     return [] if old == new else ["%s: %.200r became %.200r" % (place, old, new)]
 
 
-def test_routes_answer_as_released(state, opened):
+def comparable_answers(state, daemon):
+    """Returns the answers of the released program and of this one, without what must differ."""
     # The line of a cause is a sentence for people, and no longer names the task.
     old = json.loads((state / "answers.json").read_text().replace('"line": "w2: base: the double fails: ', '"line": "w2: base: '))
-    new = released_state.answers(opened)
+    new = released_state.answers(daemon)
     for answers in (old, new):
         del answers["/v1/cluster"]["ssh_public_key"], answers["/v1/inventory"]["all"]["vars"]["clusterctl_pki_dir"]
         del answers["/v1/events"]["events"][-1]["time"]  # the start of this daemon
@@ -45,7 +49,25 @@ def test_routes_answer_as_released(state, opened):
     for token in old["/v1/join-tokens"]["tokens"]:  # time has passed since the answers were recorded
         if datetime.datetime.fromisoformat(token["expires"]) < datetime.datetime.now(datetime.timezone.utc):
             token["state"] = "expired"
+    return old, new
+
+
+def test_routes_answer_as_released(state, opened):
+    assert missing(*comparable_answers(state, opened)) == []
+
+
+@pytest.mark.parametrize("archive", sorted(STATES[0].parent.glob("*/backup.tar.gz")), ids=lambda path: path.parent.name)
+def test_a_released_backup_is_restored_whole(archive, stopped):
+    plain = stopped.directory / "backup.tar"
+    plain.write_bytes(gzip.decompress(archive.read_bytes()))
+    succeeds(run(stopped, "restore", plain))
+    assert "keep_days: 0" in stopped.config_file.read_text()
+    stopped.config["logs"] = {"keep_days": 0}
+    shutil.copy(archive.with_name("cluster.json"), stopped.double.directory)
+    old, new = comparable_answers(archive.parent, stopped.start())
+    old["/v1/cluster"]["version"] += 1  # A restore raises the controller's term.
     assert missing(old, new) == []
+    stopped.commission("w2")
 
 
 def test_work_goes_on(opened):
