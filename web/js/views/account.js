@@ -57,7 +57,7 @@ export function accountView({ me }) {
       dotted(me.roles.length ? roleOf(me) : plain, me.expires && `until ${clock(me.expires)}`),
       token() && h("button", { onclick: signOut }, "Sign out"),
     ),
-    has("read-audit") && h("p.none", link("#/audit", "The audit"), " says who did what."),
+    has("read-audit") && h("p.none", link("#/audit", "Open the audit")),
     me.roles.length > 0 && section("Rights", null, h("p.none", me.rights.join(", "))),
     section(
       "Keyboard",
