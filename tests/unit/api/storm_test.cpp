@@ -211,6 +211,8 @@ class StormTest : public testing::Test {
       switch (i % 5) {
         case 0:
           job = submit(c, {{"kind", "commission"}, {"nodes", {name}}});
+          // A cancel may reach every later job, so each writer lets its first one end.
+          if (i == 0) follow("/v1/jobs/" + job + "/events?follow=true", "event: end");
           break;
         case 1:
           submit(c, {{"kind", "verify"}, {"nodes", {"m1"}}});
