@@ -4,6 +4,7 @@
 
 export CLUSTERCTL_TEST_RUN=$$-$RANDOM$RANDOM
 scratch=$(mktemp -d /tmp/cct.XXXXXX) # short: paths of Unix sockets have a limit
+chmod 711 "$scratch"                 # Some tests connect to a socket as another user.
 export TMPDIR=$scratch CLUSTERCTL_LAB_NAME=${CLUSTERCTL_LAB_NAME:-test} PYTHONDONTWRITEBYTECODE=1
 
 # One grep over all processes: the list of files is made before it starts, so that it does not find itself. The suite itself was started

@@ -179,8 +179,10 @@ class Group(Daemon):
         answer.controller = controller  # pylint: disable=attribute-defined-outside-init
         return None if answer.status == 503 and answer.json["code"] in ("not_leader", "no_majority") else answer
 
-    def ask(self, method, path, body=None, headers=None, via="tls"):
+    def ask(self, method, path, body=None, headers=None, via="tls", source=None):
         """Sends the request until a leader answers it, so it may be applied more than once."""
+        assert source is None, "a group is asked only from the default address"
+
         def one_round():
             for controller in sorted(self.controllers, key=lambda one: one is not self.answered):
                 if answer := self.ask_one(controller, method, path, body, headers):

@@ -88,7 +88,8 @@ SCENES = {
         "add_cluster; clusterctl node label 'node[4-5]' rack=a", codes=(77,),
         after="nodes_are Allocated node4 '.spec.availability == \"drain\"'; nodes_are Allocated node6 '.spec.availability == \"active\"'"),
     ("docs/audit.md", "Who did it?"): Scene(
-        "add_cluster 7; clusterctl node commission node7 --yes; clusterctl node decommission node7 --yes --reason 'disk failed'; clusterctl node rm node7", shows="disk failed"),
+        "add_cluster 7; clusterctl node commission node7 --yes; clusterctl node decommission node7 --yes --reason 'disk failed'; "
+        "clusterctl node rm node7", shows="disk failed"),
     ("docs/audit.md", "Verify it"): Scene("add_cluster", shows="the audit is intact"),
     ("docs/audit.md", "Send it elsewhere"): Scene(
         "(umask 077; openssl rand -hex 32 >/etc/clusterctl/hook.secret)", after="answers notifications '.receivers[0].name == \"archive/audit\"'"),
