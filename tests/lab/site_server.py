@@ -9,6 +9,8 @@ import shutil
 
 import pytest
 
+needs_s3 = pytest.mark.skipif(not shutil.which("weed"), reason="this needs the program weed from conda-forge's seaweedfs")
+
 REPACK = r"""
 set -eu; cd /srv/archive; name=$1 version=$2
 ls /srv/debian/${name}_*.deb >/dev/null 2>&1 || (cd /srv/debian && apt-get -qq download $name 2>/dev/null)
@@ -61,7 +63,7 @@ class Site:
 
     def serve_s3(self):
         """Starts SeaweedFS, and returns the registry's settings for it."""
-        program = shutil.which("weed") or pytest.skip("this needs the program weed from conda-forge's seaweedfs")
+        program = shutil.which("weed")
         self.lab.feed(self.node, "cat >/usr/local/bin/weed && chmod 755 /usr/local/bin/weed", pathlib.Path(program).read_bytes())
         users = {"identities": [{"name": "lab", "credentials": [S3_KEYS], "actions": ["Admin", "Read", "Write", "List"]}]}
         self.lab.feed(self.node, "mkdir -p /srv/s3 && cat >/srv/s3.json", json.dumps(users).encode())

@@ -35,6 +35,7 @@ KILL_MODULES = "for file in $(grep -lsa '^CLUSTERCTL_RUN_ID=' -z /proc/[0-9]*/en
 def manifest(lab):
     lived.install_engine(lab, "node1")
     lab.sh("node1", LIFE)
+    product.Product.until(lambda: lab.sh("node1", "docker network ls -q --filter name=docker_gwbridge"), 60, "the new swarm has made its bridge")
     return lived.manifest(lab, "node1")
 
 

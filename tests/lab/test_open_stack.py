@@ -12,9 +12,9 @@ import pytest
 import product
 from etcd_writer import MANAGERS, writing
 from onlookers import Load
-from site_server import Site
+from site_server import Site, needs_s3
 
-pytestmark = pytest.mark.full
+pytestmark = [pytest.mark.full, needs_s3]
 
 REPLICAS = ["node4", "node5"]
 NODES = MANAGERS + REPLICAS + ["node6"]
