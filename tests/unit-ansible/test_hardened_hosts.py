@@ -59,11 +59,11 @@ def test_a_closed_port_fails_at_once(pauses):
     assert not pauses
 
 
-def test_a_rate_limit_is_waited_out_once(pauses, monkeypatch):
+def test_a_rate_limit_is_waited_out_three_times(pauses, monkeypatch):
     monkeypatch.setattr(refusals, "rejected_by_firewall", lambda _error: "127.0.0.1 port 22")
-    assert refusals.with_diagnosis(None, failing("refused")) == "done" and pauses == [31]
+    assert refusals.with_diagnosis(None, failing(*["refused"] * 3)) == "done" and pauses == [31] * 3
     with pytest.raises(AnsibleConnectionFailure, match="a firewall rejects the controller's connections to 127.0.0.1 port 22"):
-        refusals.with_diagnosis(None, failing("refused", "refused"))
+        refusals.with_diagnosis(None, failing(*["refused"] * 4))
 
 
 def test_the_error_of_a_jump_host_is_shown(tmp_path, monkeypatch):

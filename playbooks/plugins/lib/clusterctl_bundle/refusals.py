@@ -12,6 +12,7 @@ from typing import Any, Callable
 from ansible.errors import AnsibleConnectionFailure
 
 RATE_LIMIT_SECONDS = 31  # `ufw limit` rejects the sixth connection within 30 seconds, and counts the rejected ones too.
+RATE_LIMIT_PAUSES = 3  # The daemon's rejected looks can keep the limit reached until it takes the node for gone, after about a minute.
 REFUSED = re.compile(r"connect to host (\S+) port (\d+): Connection refused")
 PROXY_ENDED = "by UNKNOWN port 65535"
 JUMP_COMMAND = "ProxyCommand=ssh -W "
@@ -55,13 +56,13 @@ def jump_host_error(connection: Any) -> str:
     return f"the jump host {command[-1]} did not forward the connection: {' '.join(done.stderr.split())[-500:]}" if done.returncode else ""
 
 
-def with_diagnosis(connection: Any, execute: Callable[[], Any], may_wait: bool = True) -> Any:
+def with_diagnosis(connection: Any, execute: Callable[[], Any], pauses: int = RATE_LIMIT_PAUSES) -> Any:
     """Returns the result of `execute`, which runs a command over the connection. It is repeated only if no connection was made."""
     try:
         return execute()
     except AnsibleConnectionFailure as failure:
         rejecting = rejected_by_firewall(str(failure))
-        if rejecting and not may_wait:
+        if rejecting and not pauses:
             raise AnsibleConnectionFailure(f"a firewall rejects the controller's connections to {rejecting}, also after a pause") from None
         if not rejecting:
             error = jump_host_error(connection) if PROXY_ENDED in str(failure) else ""
@@ -69,7 +70,7 @@ def with_diagnosis(connection: Any, execute: Callable[[], Any], may_wait: bool =
                 raise AnsibleConnectionFailure(error) from None
             raise
     time.sleep(RATE_LIMIT_SECONDS)
-    return with_diagnosis(connection, execute, may_wait=False)
+    return with_diagnosis(connection, execute, pauses - 1)
 
 
 def check_login_runs_commands(ssh: "subprocess.Popen[bytes]", output: str, errors: str) -> None:
