@@ -105,6 +105,16 @@ def test_an_engine_that_goes_leaves_volumes_of_other_drivers(plugin, tmp_path):
     assert [path for method, path, _ in there.calls if method == "DELETE"] == ["/volumes/own"]
 
 
+def test_a_volume_is_deleted_after_the_container_that_the_engine_is_removing(plugin, tmp_path):
+    answers = [(409, {"message": "removal is already in progress"})] * 2 + [(404, {"message": "no such container"})]
+    Engine(str(tmp_path / "engine.sock"), {
+        ("GET", "/containers/json"): [{"Id": "task"}], ("GET", "/networks"): [], ("GET", "/volumes"): {"Volumes": [{"Name": "rows", "Driver": "local"}]},
+        ("DELETE", "/containers/task"): lambda _body: answers.pop(0), ("POST", "/build/prune"): {},
+        ("DELETE", "/volumes/rows"): lambda _body: (409, {"message": "volume is in use"}) if answers else {}})
+    module = plugin("modules", "clusterctl_engine")
+    assert module.empty(module.Engine(str(tmp_path / "engine.sock"))) == ["container task", "volume rows"]
+
+
 def test_names_of_packages(plugin):
     assert [plugin("modules", "clusterctl_packages").parsed(text) for text in ("a", "a=1.2", "a?", "a?=1.2")] == [
         ("a", "", False), ("a", "1.2", False), ("a", "", True), ("a", "1.2", True)]

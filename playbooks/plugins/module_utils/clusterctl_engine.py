@@ -146,6 +146,21 @@ def segment(text):
     return quote(text, safe="")
 
 
+def remove_container(engine, container: str, seconds: float = 60) -> None:
+    """Returns when the container is gone, and its volumes are free. The engine answers 409 while it is removing the container itself."""
+    until = time.time() + seconds
+    while True:
+        try:
+            engine.delete("/containers/" + container, {"force": "true"})
+            return
+        except EngineError as error:
+            if error.status == 404:
+                return
+            if error.status != 409 or time.time() > until:
+                raise
+        time.sleep(0.2)
+
+
 def is_probe(container: dict) -> bool:
     """Returns whether this entry of /containers/json is the test container of verify."""
     return PROBE_LABEL in (container.get("Labels") or {})

@@ -8,7 +8,7 @@ from typing import Any, Dict, List
 from ansible.module_utils import clusterctl_dockerd as dockerd
 from ansible.module_utils import clusterctl_in_use as in_use
 from ansible.module_utils.clusterctl_before import FOLDER
-from ansible.module_utils.clusterctl_engine import Engine, EngineError, segment
+from ansible.module_utils.clusterctl_engine import Engine, EngineError, remove_container, segment
 from ansible.module_utils.clusterctl_files import Files
 from ansible.module_utils.clusterctl_machine import etcd_processes
 from ansible.module_utils.clusterctl_problem import Problem
@@ -56,17 +56,17 @@ def empty_engine() -> List[str]:
         changes.append("left the swarm")
     for item in engine.get("/containers/json", {"all": "true"}):
         changes.append("removed the container " + (item.get("Names") or [item["Id"]])[0].lstrip("/"))
-        delete(engine, "/containers/" + item["Id"])
+        remove_container(engine, item["Id"])
     for item in (engine.get("/volumes") or {}).get("Volumes") or []:
         if item.get("Driver") == "local":  # Other drivers keep their data elsewhere, where other machines may use it.
             changes.append("removed the volume " + item["Name"])
-            delete(engine, "/volumes/" + segment(item["Name"]))
+            remove_volume(engine, item["Name"])
     return changes
 
 
-def delete(engine: Engine, path: str) -> None:
+def remove_volume(engine: Engine, name: str) -> None:
     try:
-        engine.delete(path, {"force": "true"})
+        engine.delete("/volumes/" + segment(name), {"force": "true"})
     except EngineError as error:
-        if error.status not in (404, 409):  # It is gone, or the engine is removing it already.
+        if error.status not in (404, 409):  # It is gone, or wipe() removes its folder.
             raise

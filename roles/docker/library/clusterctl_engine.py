@@ -102,7 +102,7 @@ import time
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_before import Before, is_spared_container, spared
 from ansible.module_utils.clusterctl_dockerd import DEFAULT_ROOT, configured_root, contents, own_entries, work_folders
-from ansible.module_utils.clusterctl_engine import Engine, EngineError, segment
+from ansible.module_utils.clusterctl_engine import Engine, EngineError, remove_container, segment
 from ansible.module_utils.clusterctl_installed import RECORD, installed_by_us, read_record
 from ansible.module_utils.clusterctl_machine import free_mb
 from ansible.module_utils.clusterctl_offered import installed_version, version_to_be
@@ -128,7 +128,7 @@ def empty(engine):
             # The engine would remove the network of a stopped container, which could then not start.
             networks.update((item.get("NetworkSettings") or {}).get("Networks") or {})
         else:
-            attempt(lambda: engine.delete("/containers/" + item["Id"], {"force": "true"}))
+            remove_container(engine, item["Id"])
             changes.append("container " + (item.get("Names") or [item["Id"]])[0].lstrip("/"))
     for item in (engine.get("/volumes") or {}).get("Volumes") or []:
         # Other drivers keep their data elsewhere, and other nodes may use it.

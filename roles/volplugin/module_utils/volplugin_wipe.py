@@ -3,7 +3,7 @@
 import pwd
 
 from ansible.module_utils.clusterctl_before import is_spared_container, spared
-from ansible.module_utils.clusterctl_engine import Engine, EngineError
+from ansible.module_utils.clusterctl_engine import Engine, EngineError, remove_container
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.volplugin_layout import APISERVER, CONFIG, DATA, DRIVER, FIREWALL, FIREWALL_WATCH, HOME, SUPERVISOR, SYSTEMD, parts, stopped
 from ansible.module_utils.volplugin_node import USER, Node
@@ -31,8 +31,7 @@ def remove_containers(node: Node) -> None:
     """Without the driver the engine could neither stop them nor let go of their volumes."""
     for container in [item["Id"] for item in node.containers() if not is_spared_container(item, spared("containers"))]:
         try:
-            Engine(timeout=60).delete("/containers/" + container, {"force": "true"})
+            remove_container(Engine(timeout=60), container)
         except EngineError as error:
-            if error.status != 404:
-                raise Problem("removing the container %s, which has a volume of volplugin: %s" % (container[:12], error)) from None
+            raise Problem("removing the container %s, which has a volume of volplugin: %s" % (container[:12], error)) from None
         node.changes.append("removed the container %s, which had a volume of volplugin" % container[:12])
