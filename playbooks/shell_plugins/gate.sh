@@ -1,4 +1,4 @@
-#!/bin/sh
+# shellcheck shell=sh
 # gate.sh MODE TERM HOLDER CONTROLLER ASKED COMMAND...
 # Runs the command unless the node serves another controller. See "The gate" in docs/run-contract.md.
 # It travels as one line in each command, so it has no single quotes and no comments after code.
