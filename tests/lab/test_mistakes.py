@@ -5,6 +5,7 @@ Nodes are scarce and a commission takes long, so one prepares several tests. Not
 
 import json
 import pathlib
+import re
 import time
 
 import pytest
@@ -90,7 +91,8 @@ def test_a_worker_whose_engine_was_stopped(lab, c):
     c.do("verify", ["node1"])
     shown = c.cli("node", "ls").stdout
     print(shown)
-    assert "unhealthy: swarm (" in next(line for line in shown.splitlines() if " node4 " in line)
+    # A look at the node may have seen the engine as well.
+    assert re.search(r" node4 .*unhealthy: (docker )?swarm \(", shown)
     assert ("node4", "Unhealthy") in problems(c)
     lab.sh("node4", "systemctl start docker.socket docker")
     c.until(lambda: ("node4", "Ready") in members(lab).values(), 90, "node4 to be back")
