@@ -147,7 +147,7 @@ def test_every_other_post_refuses_a_key(stopped):
             assert answer.json["code"] != "idempotency_unsupported", path
         else:
             answer.problem(400, "idempotency_unsupported")
-    assert takes == 6
+    assert takes == 7
     for kind in ("commission", "decommission", "update"):
         for where in ("nodes", "node/n1"):
             answer = daemon.send("POST", "/%s/%s" % (kind, where), {"nodes": ["n1"]}, key("k"))

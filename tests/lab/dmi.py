@@ -13,6 +13,8 @@ def dmi(lab, node, **values):
 def network_cards(lab, node, *macs):
     """The only cards that are seen on the node from now on. The network itself is as before."""
     lab.sh(node, "rm -rf /sys/class/net && mkdir /sys/class/net")
+    for bridge in ("docker0", "docker_gwbridge"):  # They are no cards, and the check of the engine looks for them.
+        lab.sh(node, "ln -s /run/real-sys/class/net/{0} /sys/class/net/{0}".format(bridge))
     for number, mac in enumerate(macs):
         lab.sh(node, "mkdir /sys/class/net/card{0} && cd /sys/class/net/card{0} && echo 1 > type && echo {1} > address".format(number, mac))
 

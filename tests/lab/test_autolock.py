@@ -49,7 +49,7 @@ def test_a_locked_manager_is_named_and_not_updated(lab, c):
     lab.sh("node2", "systemctl restart docker")
     assert "is locked" in c.do("verify", ["node2"], state="failed")["error"]
     said = c.cli("node", "update", "node2", "--allow-outage", code=None)
-    assert said.returncode != 0 and "locked" in said.stderr and "censored" not in said.stderr
+    assert said.returncode != 0 and "is locked" in " ".join(said.stdout.split()) and "censored" not in said.stdout + said.stderr
 
 
 def test_only_the_right_key_unlocks(lab, c):

@@ -6,6 +6,7 @@ CLUSTERCTL_TEST_KEEP=FOLDER keeps nodes and controller there, and the next call 
 
 import os
 import pathlib
+import re
 
 import pytest
 
@@ -45,8 +46,9 @@ def commissioned_fleet(site):
 
 
 def table(text):
-    """{first column: the others} of a table that the command line has printed."""
-    return {line.split()[0]: line.split()[1:] for line in text.splitlines()[1:]}
+    """{first cell: {heading: cell}} of a table that the command line has printed."""
+    headings, *rows = (re.split(r" {2,}", line.strip()) for line in text.splitlines())
+    return {row[0]: dict(zip(headings, row)) for row in rows}
 
 
 # ---- one document -------------------------------------------------------------------------------
@@ -69,11 +71,12 @@ def test_the_command_line_shows_it(site, c):
     rows = [line.split() for line in shown["node ls"].splitlines()[1:]]
     assert [row[1] for row in rows] == EVERYBODY and {row[-3] for row in rows} == {"healthy"}  # (12s ago)
     services = table(shown["service ls"])
-    assert {name: int(row[-3 if row[-1] == "-" else -5]) for name, row in services.items()} == {
+    assert {name: int(row["NODES"]) for name, row in services.items()} == {
         "base": 7, "docker": 7, "registry": 7, "etcd": 3, "volplugin": 7, "ucarp": 3, "swarm": 7, "ucp": 7, "dtr": 3}
-    assert services["ucp"][0] == "3.8.11" and services["dtr"] == ["2.9.27", "3", "3", "3", "of", "3"]
+    assert services["ucp"]["VERSION"] == "3.8.11"
+    assert [services["dtr"][heading] for heading in ("VERSION", "HEALTHY", "MEMBERS")] == ["2.9.27", "3", "3 of 3"]
     managers = table(shown["manager ls --refresh"])
-    assert list(managers) == CONTROLLERS and sum("holder" in row for row in managers.values()) == 1
+    assert list(managers) == CONTROLLERS and sum("holder" in row.values() for row in managers.values()) == 1
     assert site.lists() == MEMBERS
     assert "nothing to do" in site.apply().stdout
 
@@ -130,7 +133,7 @@ def upgrade(site, service, old, new, half, reason, load):
     others = {name for names in restarted.values() for name in names if not name.startswith(OWN[service])}
     assert others == set(), "other services go on as they were"
     assert load.answers and load.longest_gap() < 120
-    assert table(c.cli("service", "ls").stdout)[service][0] == new
+    assert table(c.cli("service", "ls").stdout)[service]["VERSION"] == new
 
 
 @pytest.mark.usefixtures("applied")
@@ -207,6 +210,6 @@ def test_two_variables_give_a_swarm_without_ucp(site, c):
     site.apply(scheduler_provider="swarm-mode", registry_provider="none")
     c.cli("manager", "ls", "--refresh")
     services = table(c.cli("service", "ls").stdout)
-    assert "ucp" not in services and "dtr" not in services and services["swarm"][-3:] == ["3", "of", "3"]
+    assert "ucp" not in services and "dtr" not in services and services["swarm"]["MEMBERS"] == "3 of 3"
     assert sorted(site.lab.sh("node2", "docker node ls --format '{{.Hostname}}'").split()) == EVERYBODY
     assert all("ucp" not in site.lab.sh(node, "docker ps -a --format '{{.Names}}'") for node in EVERYBODY)

@@ -95,7 +95,7 @@ def notices(answer):
 def test_the_check_names_the_ports_or_refuses_those_that_stay_closed(lab, c, firewall):
     c.rest("PATCH", "/v1/nodes/node2", {"spec": {"host_group": "service-worker"}}, status=200)
     found = notices(c.do("check", NODES))
-    assert found["node2"] == f"node2: the commission opens {WORKER_PORTS} to {network(lab)} in {firewall.name}"
+    assert found["node2"] == f"the commission opens {WORKER_PORTS} to {network(lab)} in {firewall.name}"
     assert all(port in found["node1"] for port in ("2377/tcp", "2379-2380/tcp", "IP protocol 112"))
     for variables in ({"base_open_ports": False}, {"base_cluster_networks": [lab.address("node1")]}):
         job = c.do("check", NODES, state="failed", vars=variables)

@@ -56,6 +56,6 @@ def test_their_downtime_can_be_accepted(lab, c):
 def test_a_decommission_names_a_volume_that_was_just_made(lab, c):
     lab.sh("node2", "docker volume create fresh && docker create --name mine box:1 /busybox true")
     said = c.cli("node", "decommission", "node2", "--plan", "--accept-downtime").stdout
-    assert "2 volumes (fresh, pgdata)" in said and "(mine, " in said and "--level membership" in said and "1. drain" in said
+    assert "2 volumes (fresh, pgdata)" in said and "(mine, " in said and "--level membership" in said and "1. node2: drain" in said
     c.cli("node", "decommission", "node2", "--yes", "--accept-downtime", "--level", "membership")
     assert list(swarm(lab, "node1")) == ["node1"] and lab.sh("node2", "docker volume ls -q").split() == ["fresh", "pgdata"]

@@ -284,8 +284,10 @@ def test_the_address_leaves_a_node_whose_service_is_dead(lab, c):
 def test_a_dead_master_is_removed_through_a_survivor(lab, c):
     statuses = "docker node ls -f role=manager --format '{{.ManagerStatus}}'"
     c.until(lambda: sorted(lab.sh("node1", statuses, check=False).split()) == ["Leader", "Reachable", "Reachable"], 120, "swarm has recovered")
+    c.do("verify", MASTERS)  # A look may have seen the services that the test before this one stopped.
     lab.run("kill", "node3")
-    c.do("decommission", ["node3"], state="failed")
+    c.until(lambda: c.node("node3")["status"]["presence"] == "Disappeared", 120, "the daemon misses node3")
+    assert c.rest("POST", "/v1/jobs", {"kind": "decommission", "nodes": ["node3"]}, status=409)["code"] == "unreachable"
     assert "node3" in etcd_members(lab), "a machine that does not answer is not removed by itself"
     refused = c.rest("POST", "/v1/jobs", {"kind": "decommission", "nodes": ["node3"], "force": True}, status=409)
     assert "powered" in str(refused)

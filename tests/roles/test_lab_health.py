@@ -112,8 +112,10 @@ def test_a_container_is_started_and_nothing_of_it_stays(nodes: Lab) -> None:
     # `--until 0s` would leave out the events of the current second.
     assert nodes.on("node4", "docker events --since %s --until $(date +%%s.%%N) -f event=die --format '{{.Actor.Attributes.exitCode}}'" % since) == "0"
     nodes.on("node4", "ip link delete docker0")
+    assert "bridge docker0 is gone" in on_worker(nodes, "verify").unhealthy()["node4"]["docker"]
+    nodes.on("node4", "systemctl restart docker; mount --bind /bin/false $(command -v runc)")
     assert "a container does not start" in on_worker(nodes, "verify").unhealthy()["node4"]["docker"]
-    assert nodes.on("node4", "docker ps -aq; docker volume ls -q; systemctl restart docker") == ""
+    assert nodes.on("node4", "umount $(command -v runc); docker ps -aq; docker volume ls -q; systemctl restart docker") == ""
 
 
 def test_a_full_or_missing_data_disk_is_unhealthy(nodes: Lab) -> None:
