@@ -42,7 +42,8 @@ class Result:
     def fatal(self, text):
         """The last line is of level fatal and has this text."""
         assert self.code == 1, (self.code, self.err)
-        assert self.levels[-1:] == ["fatal"], self.err
+        # Newer versions of DTR colour their lines also without a terminal.
+        assert self.levels[-1:] == ["fatal"] or self.err.splitlines()[-1].startswith("\x1b[31mFATA"), self.err
         assert text in self.err.splitlines()[-1], self.err
         return self
 
@@ -160,12 +161,13 @@ class Ucp(Https):
 
     def json(self, path):
         status, _, body = self.ask(path)
+        if status == 401:  # UCP keeps only the ten latest sessions of a user, and the vendor's tools never log out.
+            self.options = self.options[:-2]
+            self.log_in()
+            status, _, body = self.ask(path)
         assert status == 200, (path, status, body)
         return json.loads(body)
 
     def not_ready(self):
         """{node: why} of all that are not ready."""
-        if self.ask("/nodes")[0] == 401:  # UCP keeps only the ten latest sessions of a user, and the vendor's tools never log out.
-            self.options = self.options[:-2]
-            self.log_in()
         return {node["Description"]["Hostname"]: node["Status"] for node in self.json("/nodes") if node["Status"]["State"] != "ready"}
