@@ -181,7 +181,7 @@ def test_promote_and_demote(cluster, ucp):
     until(lambda: other.ask("/_ping")[0] == 200, 120)
     assert MANAGER <= cluster.names("node2", "ucp")
     other.options = ucp.options  # a session holds on every controller
-    assert len(other.json("/nodes")) == 3
+    assert other.ask("/nodes")[0] == 200 and len(other.json("/nodes")) == 3
     cluster.sh("node1", "docker node demote node2")
     until(lambda: "ucp-controller" not in cluster.names("node2", "ucp", everything=True), 60)
     until(lambda: not ucp.not_ready(), 60)
