@@ -11,7 +11,7 @@ import pytest
 
 from ansible.module_utils.clusterctl_blocks import with_block
 from ansible.module_utils.clusterctl_files import Files
-from ansible.module_utils.clusterctl_parts import digest_of
+from ansible.module_utils.clusterctl_parts import Parts, digest_of
 from ansible.module_utils.clusterctl_problem import Problem, in_words
 from ansible.module_utils.clusterctl_systemd import Record, replaced
 from ansible.module_utils.clusterctl_units import Units
@@ -155,6 +155,31 @@ def test_a_restart_is_due_when_the_unit_was_started_with_something_else(tmp_path
     assert record.outdated(other, "digest", now - hour / 2) and not record.outdated(other, "digest", now - 2 * hour)
     record.forget()
     assert record.outdated(state, "digest", 0)
+
+
+@pytest.mark.parametrize("check", [False, True])
+@pytest.mark.parametrize("change, restarted", [
+    ("a new script", ["watchdog"]), ("a new script and new settings", ["server", "watchdog"]),
+    ("a new script and edited settings", ["server", "watchdog"]), ("an edited script", ["server", "watchdog"])])
+def test_a_new_file_spares_a_unit_only_if_nothing_else_has_changed(tmp_path, monkeypatch, check, change, restarted):
+    monkeypatch.setattr("ansible.module_utils.clusterctl_systemd.RECORDS", str(tmp_path / "units"))
+    module = types.SimpleNamespace(check_mode=False, run_command=lambda words: (0, "ActiveState=active\nInvocationID=a\n\n" * 2, ""))
+
+    def converge(script, settings, check=False):
+        parts = Parts(module, {
+            "files": [item(tmp_path / "settings", settings), item(tmp_path / "script", script, spares=["server"])],
+            "units": [{"name": name, "state": "started", "enabled": True, "restart": True} for name in ("server", "watchdog")],
+            "absent": [], "directories": [], "blocks": [], "inputs": {}, "settle": 0}, check)
+        parts.converge()
+        return parts.units.restarted
+
+    converge("old", "old")
+    for name in ("script", "settings"):
+        if "edited " + name in change:
+            (tmp_path / name).write_text("edited")
+    wanted = ["new" if "new " + name in change else "old" for name in ("script", "settings")]
+    assert converge(*wanted, check) == restarted
+    assert converge(*wanted) == (restarted if check else [])
 
 
 def test_a_program_that_a_package_has_replaced(tmp_path):

@@ -4,11 +4,12 @@ import hashlib
 import json
 import os
 
-from typing import Any, Dict, List
+from typing import Any, Dict, List, Set
 
 from ansible.module_utils.clusterctl_files import Files
+from ansible.module_utils.clusterctl_systemd import Record
 from ansible.module_utils.clusterctl_units import Units
-from ansible.module_utils.common.text.converters import to_bytes
+from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 OWNER = {"owner": {"type": "str", "default": "root"}, "group": {"type": "str", "default": "root"}}
 PATH = {"type": "path", "required": True}
@@ -22,7 +23,8 @@ def list_of(**options: Any) -> Dict[str, Any]:
 PART_ARGUMENTS = {
     "directories": list_of(path=PATH, mode={"type": "str", "default": "0755"}, **OWNER),
     "files": list_of(path=PATH, content={"type": "str", "required": True}, mode={"type": "str", "default": "0644"}, accepts={"type": "str"},
-                     in_place={"type": "bool", "default": False}, restart={"type": "bool", "default": True}, **OWNER),
+                     in_place={"type": "bool", "default": False}, restart={"type": "bool", "default": True},
+                     spares={"type": "list", "elements": "str"}, **OWNER),
     "blocks": list_of(path=PATH, name={"type": "str", "required": True}, content={"type": "str", "default": ""},
                       enough={"type": "list", "elements": "str"}),
     "absent": {"type": "list", "elements": "path", "default": []},
@@ -39,6 +41,15 @@ def digest_of(files: List[Dict[str, Any]], blocks: List[Dict[str, Any]], inputs:
     parts = [[f["path"], f["content"], f["mode"], f["owner"], f["group"]] for f in files if f["restart"]]
     text = json.dumps([sorted(parts), inputs], sort_keys=True)
     return hashlib.sha256(to_bytes(text)).hexdigest()
+
+
+def as_needed_by(unit: str, files: List[Dict[str, Any]]) -> List[Dict[str, Any]]:
+    """Returns the files, with the present text of those that spare this unit."""
+    return [dict(f, content=to_native(Files.read(f["path"]) or f["content"])) if unit in (f.get("spares") or []) else f for f in files]
+
+
+def last_change(files: List[Dict[str, Any]]) -> float:
+    return max([os.stat(f["path"]).st_mtime for f in files if f["restart"] and os.path.exists(f["path"])] or [0])
 
 
 class Parts:
@@ -75,6 +86,16 @@ class Parts:
         if stale or (changed and self.wanted.get("reload", True)):
             self.units.must("daemon-reload")
 
+    def units_to_spare(self, wanted: Dict[str, Any]) -> Set[str]:
+        """Returns the units that were started as they are wanted, but for the text of files that spare them."""
+        found = set()
+        for name in self.units.names:
+            needed = as_needed_by(name, wanted["files"])
+            if needed != wanted["files"]:
+                if not Record(name).outdated(self.units.show(name), digest_of(needed, wanted["blocks"], wanted["inputs"]), last_change(needed)):
+                    found.add(name)
+        return found
+
     def converge(self) -> None:
         files, units = self.files, self.units
         wanted = dict(self.wanted, files=[files.as_it_stands(item) for item in self.wanted["files"]])
@@ -86,8 +107,11 @@ class Parts:
             files.absent(path)
         for item in wanted["directories"]:
             files.directory(item)
+        to_spare = self.units_to_spare(wanted)
         for item in wanted["files"]:
+            spared = to_spare.intersection(item.get("spares") or []) - units.forgotten
             files.file(item)
+            units.spare(spared)
         for item in wanted["blocks"]:
             files.block(item)
         started = [unit for unit in wanted["units"] if unit["state"] != "stopped"]
@@ -96,7 +120,7 @@ class Parts:
         for unit in wanted["units"]:
             if unit["state"] == "stopped" and files.reload and not self.check:
                 units.systemctl("reset-failed", "--", unit["name"])
-        newest = max([os.stat(f["path"]).st_mtime for f in wanted["files"] if f["restart"] and os.path.exists(f["path"])] or [0])
+        newest = last_change(wanted["files"])
         for unit in started:
             units.start(unit, digest, newest)
         units.settle_all()

@@ -22,6 +22,7 @@ class Units(object):
         self.started = []
         self.restarted = []
         self.forgotten = set()  # In check mode the records stay, and this tells which restarts would be due.
+        self.spared = set()  # These units need no restart although their records name other files.
         self.settling = []  # (name, digest, what systemd showed, when it began): started now, to be looked at once more
 
     def systemctl(self, *arguments):
@@ -48,6 +49,10 @@ class Units(object):
         self.forgotten.add(name)
         if not self.check:
             Record(name).forget()
+
+    def spare(self, names: set) -> None:
+        self.forgotten -= names
+        self.spared |= names
 
     def remember(self, name, digest):
         if not self.check:
@@ -92,7 +97,8 @@ class Units(object):
         active = now.get("ActiveState") in ("active", "reloading")
         if unit["state"] is None and not active:
             return
-        stale = unit["restart"] and (name in self.forgotten or Record(name).outdated(now, digest, newest) or (unit.get("program") and replaced(now)))
+        outdated = name in self.forgotten or (name not in self.spared and Record(name).outdated(now, digest, newest))
+        stale = unit["restart"] and (outdated or (unit.get("program") and replaced(now)))
         if active and not stale:
             if unit["restart"]:
                 self.remember(name, digest)

@@ -24,6 +24,7 @@ options:
     description:
       - Whole files. They are replaced by a rename, or written in place where O(files[].in_place) is set.
       - O(files[].restart) says that started units depend on the file.
+      - A new text of the file does not restart the units in O(files[].spares), unless they were started with another text than the present one.
       - A file is left as it is when the regular expression O(files[].accepts) describes all of its text.
     type: list
     elements: dict
@@ -36,6 +37,7 @@ options:
       group: {type: str, default: root}
       in_place: {type: bool, default: false}
       restart: {type: bool, default: true}
+      spares: {type: list, elements: str}
       accepts: {type: str}
   blocks:
     description:

@@ -26,7 +26,7 @@ from ansible.module_utils.clusterctl_description import Description, unusual
 from ansible.module_utils.clusterctl_files import Files
 from ansible.module_utils.clusterctl_machine import processes, read_text
 from ansible.module_utils.clusterctl_network import as_address
-from ansible.module_utils.clusterctl_parts import PART_ARGUMENTS, digest_of
+from ansible.module_utils.clusterctl_parts import PART_ARGUMENTS, as_needed_by, digest_of
 from ansible.module_utils.clusterctl_problem import Problem, in_words
 from ansible.module_utils.clusterctl_systemd import Record, show
 from ansible.module_utils.ucarp_network import carriers, links
@@ -91,13 +91,14 @@ def secret(_module: Any) -> Dict[str, Any]:
 
 def adopt(module: Any) -> Dict[str, Any]:
     """The inputs depend on the cluster's name, which the new controller may spell differently."""
-    files = Files(module, lambda: None)
-    files.check = True
-    wanted = [files.as_it_stands(item) for item in module.params["files"]]
-    for item in wanted:
-        files.file(item)
-    for unit in [] if files.changes or module.check_mode else module.params["units"]:
-        Record(unit["name"]).remember(digest_of(wanted, [], module.params["inputs"]), show(module, unit["name"])[0])
+    for unit in [] if module.check_mode else module.params["units"]:
+        files = Files(module, lambda: None)
+        files.check = True
+        wanted = as_needed_by(unit["name"], [files.as_it_stands(item) for item in module.params["files"]])
+        for item in wanted:
+            files.file(item)
+        if not files.changes:
+            Record(unit["name"]).remember(digest_of(wanted, [], module.params["inputs"]), show(module, unit["name"])[0])
     return {}
 
 

@@ -48,7 +48,10 @@ ucarp_common_files:
   - path: "{{ ucarp_config_directory }}/config.json"
     content: "{{ ucarp_config | combine(ucarp_keepalived_config if ucarp_provider == 'keepalived' else {}) | to_nice_json }}\n"
     mode: "0600"
-  - {path: "{{ ucarp_directory }}/vip", content: "{{ lookup('ansible.builtin.file', 'vip', rstrip=false) }}", mode: "0755"}
+  - path: "{{ ucarp_directory }}/vip"
+    content: "{{ lookup('ansible.builtin.file', 'vip', rstrip=false) }}"
+    mode: "0755"
+    spares: [clusterctl-ucarp.service]  # The script only starts the provider. A new one restarts the watchdog, and the address stays.
   - {path: "{{ ucarp_directory }}/vip-up", content: "{{ lookup('ansible.builtin.file', 'vip-up', rstrip=false) }}", mode: "0755"}
   - {path: "{{ ucarp_directory }}/vip-down", content: "{{ lookup('ansible.builtin.file', 'vip-down', rstrip=false) }}", mode: "0755"}
 ucarp_unit_files:
