@@ -51,6 +51,7 @@ def test_verify_and_update_restart_nothing_and_write_no_record(lab, c):
     c.do("verify", NODES)
     c.do("update", NODES)
     assert invocations(lab, NODES) == before
+    assert lab.sh("node1", "cat /usr/local/lib/clusterctl-ucarp/vip") == (product.ROOT / "roles/ucarp/files/vip").read_text().strip()
     assert [lab.sh(node, "ls " + RECORD, check=False) for node in NODES] == [""] * 4
     assert [c.conditions(node) for node in NODES] == [set()] * 4
 

@@ -43,3 +43,48 @@ def test_a_second_call_releases_the_address_after_the_first_was_killed(top, tmp_
     assert release("kill -9 $PPID") == -9 and not (tmp_path / "held").exists()
     assert release(f'echo "$@" >>{tmp_path}/calls') == 0
     assert "address delete 192.0.2.100/32 dev eth0" in (tmp_path / "calls").read_text() and not (tmp_path / "leaving").exists()
+
+
+class Node:
+    """The note of ucarp and the address of a node. ucarp changes its state at the given step of the watchdog."""
+
+    def __init__(self, vip, folder, monkeypatch, holds, step):
+        self.note, self.steps, self.step, self.wants, self.has = folder / "held", 0, step, not holds, not holds
+        self.switch()
+        real_read = vip.read
+        monkeypatch.setattr(vip, "RUN", str(folder))
+        monkeypatch.setattr(vip, "ucarp_pid", self.stepping(lambda: (7, False)))
+        monkeypatch.setattr(vip, "read", self.stepping(real_read))
+        monkeypatch.setattr(vip, "links", self.stepping(lambda: {"eth1": ["192.0.2.4"] + ["192.0.2.100"] * self.has}))
+        monkeypatch.setattr(vip, "announce", lambda *_: None)
+        monkeypatch.setattr("subprocess.run", self.stepping(self.run))
+
+    def switch(self):
+        self.wants = not self.wants
+        self.run(["vip-up" if self.wants else "vip-down"])
+
+    def run(self, words, **_):
+        self.has = words[0].endswith("vip-up") or "replace" in words
+        if words[0].endswith("vip-up"):
+            self.note.write_text("eth1 192.0.2.100\n")
+        elif words[0].endswith("vip-down"):
+            self.note.unlink(missing_ok=True)
+
+    def stepping(self, function):
+        def counted(*arguments, **options):
+            self.steps += 1
+            if self.steps == self.step:
+                self.switch()
+            return function(*arguments, **options)
+        return counted
+
+
+@pytest.mark.parametrize("step", range(1, 11))
+@pytest.mark.parametrize("misplaced", [False, True])
+@pytest.mark.parametrize("holds", [False, True])
+def test_the_address_follows_ucarp_that_changes_its_state_while_the_watchdog_looks(vip, tmp_path, monkeypatch, holds, misplaced, step):
+    node = Node(vip, tmp_path, monkeypatch, holds, step)
+    node.has ^= misplaced
+    for _ in range(8):
+        vip.guard({"vip": "192.0.2.100"})
+    assert (node.wants, node.has, node.note.exists()) == (not holds,) * 3

@@ -35,8 +35,8 @@ def launcher(top, tmp_path, monkeypatch):
 
 def test_the_files_of_ucarp_are_those_that_released_clusters_have(top):
     """Any change to them makes the next update restart ucarp on every manager."""
-    names = ("vip", "vip-up", "vip-down", "clusterctl-ucarp.service", "clusterctl-ucarp-watchdog.service")
-    assert hashlib.sha256(b"".join((top / "roles/ucarp/files" / name).read_bytes() for name in names)).hexdigest()[:16] == "b35bbdc6d1c1da8a"
+    names = ("vip-up", "vip-down", "clusterctl-ucarp.service", "clusterctl-ucarp-watchdog.service")
+    assert hashlib.sha256(b"".join((top / "roles/ucarp/files" / name).read_bytes() for name in names)).hexdigest()[:16] == "3b50fa87b082b198"
 
 
 @pytest.mark.parametrize("family, ip", [("Debian", "iproute2"), ("RedHat", "iproute")])
