@@ -7,7 +7,8 @@ import subprocess
 
 import harness
 import pytest
-from vip_lab import (MANAGERS, SHARE, UNIT, alone, converge, everywhere, fixtures, holders, inventory, invocations, leave, look, seconds_until, settled, vip)
+from vip_lab import (MANAGERS, SHARE, UNIT, WATCHDOG, alone, converge, everywhere, fixtures, holders, inventory, invocations, leave, look, seconds_until,
+                     settled, vip)
 
 RELEASE = "f2e2ca39"
 VRRP_GROUP, CARP_GROUP, VRRP_HOST, CARP_HOST = 201, 202, 191, 192
@@ -51,17 +52,26 @@ def test_only_the_chosen_package_is_installed_and_its_own_unit_stays_off(ucarp):
     assert is_untouched(ucarp)
 
 
-def test_the_previous_release_writes_the_same_files(ucarp, tmp_path, monkeypatch):
+def test_an_update_from_the_previous_release_restarts_only_the_watchdog(ucarp, tmp_path, monkeypatch):
     if ucarp.provider != "ucarp":
         pytest.skip("that release has only ucarp")
     archive = subprocess.run(["git", "-C", harness.TOP, "archive", RELEASE, "ansible.cfg", "playbooks", "roles"], capture_output=True)
     if archive.returncode != 0:
         pytest.skip("this clone does not have the commit " + RELEASE)
     subprocess.run(["tar", "-x", "-C", tmp_path], input=archive.stdout, check=True)
-    before = invocations(ucarp)
-    monkeypatch.setattr(harness, "TOP", tmp_path)
+    with monkeypatch.context() as patch:
+        patch.setattr(harness, "TOP", tmp_path)
+        converge(ucarp).must()
+    seconds_until(ucarp, lambda: settled(ucarp), "the previous release runs")
+
+    def started(unit):
+        return {ucarp.on(node, "systemctl show -p InvocationID " + unit) for node in MANAGERS}
+
+    providers, watchdogs, holding = started(UNIT), started(WATCHDOG), holders(ucarp)
+    converge(ucarp).must()
+    assert (started(UNIT), holders(ucarp)) == (providers, holding)
+    assert started(WATCHDOG).isdisjoint(watchdogs)
     assert not any("ucarp" in services for services in converge(ucarp).must().changed_services().values())
-    assert invocations(ucarp) == before
 
 
 def test_another_provider_is_refused_while_the_cluster_runs(ucarp):
