@@ -376,7 +376,8 @@ def upgrade(cluster, *words, image=NEW, cluster_id=None):
 
 
 def versions(cluster):
-    return [cluster.sh(node, "docker inspect --format '{{.Config.Image}}' ucp-proxy") for node in cluster.nodes]
+    """The version is empty while the agent replaces the container."""
+    return [cluster.sh(node, "docker inspect --format '{{.Config.Image}}' ucp-proxy", check=False) for node in cluster.nodes]
 
 
 def test_upgrade_refused(cluster):
