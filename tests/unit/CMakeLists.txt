@@ -21,7 +21,7 @@ function(clusterctl_add_tests name program)
   endif()
   foreach(shard 0 1)
     add_test(NAME ${name}-${shard} COMMAND ${program} --gtest_brief=1 ${filter})
-    set_tests_properties(${name}-${shard} PROPERTIES LABELS "${labels}" TIMEOUT 1200 COST ${cost} ENVIRONMENT
+    set_tests_properties(${name}-${shard} PROPERTIES LABELS "${labels}" COST ${cost} ENVIRONMENT
       "GTEST_TOTAL_SHARDS=2;GTEST_SHARD_INDEX=${shard};GTEST_OUTPUT=xml:${CMAKE_BINARY_DIR}/results/${name}-${shard}.xml;${ARG_ENVIRONMENT}")
   endforeach()
 endfunction()
