@@ -45,6 +45,8 @@ def test_the_command_plans_and_restores(lost, tmp_path):
     command = ["cluster", "recover", "--from-backup", "latest", "n[1-3]", "--passphrase-file", str(tmp_path / "phrase")]
     plan = lost.cli(*command, "--plan")
     assert plan.returncode == 0 and "n1 takes the place" in " ".join(plan.stdout.split()), plan.stderr
+    unknown = lost.cli(*command, "nope", "nope2", "--i-have-powered-it-off", "--yes")
+    assert unknown.returncode == 65 and '"nope"' in unknown.stderr and '"nope2"' in unknown.stderr, unknown.stderr
     assert not lost.double.calls("restore")
     done = lost.cli(*command, "--i-have-powered-it-off", "--yes", timeout=600)
     assert done.returncode == 0, done.stderr

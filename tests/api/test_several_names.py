@@ -2,30 +2,29 @@
 
 import re
 
-import pytest
-
 from test_plan import commands
 
 # What one such command needs besides names; the others need nothing.
 MORE = {"node allocate": ["--as", "spare"], "node label": ["x=1"], "node commission": ["-g", "service-worker", "--yes"], "node decommission": ["--yes"], "node promote": ["--yes"],
-        "node demote": ["--yes"], "node update": ["--yes"], "node maintenance": ["--yes"], "node reboot": ["--yes"]}
-BEFORE = {"node maintenance": ["enter"], "cluster token": ["revoke"]}
+        "node demote": ["--yes"], "node update": ["--yes"], "node maintenance": ["--yes"], "node reboot": ["--yes"], "node patch": ["--yes"],
+        "node power": ["--yes"]}
+BEFORE = {"node maintenance": ["enter"], "node power": ["off"], "cluster token": ["revoke"]}
 # They only look, or concern no daemon's things, or one thing.
 LOOK = {"node get", "node inspect", "global get", "context rm", "node replace"}
+NEEDS_A_BACKUP = {"cluster recover"}  # test_cluster_restore.py tries it.
 
 
 def world(daemon):
     return [daemon.get(path).body for path in ("/v1/nodes", "/v1/jobs", "/v1/tokens", "/v1/join-tokens", "/v1/globals")]
 
 
-@pytest.mark.full
 def test_no_command_changes_one_when_another_is_unknown(fleet):
     fleet.send("POST", "/v1/tokens", {"name": "w1"}).ok(201)
     joined = fleet.send("POST", "/v1/join-tokens", {}).ok(201)["id"]
     found = [name for name, text in commands(fleet) if re.search(r"Usage: .*\[?(NAMES|OLD)\b.*\.\.\.", text)]
     tried = 0
     for name in found:
-        if name in LOOK:
+        if name in LOOK | NEEDS_A_BACKUP:
             continue
         tried += 1
         for good, options in ((("w1", []), (joined, ["--join"])) if name == "cluster token" else (("w1", []),)):
