@@ -111,6 +111,7 @@ def test_all_by_keyboard(page, cluster):
     page.shows("w2", "h1")
     page.go("/account")
     tab_to(page, "Sign out")
+    tab_to(page, "Open the audit")
     page.press(Keys.TAB, Keys.SPACE, "/")
     assert page.driver.current_url.endswith("#/account")
 
