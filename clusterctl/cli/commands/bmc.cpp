@@ -24,7 +24,7 @@ std::string bmc_path(const std::string& name) {
 Result<std::string> read_bmc_file(const std::string& file, std::string_view option) {
   constexpr size_t kMostBytes = size_t{64} * 1024;
   const auto bytes = read_file(file == "-" ? "/dev/stdin" : file, kMostBytes);
-  const auto content = bytes ? decode_settings(*bytes, "the file") : bytes;
+  auto content = bytes ? decode_settings(*bytes, "the file") : bytes;
   if (content && !trim(*content).empty()) return content;
   return fail(Code::kInvalid, "usage",
               fmt::format("the file that {} names is empty or cannot be read as text", option),

@@ -176,7 +176,7 @@ class ClusterAdopt final : public Command {
     if (!found) return found;
     const auto missing = members_without_login(*found);
     if (missing.empty()) return found;
-    const auto more = log_in(session, missing, true);
+    auto more = log_in(session, missing, true);
     if (!more && more.error().reason == "silent") {
       session.note("warning: " + more.error().message);
       return found;

@@ -27,7 +27,7 @@ std::string install_line(const std::string& url, const Json& made, std::string_v
 
 Result<std::string> read_token_option(const std::string& given) {
   if (given != "-" && !given.starts_with('@')) return given;
-  const auto content = read_file(given == "-" ? "/dev/stdin" : given.substr(1), 4096);
+  auto content = read_file(given == "-" ? "/dev/stdin" : given.substr(1), 4096);
   if (!content) return content;
   return trim(*content);
 }

@@ -135,7 +135,7 @@ Result<Json> StandbyFiles::settle_config(const Json& answer, std::vector<std::st
     done.push_back("kept " + setup_.config.string());
     return backup::parse_config(*own, setup_.config);
   }
-  const auto leader =
+  auto leader =
       backup::parse_config(get_string(answer, "config").value_or(""), "the leader's configuration");
   if (!leader) return leader;
   Json config = standby_config(*leader, setup_, address_, own_socket_);
