@@ -128,6 +128,7 @@ Result<Hosts> hosts_of(std::string word, Origin& origin) {
 bool is_target_host(std::string host) {
   if (is_ip(host)) return non_unicast_kind(host).empty();
   if (host.find_first_not_of("0123456789.-") == kNowhere) return false;
+  if (is_ip(host.substr(0, host.find('-')))) return false;  // This is a mistyped range.
   std::ranges::replace(host, '_', 'x');
   return is_host_name(host);
 }

@@ -59,6 +59,11 @@ TEST(Targets, MistakesAreRefused) {
               testing::Not(testing::HasSubstr("secret")));
 }
 
+TEST(Targets, BracketsDoNotTurnAMistypedRangeIntoNames) {
+  EXPECT_FALSE(parse_target("10.0.0.1-[a:c]"));
+  EXPECT_TRUE(parse_target("node-[a:c]"));
+}
+
 TEST(Targets, AtMost1024AreTaken) {
   EXPECT_EQ(parse_target("10.0.0.0/22")->size(), 1022);
   EXPECT_EQ(parse_target("10.0.0.*")->size(), 254);
