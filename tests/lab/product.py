@@ -15,13 +15,14 @@ import yaml
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BINARY = pathlib.Path(os.environ.get("CLUSTERCTL_BIN", ROOT / "build" / "bin" / "clusterctl"))
+RELEASE = os.environ.get("CLUSTERCTL_TEST_RELEASE") or "bookworm"  # Nodes run this Debian release unless a test names another.
 BUILD_TIMEOUT = 3000  # seconds for the first use of a release: its root file system is built, on CI beside compilers
 
 
 class Lab:
     """Real nodes. `scripts/lab` with a name of this test's own. The nodes take the Debian releases in turn."""
 
-    def __init__(self, name, directory, releases="bookworm"):
+    def __init__(self, name, directory, releases=RELEASE):
         self.env = dict(os.environ, CLUSTERCTL_LAB_NAME=name, CLUSTERCTL_LAB_DIR=str(directory), CLUSTERCTL_LAB_RELEASES=releases)
         self.env.pop("DOCKER_HOST", None)
 
@@ -237,7 +238,7 @@ def processes_with(text):
     return out
 
 
-def running_lab(name, nodes=4, releases="bookworm"):
+def running_lab(name, nodes=4, releases=RELEASE):
     """A fixture: so many fresh nodes for one module, which take the Debian releases in turn."""
     @pytest.fixture(scope="module", name="lab")
     def lab_of_module(tmp_path_factory):
