@@ -5,7 +5,10 @@
   register: distribution_begun
   changed_when: false
 
+# The layer consists of zero bytes. Ansible would log it as an argument, and fails at that on Debian 13.
 - name: Upload the layer
+  vars:
+    ansible_no_target_syslog: true
   ansible.builtin.command:
     argv: "{{ distribution_put + ['Content-Type: application/octet-stream', distribution_uploads[0] ~ '&digest=' ~ distribution_trial_manifest.layers[0].digest] }}"
     stdin: "{{ distribution_trial_layer }}"
