@@ -5,6 +5,7 @@ A "newer" package is Debian's own with a higher version. The engine's program ge
 
 import json
 import pathlib
+import re
 import shutil
 
 import pytest
@@ -17,7 +18,9 @@ ls /srv/debian/${name}_*.deb >/dev/null 2>&1 || (cd /srv/debian && apt-get -qq d
 dpkg-deb -R /srv/debian/${name}_*.deb /srv/tree
 old=$(sed -n 's/^Version: \([0-9.]*\).*/\1/p' /srv/tree/DEBIAN/control)
 sed -i "s/^Version: .*/Version: $version/" /srv/tree/DEBIAN/control
-[ $name != docker.io ] || sed -i "s/$(echo $old | sed 's/[.]/\\./g')+/${version%%+*}+/g" /srv/tree/usr/sbin/dockerd
+new=${version%%+*}
+[ $name != docker.io ] || [ ${#new} = ${#old} ] || { echo "$new must be as long as $old, which it replaces in dockerd" >&2; exit 1; }
+[ $name != docker.io ] || sed -i "s/$(echo $old | sed 's/[.]/\\./g')+/$new+/g" /srv/tree/usr/sbin/dockerd
 [ $# = 2 ] || printf '#!/bin/sh\necho this version is broken >&2; exit 1\n' >/srv/tree$3
 dpkg-deb -Znone -b /srv/tree ${name}_$version.deb >/dev/null; rm -r /srv/tree
 """
@@ -49,8 +52,19 @@ class Site:
     def publish(self):
         self.sh(INDEX)
 
+    def debian_version(self, name):
+        """Returns Debian's version of the package, or "" if this release has no such package."""
+        return self.sh(f"apt-cache madison {name} | grep -v {self.address} | awk '{{print $3; exit}}'")
+
+    def newer_version(self, name, step=1):
+        """Returns Debian's version with a higher last number: 20.10.25 for the engine of Debian 12, and 26.1.6 for that of 13."""
+        series, last = re.match(r"(\d+\.\d+)\.(\d+)", self.debian_version(name)).groups()
+        return f"{series}.{int(last) + step}"
+
     def offer_newer(self, name, version, broken=""):
         self.sh(f"sh /srv/repack {name} {version} {broken}")
+        if name == "docker.io" and self.debian_version("docker-cli"):  # From Debian 13 on, docker_version applies to both.
+            self.sh(f"sh /srv/repack docker-cli {version}")
         self.publish()
 
     def offer_own(self, name, version, script=""):

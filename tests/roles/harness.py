@@ -12,6 +12,7 @@ import time
 import yaml
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
+RELEASE = os.environ.get("CLUSTERCTL_TEST_RELEASE") or "bookworm"
 
 
 def unsafe(value):
@@ -83,6 +84,7 @@ class Lab(object):
         # A file with nodes of its own needs a name of its own, or it would take down the nodes that the other files share.
         name = given if given and name == "roles" else given + name
         self.environment = dict(os.environ, CLUSTERCTL_LAB_NAME=name + worker,
+                                CLUSTERCTL_LAB_RELEASES=os.environ.get("CLUSTERCTL_LAB_RELEASES") or RELEASE,
                                 CLUSTERCTL_LAB_DIR=os.environ.get("CLUSTERCTL_LAB_DIR", str(TOP / ".lab")))
         self.count = nodes
         self.services = [name for name in os.environ.get("CLUSTERCTL_TEST_SERVICES", "").split(",") if name]
