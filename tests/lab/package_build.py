@@ -1,65 +1,45 @@
-"""Builds the Debian package of the working tree for lab nodes.
+"""Packs the built program and the working tree as the Debian package, and installs it on lab nodes.
 
-A package fits only the release that it was built on. For this machine's release, the built program is packed. For another release,
-scripts/package runs in a container. Its build folder stays beside the lab's images, so a later run compiles only what has changed.
+The package needs the libraries of this machine's Debian release. A node with a newer release gets those that it lacks from here, because
+a second build would take as long as the first. test_package.py builds the package on each release.
 """
 
-import fcntl
-import filecmp
-import os
+import functools
 import pathlib
-import platform
-import shutil
 import subprocess
 import tempfile
 
-from product import BINARY, BUILD_TIMEOUT, ROOT
-
-ENGINE_DIR = pathlib.Path(os.environ.get("CLUSTERCTL_LAB_ENGINE_DIR", "/var/lib/clusterctl-lab"))
+from product import BINARY, ROOT
 
 
-def package_for(lab, release):
-    """Returns the bytes of the package. The lab must be up, since its engine runs the container."""
-    if release == platform.freedesktop_os_release().get("VERSION_CODENAME"):
-        with tempfile.TemporaryDirectory() as folder:
-            path = subprocess.check_output([ROOT / "scripts/package", "--program", BINARY, "--output", folder], text=True)
-            return pathlib.Path(path.strip()).read_bytes()
-    image = lab.run("image", release, timeout=BUILD_TIMEOUT).stdout.strip()
-    tree = ENGINE_DIR / ("package-" + image.partition(":")[2])
-    with open(f"{tree}.lock", "w") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        copy_sources(tree)
-        build_in_container(lab, image, tree)
-        package, = (tree / "build/package").glob("*.deb")
-        return package.read_bytes()
+@functools.cache
+def package():
+    with tempfile.TemporaryDirectory() as folder:
+        path = subprocess.check_output([ROOT / "scripts/package", "--program", BINARY, "--output", folder], text=True)
+        return pathlib.Path(path.strip()).read_bytes()
 
 
-def copy_sources(tree):
-    """Makes the folder equal to the working tree. Unchanged files keep their times, so they are not compiled again."""
-    listed = subprocess.check_output(["git", "-C", ROOT, "ls-files", "-zco", "--exclude-standard"], text=True).split("\0")
-    names = {pathlib.Path(name) for name in listed if (ROOT / name).is_file() or (ROOT / name).is_symlink()}
-    for old in sorted(tree.rglob("*"), reverse=True):
-        name = old.relative_to(tree)
-        if name.parts[0] == "build":
-            continue
-        if old.is_symlink() or old.is_file() and not (name in names and is_same(ROOT / name, old)):
-            old.unlink()
-        elif old.is_dir() and not any(old.iterdir()):
-            old.rmdir()
-    for name in names:
-        if not (tree / name).exists():
-            (tree / name).parent.mkdir(parents=True, exist_ok=True)
-            shutil.copy(ROOT / name, tree / name, follow_symlinks=False)
+@functools.cache
+def download(name):
+    """Returns the bytes of a package of this machine's release."""
+    with tempfile.TemporaryDirectory() as folder:
+        subprocess.run(["apt-get", "-qq", "-o", "APT::Sandbox::User=root", "download", name], cwd=folder, check=True)
+        path, = pathlib.Path(folder).glob("*.deb")
+        return path.read_bytes()
 
 
-def is_same(source, copy):
-    return source.stat().st_mode == copy.stat().st_mode and filecmp.cmp(source, copy, shallow=False)
+def libraries_missing_on(lab, node):
+    """Returns the packages with those libraries of the program that the node's release does not offer."""
+    depends = [entry.split()[0] for entry in lab.sh(node, "dpkg-deb -f /root/packages/clusterctl.deb Depends").split(",")]
+    missing = [name for name in depends if name.startswith("lib") and not lab.sh(node, f"apt-cache showpkg {name} | sed -n '/^[0-9]/p; /(= /p'")]
+    # The package depends on spdlog by a virtual name, which apt cannot download.
+    installed = subprocess.check_output(["dpkg-query", "-W", "-f", "${Package} ${Provides}\n"], text=True).replace(",", " ").splitlines()
+    return [names[0] for names in map(str.split, installed) if set(names) & set(missing)]
 
 
-def build_in_container(lab, image, tree):
-    """The compiler gives way to lab nodes. With --init, a signal to the client ends the build."""
-    command = ["docker", "--host", lab.settings["DOCKER_HOST"], "run", "--rm", "--init", "--network", "host", "--cpu-shares", "256",
-               "--label", "clusterctl.run=" + os.environ.get("CLUSTERCTL_TEST_RUN", ""), "--env", "CCACHE_DISABLE=1",
-               "--volume", f"{tree}:/src", "--entrypoint", "/src/scripts/package", image]
-    done = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=BUILD_TIMEOUT)
-    assert done.returncode == 0, f"scripts/package failed in {image}:\n{done.stdout[-5000:]}"
+def install(lab, node):
+    """Installs the package with the node's own Ansible, and without the collections that no playbook uses."""
+    lab.feed(node, "mkdir -p /root/packages && cat >/root/packages/clusterctl.deb", package())
+    for name in libraries_missing_on(lab, node):
+        lab.feed(node, f"cat >/root/packages/{name}.deb", download(name))
+    lab.feed(node, "apt-get -qq update && DEBIAN_FRONTEND=noninteractive apt-get -qy install --no-install-recommends /root/packages/*.deb ansible-core >&2", b"")
