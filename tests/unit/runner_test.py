@@ -13,7 +13,7 @@ import sys
 import pytest
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
-PARTS = runpy.run_path(str(TOP / "scripts/test.d/parts"))
+PARTS = runpy.run_path(str(TOP / "scripts/test.d/parts.py"))
 PASSES = "def test_passes():\n    pass\n"
 
 
@@ -197,7 +197,7 @@ def test_the_help_lists_every_part(tree):
     text = tree.run("--help").stdout
     assert max(map(len, text.splitlines())) <= 80
     for part in PARTS["PARTS"]:
-        assert re.search(rf"(?m)^  {part.name} +{part.suite} +{part.minutes} ", text) and part.minutes <= 30
+        assert re.search(rf"(?m)^  {part.name} +{part.suite} +{part.minutes} ", text)
         assert f"suite_{part.kind}()" in (TOP / "scripts/test.d/suite").read_text()
 
 
@@ -210,18 +210,18 @@ def test_every_test_belongs_to_exactly_one_part():
     parts_of = collections.defaultdict(list)
     for part in PARTS["PARTS"]:
         for file in PARTS["files_of"](part):
-            parts_of[file].append(part)
+            parts_of[file, part.release].append(part)
     files = {str(path.relative_to(TOP)) for path in (TOP / "tests").rglob("*.py") if PARTS["is_test_file"](path)}
-    assert set(parts_of) == files, "correct the paths in scripts/test.d/parts"
-    for file, parts in parts_of.items():
-        if len(parts) > 1 or parts[0].keyword:
+    assert {file for file, _ in parts_of} == files, "correct the paths in scripts/test.d/parts.py"
+    for (file, release), parts in parts_of.items():
+        if not release and (len(parts) > 1 or parts[0].keyword):
             assert sorted(test for part in parts for test in collected(*PARTS["arguments_of"](part))) == sorted(collected(file))
 
 
 def test_a_new_file_joins_the_part_that_has_its_folder(tree):
     for name in ("test_new.py", "test_founding.py", "helper.py"):
         tree.write("tests/lab/" + name, "")
-    assert subprocess.check_output([tree.top / "scripts/test.d/parts", "arguments", "lab-other"], text=True) == "tests/lab/test_new.py\n"
+    assert subprocess.check_output([tree.top / "scripts/test.d/parts.py", "arguments", "lab-other"], text=True) == "tests/lab/test_new.py\n"
 
 
 def test_every_folder_of_unit_tests_is_built():

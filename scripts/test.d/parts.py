@@ -1,0 +1,173 @@
+#!/usr/bin/python3
+"""The named parts of the full tier. A part with nodes runs its files in one pytest process, in the order of its row.
+
+parts list              the table for scripts/test --help
+parts names [SUITE…]    the names of all parts, or of the parts of these suites
+parts kind NAME         how scripts/test.d/suite runs the part
+parts arguments NAME    its arguments for pytest, one on each line"""
+
+import fnmatch
+import pathlib
+import sys
+from typing import NamedTuple
+
+TESTS = pathlib.Path(__file__).resolve().parents[2] / "tests"
+
+
+class Part(NamedTuple):
+    name: str
+    suite: str  # scripts/test --full SUITE runs all its parts.
+    kind: str  # It runs as the function suite_<kind> of scripts/test.d/suite.
+    minutes: int  # This is an estimate for two idle cores.
+    about: str
+    # Paths are below tests/. A folder stands for those of its test files that no part names, so a new file is always in a part.
+    paths: str = ""
+    keyword: str = ""  # Parts can share a long file. Each takes the tests that match this (pytest -k), and the one without takes the rest.
+    # A change below these paths makes the part due, as does one to its test files or their helpers. Each is the beginning of a path and may
+    # hold a *. "*word" stands for every file of the product with that word in its path.
+    covers: str = ""
+    release: str = ""  # This is the Debian release of its labs (CLUSTERCTL_TEST_RELEASE).
+    alone: bool = False  # No other part runs beside it.
+    needs: str = ""  # The runner installs these programs from conda-forge (tools.py). Debian's packages belong in scripts/setup.
+    formerly: str = ""  # --part also accepts these names, of parts that were merged into this one.
+
+
+UNIT = "clusterctl/ tests/unit/*/ CMake cmake/"
+API = "clusterctl/ playbooks/catalog.yml playbooks/hints.yml docs/ tests/api/ tests/doubles/ tests/crash/"
+GROUP = "clusterctl/lead clusterctl/store/ clusterctl/standby clusterctl/group_ clusterctl/daemon tests/crash/"
+CLUSTER = "playbooks/ roles/base/ roles/docker/ roles/etcd/ roles/swarm/ roles/ucarp/"
+STACK = "roles/distribution/ roles/registry roles/haproxy *upgrade *patch *withdraw"
+VENDORS = "roles/ucp/ roles/dtr/ tests/doubles/ddc/ tests/doubles/ucp tests/doubles/dtr"
+DATACENTER = VENDORS + " roles/volplugin/ examples/datacenter/"
+PACKAGE = "packaging/ scripts/package clusterctl/installation"
+
+PARTS = [
+    Part("lint", "lint", "lint", 8, "linters; clang-tidy on every file", "unit/", covers="clusterctl/ roles/ playbooks/ scripts/ .ci/ .clang-tidy"),
+    Part("unit", "unit", "unit", 8, "unit tests with a random seed", covers=UNIT),
+    Part("api", "api", "api", 15, "API and CLI; long crash and model tests", "api/", covers=API),
+    Part("api-group", "api", "api", 8, "the life of a group of controllers", "api/test_controllers.py api/test_find_leader.py", covers=GROUP),
+    Part("api-storm", "api", "api", 22, "three controllers go through 60 faults", "api/test_group_storm.py", "sixty_faults", covers=GROUP),
+    Part("api-failover", "api", "api", 6, "ten failovers; deadline and gates, each alone", "api/test_group_storm.py", covers=GROUP),
+    Part("api-asan", "api", "api_asan", 22, "API and CLI with the address sanitizer", covers=API),
+    Part("web", "web", "web", 4, "the page; accessibility of every view", "web/", covers="web/ clusterctl/api/"),
+    Part("asan", "asan", "asan", 14, "all unit tests with the address sanitizer", covers=UNIT),
+    Part("fuzz-network", "fuzz", "fuzz", 10, "a minute each: http, json, keys and sse", "fuzz/", "http or json or keys or sse",
+         covers="clusterctl/http/ clusterctl/base/ clusterctl/access/ clusterctl/fleet/ *age_keys *sse_reader"),
+    Part("fuzz-lists", "fuzz", "fuzz", 3, "the same: inventory, machines, words and yaml", "fuzz/", "inventory or machines or words or yaml",
+         covers="clusterctl/inventory/ clusterctl/base/ clusterctl/scan/ *selector *subnet"),
+    Part("fuzz-other", "fuzz", "fuzz", 2, "the same: archive and events", "fuzz/", covers="clusterctl/backup/ clusterctl/ansible/ clusterctl/look/ *redactor"),
+    Part("tsan", "tsan", "tsan", 20, "all unit tests with the thread sanitizer", covers=UNIT),
+    Part("roles", "roles", "roles", 5, "roles and plugins without nodes", "unit-ansible/ roles/test_static.py",
+         covers="roles/ playbooks/ ansible.cfg tests/doubles/bmc/"),
+    Part("roles-cluster", "roles", "role_nodes", 24, "commission, compare and repair", "roles/test_lab.py roles/test_lab_compare.py roles/test_lab_health.py",
+         covers=CLUSTER),
+    Part("roles-etcd", "roles", "role_nodes", 12, "etcd", "roles/test_lab_etcd.py", covers="roles/etcd/"),
+    Part("roles-looks", "roles", "role_nodes", 5, "quick and full looks at nodes", "roles/test_lab_looks.py", covers="*look *verify"),
+    Part("roles-vip", "roles", "role_nodes", 22, "the virtual address by ucarp and keepalived",
+         "roles/test_lab_ucarp.py roles/test_lab_ucarp_moves.py roles/test_lab_ucarp_providers.py roles/test_lab_ucarp_services.py", covers="roles/ucarp/"),
+    Part("roles-ucp", "roles", "role_nodes", 22, "UCP", "roles/test_lab_ucp.py", covers=VENDORS),
+    Part("roles-dtr", "roles", "role_nodes", 22, "DTR", "roles/test_lab_dtr.py", covers=VENDORS),
+    Part("roles-vendors", "roles", "role_nodes", 15, "MKE and MSR: slow, from a mirror, backed up", "roles/test_lab_vendors.py", covers=VENDORS),
+    Part("roles-volplugin", "roles", "role_nodes", 20, "volplugin", "roles/test_lab_volplugin.py roles/test_lab_volplugin_life.py",
+         covers="roles/volplugin/ tests/doubles/volplugin"),
+    Part("roles-other", "roles", "role_nodes", 18, "engine, registry and the rest", "roles/",
+         covers="roles/base/ roles/docker/ roles/registry roles/distribution/"),
+    Part("lab-product", "lab", "lab", 22, "the life of one cluster; the lab itself", "lab/test_product.py lab/test_lab.py",
+         covers=CLUSTER + " clusterctl/run/ clusterctl/ansible/ clusterctl/job/ scripts/lab"),
+    Part("lab-founding", "lab", "lab", 24, "interrupted and failed foundings", "lab/test_founding.py",
+         covers="roles/etcd/ roles/swarm/ *commission playbooks/site.yml"),
+    Part("lab-rolling", "lab", "lab", 20, "updates, upgrades and changes of role", "lab/test_rolling.py lab/test_service_upgrade.py lab/test_roles_change.py",
+         covers="*update *upgrade *rolling *reassign *availability *rollback"),
+    Part("lab-trouble", "lab", "lab", 18, "faults, mistakes and maintenance",
+         "lab/test_trouble.py lab/test_mistakes.py lab/test_maintenance.py lab/test_moved_manager.py",
+         covers="*maintenance *replace *quorum *reboot clusterctl/job/"),
+    Part("lab-losses", "lab", "lab", 8, "pinned tasks, deleted volumes and autolock", "lab/test_losses.py lab/test_autolock.py",
+         covers="*losses *unlock *cleanup roles/swarm/"),
+    Part("lab-restore", "lab", "lab", 12, "all managers are lost, and a backup is restored", "lab/test_restore.py",
+         covers="*backup *restore roles/swarm/ roles/etcd/"),
+    Part("lab-terms", "lab", "lab", 5, "a restored controller beside the live one", "lab/test_terms.py",
+         covers="clusterctl/lead/ clusterctl/backup/ playbooks/plugins/"),
+    Part("lab-rotate", "lab", "lab", 6, "rotations of keys while a manager is off", "lab/test_rotate.py", covers="*rotat"),
+    Part("lab-identity", "lab", "lab", 18, "identity, joining, host names and SSH",
+         "lab/test_identity.py lab/test_identity_table.py lab/test_join.py lab/test_host_names.py lab/test_ssh.py", covers="*identity *join *host_names *ssh"),
+    Part("lab-discover", "lab", "lab", 6, "from bare machines to a cluster by discover", "lab/test_discover.py",
+         covers="*discover clusterctl/scan/ packaging/first-contact"),
+    Part("lab-installers", "lab", "lab", 4, "joins at the first boot: cloud-init and a unit", "lab/test_installers.py", covers="*join"),
+    Part("lab-lived", "lab", "lab", 20, "used machines lose nothing at any step", "lab/test_lived.py", covers="roles/base/ roles/docker/ *cleanup"),
+    Part("lab-in-use", "lab", "lab", 16, "foreign and kept clusters; the previous release",
+         "lab/test_in_use.py lab/test_kept.py lab/test_kept_engine.py lab/test_upgraded.py", covers=CLUSTER),
+    Part("lab-adopt", "lab", "lab", 14, "a swarm that was made by hand is adopted", "lab/test_adopt.py lab/test_adopted_return.py", covers="*adopt *survey"),
+    Part("lab-hosts", "lab", "lab", 12, "hardened hosts, dnf and etcd's archive",
+         "lab/test_hardened.py lab/test_hardened_logins.py lab/test_dnf.py lab/test_etcd_archive.py",
+         covers="roles/base/ roles/etcd/ *RedHat playbooks/shell_plugins/"),
+    Part("lab-firewalls", "lab", "lab", 12, "clusters behind firewalld and ufw", "lab/test_firewalls.py", covers="*firewall *ports"),
+    Part("lab-releases", "lab", "lab", 24, "nodes with Debian 12, 13 and both", "lab/test_releases.py", covers=CLUSTER),
+    Part("lab-datacenter", "lab", "lab", 26, "examples/datacenter on seven nodes", "lab/test_datacenter.py", covers=DATACENTER),
+    Part("lab-dc-restarts", "lab", "lab", 28, "the same: a reboot, and a controller is replaced", "lab/test_datacenter.py",
+         "replica_comes_up or takes_the_place", covers=DATACENTER),
+    Part("lab-dc-upgrades", "lab", "lab", 24, "the same: upgrades of UCP and DTR", "lab/test_datacenter.py", "upgraded_under_load", covers=DATACENTER),
+    Part("lab-dc-rounds", "lab", "lab", 30, "the same: nodes leave and come back", "lab/test_datacenter.py", "replica_comes_back or third_round",
+         covers=DATACENTER),
+    Part("lab-package-12", "lab", "lab", 20, "the package on Debian 12", "lab/test_package.py", covers=PACKAGE),
+    Part("lab-package-13", "lab", "lab", 20, "the package on Debian 13", "lab/test_package.py", "trixie", covers=PACKAGE),
+    Part("lab-controllers", "lab", "lab", 14, "three packaged controllers lose their leader", "lab/test_controllers.py", covers=GROUP + " packaging/"),
+    Part("lab-fresh", "lab", "lab", 16, "setup, build and unit tests on a bare node", "lab/test_fresh.py", covers="scripts/setup CMake cmake/"),
+    Part("lab-contract", "lab", "lab", 22, "the stand-ins for UCP, DTR and volplugin", "contract/",
+         covers="tests/doubles/ddc/ tests/doubles/ucp tests/doubles/dtr tests/doubles/volplugin"),
+    Part("lab-health", "lab", "lab", 26, "the daemon finds faults, and no false ones", "lab/test_health.py",
+         covers="clusterctl/health/ clusterctl/monitor/ *look"),
+    Part("lab-repairs", "lab", "lab", 12, "members that stopped, left or moved", "lab/test_repairs.py", covers="*repair roles/etcd/ roles/swarm/"),
+    Part("lab-authority", "lab", "lab", 14, "a new authority for etcd, also after an adoption", "lab/test_authority.py", covers="*authority roles/etcd/"),
+    Part("lab-recover", "lab", "lab", 17, "five recoveries from one of three managers", "lab/test_recover.py", covers="*recover roles/etcd/ roles/swarm/"),
+    Part("lab-recover-cut", "lab", "lab", 17, "five more: cut in the middle, and with autolock", "lab/test_recover.py", "cut-in or lock",
+         covers="*recover *unlock roles/etcd/ roles/swarm/"),
+    Part("lab-power", "lab", "lab", 12, "ipmi_sim cycles and cuts frozen nodes", "lab/test_power.py", covers="*power *bmc"),
+    Part("lab-returning", "lab", "lab", 6, "managers return after a recovery", "lab/test_returning_managers.py", covers="*recover roles/ucarp/ roles/swarm/"),
+    Part("lab-stack", "lab", "lab", 26, "registry, haproxy, upgrades, patches; under load", "lab/test_open_stack.py", covers=STACK, needs="weed"),
+    Part("lab-sites", "lab", "lab", 14, "no Internet; slices; the stack on used machines",
+         "lab/test_offline.py lab/test_slices.py lab/test_open_stack_lived.py", covers=STACK + " roles/slices/"),
+    Part("lab-debian-13", "lab", "lab", 10, "a living cluster goes from Debian 12 to 13", "lab/test_release_upgrade.py", covers="*Debian *patch *upgrade"),
+    Part("lab-other", "lab", "lab", 20, "repairs, Vagrant, a newer Ansible and the rest", "lab/", covers=CLUSTER + " docs/tutorial.md"),
+]
+
+
+def is_test_file(path: pathlib.Path) -> bool:
+    return any(fnmatch.fnmatch(path.name, pattern) for pattern in ("test_*.py", "*_test.py"))
+
+
+def files_of(part: Part) -> list[str]:
+    named = {path for other in PARTS if other.release in ("", part.release) for path in other.paths.split()}
+    files = []
+    for path in part.paths.split():
+        if path.endswith("/"):
+            found = {str(file.relative_to(TESTS)) for file in (TESTS / path).rglob("*.py") if is_test_file(file)}
+            files += sorted(found - named)
+        else:
+            files.append(path)
+    return ["tests/" + file for file in files]
+
+
+def arguments_of(part: Part) -> list[str]:
+    taken = " or ".join(other.keyword for other in PARTS if (other.paths, other.release) == (part.paths, part.release) and other.keyword)
+    return files_of(part) + (["-k", part.keyword or f"not ({taken})"] if taken else [])
+
+
+def main() -> None:
+    command, *words = sys.argv[1:] or [""]
+    by_name = {part.name: part for part in PARTS}
+    if command == "list":
+        for part in PARTS:
+            print(f"  {part.name:<17}{part.suite:<7}{part.minutes:>3}  {part.about}")
+    elif command == "names":
+        print("\n".join(part.name for part in PARTS if not words or part.suite in words))
+    elif command == "kind":
+        print(by_name[words[0]].kind)
+    elif command == "arguments":
+        for argument in arguments_of(by_name[words[0]]):
+            print(argument)
+    else:
+        sys.exit(__doc__)
+
+
+if __name__ == "__main__":
+    main()
