@@ -4,11 +4,13 @@ import http.client
 import json
 import os
 import pathlib
+import platform
 import shutil
 import signal
 import socket
 import subprocess
 import time
+import zlib
 
 import pytest
 import yaml
@@ -16,14 +18,21 @@ import yaml
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BINARY = pathlib.Path(os.environ.get("CLUSTERCTL_BIN", ROOT / "build" / "bin" / "clusterctl"))
 RELEASE = os.environ.get("CLUSTERCTL_TEST_RELEASE") or "bookworm"  # Nodes run this Debian release unless a test names another.
+HOST_RELEASE = platform.freedesktop_os_release().get("VERSION_CODENAME")  # A package of BINARY installs on this release.
 BUILD_TIMEOUT = 3000  # seconds for the first use of a release: its root file system is built, on CI beside compilers
+
+
+def name_in_this_run(name):
+    """Parts that scripts/test runs side by side may use the same file, so each gives the names of its labs an ending of its own."""
+    run = os.environ.get("CLUSTERCTL_TEST_RUN")
+    return f"{name[:22]}-{zlib.crc32((run + name).encode()):08x}" if run else name
 
 
 class Lab:
     """Real nodes. `scripts/lab` with a name of this test's own. The nodes take the Debian releases in turn."""
 
     def __init__(self, name, directory, releases=RELEASE):
-        self.env = dict(os.environ, CLUSTERCTL_LAB_NAME=name, CLUSTERCTL_LAB_DIR=str(directory), CLUSTERCTL_LAB_RELEASES=releases)
+        self.env = dict(os.environ, CLUSTERCTL_LAB_NAME=name_in_this_run(name), CLUSTERCTL_LAB_DIR=str(directory), CLUSTERCTL_LAB_RELEASES=releases)
         self.env.pop("DOCKER_HOST", None)
 
     def run(self, *args, check=True, timeout=600, **options):

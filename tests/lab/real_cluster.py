@@ -24,6 +24,11 @@ def tasks(lab, service, state="Running"):
     return sorted(row.split()[0] for row in rows if state is None or row.split()[1] == state)
 
 
+def engine_series(lab, node):
+    """Returns the first two numbers of the engine's version, such as 20.10."""
+    return lab.sh(node, "docker version --format '{{.Server.Version}}'").split("+")[0].rsplit(".", 1)[0]
+
+
 def swarm(lab, on):
     """Node -> (availability, what it is among the managers): `docker node ls` on one of them."""
     rows = lab.sh(on, "docker node ls --format '{{.Hostname}}|{{.Status}}|{{.Availability}}|{{.ManagerStatus}}'").splitlines()

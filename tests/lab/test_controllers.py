@@ -25,7 +25,7 @@ class Site:
 
     def __init__(self, folder):
         self.folder = folder
-        self.lab = product.Lab("controllers", folder)
+        self.lab = product.Lab("controllers", folder, product.HOST_RELEASE)
         self.join_line = ""
 
     def attempt(self, node, command):

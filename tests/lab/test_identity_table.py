@@ -8,8 +8,6 @@ import pytest
 import product
 from dmi import dmi, network_cards, new_host_key
 
-pytestmark = pytest.mark.full
-
 WORKERS = ["node2", "node3", "node4"]
 SAME, OTHER, UNKNOWN = "same", "other", "unknown"
 # What is written where nothing is known.
@@ -122,6 +120,7 @@ def as_the_row_says(c, machine, row):
     assert (kept["serial"], kept["uuid"]) == (machine.serial, machine.uuid), "what says nothing makes nothing forgotten"
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("rows", [ROWS[at:at + len(WORKERS)] for at in range(0, len(ROWS), len(WORKERS))],
                          ids=lambda rows: "rows %s" % "-".join(str(row[0]) for row in rows))
 def test_rows(lab, c, machines, rows):

@@ -11,6 +11,7 @@ import time
 import pytest
 
 import product
+from real_cluster import engine_series
 
 pytestmark = pytest.mark.full
 
@@ -118,7 +119,7 @@ def test_a_machine_that_was_copied_from_the_disk_of_another_one(lab, c, engine):
 def test_a_version_that_does_not_exist(lab, c):
     job = c.do("update", ["node4"], state="failed", vars={"docker_version": "99.0"})
     print(job["error"])
-    assert "version 99.0 of docker.io, only 20.10" in job["error"]
+    assert "version 99.0 of docker.io, only " + engine_series(lab, "node4") in job["error"]
     assert not {"drain", "site"} & {stage["name"] for stage in job["stages"] if stage["run"]}
     assert c.lifecycle("node4") == "Allocated" and lab.sh("node1", "docker node inspect --format '{{.Spec.Availability}}' node4") == "active"
 

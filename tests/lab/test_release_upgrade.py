@@ -11,7 +11,7 @@ from real_cluster import both_say, create, give_image, tasks
 
 pytestmark = pytest.mark.full
 
-lab = product.running_lab("debian13", nodes=3)
+lab = product.running_lab("debian13", nodes=3, releases="bookworm")
 controller = product.running_controller(commission=MANAGERS)
 
 

@@ -2,18 +2,17 @@
 
 import io
 import pathlib
-import subprocess
 import sys
 import tarfile
 
 import pytest
 
 import product
+from package_build import package
 
 sys.path.append(str(product.ROOT / "tests" / "api"))
 import manual_blocks as manual  # pylint: disable=wrong-import-order
 
-pytestmark = pytest.mark.full
 NODES = ["node1", "node2", "node3"]
 
 
@@ -30,13 +29,12 @@ def web_server():
 
 @pytest.fixture(scope="module", name="lab")
 def three_bare_machines(tmp_path_factory):
-    """The administrator is root on node1, and has a key for the user ops on all three. The package is built here, to save five minutes."""
+    """The administrator is root on node1, and has a key for the user ops on all three."""
     folder = tmp_path_factory.mktemp("lab")
-    lab = product.Lab("tutorial", folder)
+    lab = product.Lab("tutorial", folder, product.HOST_RELEASE)
     lab.run("down", check=False)
     lab.up(3)
-    package = subprocess.check_output([product.ROOT / "scripts/package", "--program", product.BINARY, "--output", folder], text=True).strip()
-    lab.feed("node1", "mkdir -p /root/build/package; cat >/root/build/package/clusterctl_1.deb", pathlib.Path(package).read_bytes())
+    lab.feed("node1", "mkdir -p /root/build/package; cat >/root/build/package/clusterctl_1.deb", package())
     lab.feed("node1", "umask 077; cat >/root/.ssh/id_ed25519", pathlib.Path(lab.settings["LAB_SSH_KEY"]).read_bytes())
     # Ansible's collections take long to install, and no playbook uses them.
     lab.sh("node1", "echo 'APT::Install-Recommends false;' >/etc/apt/apt.conf.d/99lean; apt-get install -y ansible-core openssh-client curl")
@@ -63,6 +61,7 @@ def follow(lab, blocks):
             shown = type_block(lab, block.text)
 
 
+@pytest.mark.full
 def test_the_tutorial_leads_from_bare_machines_to_a_repaired_cluster(lab):
     blocks = manual.blocks("docs/tutorial.md")
     service = next(i for i, block in enumerate(blocks) if "docker service create" in block.text)
