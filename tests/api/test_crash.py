@@ -8,6 +8,7 @@ import pytest
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "crash"))
 
 import checker  # noqa: E402
+import repetitions  # noqa: E402
 import storm  # noqa: E402
 from harness import SEED  # noqa: E402
 
@@ -25,7 +26,7 @@ def test_nothing_is_lost_doubled_orphaned_or_stuck(kills, power_cuts, seed):
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("seed", range(100, 104))
+@pytest.mark.parametrize("seed", repetitions.choose(1, range(100, 104)))
 def test_nothing_is_lost_in_a_long_storm(seed):
     held(80, 8, seed)
 

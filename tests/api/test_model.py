@@ -9,6 +9,7 @@ import pytest
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "crash"))
 
 import model  # noqa: E402
+import repetitions  # noqa: E402
 from harness import SEED  # noqa: E402
 
 
@@ -23,8 +24,8 @@ def test_operations_end_as_the_model_says_whenever_the_daemon_dies():
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("seed", [11, 12])
-def test_two_hundred_operations_and_kills(seed):
+@pytest.mark.parametrize("seed", repetitions.choose(1, [11, 12]))
+def test_a_hundred_operations_and_kills(seed):
     held(100, SEED + seed)
 
 

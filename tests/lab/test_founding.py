@@ -7,6 +7,7 @@ import pytest
 
 import product
 import real_cluster
+import repetitions
 
 pytestmark = pytest.mark.full
 
@@ -29,6 +30,9 @@ START, ADMIT = "Start the member together with the others", "Admit the nodes and
 MOMENTS = [("Prepare key and certificate request", 0), ("Write the secret", 0.3), ("Sign the certificate", 0.1), ("Make a swarm", 0.4),
            ("Install ucarp and its watchdog", 0.3), ("Fetch the join token", 0), (START, 0), ("Join as a worker", 0.2), (START, 0.5), (START, 0.9),
            ("Wait until the member is healthy", 0), (ADMIT, 0.3), (ADMIT, 0.6), (ADMIT, 1.0), ("Conclude the founding", 0)]
+# The seed chooses two moments for each way to go on.
+KILLS = [(moment, "resume") for moment in repetitions.choose(2, range(len(MOMENTS)))]
+KILLS += [(moment, "retry") for moment in repetitions.choose(2, reversed(range(len(MOMENTS))))]
 
 
 @pytest.fixture
@@ -69,8 +73,7 @@ def assert_one_cluster(lab, c):
     assert not [path for path in c.state.rglob("*") if path.is_file() and b"SWMTKN-1-" in path.read_bytes()], "a join token was stored"
 
 
-@pytest.mark.parametrize("way", WAYS)
-@pytest.mark.parametrize("moment", range(len(MOMENTS)))
+@pytest.mark.parametrize("moment, way", KILLS)
 def test_a_killed_founding_ends_in_one_cluster(lab, c, moment, way):
     victims = [[], ["node1"], ["node2", "node3"], ALL][(moment + (way == "retry")) % 4]
     c.cli("job", *WAYS[way], interrupted_commission(lab, c, *MOMENTS[moment], victims))

@@ -7,6 +7,7 @@ import yaml
 
 import lived
 import product
+import repetitions
 
 pytestmark = pytest.mark.full
 
@@ -27,7 +28,8 @@ def steps_of(role, door):
     return [task["name"] for task in tasks if not set(task) & set(WITHOUT_MODULE)][:1 if door == "verify" else None]
 
 
-STEPS = ["%s/%s: %s" % (role, door, name) for role, door in CHANGING_DOORS for name in steps_of(role, door)]
+# The seed chooses one step of each door.
+STEPS = ["%s/%s: %s" % (role, door, name) for role, door in CHANGING_DOORS for name in repetitions.choose(1, steps_of(role, door))]
 
 
 def playbooks_that_can_fail(directory):

@@ -5,6 +5,7 @@ import re
 import pytest
 
 import product
+import repetitions
 
 MASTERS = ["node1", "node2", "node3"]
 ALL = MASTERS + ["node4"]
@@ -302,7 +303,7 @@ def test_a_dead_master_is_removed_through_a_survivor(lab, c):
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("nodes", [["node4"], ["node3"], ["node3", "node4"]] * 3)
+@pytest.mark.parametrize("nodes", [["node4"], ["node3"], ["node3", "node4"]] * repetitions.rounds(1, 3))
 def test_leaving_and_coming_back_again(lab, c, nodes):
     c.do("decommission", nodes)
     for node in nodes:

@@ -1,4 +1,4 @@
-"""Two of three managers die, ten times over, on one cluster. In order: every round builds on the one before."""
+"""Two of three managers die, again and again, on one cluster. In order: every round builds on the one before."""
 
 import concurrent.futures
 import json
@@ -8,6 +8,7 @@ import typing
 import pytest
 
 import product
+import repetitions
 from real_cluster import both_say, give_image, holders, leader
 
 pytestmark = pytest.mark.full
@@ -42,6 +43,11 @@ ROUNDS = {
     "autolock": Round("leader", "", "recover", "Remove lost members", autolock=True),
     "locked": Round("follower", "systemctl restart docker", "recover", "Wait until the other nodes", autolock=True),
 }
+# The seed chooses one round of each group. Autolock stays on, so its rounds come last.
+AUTOLOCK = [name for name, plan in ROUNDS.items() if plan.autolock]
+CUT = [name for name in ROUNDS if name.startswith("cut-in")]
+PLAIN = [name for name in ROUNDS if name not in CUT + AUTOLOCK]
+CHOSEN = [name for group in (PLAIN, CUT, AUTOLOCK) for name in repetitions.choose(1, group)]
 
 
 def fill(lab, on):
@@ -171,6 +177,6 @@ def test_it_is_refused_while_the_majority_answers(c):
     assert "the majority of the managers answers" in said.stderr
 
 
-@pytest.mark.parametrize("name", ROUNDS)
+@pytest.mark.parametrize("name", CHOSEN)
 def test_the_cluster_comes_back(lab, c, name):
     replace_dead(lab, c, play(lab, c, name))
