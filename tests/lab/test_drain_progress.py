@@ -2,13 +2,12 @@
 
 import pytest
 
-import product
+import shared_cluster
 from real_cluster import create, give_image, tasks
 
 pytestmark = pytest.mark.full
 
-lab = product.running_lab("drainleft", nodes=2)
-controller = product.running_controller(imported=False)
+lab, c = shared_cluster.fixtures(managers=1, workers=1)
 
 STOPPING = "service db: task db.1 still runs on node2 (its stop grace period is 600 s)"
 REJECTED = "service web: task web.1 does not start on another node: invalid mount config"
@@ -18,9 +17,6 @@ PENDING = "service web: task web.1 is pending: no suitable node ("
 @pytest.fixture(name="services")
 def two_services_on_the_worker(lab, c):
     """The task of db ignores the signal to stop, and that of web needs a label and a folder."""
-    for name, group in (("node1", "service-master"), ("node2", "service-worker")):
-        c.cli("node", "add", name, "--addr", lab.address(name), "--host-group", group)
-    c.do("commission", ["node1", "node2"])
     give_image(lab, "node1", "node2")
     lab.sh("node2", "mkdir /srv/pages")
     lab.sh("node1", "docker node update --label-add web=yes --availability pause node1 && docker node update --label-add web=yes node2")
@@ -28,6 +24,11 @@ def two_services_on_the_worker(lab, c):
     create(lab, "web", "--constraint node.labels.web==yes", "--mount type=bind,src=/srv/pages,dst=/pages")
     c.until(lambda: tasks(lab, "db") + tasks(lab, "web") == ["node2", "node2"], 180, "the tasks")
     lab.sh("node1", "docker node update --availability active node1")
+    yield
+    c.do("activate", ["node2"], seconds=120)
+    for node in ("node1", "node2"):
+        lab.sh("node1", "docker node update --label-rm web " + node, check=False)
+        lab.sh(node, "rm -rf /srv/pages")
 
 
 @pytest.mark.usefixtures("services")

@@ -2,24 +2,12 @@
 
 import pytest
 
-import product
+import shared_cluster
 from real_cluster import create, give_image, swarm, tasks
 
 pytestmark = pytest.mark.full
 
-lab = product.running_lab("losses", nodes=2)
-
-
-@pytest.fixture(scope="module", name="c")
-def manager_and_worker(lab, tmp_path_factory):
-    controller = product.Product(lab, tmp_path_factory.mktemp("c"))
-    controller.start()
-    for name, group in (("node1", "service-master"), ("node2", "service-worker")):
-        controller.cli("node", "add", name, "--addr", lab.address(name), "--host-group", group)
-    controller.do("commission", ["node1", "node2"])
-    give_image(lab, "node1", "node2")
-    yield controller
-    controller.stop()
+lab, c = shared_cluster.fixtures(managers=1, workers=1, destroys=True)
 
 
 def task_ids(lab):
@@ -27,6 +15,7 @@ def task_ids(lab):
 
 
 def test_tasks_that_cannot_move_are_found_before_they_stop(lab, c):
+    give_image(lab, "node1", "node2")
     lab.sh("node1", "docker node update --availability pause node1")
     create(lab, "db", "--mount type=volume,src=pgdata,dst=/data")
     create(lab, "once", "--restart-condition none")

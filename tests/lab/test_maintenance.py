@@ -5,17 +5,14 @@ import json
 
 import pytest
 
-import product
+import shared_cluster
 
 pytestmark = pytest.mark.full
 
 MANAGERS = ["node1", "node2", "node3"]
 ETCDCTL = "set -a; . /etc/etcd/etcdctl.env; ETCDCTL_API=3 etcdctl "
 
-lab = product.running_lab("maint")
-
-
-controller = product.running_controller(commission=MANAGERS + ["node4"])
+lab, c = shared_cluster.fixtures(managers=3, workers=1)
 
 
 def holders(lab):

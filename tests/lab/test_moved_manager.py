@@ -3,16 +3,14 @@
 import pytest
 
 import product
+import shared_cluster
 from real_cluster import both_say
 
 pytestmark = pytest.mark.full
 
 MASTERS = ["node1", "node2", "node3"]
 
-lab = product.running_lab("moved", 3)
-
-
-controller = product.running_controller(commission=MASTERS)
+lab, c = shared_cluster.fixtures(managers=3, destroys=True)
 
 
 def test_a_manager_that_moved_is_commissioned_anew(lab, c):

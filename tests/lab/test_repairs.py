@@ -2,8 +2,8 @@
 
 import pytest
 
-import product
-from real_cluster import both_say, holders, swarm
+import shared_cluster
+from real_cluster import both_say, engine_series, holders, swarm
 
 pytestmark = pytest.mark.full
 
@@ -11,8 +11,7 @@ MANAGERS = ["node1", "node2", "node3"]
 NODES = MANAGERS + ["node4"]
 IMPATIENT = {"swarm_verify_wait": 1, "etcd_verify_wait": 1, "ucarp_verify_wait": 1}  # for a verify that is meant to fail
 
-running_lab = product.running_lab("repairs", 4)
-controller = product.running_controller(commission=NODES)
+lab, c = shared_cluster.fixtures(managers=3, workers=1, destroys=True)
 
 
 def stages(job):
@@ -51,8 +50,8 @@ def assert_kept(lab, node, address):
     assert lab.sh("node1", "docker node inspect --format '{{.Spec.Labels.tier}} {{.Status.State}} {{.Spec.Availability}}' " + node) == "db ready active"
 
 
-def test_an_upgrade_to_the_installed_version_drains_nothing(c):
-    assert stages(c.do("service-upgrade", NODES, services=["docker"], version="20.10")) == ["verify"]
+def test_an_upgrade_to_the_installed_version_drains_nothing(lab, c):
+    assert stages(c.do("service-upgrade", NODES, services=["docker"], version=engine_series(lab, "node1"))) == ["verify"]
     assert not any(c.conditions(node) for node in NODES)
 
 

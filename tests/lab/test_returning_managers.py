@@ -2,7 +2,7 @@
 
 import pytest
 
-import product
+import shared_cluster
 from real_cluster import both_say, holders
 
 pytestmark = pytest.mark.full
@@ -10,8 +10,7 @@ pytestmark = pytest.mark.full
 MANAGERS = ["node1", "node2", "node3"]
 DEAD = MANAGERS[1:]
 
-lab = product.running_lab("return", nodes=3)
-c = product.running_controller(commission=MANAGERS)
+lab, c = shared_cluster.fixtures(managers=3)
 
 
 def old_majority(c):
