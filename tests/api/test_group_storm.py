@@ -6,6 +6,7 @@ import sys
 
 import pytest
 
+import repetitions
 from harness import SEED, TOP
 
 pytestmark = pytest.mark.full
@@ -33,13 +34,14 @@ def storm(capsys):
     return run
 
 
-def test_nothing_is_lost_or_done_twice_in_sixty_faults(storm):
-    assert "\n0 violations" in storm("storm", "--faults", "60")
+def test_nothing_is_lost_or_done_twice_in_any_kind_of_fault(storm):
+    """The first 20 faults include every kind."""
+    assert "\n0 violations" in storm("storm", "--faults", str(repetitions.rounds(20, 60)))
 
 
 @pytest.mark.speed
-def test_a_new_leader_answers_within_25_seconds_in_ten_tries(storm):
-    assert "\n0 violations" in storm("failovers", "--tries", "10")
+def test_a_new_leader_answers_within_25_seconds_each_time(storm):
+    assert "\n0 violations" in storm("failovers", "--tries", str(repetitions.rounds(3, 10)))
 
 
 def test_without_deadline_and_gates_the_checker_finds_an_overlap(storm):

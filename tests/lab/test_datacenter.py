@@ -1,5 +1,5 @@
 """The fleet of examples/datacenter on seven nodes, from one `apply`, with the stand-ins of UCP, DTR and volplugin. The tests run in order.
-Those of upgrades and those of nodes that come and go can also run by themselves, as scripts/test.d/parts has them.
+Those of upgrades and those of nodes that come and go can also run by themselves.
 
 CLUSTERCTL_TEST_KEEP=FOLDER keeps nodes and controller there, and the next call goes on with them.
 """

@@ -66,13 +66,27 @@ def bare_machines(request, tmp_path_factory):
 
 def test_the_package_is_built_from_a_git_url(m):
     m.lab.feed("node1", "cat >/root/bundle", subprocess.check_output(["git", "-C", product.ROOT, "bundle", "create", "-q", "-", "HEAD"]))
-    m.on("node1", "apt-get update && apt-get install -y --no-install-recommends git lintian && git clone -q --bare bundle /srv/clusterctl.git")
+    assert m.on("node1", "command -v g++ || command -v cmake || command -v ninja || true") == ""
+    m.on("node1", "apt-get update && apt-get install -y --no-install-recommends git && git clone -q --bare bundle /srv/clusterctl.git")
     m.on("node1", "umask 077; git clone -q --depth 1 file:///srv/clusterctl.git && cd clusterctl && scripts/package")
     m.on("node1", "cd clusterctl; cp build/package/clusterctl_*.deb ../first.deb; echo '# second' >>playbooks/verify.yml; "
                   "cp $(scripts/package --version 99 2>/dev/null) ../second.deb; cd ..; mv clusterctl away")
 
 
+def test_the_unit_tests_pass_with_only_the_packages_of_the_build(m):
+    if m.release != "bookworm":
+        pytest.skip("does not apply: the unit tests are compiled on the oldest release only")
+    # CMake's folder works only at the path where the package was built.
+    m.on("node1", "mv away clusterctl; chmod -R go+rX clusterctl")
+    try:
+        m.on("node1", "cd clusterctl; cmake --preset release; cmake --build build -j 2")
+        assert "100% tests passed" in m.on("node1", "cd clusterctl; ctest --test-dir build -L unit -j 2 --no-tests=error --output-on-failure")
+    finally:
+        m.on("node1", "mv clusterctl away")
+
+
 def test_lintian_is_silent(m):
+    m.on("node1", "apt-get install -y --no-install-recommends lintian")
     assert m.on("node1", "lintian --allow-root first.deb") == ""
 
 
@@ -151,7 +165,7 @@ def test_a_purge_on_a_terminal_asks(m):
 
 def test_the_first_release_installed_by_hand_is_taken_over(m):
     if m.release != "bookworm":
-        pytest.skip("the first release compiles on Debian 12 only")
+        pytest.skip("does not apply: the first release compiles on Debian 12 only")
     m.on("node1", f"git clone -q /srv/clusterctl.git old; cd old; git checkout -q {FIRST_RELEASE}; "
                   "cmake --preset release -DCLUSTERCTL_TESTS=OFF -DCMAKE_BUILD_TYPE=None; cmake --build build --target clusterctl -j 2; "
                   "install -m 755 build/bin/clusterctl /usr/bin/; mkdir /usr/share/clusterctl; cp -r playbooks roles ansible.cfg /usr/share/clusterctl/")
