@@ -21,7 +21,7 @@ def silence() -> Fault:
     return Fault("the engine does not answer", "stopped", PATIENCE)
 
 
-class LookEngine(Engine):  # type: ignore[misc]
+class LookEngine(Engine):
     """Raises a Fault if the engine does not run or does not answer, and an EngineError if it refuses. One thread uses it."""
 
     def __init__(self, node: Node, seconds: float = 6) -> None:

@@ -23,7 +23,7 @@ def fact(message: str = "", cause: str = "", patience: float = 0, **fields: Any)
     return dict(fields, healthy=not message, message=message, cause=cause if message else "", patience=patience if message else 0)
 
 
-class Fault(Problem):  # type: ignore[misc]
+class Fault(Problem):
     """Ends the look at a service, which is then unhealthy."""
 
     def __init__(self, message: str, cause: str = "", patience: float = 0) -> None:

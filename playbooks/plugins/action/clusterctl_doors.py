@@ -16,7 +16,7 @@ import os
 import sys
 
 from concurrent.futures import ThreadPoolExecutor
-from typing import Any, Dict, List, Tuple
+from typing import Any, Dict, List, Tuple, cast
 
 from ansible.errors import AnsibleConnectionFailure
 
@@ -25,7 +25,7 @@ from clusterctl_bundle.action import BundlingAction
 from clusterctl_bundle.door import DONE, FAILED, LEFT_TO_ANSIBLE, READY, WAITING, Door, Progress
 from clusterctl_bundle.payload import Call
 from clusterctl_bundle.report import Report
-from clusterctl_bundle.role import find_role, has_door
+from clusterctl_bundle.role import Role, find_role, has_door
 from clusterctl_bundle.variables import Variables
 
 
@@ -38,7 +38,7 @@ def failure_in(progress: List[Progress]) -> List[str]:
     return [door.failure for door in progress if door.state == FAILED and not door.may_fail]
 
 
-class ActionModule(BundlingAction):  # type: ignore[misc]
+class ActionModule(BundlingAction):
     TRANSFERS_FILES = False
     _VALID_ARGS = frozenset(("doors", "in_order", "leading", "last"))
 
@@ -50,7 +50,8 @@ class ActionModule(BundlingAction):  # type: ignore[misc]
         variables = Variables(task_vars, self._task.get_variable_manager(), self._templar)
         report = Report(variables.host)
         progress = self._start(True) if "doors" in self._task.args else self._resume(task_vars, variables)
-        doors = [Door(one, find_role(one.service), variables, report) for one in progress if one.state == READY]
+        # A door is READY only if _start has found its role.
+        doors = [Door(one, cast(Role, find_role(one.service)), variables, report) for one in progress if one.state == READY]
         while not failure_in(progress) and not report.cancelled():
             due = self._due_calls(doors, progress)
             if not due or failure_in(progress):

@@ -73,7 +73,10 @@ def describe(module: Any) -> Dict[str, Any]:
     told, before, note, release = Description("base"), Before(), claimed_note(), os_release()
     told.found(("%s %s" % (release.get("ID", ""), release.get("VERSION_ID", ""))).strip())
     for finding in module.params["findings"]:
-        (told.problem if finding["code"] in OBSTACLES else told.remark)(finding["code"], finding["message"], finding["hint"])
+        if finding["code"] in OBSTACLES:
+            told.problem(finding["code"], finding["message"], finding["hint"])
+        else:
+            told.remark(finding["code"], finding["message"], finding["hint"])
     if before.is_damaged:
         told.problem("record_damaged", DAMAGED % before.path, DAMAGED_HINT)
     if before.is_in_service():

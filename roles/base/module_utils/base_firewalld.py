@@ -34,7 +34,7 @@ def read_zones(listing: str) -> Zones:
     return zones
 
 
-class Firewalld(Firewall):  # type: ignore[misc]
+class Firewalld(Firewall):
     name = "firewalld"
 
     def __init__(self, module: Any, active: bool) -> None:

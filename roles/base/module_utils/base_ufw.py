@@ -36,7 +36,7 @@ def words_of(rule: Rule, by_group: bool) -> List[str]:
     return ["allow", "from", rule.network, "to", *traffic, "comment", MARK]
 
 
-class Ufw(Firewall):  # type: ignore[misc]
+class Ufw(Firewall):
     name = "ufw"
 
     def __init__(self, module: Any, _active: bool) -> None:

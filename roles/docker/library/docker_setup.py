@@ -26,13 +26,15 @@ options:
 author: [clusterctl]
 """
 
+from typing import Any, Callable, Dict, Union
+
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_parts import PART_ARGUMENTS
 from ansible.module_utils.clusterctl_problem import Problem, in_words
 from ansible.module_utils.docker_release import Release
 from ansible.module_utils.docker_service import Service
 
-STEPS = {"check": Service, "converge": Service, "release": Release}
+STEPS: Dict[str, Callable[[Any], Union[Service, Release]]] = {"check": Service, "converge": Service, "release": Release}
 ARGUMENTS = {
     "op": {"type": "str", "default": "converge", "choices": list(STEPS)},
     "data_root": {"type": "path", "required": True},

@@ -78,7 +78,7 @@ def texts(fields: List[Tuple[int, Any]], number: int) -> List[str]:
     return [value.decode("utf-8", "replace") for key, value in fields if key == number]
 
 
-class GrpcClient(Client):  # type: ignore[misc]
+class GrpcClient(Client):
     """Serves one examination of the member at `own`. It only reads, so unlike `etcdctl alarm list` it adds nothing to the members' logs."""
 
     def __init__(self, settings: Dict[str, Any], own: str, left: Callable[[float], float]) -> None:

@@ -13,7 +13,7 @@ from clusterctl_bundle.payload import Call
 from clusterctl_bundle.report import Report
 
 
-class ActionModule(DirectAction):  # type: ignore[misc]
+class ActionModule(DirectAction):
     """Many tasks use this module, and Ansible's packing would cost more than its work."""
 
     def call_on_node(self, calls: List[Call], variables: Dict[str, Any]) -> List[Dict[str, Any]]:

@@ -24,7 +24,7 @@ def hand_over(path: str, key: str) -> None:
         os.close(folder)
 
 
-class ActionModule(DirectAction):  # type: ignore[misc]
+class ActionModule(DirectAction):
     def call_on_node(self, calls: List[Call], variables: Dict[str, Any]) -> List[Dict[str, Any]]:
         arguments = dict(calls[0].arguments)
         path = arguments.pop("key_file", "")

@@ -34,6 +34,7 @@ author: [clusterctl]
 """
 
 from functools import partial
+from typing import Any, Callable, Dict, Union
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_engine import Engine, EngineError
@@ -60,7 +61,8 @@ def main() -> None:
         "socket": {"type": "path", "default": "/var/run/docker.sock"},
     })
     reconnector = partial(Reconnector, redirects=Redirects(module))
-    steps = {"save": Saver, "restore": Restorer, "redirect": reconnector, "roll": reconnector, "reconnect": reconnector}
+    steps: Dict[str, Callable[[Engine, Dict[str, Any]], Union[Saver, Restorer, Reconnector]]] = {
+        "save": Saver, "restore": Restorer, "redirect": reconnector, "roll": reconnector, "reconnect": reconnector}
     step = steps[module.params["op"]](Engine(module.params["socket"]), module.params)
     try:
         answer = getattr(step, module.params["op"])()

@@ -101,7 +101,7 @@ def opens(folder: str, unlock_key: str) -> bool:
     return True
 
 
-class Rotation(Manager):  # type: ignore[misc]
+class Rotation(Manager):
     def swarm(self) -> Dict[str, Any]:
         return self.wait_for("a leader of the swarm", lambda: self.engine.get("/swarm", timeout=20))
 

@@ -46,7 +46,7 @@ def displaced(node: Item, labels: Labels, services: Dict[str, Item], tasks: List
     return sorted(found)
 
 
-class Labeller(Manager):  # type: ignore[misc]
+class Labeller(Manager):
     def label(self) -> Item:
         """Changes the labels of the one member in a single update, which fails if somebody else has changed the member meanwhile."""
         request = self.params["members"][0]

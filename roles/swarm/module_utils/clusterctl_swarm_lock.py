@@ -30,7 +30,7 @@ def restart_problem(engine: Any, key: str, name: str) -> Dict[str, Any]:
             "message": "%s, and swarm_unlock_key is %s" % (state, "not the current key" if key else "not set")}
 
 
-class Lock(Swarm):  # type: ignore[misc]
+class Lock(Swarm):
     def before_restart(self) -> Dict[str, Any]:
         return {"problem": restart_problem(self.engine, self.params["unlock_key"].strip(), self.params["name"])}
 

@@ -71,7 +71,7 @@ def registered(member: Dict[str, Any]) -> Dict[str, Any]:
 def judged(node: Node, seen: Seen) -> Fact:
     """Only a full look compares the availability."""
     members = [dict(registered(member), availability="") for member in seen["members"]]
-    found = verdict(dict(seen, members=members), members or own_word(seen, ""), node.request.get("role"), "")
+    found = verdict(dict(seen, members=members), members or own_word(seen, ""), node.request.get("role", ""), "")
     if seen["state"] != "active":
         found.pop("role", None)
     return dict(found, patience=0 if found["healthy"] or found.get("cause") or seen["state"] == "locked" else PATIENCE)

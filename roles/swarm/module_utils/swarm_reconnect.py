@@ -16,7 +16,7 @@ from ansible.module_utils.clusterctl_swarm import Swarm
 from ansible.module_utils.swarm_identity import AUTHORITY
 
 
-class Reconnector(Swarm):  # type: ignore[misc]
+class Reconnector(Swarm):
     def __init__(self, engine: Any, params: Dict[str, Any], redirects: Any) -> None:
         super().__init__(engine, params)
         self.redirects = redirects

@@ -104,7 +104,7 @@ def major(version: str) -> int:
     return int(found.group()) if found else 0
 
 
-class Restorer(Manager):  # type: ignore[misc]
+class Restorer(Manager):
     def restore(self) -> Dict[str, Any]:
         try:
             return self.restore_from(self.params["archive"])

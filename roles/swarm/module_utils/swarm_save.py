@@ -29,7 +29,7 @@ SEGMENTS = "raft/wal-v3-encrypted/*.wal"
 SETTLED = ("certificates/swarm-*", "raft/snap-v3-encrypted/*.snap", "docker-state.json")
 
 
-class Moved(Problem):  # type: ignore[misc]
+class Moved(Problem):
     """The manager has changed more than the end of its log, or lags behind. Another try may succeed."""
 
 
@@ -82,7 +82,7 @@ def copy_once(folder: str, path: str, about: Dict[str, Any]) -> None:
                 add(archive, name, before[name][1] if before[name] else os.fstat(handle.fileno()).st_size, handle)
 
 
-class Saver(Swarm):  # type: ignore[misc]
+class Saver(Swarm):
     def save(self) -> Dict[str, Any]:
         folder = self.folder()
         if not folder:

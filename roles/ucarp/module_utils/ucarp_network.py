@@ -23,7 +23,7 @@ VERSIONS = {0x21: 2, 0x31: 3}
 CARP_LENGTH = 36
 
 
-class Finding(Problem):  # type: ignore[misc]
+class Finding(Problem):
     """What the check reports, with its code and what to do about it."""
 
     def __init__(self, code: str, message: str, hint: str) -> None:

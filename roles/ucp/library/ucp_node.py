@@ -49,6 +49,8 @@ options:
 author: [clusterctl]
 """
 
+from typing import Any, Callable, Dict
+
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_problem import Problem, in_words
@@ -61,7 +63,7 @@ from ansible.module_utils.ucp_ready import wait_until_fine
 from ansible.module_utils.ucp_upgrade import release, upgrade
 from ansible.module_utils.ucp_verify import ask, forget, look
 
-OPERATIONS = {
+OPERATIONS: Dict[str, Callable[[Node], Dict[str, Any]]] = {
     "check": check, "cluster": cluster, "look": look, "ask": ask, "converge": converge, "compare": compare, "images": images,
     "upgrade": upgrade, "backup": backup, "settle": wait_until_fine, "release": release, "forget": forget, "remains": remains, "leave": leave, "clean": clean,
 }

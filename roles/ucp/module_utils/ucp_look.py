@@ -28,7 +28,7 @@ def controller_fact(node: Node, address: str, found: Dict[str, Dict[str, Any]], 
 def look(node: Node) -> Fact:
     engine, role = answering_engine(node), "manager" if node.request.get("role") == "manager" else "worker"
     found, swarm = by_name(engine.get), engine.fresh_info().get("Swarm") or {}
-    fields = {"role": role, "member_id": swarm.get("NodeID"), "version": version_of(found["ucp-proxy"]) if "ucp-proxy" in found else ""}
+    fields: Dict[str, Any] = {"role": role, "member_id": swarm.get("NodeID"), "version": version_of(found["ucp-proxy"]) if "ucp-proxy" in found else ""}
     if not swarm.get("NodeID"):
         return fact("the node is in no swarm: the service swarm has to be there first", "stopped" if swarm.get("LocalNodeState") == "locked" else "not_member",
                     **fields)

@@ -13,7 +13,7 @@ author: [clusterctl]
 import os
 import re
 
-from typing import Any, Dict
+from typing import Any, Dict, Tuple, Union
 
 from ansible.module_utils import clusterctl_process  # pylint: disable=unused-import
 from ansible.module_utils.basic import AnsibleModule
@@ -24,7 +24,7 @@ from ansible.module_utils.clusterctl_notes import read_note
 from ansible.module_utils.volplugin_names import APISERVER, CONFIG, DATA, DRIVER, HOME, SYSTEMD
 
 # Each row holds a variable, the file and the pattern that show its value, and its default.
-SETTINGS = (
+SETTINGS: Tuple[Tuple[str, str, str, Union[str, int]], ...] = (
     ("volplugin_driver_name", SYSTEMD + DRIVER, r"--plugin-name (\S+)", "volcontiv"),
     ("volplugin_port", SYSTEMD + APISERVER, r"--listen :(\d+)", 9005),
     ("volplugin_etcd_port", CONFIG + "/etcd.yml", r'advertise-client-urls: "\S+:(\d+)"', 2389),
