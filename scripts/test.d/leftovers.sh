@@ -2,10 +2,14 @@
 # Finds and ends the processes that tests leave behind. Whoever reads this file gets a scratch folder and a mark of its own: everything
 # that is started afterwards has the mark in its environment or the folder in its command line, also daemons in sessions of their own.
 
-export CLUSTERCTL_TEST_RUN=$$-$RANDOM$RANDOM
+# Lab nodes carry the mark too. It holds this process's id and start time, from which lab_engine.py tells whether the run has ended.
+CLUSTERCTL_TEST_RUN=$$-t$(sed 's/.*) //' /proc/$$/stat | cut -d' ' -f20)
+export CLUSTERCTL_TEST_RUN
 scratch=$(mktemp -d /tmp/cct.XXXXXX) # short: paths of Unix sockets have a limit
 chmod 711 "$scratch"                 # Some tests connect to a socket as another user.
-export TMPDIR=$scratch CLUSTERCTL_LAB_NAME=${CLUSTERCTL_LAB_NAME:-test} PYTHONDONTWRITEBYTECODE=1
+export TMPDIR=$scratch PYTHONDONTWRITEBYTECODE=1
+CLUSTERCTL_LAB_NAME=$(printf %.12s "${CLUSTERCTL_LAB_NAME:-test}")$$ # Two parts that run side by side must not share a lab.
+export CLUSTERCTL_LAB_NAME
 
 # One grep over all processes: the list of files is made before it starts, so that it does not find itself. The suite itself was started
 # before the mark was set.

@@ -1,24 +1,19 @@
-#!/usr/bin/python3
-"""The named parts of the full tier. A part with nodes runs its files in one pytest process, in the order of its row.
-
-parts list              the table for scripts/test --help
-parts names [SUITE…]    the names of all parts, or of the parts of these suites
-parts kind NAME         how scripts/test.d/suite runs the part
-parts arguments NAME    its arguments for pytest, one on each line"""
+"""The named parts of the full tier. A part with nodes runs its files in one pytest process, in the order of its row."""
 
 import fnmatch
 import pathlib
-import sys
+from collections.abc import Iterable
 from typing import NamedTuple
 
 TESTS = pathlib.Path(__file__).resolve().parents[2] / "tests"
+PRODUCT = ("clusterctl/", "playbooks/", "roles/", "packaging/")
 
 
 class Part(NamedTuple):
     name: str
     suite: str  # scripts/test --full SUITE runs all its parts.
     kind: str  # It runs as the function suite_<kind> of scripts/test.d/suite.
-    minutes: int  # This is an estimate for two idle cores.
+    minutes: int  # This is an estimate for two cores. It counts until last-green.txt has a measurement.
     about: str
     # Paths are below tests/. A folder stands for those of its test files that no part names, so a new file is always in a part.
     paths: str = ""
@@ -57,6 +52,8 @@ PARTS = [
          covers="clusterctl/inventory/ clusterctl/base/ clusterctl/scan/ *selector *subnet"),
     Part("fuzz-other", "fuzz", "fuzz", 2, "the same: archive and events", "fuzz/", covers="clusterctl/backup/ clusterctl/ansible/ clusterctl/look/ *redactor"),
     Part("tsan", "tsan", "tsan", 20, "all unit tests with the thread sanitizer", covers=UNIT),
+    Part("tour-12", "tour", "tour", 15, "the tour of CI on Debian 12", "tour/", covers="clusterctl/ playbooks/ roles/ packaging/ tests/lab/product.py",
+         release="bookworm"),
     Part("roles", "roles", "roles", 5, "roles and plugins without nodes", "unit-ansible/ roles/test_static.py",
          covers="roles/ playbooks/ ansible.cfg tests/doubles/bmc/"),
     Part("roles-cluster", "roles", "role_nodes", 24, "commission, compare and repair", "roles/test_lab.py roles/test_lab_compare.py roles/test_lab_health.py",
@@ -130,16 +127,21 @@ def is_test_file(path: pathlib.Path) -> bool:
     return any(fnmatch.fnmatch(path.name, pattern) for pattern in ("test_*.py", "*_test.py"))
 
 
-def files_of(part: Part) -> list[str]:
-    named = {path for other in PARTS if other.release in ("", part.release) for path in other.paths.split()}
+def find_files(paths: str, named_elsewhere: set[str]) -> list[str]:
     files = []
-    for path in part.paths.split():
+    for path in paths.split():
         if path.endswith("/"):
             found = {str(file.relative_to(TESTS)) for file in (TESTS / path).rglob("*.py") if is_test_file(file)}
-            files += sorted(found - named)
+            files += sorted(found - named_elsewhere)
         else:
             files.append(path)
     return ["tests/" + file for file in files]
+
+
+def files_of(part: Part) -> list[str]:
+    # A part that repeats a file on Debian 13 does not take it out of its folder's part.
+    owners = [other for other in PARTS if other.release in ("", "bookworm", part.release) or other.alone]
+    return find_files(part.paths, {path for other in owners for path in other.paths.split()})
 
 
 def arguments_of(part: Part) -> list[str]:
@@ -147,22 +149,13 @@ def arguments_of(part: Part) -> list[str]:
     return files_of(part) + (["-k", part.keyword or f"not ({taken})"] if taken else [])
 
 
-def main() -> None:
-    command, *words = sys.argv[1:] or [""]
-    by_name = {part.name: part for part in PARTS}
-    if command == "list":
-        for part in PARTS:
-            print(f"  {part.name:<17}{part.suite:<7}{part.minutes:>3}  {part.about}")
-    elif command == "names":
-        print("\n".join(part.name for part in PARTS if not words or part.suite in words))
-    elif command == "kind":
-        print(by_name[words[0]].kind)
-    elif command == "arguments":
-        for argument in arguments_of(by_name[words[0]]):
-            print(argument)
-    else:
-        sys.exit(__doc__)
+def covers(pattern: str, path: str) -> bool:
+    return fnmatch.fnmatchcase(path, pattern + "*") and (not pattern.startswith("*") or path.startswith(PRODUCT))
 
 
-if __name__ == "__main__":
-    main()
+def covered_by(part: Part, paths: Iterable[str]) -> list[str]:
+    """Returns those of the paths whose change affects the part. Whatever lies in the folders of its tests and is no test counts as a helper."""
+    files = set(files_of(part))
+    folders = tuple({file.rpartition("/")[0] + "/" for file in files} | {"tests/common/"}) if files else ()
+    return sorted(path for path in paths if path in files or any(covers(pattern, path) for pattern in part.covers.split())
+                  or (path.startswith(folders) and not is_test_file(pathlib.Path(path))))

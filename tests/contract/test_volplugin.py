@@ -78,7 +78,7 @@ def test_the_default_address_stays_beside_the_given_one(cluster):
 
 def test_the_last_commit_has_one_supervisor_that_stops_slowly(cluster, archive):
     if archive.version == "v0.3.0":
-        pytest.skip("the supervisor of v0.3.0 has no lock")
+        pytest.skip("does not apply: the supervisor of v0.3.0 has no lock")
     lock = "curl -s http://127.0.0.1:2379/v2/keys/volplugin/users/volsupervisor/volsupervisor"
     until(lambda: "Hostname" in said(cluster, lock), 30)
     assert "already in use" in said(cluster, "timeout -s KILL 20 volsupervisor --host-label other")

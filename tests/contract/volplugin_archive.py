@@ -14,7 +14,7 @@ BUILD = pathlib.Path(__file__).resolve().parents[1] / "doubles" / "ddc" / "build
 # The only server that lab nodes reach through a plain network card is the node itself.
 SHARE, SHARE_FOLDER = "127.0.0.1:/export", "/var/lib/standin-shares/127.0.0.1:_export"
 
-needs_stand_in = pytest.mark.skipif(bool(REAL), reason="only the stand-in takes orders for faults")
+needs_stand_in = pytest.mark.skipif(bool(REAL), reason="does not apply: only the stand-in takes orders for faults")
 
 
 class Archive:

@@ -7,7 +7,7 @@ set(threaded api base client controller http lead look monitor notify run scan s
 function(clusterctl_add_tests name program)
   cmake_parse_arguments(ARG "" "FILTER" "ENVIRONMENT" ${ARGN})
   string(REPLACE _test "" room ${program})
-  set(labels unit)
+  set(labels unit ${room})
   if(room IN_LIST threaded)
     list(APPEND labels threads)
   endif()

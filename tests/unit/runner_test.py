@@ -1,67 +1,14 @@
 """scripts/test can be believed. Most tests run a copy of it in a small tree whose own tests pass or fail on demand."""
 
-import collections
-import json
 import os
-import pathlib
+import pty
 import re
-import runpy
 import shutil
 import subprocess
-import sys
 
 import pytest
 
-TOP = pathlib.Path(__file__).resolve().parents[2]
-PARTS = runpy.run_path(str(TOP / "scripts/test.d/parts.py"))
-PASSES = "def test_passes():\n    pass\n"
-
-
-class Tree:
-    def __init__(self, top):
-        self.top = top
-        shutil.copytree(TOP / "scripts/test.d", top / "scripts/test.d")
-        for name in ("scripts/test", "tests/pytest.ini", "cmake/clusterctl_sanitizer.cmake", "tests/unit/sanitizer_reports.cpp"):
-            self.write(name, (TOP / name).read_text())
-        self.write("scripts/setup", "#!/bin/sh\n")
-        self.write("tests/roles/test_static.py", PASSES)
-        self.write("tests/unit-ansible/test_plugin.py", PASSES)
-
-    def write(self, name, text):
-        path = self.top / name
-        path.parent.mkdir(parents=True, exist_ok=True)
-        path.write_text(text)
-        path.chmod(0o755)
-
-    def project(self, script, language="NONE", more=""):
-        """Writes a CMake project with one test program. That runs the shell script and then reports one passed test."""
-        folders = {"release": "build", "asan": "build/asan", "tsan": "build/tsan"}
-        self.write("CMakePresets.json", json.dumps({
-            "version": 6, "buildPresets": [{"name": name, "configurePreset": name} for name in folders],
-            "configurePresets": [{"name": name, "generator": "Ninja", "binaryDir": folder} for name, folder in folders.items()]}))
-        self.write("program", "#!/bin/sh\nmkdir -p results\necho '<testsuite><testcase name=\"one\"/></testsuite>' >results/program.xml\n" + script)
-        self.write("CMakeLists.txt", f"""cmake_minimum_required(VERSION 3.25)
-            set(CMAKE_CXX_COMPILER clang++-19)
-            set(CMAKE_CXX_COMPILER_FORCED ON)
-            project(small {language})
-            add_custom_target(clusterctl)
-            add_custom_target(threaded_tests)
-            enable_testing()
-            add_test(NAME program COMMAND {self.top}/program)
-            set_tests_properties(program PROPERTIES LABELS threads)
-            {more}""")
-
-    def run(self, *arguments, **variables):
-        return subprocess.run([self.top / "scripts/test", *arguments], env={"PATH": os.environ["PATH"], **variables}, text=True,
-                              stdin=subprocess.DEVNULL, capture_output=True, timeout=600)
-
-    def rows(self, *arguments):
-        """Runs scripts/test with suites that only report success, and returns the names in its table."""
-        self.write("scripts/test.d/suite", '#!/bin/sh\necho "passed $1" >"$2/steps"\n')
-        self.write("scripts/test.d/count", "print(1, 0, 0)\n")
-        done = self.run(*arguments)
-        assert done.returncode == 0, done.stdout + done.stderr
-        return re.findall(r"(?m)^([\w-]+) +ok ", done.stdout)
+from runner_tree import PASSES, TOP, Tree, parts, plan, progress, suites
 
 
 @pytest.fixture(name="tree")
@@ -91,21 +38,19 @@ def test_a_program_that_exits_with_0_before_its_tests_end_fails(tree):
 
 def test_no_suite_waits_for_the_unit_tests_to_compile(tree):
     """Here the build of the unit tests ends only after the page's tests have run, and those start only while it is under way."""
-    tree.write("wait-for", '#!/bin/sh\nfor _ in $(seq 1200); do [ -e "$1" ] && exit; sleep 0.1; done; exit 1\n')
     tree.project("", more="add_custom_target(slow ALL COMMAND touch compiling COMMAND ../wait-for page-tested)")
     tree.write("bin/npm", "#!/bin/sh\n./wait-for build/compiling\n")
     tree.write("tests/web/test_page.py", "def test_page():\n    open('build/page-tested', 'w').close()\n")
-    done = tree.run("unit", "web", PATH=f"{tree.top}/bin:{os.environ['PATH']}")
+    done = tree.run("unit", "web")
     assert done.returncode == 0, done.stdout
 
 
 def test_only_the_suite_trixie_makes_debian_13(tree):
     tree.project("")
-    tree.write("scripts/lab", '#!/bin/sh\necho "$*" >>lab-calls\n')
     for name in ("lab/test_product.py", "lab/test_rolling.py", "lab/test_lab.py", "contract/test_ucp.py"):
         tree.write("tests/" + name, PASSES)
     for suite in ("lab", "trixie"):
-        assert f"{suite}: 2 passed, 0 failed" in tree.run(suite, CLUSTERCTL_LAB_ENGINE_DIR=str(tree.top / "engine")).stdout
+        assert f"{suite}: 2 passed, 0 failed" in tree.run(suite).stdout
         assert ("trixie" in (tree.top / "lab-calls").read_text()) == (suite == "trixie")
 
 
@@ -179,16 +124,20 @@ def test_a_suite_without_a_result_fails(tree, name, text):
 
 
 def test_arguments_choose_suites_and_parts(tree):
-    assert tree.rows() == ["lint", "unit", "api", "web", "roles", "lab"]
+    tree.suite()
     assert tree.rows("asan", "fuzz", "tsan", "trixie", "asan") == ["asan", "fuzz", "tsan", "trixie"]
     assert tree.rows("api", "--full") == ["api", "api-group", "api-storm", "api-failover", "api-asan"]
-    assert tree.rows("--part", "lab-other", "--part", "web") == ["lab-other", "web"]
-    assert tree.rows("--full") == [part.name for part in PARTS["PARTS"]]
+    assert tree.rows("--part", "asan", "--part", "web") == ["asan", "web"]
+    assert list(plan("--full")) == list(plan("--soak")) == [part.name for part in parts.PARTS]
 
 
-@pytest.mark.parametrize("arguments, seed", [("units", ""), ("--part", ""), ("--part lab", ""), ("--part web lint", ""), ("lint", "x"), ("lint", "007")])
-def test_bad_input_gets_one_line_and_runs_nothing(tree, arguments, seed):
-    done = tree.run(*arguments.split(), CLUSTERCTL_TEST_SEED=seed)
+@pytest.mark.parametrize("arguments, variables", [
+    *((words, {}) for words in ("units", "--ful", "--part", "--part lab", "--part web lint", "--due", "--due 0", "--due=", "--due 1h", "--due -5",
+                                "--due 1 tsan", "--due 60 --soak", "--rest --full")),
+    *(("lint", {"CLUSTERCTL_TEST_" + name: value}) for name, value in (("SEED", "x"), ("SEED", "007"), ("SOAK", "yes"), ("RELEASE", "13"))),
+])
+def test_bad_input_gets_one_line_and_runs_nothing(tree, arguments, variables):
+    done = tree.run(*arguments.split(), **variables)
     assert (done.returncode, done.stdout, done.stderr.count("\n")) == (64, "", 1)
     assert not (tree.top / "build").exists()
 
@@ -196,32 +145,93 @@ def test_bad_input_gets_one_line_and_runs_nothing(tree, arguments, seed):
 def test_the_help_lists_every_part(tree):
     text = tree.run("--help").stdout
     assert max(map(len, text.splitlines())) <= 80
-    for part in PARTS["PARTS"]:
+    for part in parts.PARTS:
         assert re.search(rf"(?m)^  {part.name} +{part.suite} +{part.minutes} ", text)
-        assert f"suite_{part.kind}()" in (TOP / "scripts/test.d/suite").read_text()
+    assert all(suite.about in text for suite in suites.SUITES)
 
 
-def collected(*arguments):
-    output = subprocess.check_output([sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", "--collect-only", *arguments], cwd=TOP, text=True)
-    return [line for line in output.splitlines() if "::" in line]
+def test_only_the_suite_web_installs_a_browser(tree):
+    tree.suite()
+    for arguments in ([], ["--rest", "web"], ["--part", "unit"]):
+        tree.table("suites", "Suite('roles', '', 'unit-ansible/', fast='*')", "Suite('web', '')")
+        tree.rows(*arguments)
+    assert tree.read("setup-calls").splitlines() == ["--no-browser", "", "--full"]
 
 
-def test_every_test_belongs_to_exactly_one_part():
-    parts_of = collections.defaultdict(list)
-    for part in PARTS["PARTS"]:
-        for file in PARTS["files_of"](part):
-            parts_of[file, part.release].append(part)
-    files = {str(path.relative_to(TOP)) for path in (TOP / "tests").rglob("*.py") if PARTS["is_test_file"](path)}
-    assert {file for file, _ in parts_of} == files, "correct the paths in scripts/test.d/parts.py"
-    for (file, release), parts in parts_of.items():
-        if not release and (len(parts) > 1 or parts[0].keyword):
-            assert sorted(test for part in parts for test in collected(*PARTS["arguments_of"](part))) == sorted(collected(file))
+def test_ci_runs_each_file_and_room_once_and_adds_up_both_steps(tree):
+    tree.table("suites", "Suite('roles', '', 'unit-ansible/', fast='* !slow')", "Suite('unit', '', fast='base')")
+    tree.write("scripts/demo", "#!/bin/sh\n")
+    tree.write("tests/unit-ansible/test_slow.py", PASSES)
+    tree.write("tests/unit-ansible/test_broken.py", "def test_fails():\n    assert False\n")
+    for room in ("base", "database"):
+        tree.write(f"tests/unit/{room}/a_test.cpp", "")
+    tree.project(f"mv results/program.xml results/$1.xml; echo $1 *.built >>{tree.top}/room-calls", more=f"""
+        foreach(room base database)
+          add_custom_target(${{room}}_test ALL COMMAND touch ${{room}}.built)
+          add_test(NAME ${{room}} COMMAND {tree.top}/program ${{room}})
+          set_tests_properties(${{room}} PROPERTIES LABELS ${{room}})
+        endforeach()""")
+    tree.commit()
+    done = tree.run(program=".ci/run")
+    assert done.returncode == 1 and re.fullmatch(r"4 passed, 1 failed, 0 skipped in \d+\.\d min", done.stdout.splitlines()[-1]), done.stdout
+    assert "roles: 1 passed, 1 failed" in done.stdout and "roles-rest: 1 passed, 0 failed" in done.stdout
+    assert tree.read("room-calls").splitlines() == ["base base.built", "database base.built database.built"]
 
 
-def test_a_new_file_joins_the_part_that_has_its_folder(tree):
-    for name in ("test_new.py", "test_founding.py", "helper.py"):
-        tree.write("tests/lab/" + name, "")
-    assert subprocess.check_output([tree.top / "scripts/test.d/parts.py", "arguments", "lab-other"], text=True) == "tests/lab/test_new.py\n"
+@pytest.mark.parametrize("broken, counts", [("nothing", "1 passed, 0"), ("demo", "0 passed, 1"), ("setup", "0 passed, 1")])
+def test_ci_ends_with_its_numbers_whatever_fails(tree, broken, counts):
+    tree.suite()
+    tree.write("scripts/demo", "#!/bin/sh\n")
+    tree.write("scripts/" + broken, "#!/bin/sh\nexit 1\n")
+    tree.commit()
+    done = tree.run("roles", program=".ci/run")
+    assert done.stdout.splitlines()[-1].startswith(counts + " failed") and (done.returncode == 0) == (broken == "nothing")
+
+
+def test_the_second_step_lints_all_rooms_and_tours_debian_13(tree):
+    tree.project("")
+    tree.write("scripts/test.d/lint", '#!/bin/sh\n[ "$2 $(nice)" = "--full 19" ]\n')
+    tree.write("tests/unit/a_test.py", PASSES)
+    tree.write("tests/tour/test_tour.py", "import os\ndef test_release():\n    assert os.environ['CLUSTERCTL_TEST_RELEASE'] == 'trixie'\n")
+    assert tree.rows("--rest", "tour", "lint") == ["tour", "lint"]
+    assert tree.read("lab-calls") == "image bookworm\nimage trixie\n"
+
+
+def test_a_terminal_shows_the_progress_of_a_running_suite(tree):
+    tree.write("tests/roles/test_static.py", "import os\ndef test_waits():\n    assert os.system('./wait-for seen') == 0\n")
+    screen, terminal = pty.openpty()
+    with tree.start("roles", stdout=terminal) as runner:
+        os.close(terminal)
+        shown = b""
+        while b"0 of 1 done; roles: testing 50%" not in shown:
+            shown += os.read(screen, 4096)
+        tree.write("seen", "")
+    os.close(screen)
+    assert runner.returncode == 0
+
+
+def test_a_log_gets_a_plain_line_of_progress_every_half_minute(tmp_path, capsys):
+    display, log = progress.Display(), progress.Log(tmp_path / "log")
+    for line, state in [("[3/50] Building CXX object", "compiling 3/50"), ("a warning", "compiling 3/50"), ("--- tidy", "tidy"),
+                        (" 2/46 Test  #7: base-0 ...   Passed", "testing 2/46"), ("[gw1] [  9%] PASSED a.py::b[1]", "testing 9%")]:
+        with log.path.open("a") as file:
+            print(line, file=file)
+        assert log.read() == [line]
+        display.last_status -= 30
+        for _ in range(2):
+            display.status(1, 4, {"unit": log.state})
+        assert re.fullmatch(rf"scripts/test: [\d.]+ min, 1 of 4 done; unit: {state}\n", capsys.readouterr().out)
+
+
+def test_verbose_shows_all_output_of_a_suite(tree):
+    tree.suite("printf 'first words\nlast words'")
+    assert "first words\nlast words\n" in tree.run("-v", "roles").stdout and "words" not in tree.run("roles").stdout
+
+
+def test_a_process_that_a_test_leaves_behind_fails_its_suite(tree):
+    tree.write("tests/roles/test_static.py", "import os\ndef test_leaves():\n    os.system('setsid sleep 600 &')\n")
+    done = tree.run("roles")
+    assert done.returncode == 1 and "failed: nothing-left-behind" in done.stdout
 
 
 def test_every_folder_of_unit_tests_is_built():

@@ -1,0 +1,94 @@
+"""Turns suites and parts into tasks, and decides which task starts next. At most two run at a time."""
+
+import os
+from collections.abc import Collection
+from typing import NamedTuple
+
+import parts
+import suites
+
+
+class Kind(NamedTuple):
+    computes: bool = False  # It keeps all cores busy, mostly with niced compilers. The others wait for much of their time.
+    nodes: bool = False  # It needs the lab's engine.
+    build: str = ""  # Two tasks that use the same build folder never run together.
+
+
+KINDS = {
+    "lint": Kind(computes=True, build="tidy"),
+    "unit": Kind(computes=True, build="release"),
+    "asan": Kind(computes=True, build="asan"),
+    "api_asan": Kind(computes=True, build="asan"),
+    "fuzz": Kind(computes=True, build="asan"),
+    "tsan": Kind(computes=True, build="tsan"),
+    "api": Kind(),
+    "web": Kind(),
+    "roles": Kind(),
+    "role_nodes": Kind(nodes=True),
+    "lab": Kind(nodes=True),
+    "trixie": Kind(nodes=True),
+    "tour": Kind(nodes=True),
+}
+
+
+class Task(NamedTuple):
+    """A task is one run of scripts/test.d/suite, and one row of the final table."""
+
+    name: str
+    kind: str
+    scope: str  # scripts/test.d/suite explains the values.
+    arguments: tuple[str, ...]
+    release: str = ""
+    alone: bool = False
+    minutes: float = 0
+
+
+def of_suite(suite: suites.Suite, scope: str) -> list[Task]:
+    """Returns the suite's task for this scope, or none if the other step runs all of the suite."""
+    name, members = suite.name, suites.members_of(suite)
+    if scope != "whole":
+        members = [member for member in members if suites.is_fast(suite, member) == (scope == "fast")]
+        if not members and (suite.fast or scope == "fast"):
+            return []
+        if scope == "rest" and suite.fast:
+            name += "-rest"
+    return [Task(name, suite.name, scope, tuple(members), os.environ.get("CLUSTERCTL_TEST_RELEASE") or suite.release)]
+
+
+def of_part(part: parts.Part, minutes: float) -> Task:
+    return Task(part.name, part.kind, "full", tuple(parts.arguments_of(part)), part.release, part.alone, minutes)
+
+
+def next_task(waiting: list[Task], running: Collection[Task]) -> Task | None:
+    if not waiting or len(running) >= 2:
+        return None
+    if not running:
+        return waiting[0]
+    other, = running
+    if other.alone or waiting[0].alone:
+        return None
+    kind = KINDS[other.kind]
+    possible = [task for task in waiting if not task.alone and not (kind.build and KINDS[task.kind].build == kind.build)]
+    # A task that computes takes the processor time that a waiting one leaves.
+    complementary = [task for task in possible if KINDS[task.kind].computes != kind.computes]
+    return next(iter(complementary or possible), None)
+
+
+def expected_minutes(tasks: list[Task]) -> float:
+    waiting, now = list(tasks), 0.0
+    ends: dict[Task, float] = {}
+    while waiting or ends:
+        while task := next_task(waiting, ends):
+            waiting.remove(task)
+            ends[task] = now + task.minutes
+        now = ends.pop(min(ends, key=lambda running: ends[running]))
+    return now
+
+
+def fit(tasks: list[Task], minutes: float) -> list[Task]:
+    """Goes through the tasks in their order, and keeps each that still fits into the time."""
+    chosen: list[Task] = []
+    for task in tasks:
+        if expected_minutes([*chosen, task]) <= minutes:
+            chosen.append(task)
+    return chosen

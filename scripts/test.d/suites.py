@@ -1,0 +1,55 @@
+"""The suites that CI runs, and how each is divided between the fast tier (scripts/test) and CI's second step (scripts/test --rest)."""
+
+import fnmatch
+import pathlib
+from typing import NamedTuple
+
+import parts
+
+
+class Suite(NamedTuple):
+    name: str  # It runs as the function suite_<name> of scripts/test.d/suite.
+    about: str
+    paths: str = ""  # They are written as those of a part.
+    # These patterns choose what the fast tier runs: rooms for the suite unit, and otherwise test files, without "test_" and ".py". A pattern
+    # that begins with ! takes names out again. The second step runs everything else.
+    fast: str = ""
+    release: str = ""  # This is the default of CLUSTERCTL_TEST_RELEASE.
+
+
+# Suites start in this order, except that one that computes is paired with one that waits (schedule.py). So the tour runs beside the linters.
+SUITES = [
+    Suite("tour", "the life of one cluster with Debian 13, under request load", "tour/", release="trixie"),
+    Suite("lint", "all linters; tests of the architecture, the manual and this runner", "unit/"),
+    Suite("lab", "commissions and decommissions on real nodes", "lab/ contract/", fast="*"),
+    Suite("trixie", "Debian 13 nodes and their Ansible: a drain; tests of the lab itself", "lab/test_rolling.py lab/test_lab.py"),
+    Suite("asan", "unit tests with the address and undefined-behaviour sanitizers"),
+    Suite("tsan", "unit tests that have threads, with the thread sanitizer"),
+    Suite("unit", "unit tests of the release build", fast="base fleet catalog plan job health store"),
+    Suite("api", "the daemon and the CLI against a stand-in for ansible-playbook", "api/",
+          fast="""access adopt apply audit backup cli cluster_backup cluster_restore compat globals health import init jobs join maintenance
+                  membership meta nodes page_files plan recover released_state rolling rotate service_upgrade tokens"""),
+    Suite("web", "the page's types, lint and format; the page in Chromium", "web/"),
+    Suite("roles", "static tests of roles and playbooks; plugins and modules", "unit-ansible/ roles/test_static.py", fast="* !static"),
+    Suite("fuzz", "each fuzz target for a few seconds, with the sanitizers of asan", "fuzz/"),
+]
+
+
+def files_of(suite: Suite) -> list[str]:
+    return parts.find_files(suite.paths, {path for other in SUITES for path in other.paths.split()})
+
+
+def members_of(suite: Suite) -> list[str]:
+    """Returns what the two steps divide between them: the suite's test files, or the rooms that have unit tests."""
+    if suite.name == "unit":
+        return sorted({path.parent.name for path in parts.TESTS.glob("unit/*/*_test.cpp")})
+    return files_of(suite)
+
+
+def matches(member: str, pattern: str) -> bool:
+    return fnmatch.fnmatchcase(pathlib.PurePath(member).stem.removeprefix("test_"), pattern.removeprefix("!"))
+
+
+def is_fast(suite: Suite, member: str) -> bool:
+    patterns = [pattern for pattern in suite.fast.split() if matches(member, pattern)]
+    return bool(patterns) and not patterns[-1].startswith("!")
