@@ -118,6 +118,15 @@ def test_forbidden_words(path):
         assert command is None or isinstance(command, dict) and "argv" in command, "%s: commands are lists" % path
 
 
+def test_nothing_relies_on_the_https_of_ansible():
+    """That of ansible-core 2.14 fails on nodes with Python 3.12 or later."""
+    for path in task_files():
+        for mapping in mappings(read(path)):
+            for name in {"ansible.builtin.uri", "ansible.builtin.get_url", "ansible.builtin.apt_key"} & set(mapping):
+                assert mapping[name]["url"].startswith("http://"), path
+    assert not [path for folder in ("roles", "playbooks") for path in (TOP / folder).rglob("*.py") if "module_utils.urls" in path.read_text()]
+
+
 def always_names_a_host(task):
     """Newer releases of ansible-core fail on an empty delegate_to even when the task is skipped."""
     target = str(task["delegate_to"])

@@ -1,4 +1,4 @@
-"""When a certificate ends, as verify facts tell it."""
+"""Verifies the certificates of servers, and tells when a certificate ends."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -11,6 +11,16 @@ from typing import Any, Iterable
 
 # `openssl x509` would first read all public authorities of the system, which takes five times as long as its work.
 X509 = ["env", "SSL_CERT_FILE=/dev/null", "openssl", "x509"]
+
+
+def client_context(authority: str = "") -> ssl.SSLContext:
+    """Trusts this authority, or else those of the system.
+
+    Python 3.13 would also refuse certificates that Docker, curl and older Pythons accept, such as an authority without the extension keyUsage.
+    """
+    context = ssl.create_default_context(cadata=authority or None)
+    context.verify_flags &= ~ssl.VERIFY_X509_STRICT
+    return context
 
 
 def as_fact(seconds: float) -> str:

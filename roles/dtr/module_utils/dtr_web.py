@@ -9,6 +9,7 @@ import time
 
 from typing import Any, Dict, Optional, Tuple
 
+from ansible.module_utils.clusterctl_certificate import client_context
 from ansible.module_utils.clusterctl_network import with_port
 from ansible.module_utils.clusterctl_problem import Problem
 
@@ -52,7 +53,7 @@ class Web:
 
     def _connect(self) -> Connection:
         try:
-            context = trusting_context() if self.authority is None else ssl.create_default_context(cadata=self.authority or None)
+            context = trusting_context() if self.authority is None else client_context(self.authority)
         except (ssl.SSLError, ValueError):
             raise Problem("the authority of the registry is no certificate") from None
         connection = Connection(self.address, self.port, self.name, context, self.timeout)

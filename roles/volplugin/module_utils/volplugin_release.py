@@ -2,7 +2,6 @@
 
 import hashlib
 import os
-import re
 import shutil
 import tarfile
 import tempfile
@@ -11,7 +10,7 @@ from typing import Any, Dict, List
 
 from ansible.module_utils.clusterctl_notes import read_note, write_note
 from ansible.module_utils.clusterctl_problem import Problem
-from ansible.module_utils.urls import open_url
+from ansible.module_utils.volplugin_download import download
 from ansible.module_utils.volplugin_layout import DATA, HOME
 
 PROGRAMS = ("apiserver", "volsupervisor", "volplugin", "volcli")
@@ -28,11 +27,6 @@ def with_source(settings: Dict[str, Any]) -> Dict[str, Any]:
     return dict(settings, url=FORMER_DEFAULT.format(version=settings["version"]))
 
 
-def without_account(url: str) -> str:
-    """A URL as it may be shown."""
-    return re.sub(r"//[^/@]*@", "//", url)
-
-
 def sizes() -> Dict[str, int]:
     """{program: its size} of those that are there."""
     return dict((name, os.path.getsize(os.path.join(HOME, name))) for name in PROGRAMS if os.path.isfile(os.path.join(HOME, name)))
@@ -47,15 +41,6 @@ def installed() -> Dict[str, Any]:
 def is_current(settings: Dict[str, Any]) -> bool:
     record = installed()
     return bool(record) and (record["version"], record["checksum"]) == (settings["version"], settings["checksum"])
-
-
-def download(url: str, target: Any, seconds: int) -> None:
-    """Writes what is behind the URL to an open file. Proxies come from the environment."""
-    try:
-        shutil.copyfileobj(open_url(url, timeout=seconds, http_agent="clusterctl"), target, PIECE)
-    except Exception as error:  # pylint: disable=broad-except  # open_url has errors of many kinds
-        raise Problem("downloading %s: %s; set volplugin_archive to a mirror, or to a file on the control host"
-                      % (without_account(url), without_account(str(getattr(error, "reason", "") or error)))) from None
 
 
 def checksum_of(path: str) -> str:
