@@ -2,6 +2,7 @@
 """A state folder as text: files that can be read in a review, and that no git setting changes. Both directions; used by
 test_released_state.py and, to make such a folder anew, by `released_state.py make FOLDER` (see released/README.md)."""
 
+import gzip
 import json
 import os
 import pathlib
@@ -11,10 +12,11 @@ import sys
 import tempfile
 from typing import Any, Dict
 
-from harness import Daemon
+from harness import TOP, Daemon
 
 ROUTES = ["/v1/nodes", "/v1/jobs", "/v1/join-tokens", "/v1/plans", "/v1/revisions", "/v1/globals", "/v1/cluster", "/v1/tokens", "/v1/status",
           "/v1/events", "/v1/managers", "/v1/services", "/v1/inventory", "/v1/notifications"]
+KEYED_REQUEST = ("POST", "/v1/jobs", {"kind": "drain", "nodes": ["w1"], "selector": ""}, {"Idempotency-Key": "build-42"})
 
 
 def save(daemon: Daemon, folder: pathlib.Path) -> None:
@@ -29,7 +31,7 @@ def save(daemon: Daemon, folder: pathlib.Path) -> None:
     runs: Dict[str, Dict[str, str]] = {}
     for path in sorted((daemon.state_dir / "runs").rglob("*")):
         if path.is_file():
-            runs.setdefault(path.parent.name, {})[path.name] = path.read_text().replace(str(daemon.directory), "/DIRECTORY")
+            runs.setdefault(path.parent.name, {})[path.name] = path.read_text().replace(str(daemon.directory), "/DIRECTORY").replace(str(TOP), "/SOURCE")
     (folder / "runs.json").write_text(json.dumps(runs, indent=1) + "\n")
 
 
@@ -63,9 +65,26 @@ def answers(daemon: Daemon) -> Dict[str, Any]:
     return found
 
 
+def save_backup_of_controller(daemon: Daemon, folder: pathlib.Path) -> None:
+    """The configuration in it names no SSH key or token, so the archive holds none."""
+    config, archive = daemon.config_file, daemon.directory / "backup.tar"
+    config.write_text("logs:\n  keep_days: 0\n")
+    daemon.cli("backup", str(archive), "--config", str(config), "--state-dir", str(daemon.state_dir), check=True)
+    (folder / "backup.tar.gz").write_bytes(gzip.compress(archive.read_bytes(), mtime=0))
+
+
+def save_backup_of_cluster(daemon: Daemon, folder: pathlib.Path) -> None:
+    daemon.wait(daemon.submit("backup")["id"], "succeeded")
+    (folder / "cluster-backups").mkdir()
+    for archive in daemon.state_dir.glob("cluster-backups/*.tar"):
+        (folder / "cluster-backups" / (archive.name + ".gz")).write_bytes(gzip.compress(archive.read_bytes(), mtime=0))
+
+
 def make(folder: pathlib.Path) -> None:
     """A fleet with some of everything that is stored: work that succeeded, failed and was undone, members, settings, tokens, a machine that waits."""
-    daemon = Daemon(pathlib.Path(tempfile.mkdtemp(prefix="d"))).start()
+    daemon = Daemon(pathlib.Path(tempfile.mkdtemp(prefix="d")))
+    del daemon.config["ssh"]["private_key"], daemon.config["listen"]["tcp"], daemon.config["auth"]  # The store would keep their keys.
+    daemon.start()
     daemon.add("m1", "service-master")
     daemon.add("w1", "service-worker", vars={"rack": "a"}, labels={"row": "7"})
     daemon.add("w2", "service-worker")
@@ -74,15 +93,17 @@ def make(folder: pathlib.Path) -> None:
     daemon.double.orders(site="fail:2")
     daemon.commission("w2", state="failed")
     daemon.double.orders()
-    daemon.wait(daemon.submit("drain", nodes=["w1"])["id"], "succeeded")
+    daemon.wait(daemon.send(*KEYED_REQUEST).ok(202)["id"], "succeeded")
     daemon.send("POST", "/v1/join-tokens", {"uses": 2}).ok(201)
     daemon.stop()
     save(daemon, folder)
     shutil.copy2(daemon.double.directory / "cluster.json", folder / "cluster.json")
     again = Daemon(pathlib.Path(tempfile.mkdtemp(prefix="d")))
     restore(folder, again)
+    save_backup_of_controller(again, folder)
     again.start()
     (folder / "answers.json").write_text(json.dumps(answers(again), indent=1, sort_keys=True) + "\n")
+    save_backup_of_cluster(again, folder)
     for made in (daemon, again):
         made.end()
         shutil.rmtree(made.directory)

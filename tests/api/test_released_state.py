@@ -1,10 +1,14 @@
 """What a released program has stored opens with this one, whole, and its routes answer as they did. See released/README.md."""
 
+import contextlib
 import datetime
 import gzip
+import hashlib
 import json
 import pathlib
 import shutil
+import sqlite3
+import time
 
 import pytest
 import released_state
@@ -66,6 +70,7 @@ def test_a_released_backup_is_restored_whole(archive, stopped):
     shutil.copy(archive.with_name("cluster.json"), stopped.double.directory)
     old, new = comparable_answers(archive.parent, stopped.start())
     old["/v1/cluster"]["version"] += 1  # A restore raises the controller's term.
+    assert old["/v1/cluster"].pop("term", 0) < new["/v1/cluster"]["term"]
     assert missing(old, new) == []
     stopped.commission("w2")
 
@@ -76,3 +81,28 @@ def test_work_goes_on(opened):
     assert opened.lifecycle("w2") == "Allocated"
     last = opened.wait(opened.submit("decommission", nodes=["w1", "w2"])["id"], "succeeded")
     assert len(last["nodes"]) == 2 and opened.node("w1")["status"]["lifecycle"] == "Decommissioned"
+
+
+@pytest.mark.parametrize("archive", sorted(STATES[0].parent.glob("*/cluster-backups/*.gz")), ids=lambda path: path.parents[1].name)
+def test_a_released_backup_of_the_cluster_is_restored(archive, stopped):
+    released_state.restore(archive.parents[1], stopped)
+    (stopped.state_dir / "cluster-backups").mkdir(mode=0o700)
+    (stopped.state_dir / "cluster-backups" / archive.stem).write_bytes(gzip.decompress(archive.read_bytes()))
+    stopped.start().add("n1", addr="192.0.2.91")
+    stopped.double.orders(down=["m1"])
+    stopped.wait(stopped.submit("observe")["id"])
+    stopped.wait(stopped.submit("restore", nodes=["n1"], from_backup="latest", powered_off=True)["id"], "succeeded")
+    assert [stopped.lifecycle(name) for name in ("m1", "n1", "w1")] == ["Decommissioned", "Allocated", "Allocated"]
+
+
+def test_a_key_that_was_stored_without_its_caller_still_replays(stopped):
+    folder = STATES[0].with_name("0e5f9b48")
+    released_state.restore(folder, stopped)
+    job = json.loads((folder / "answers.json").read_text())["/v1/jobs"]["jobs"][0]["id"]
+    # A key expires after a day and its record is sealed, so the record is written again under its old name.
+    request = "POST /v1/jobs\n" + json.dumps(released_state.KEYED_REQUEST[2], sort_keys=True, separators=(",", ":"))
+    record = {"v": 1, "request": hashlib.sha256(request.encode()).hexdigest(), "made": job, "used": int(time.time() * 1000)}
+    with contextlib.closing(sqlite3.connect(stopped.state_dir / "clusterctl.db")) as store, store:
+        assert store.execute("UPDATE record SET value = ? WHERE key LIKE 'keys/%'", (json.dumps(record),)).rowcount == 1
+    answer = stopped.start().send(*released_state.KEYED_REQUEST)
+    assert answer.ok(202)["id"] == job and answer.headers["Idempotency-Replayed"] == "true"
