@@ -314,3 +314,14 @@ def test_a_full_disk_changes_nothing(saved, daemon, other):
 
 def test_no_variable_brings_a_backup_to_a_node(daemon):
     daemon.send("PATCH", "/v1/globals", {"vars": {"registry_ca_file": "/var/backups/clusterctl/b.tar"}}).problem(400, "bad_value")
+
+
+def test_a_verb_is_not_taken_as_a_file_name(daemon, tmp_path):
+    places = ("--config", str(daemon.config_file), "--state-dir", str(daemon.state_dir))
+    for command in ("backup", "restore"):
+        for verb in ("ls", "list", "LS", "create", "help", "status", "check", "fetch", "expire", "rm"):
+            done = daemon.cli(command, verb, *places, cwd=tmp_path)
+            assert done.returncode == 64 and "cluster backups" in done.stderr, done
+    assert not list(tmp_path.iterdir())
+    succeeds(daemon.cli("backup", "./ls", *places, cwd=tmp_path))
+    assert tarfile.is_tarfile(tmp_path / "ls")

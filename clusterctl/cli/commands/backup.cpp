@@ -5,6 +5,7 @@
 
 #include "backup/contents.h"
 #include "backup/places.h"
+#include "base/strings.h"
 #include "cli/command.h"
 #include "cli/commands/age_options.h"
 #include "cli/machine/controller_files.h"
@@ -27,9 +28,27 @@ Status check_local_archive(const Session& session, const std::string& file) {
     return fail(Code::kInvalid, "usage", "this command works on the files of this machine",
                 "run it on the controller, without --server");
   }
-  if (file == "-" || file.ends_with('/'))
+  if (trim(file).empty() || file == "-" || file.ends_with('/'))
     return fail(Code::kInvalid, "usage", "a backup must be a regular file", "give a file name");
   return {};
+}
+
+// Most commands take a verb at this place. Taken as a file name, it would leave all keys in a file
+// that nobody expects.
+Status check_not_a_verb(const std::string& command, const std::string& file) {
+  static const std::vector<std::string> kVerbs{
+      "add",      "cancel",   "check",  "create",  "del",     "delete", "describe",
+      "disable",  "download", "enable", "expire",  "export",  "fetch",  "get",
+      "help",     "history",  "import", "info",    "inspect", "list",   "logs",
+      "ls",       "make",     "new",    "now",     "plan",    "policy", "prune",
+      "ps",       "recover",  "remove", "restore", "rm",      "run",    "save",
+      "schedule", "set",      "show",   "start",   "status",  "stop",   "verify"};
+  if (!contains(kVerbs, lower(file))) return {};
+  return fail(Code::kInvalid, "usage",
+              fmt::format("{} takes a file name, and has no command \"{}\"", command, file),
+              fmt::format("`clusterctl cluster backups` lists the cluster's backups; for a file of "
+                          "that name, write ./{}",
+                          file));
 }
 
 // Errors of the file system come without advice, and may name a temporary file.
@@ -79,6 +98,7 @@ class BackupCommand final : public Command {
   }
 
   Result<int> run(Session& session) override {
+    if (auto ok = check_not_a_verb(name, file_); !ok) return fail(ok.error());
     if (auto ok = check_local_archive(session, file_); !ok) return fail(ok.error());
     std::error_code ec;
     if (config_.empty() && (fs::exists(kDefaultConfig, ec) || ec)) config_ = kDefaultConfig;
@@ -143,6 +163,9 @@ class RestoreCommand final : public Command {
   }
 
   Result<int> run(Session& session) override {
+    if (std::error_code ec; !fs::exists(file_, ec)) {
+      if (auto ok = check_not_a_verb(name, file_); !ok) return fail(ok.error());
+    }
     if (auto ok = check_local_archive(session, file_); !ok) return fail(ok.error());
     const bool trial = !trial_.empty();
     if (trial && (!config_.empty() || !state_dir_.empty())) {
