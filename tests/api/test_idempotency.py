@@ -153,3 +153,18 @@ def test_every_other_post_refuses_a_key(stopped):
             answer = daemon.send("POST", "/%s/%s" % (kind, where), {"nodes": ["n1"]}, key("k"))
             assert answer.status == 400 and "Idempotency-Key" in answer.body and answer.body.count("\n") == 1
     assert daemon.get("/v1/tokens").ok()["tokens"] == daemon.get("/v1/join-tokens").ok()["tokens"] == daemon.get("/v1/jobs").ok()["jobs"] == []
+
+
+def test_each_caller_has_its_own_keys(daemon):
+    ann, bob = (daemon.send("POST", "/v1/tokens", {"name": name}).ok(201)["token"] for name in ("ann", "bob"))
+
+    def add(token, number):
+        return daemon.send("POST", "/v1/nodes", {"name": f"n{number}", "spec": {"addr": f"192.0.2.9{number}"}},
+                           {"Authorization": "Bearer " + token, "Idempotency-Key": "build-42"}, via="tcp")
+
+    first, second = add(ann, 1), add(bob, 2)
+    assert (first.status, second.status) == (201, 201)
+    daemon.restart()
+    same(first, add(ann, 1))
+    same(second, add(bob, 2))
+    add(bob, 1).problem(409, "idempotency_key")
