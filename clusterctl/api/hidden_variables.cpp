@@ -1,5 +1,6 @@
 #include "api/hidden_variables.h"
 
+#include "access/hidden_value.h"
 #include "base/strings.h"
 
 namespace clusterctl::api {
@@ -52,7 +53,7 @@ std::string with_hidden_variables(std::string_view text) {
     if (!is_key) continue;
     const size_t length = length_of_object(text);
     Json vars = parse_json_object(text.substr(0, length), "variables").value_or(Json::object());
-    for (Json& value : vars) value = kHiddenValue;
+    for (Json& value : vars) value = access::kHiddenValue;
     out += escape_controls(dump_json(vars));
     text.remove_prefix(length);
   }

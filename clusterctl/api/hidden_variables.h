@@ -10,8 +10,6 @@
 
 namespace clusterctl::api {
 
-inline constexpr std::string_view kHiddenValue = "(hidden)";
-
 // Replaces each value of every JSON member whose name is "vars" or ends in "_vars". The text must
 // be compact JSON, or lines of it.
 std::string with_hidden_variables(std::string_view text);

@@ -204,3 +204,31 @@ def test_an_enroller_brings_machines_in_and_leaves_members_alone(cluster):
 def test_a_bad_role_or_scope_makes_no_token(daemon, body, code):
     daemon.send("POST", "/v1/tokens", dict(body, name="ann")).problem(400, code)
     assert daemon.get("/v1/tokens").ok()["tokens"] == []
+
+
+def test_what_a_viewer_has_read_cannot_replace_variables(contiv):
+    contiv.add("n1", "service-worker", vars={"dsn": DSN, "some_password": "S3cret-value"})
+    before = contiv.node("n1")
+    spec = holder(contiv, "vic", "viewer").get("/v1/nodes/n1").ok()["spec"]
+    hidden, nodes = spec["vars"], [{"name": "n1", "spec": spec}]
+    job = {"kind": "check", "nodes": ["n1"], "vars": hidden}
+    for method, path, body in (
+            ("PATCH", "nodes/n1", {"spec": spec}), ("POST", "nodes", {"name": "n2", "spec": dict(spec, addr="192.0.2.92")}),
+            ("PUT", "globals", {"vars": hidden}), ("PATCH", "globals", {"vars": {"dsn": {"__clusterctl_secret": "(hidden)"}}}),
+            ("POST", "jobs", job), ("POST", "plans", {"job": job}), ("POST", "inventory/import", {"nodes": nodes}),
+            ("POST", "inventory/import", {"globals": hidden}), ("POST", "plans", {"document": {"nodes": nodes}}),
+            ("POST", "plans", {"changes": {"globals": hidden}})):
+        contiv.send(method, "/v1/" + path, body).problem(400, "hidden_value")
+    assert contiv.send("POST", "/globals", {"extra_vars": '{"dsn": "(hidden)"}'}).status == 400
+    assert contiv.node("n1") == before and contiv.get("/v1/globals").ok()["vars"] == {}
+
+
+@pytest.mark.parametrize("scope", [{}, {"scope": {"host_group": "service-worker"}}])
+def test_an_enroller_cannot_add_a_node_as_the_controllers_host(daemon, scope):
+    eve = holder(daemon, "eve", "enroller", **scope)
+    spec = {"addr": "192.0.2.91", "host_group": "service-worker"}
+    node = {"name": "n1", "spec": dict(spec, labels={"controller-host": "true"})}
+    eve.send("POST", "/v1/nodes", node).problem(403, "guarded_label")
+    eve.send("POST", "/v1/plans", {"changes": {"nodes": [node]}, "work": False, "dry_run": True}).problem(403, "guarded_label")
+    eve.send("POST", "/v1/inventory/import", {"nodes": [node]}).problem(403)
+    eve.send("POST", "/v1/nodes", {"name": "n1", "spec": spec}).ok(201)

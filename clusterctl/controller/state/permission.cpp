@@ -34,17 +34,18 @@ bool is_applicant(const fleet::Node& node) {
 
 // The label keeps the controller's own machine from being switched off, and lets it be
 // commissioned.
-Status check_own_host_label(const Caller& caller, const fleet::Node& node,
+Status check_own_host_label(const Caller& caller, const std::string& node,
+                            const fleet::NodeSpec& before,
                             const decltype(fleet::NodeSpec::labels)& wanted) {
   const auto value = [](const auto& labels) {
     const auto found = labels.find(fleet::kControllerHostLabel);
     return found == labels.end() ? std::optional<std::string>() : found->second;
   };
-  if (value(node.spec.labels) == value(wanted)) return {};
+  if (value(before.labels) == value(wanted)) return {};
   return fail(
       Code::kForbidden, "guarded_label",
       fmt::format("{} cannot change the label {} of {}, which guards the controller's own machine",
-                  caller.name(), fleet::kControllerHostLabel, node.name),
+                  caller.name(), fleet::kControllerHostLabel, node),
       "it takes an admin without a scope");
 }
 
@@ -171,7 +172,10 @@ Status Permission::check_plan(const plan::Plan& plan) const {
   for (const auto& [id, wanted] : plan.work.changes) {
     const auto node = fleet_.nodes.find(id);
     if (!wanted.labels || node == fleet_.nodes.end() || !caller_.grant().is_limited()) continue;
-    if (auto ok = check_own_host_label(caller_, node->second, *wanted.labels); !ok) return ok;
+    if (auto ok =
+            check_own_host_label(caller_, node->second.name, node->second.spec, *wanted.labels);
+        !ok)
+      return ok;
   }
   if (std::ranges::none_of(plan.stages, plan::cleans)) return {};
   return caller_.need(Right::kChangeMembers, "the job would remove a service with its data");
@@ -223,8 +227,8 @@ Status Permission::check_edit(const fleet::Node* before, const fleet::Node& afte
   if (ok && edited) ok = caller_.need(Right::kEditNodes);
   if (ok && edited && before && fleet::is_commissioned(*before))
     ok = caller_.need(Right::kEditMembers, before->name + " is commissioned");
-  if (ok && before && caller_.grant().is_limited())
-    ok = check_own_host_label(caller_, *before, after.spec.labels);
+  if (ok && caller_.grant().is_limited())
+    ok = check_own_host_label(caller_, after.name, was, after.spec.labels);
   return ok;
 }
 
@@ -252,7 +256,8 @@ Status Permission::check_change(const Change& change) const {
     const auto found = fleet_.nodes.find(id);
     const fleet::Node* before = found == fleet_.nodes.end() ? nullptr : &found->second;
     Status ok = in_jobs.contains(id) ? Status() : check_edit(before, node);
-    if (ok && before) ok = check_own_host_label(caller_, *before, node.spec.labels);
+    if (ok && before)
+      ok = check_own_host_label(caller_, before->name, before->spec, node.spec.labels);
     if (!ok) return ok;
   }
   return {};

@@ -6,6 +6,7 @@
 #include <array>
 #include <charconv>
 
+#include "access/hidden_value.h"
 #include "base/numbers.h"
 #include "base/strings.h"
 #include "base/value_marks.h"
@@ -113,6 +114,20 @@ Status check_one(std::string_view what, const std::string& name, const Json& val
   return {};
 }
 
+// What a viewer has read must not replace the real value when somebody writes it back.
+Status check_not_hidden(std::string_view what, const std::string& name, const Json& given) {
+  const Json* value = &given;
+  for (const char* mark : {kSecretMark, kUnsafeMark}) {
+    if (const Json* inside = marked_value(*value, mark)) value = inside;
+  }
+  if (!value->is_string() || value->get_ref<const std::string&>() != access::kHiddenValue)
+    return {};
+  return fail(Code::kInvalid, "hidden_value",
+              fmt::format("{}: {} is \"{}\", which only stands for a value that was not shown",
+                          what, name, access::kHiddenValue),
+              "send the real value, or read it again with a role that may see variables");
+}
+
 }  // namespace
 
 VariableType type_of(const Json& option) {
@@ -134,6 +149,7 @@ void add_choices(VariableTypes& types, const std::string& variable,
 Status check_types(const Json& vars, const VariableTypes& types, std::string_view what) {
   if (!vars.is_object()) return {};
   for (const auto& [name, given] : vars.items()) {
+    if (auto ok = check_not_hidden(what, name, given); !ok) return ok;
     const auto known = types.find(name);
     if (known == types.end()) continue;
     Json value = given;

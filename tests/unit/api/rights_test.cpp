@@ -255,7 +255,7 @@ TEST(HiddenVariables, ValuesGoAndEverythingElseStays) {
     return Json::parse(with_hidden_variables(dump_json(value)));
   };
   const Json vars{{"dsn", "a\"}{\\"}, {"deep", {{"vars", {{"x", 1}}}}}};
-  const Json without{{"dsn", kHiddenValue}, {"deep", kHiddenValue}};
+  const Json without{{"dsn", "(hidden)"}, {"deep", "(hidden)"}};
   EXPECT_EQ(hidden({{"a", {{{"vars", vars}}, {{"inventory_vars", vars}, {"z", 1}}}}}),
             Json({{"a", {{{"vars", without}}, {{"inventory_vars", without}, {"z", 1}}}}}));
   const Json harmless{
