@@ -11,8 +11,10 @@ namespace {
 using access::NamedTokens;
 using access::ReadOnly;
 
-bool is_dry_run_in_body(const Request& request, bool may_have_values) {
+// Fails for a body that is too large to be read, since it may well ask for a dry run.
+Result<bool> is_dry_run_in_body(const Request& request, bool may_have_values) {
   const auto body = http::json_body(request);
+  if (!body && body.error().code == Code::kTooLarge) return fail(body.error());
   if (!body || !get_bool(*body, "dry_run").value_or(false)) return false;
   return may_have_values || (!body->contains("document") && !body->contains("changes"));
 }
@@ -29,12 +31,14 @@ Status check_read_only(const Request& request, ReadOnly rule) {
       if (request.query_bool("dry_run").value_or(false)) return {};
       break;
     case ReadOnly::kDryRunInBody:
-      if (is_dry_run_in_body(request, true)) return {};
+    case ReadOnly::kDryRunWithoutValues: {
+      const bool may_have_values = rule == ReadOnly::kDryRunInBody;
+      const auto dry_run = is_dry_run_in_body(request, may_have_values);
+      if (!dry_run) return fail(dry_run.error());
+      if (*dry_run) return {};
+      if (!may_have_values) hint += " of a job or a revision, but not of a document or changes";
       break;
-    case ReadOnly::kDryRunWithoutValues:
-      if (is_dry_run_in_body(request, false)) return {};
-      hint += " of a job or a revision, but not of a document or changes";
-      break;
+    }
   }
   const std::string& name = request.identity.name;
   return fail(Code::kForbidden, "read_only",

@@ -61,6 +61,9 @@ std::string hint_for_all(const Problem& first, std::vector<std::string> others) 
 }  // namespace
 
 void Problems::add(Code code, Problem problem) {
+  // Each node of the largest job can have two. A million bad labels would exhaust the memory.
+  constexpr size_t kMaxKept = 40000;
+  if (problems_.size() >= kMaxKept) return;
   std::string key = problem.node + problem.message;
   const auto [first, last] = positions_.equal_range(key);
   if (std::any_of(first, last, [&](const auto& at) { return problems_[at.second] == problem; }))

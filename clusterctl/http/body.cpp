@@ -6,6 +6,7 @@
 #include <charconv>
 
 #include "base/strings.h"
+#include "base/value_count.h"
 
 namespace clusterctl::http {
 namespace {
@@ -46,6 +47,8 @@ Result<Json> json_body(const Request& request, bool blank_is_empty) {
                      : "the body has no Content-Type",
                 "send Content-Type: application/json");
   }
+  if (auto ok = check_json_value_count(request.body, "the request body"); !ok)
+    return fail(ok.error());
   return parse_json_object(request.body, "the request body");
 }
 

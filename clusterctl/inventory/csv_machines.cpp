@@ -7,6 +7,7 @@
 
 #include "base/names.h"
 #include "base/strings.h"
+#include "base/value_count.h"
 #include "inventory/csv_header.h"
 #include "inventory/csv_values.h"
 
@@ -25,7 +26,7 @@ class CsvMachines {
       : header_(std::move(header)), columns_(header_.columns), out_(out) {}
 
   void read() {
-    if (!has_distinct_titles()) return;
+    if (!is_within_limits() || !has_distinct_titles()) return;
     survey();
     CsvReader reader = header_.rest;
     for (auto row = reader.next(); row && !out_.has_given_up();) {
@@ -38,6 +39,39 @@ class CsvMachines {
 
  private:
   using Kind = CsvColumn::Kind;
+
+  // A cell may hold a list, such as of labels or MAC addresses.
+  size_t count_values(const CsvRow& row) const {
+    const auto separates = [](char c) {
+      return std::string_view(",;/| \n").find(c) != std::string_view::npos;
+    };
+    size_t values = 0;
+    for (size_t i = 0; i < std::min(row.cells.size(), columns_.size()); ++i) {
+      if (row.cells[i].empty() || columns_[i].kind > Kind::kLabel) continue;
+      ++values;
+      if (columns_[i].kind != Kind::kLabel)
+        values += static_cast<size_t>(std::ranges::count_if(row.cells[i], separates));
+    }
+    return values;
+  }
+
+  bool is_within_limits() {
+    constexpr size_t kMaxRows = 100'000;
+    size_t rows = 0, values = 0;
+    CsvReader reader = header_.rest;
+    for (std::optional<CsvRow> row = header_.row; row; row = reader.next()) {
+      const auto refuse = [&](size_t limit, std::string_view unit) {
+        out_.problem(place_of(*row), fmt::format("the sheet has more than {} {}", limit, unit),
+                     "export only the rows and columns that you need");
+        return false;
+      };
+      values += count_values(*row);
+      if (row->cells.size() > kMaxCsvColumns) return refuse(kMaxCsvColumns, "columns");
+      if (++rows > kMaxRows) return refuse(kMaxRows, "rows");
+      if (values > kMaxJsonValues) return refuse(kMaxJsonValues, "values");
+    }
+    return true;
+  }
 
   bool has_distinct_titles() {
     std::map<std::pair<Kind, std::string>, size_t> seen;

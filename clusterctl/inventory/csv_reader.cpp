@@ -63,7 +63,7 @@ std::optional<CsvRow> CsvReader::next() {
     for (bool more = true; more;) {
       std::string cell = read_cell(row);
       if (!cell.empty()) {
-        row.cells.resize(row.width);
+        row.cells.resize(std::min(row.width, kMaxCsvColumns));
         row.cells.push_back(std::move(cell));
       }
       ++row.width;

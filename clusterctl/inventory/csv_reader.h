@@ -9,6 +9,9 @@
 
 namespace clusterctl::inventory {
 
+// A row with values beyond these columns keeps only one of them, as one more cell.
+inline constexpr size_t kMaxCsvColumns = 1000;
+
 struct CsvRow {
   size_t line = 0;                 // where it begins, from 1
   std::vector<std::string> cells;  // without quotes and outer spaces; the last one is not empty

@@ -11,6 +11,7 @@
 #include "base/names.h"
 #include "base/ssh_key.h"
 #include "base/strings.h"
+#include "base/value_count.h"
 #include "base/yaml.h"
 
 namespace clusterctl::inventory {
@@ -30,13 +31,14 @@ struct LaunchpadDocument {
 // A k0sctl.yaml may hold further documents. Merge keys are quoted, which makes them plain keys.
 LaunchpadDocument launchpad_document(std::string_view text) {
   LaunchpadDocument out;
-  size_t lines = 0;
+  size_t lines = 0, skipped = 0;
   for (std::string& line : split(text, '\n')) {
     ++lines;
     const bool border = line.starts_with("---") || line == "...";
     if (border && out.certain) break;
     if (border) {
-      out.text.assign(lines, '\n');
+      out.text.clear();
+      skipped = lines;
       continue;
     }
     out.certain =
@@ -48,6 +50,7 @@ LaunchpadDocument launchpad_document(std::string_view text) {
     if (!line.starts_with("```")) out.text += line;
     out.text += '\n';
   }
+  out.text.insert(0, skipped, '\n');
   return out;
 }
 
@@ -249,7 +252,8 @@ void report_launchpad_syntax(const Error& error, ListedMachines& out) {
 }  // namespace
 
 bool read_launchpad(std::string_view text, ListedMachines& out) {
-  if (!names_launchpad_api(text)) return false;
+  // The next reader refuses a file with too many lines.
+  if (!names_launchpad_api(text) || !check_file_item_count(text, out.file())) return false;
   const LaunchpadDocument document = launchpad_document(text);
   const auto parsed = parse_yaml(document.text, out.file());
   if (!parsed && document.certain) report_launchpad_syntax(parsed.error(), out);

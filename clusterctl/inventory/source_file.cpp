@@ -9,6 +9,7 @@
 
 #include "base/strings.h"
 #include "base/text_file.h"
+#include "base/value_count.h"
 #include "base/value_marks.h"
 #include "inventory/findings.h"
 
@@ -93,6 +94,7 @@ Result<SourceFile> read_source_file(const fs::path& file) {
   }
   auto text = decode_settings(*bytes, file.string());
   if (!text) return fail(text.error());
+  if (auto ok = check_file_item_count(*text, shown_path(file)); !ok) return fail(ok.error());
   const FileForm form = form_of_text(*text);
   const bool recoded = bytes->starts_with("\xef\xbb\xbf") || bytes->find('\0') < bytes->size() ||
                        !valid_utf8(*bytes);

@@ -4,6 +4,7 @@
 
 #include "ansible/events.h"
 #include "base/strings.h"
+#include "base/value_count.h"
 
 namespace clusterctl::look {
 namespace {
@@ -93,6 +94,7 @@ Json decode_usage(const Json& given) {
 }  // namespace
 
 Result<Answer> decode_answer(std::string_view text, Time asked, Time answered) {
+  if (auto ok = check_json_value_count(text, "the node's answer"); !ok) return fail(ok.error());
   const auto given = parse_json_object(text, "the node's answer");
   if (!given) return fail(given.error());
   const auto time = given->find("time"), services = given->find("services");

@@ -8,6 +8,7 @@
 #include "base/names.h"
 #include "base/strings.h"
 #include "base/text_file.h"
+#include "base/value_count.h"
 #include "cli/commands/inventory_source.h"
 #include "cli/text.h"
 
@@ -113,6 +114,7 @@ Result<scan::Targets> targets_of_file(Session& session, const std::string& path)
   if (!bytes) return fail(Code::kInvalid, "usage", bytes.error().message);
   const auto content = decode_text(*bytes, shown);
   if (!content) return fail(content.error());
+  if (auto ok = check_file_item_count(content->text, shown); !ok) return fail(ok.error());
   const bool may_be_inventory = fs::is_regular_file(path, ec);
   auto list = targets_of_list(content->text, shown);
   if (!list && list.error().reason == "bad_targets" && may_be_inventory &&
