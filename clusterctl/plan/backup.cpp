@@ -15,6 +15,7 @@
 #include "fleet/recognize.h"
 #include "plan/no_drain.h"
 #include "plan/repair.h"
+#include "plan/tested_engines.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -355,6 +356,9 @@ Result<Plan> plan_backup(const Context& context) {
     const auto role = role_of(context.catalog(), *source.node).value_or(fleet::Role::kWorker);
     if (plan.work.roles.emplace(source.node->id, role).second)
       plan.targets.push_back(source.node->id);
+    for (const std::string& name : source.services) {
+      if (context.catalog().service(name)->schedules) warn_of_untested_engine(*source.node, plan);
+    }
   }
   return plan;
 }

@@ -10,6 +10,7 @@
 #include "fleet/recognize.h"
 #include "plan/kinds.h"
 #include "plan/power.h"
+#include "plan/tested_engines.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -27,6 +28,7 @@ class RecoveryPlanner {
     add_targets();
     add_stages();
     add_remarks();
+    warn_of_untested_engine(*survivor_, plan_);
     return std::move(plan_);
   }
 

@@ -11,6 +11,7 @@
 #include "plan/context.h"
 #include "plan/kinds.h"
 #include "plan/restore_rules.h"
+#include "plan/tested_engines.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -28,6 +29,7 @@ class RestorePlanner {
     add_nodes();
     add_stages();
     explain_restore(context_, parties_, left_out_, plan_);
+    if (parties_.restores()) warn_of_untested_restore(context_, *parties_.backup, plan_);
     return std::move(plan_);
   }
 

@@ -1,5 +1,7 @@
 """A restore on fresh machines, with the stand-in for Ansible: the whole way, a failure, and a killed daemon."""
 
+import json
+
 import pytest
 
 from harness import wait_for
@@ -98,3 +100,29 @@ def test_the_daemon_dies(lost, playbook, runs_survive):
     if not runs_survive:
         resume(lost, job)
     assert_restored(lost)
+
+
+def warns_of_engine(daemon, kind, **request):
+    plan = daemon.send("POST", "/v1/jobs", dict(request, kind=kind, dry_run=True)).ok()["plan"]
+    return "untested_engine" in [warning["code"] for warning in plan["warnings"]]
+
+
+@pytest.mark.parametrize("version, untested", [("20.10.24", False), ("27.5.1", True), ("28.5.2+dfsg1", False)])
+def test_plans_warn_of_an_untested_engine(cluster, version, untested):
+    file = cluster.double.directory / "cluster.json"
+    machines = json.loads(file.read_text())
+    for machine in machines["nodes"].values():
+        machine["versions"] = {"docker": version, "swarm": version}
+    file.write_text(json.dumps(machines))
+    cluster.wait(cluster.submit("verify")["id"], "succeeded")
+    assert warns_of_engine(cluster, "backup") == untested
+    assert not warns_of_engine(cluster, "backup", services=["etcd"])
+    cluster.wait(cluster.submit("backup")["id"], "succeeded")
+    cluster.double.orders(down=OLD[:2])
+    assert warns_of_engine(cluster, "recover", **{"from": "m3"}) == untested
+    cluster.double.orders(down=OLD)
+    cluster.wait(cluster.submit("observe")["id"])
+    for name in NEW:
+        cluster.add(name)
+    assert warns_of_engine(cluster, "restore", **(REQUEST | {"vars": {}})) == untested
+    assert warns_of_engine(cluster, "restore", **(REQUEST | {"vars": {"docker_version": "29.0"}}))

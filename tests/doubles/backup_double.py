@@ -16,6 +16,6 @@ def backup(playbook):
                 with open(os.path.join(folder, "data"), "wb") as file:
                     file.write(f"the secrets of {service} on {host}\n".encode() + bytes(size))
             playbook.service_task([host], service, "backup", lambda _: False)
-            saved[service] = {"version": "1.0", "files": ["data"]}
+            saved[service] = {"version": playbook.cluster.fact(host, service, [], {})["version"], "files": ["data"]}
         if playbook.alive([host]) and not playbook.orders.has("nofacts"):
             playbook.events.fact(host, "clusterctl_report", {"v": 1, "services": saved})
