@@ -109,6 +109,8 @@ class Contract:
         if is_type(value, "number") and not schema.get("minimum", value) <= value <= schema.get("maximum", value):
             out.append("%s: %r is out of its range" % (place, value))
         if isinstance(value, list):
+            if not schema.get("minItems", 0) <= len(value) <= schema.get("maxItems", len(value)):
+                out.append("%s: a list of %d items" % (place, len(value)))
             for number, one in enumerate(value):
                 out += self.check(schema.get("items", {}), one, "%s[%d]" % (place, number))
         if isinstance(value, dict):
