@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "api/fields.h"
+#include "api/node_search.h"
 #include "api/resources.h"
 #include "base/duration.h"
 #include "base/names.h"
@@ -62,6 +63,7 @@ Result<Response> list_audit(controller::Controller& c, const Request& r) {
   if (!since || !until) return fail((since ? until : since).error());
   const auto oldest_first = r.query_bool("oldest_first");
   if (!oldest_first) return fail(oldest_first.error());
+  if (auto ok = check_filter_has_value(r, "node"); !ok) return fail(ok.error());
   controller::AuditQuery query{lower(r.query_string("node")),
                                r.query_string("who"),
                                r.query_string("act"),

@@ -7,6 +7,7 @@
 #include "api/fields.h"
 #include "fleet/name_index.h"
 #include "http/problem.h"
+#include "plan/empty_choice.h"
 
 namespace clusterctl::api {
 
@@ -31,8 +32,16 @@ Result<Response> found_nodes_answer(const Request& request, const fleet::Snapsho
   return Response::json(out);
 }
 
+Status check_filter_has_value(const Request& request, const std::string& name) {
+  if (!request.query.contains(name) || !plan::is_blank_choice(request.query_string(name)))
+    return {};
+  return fail(Code::kInvalid, "bad_query", fmt::format("the filter \"{}\" is empty", name),
+              "give it a value, or leave it out");
+}
+
 Result<std::vector<const fleet::Node*>> nodes_of_filter(const Request& request,
                                                         const fleet::Snapshot& fleet) {
+  if (auto ok = check_filter_has_value(request, "node"); !ok) return fail(ok.error());
   std::vector<const fleet::Node*> out;
   const std::string words = request.query_string("node");
   if (words.empty()) return out;

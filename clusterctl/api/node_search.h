@@ -16,7 +16,10 @@ namespace clusterctl::api {
 Result<Response> found_nodes_answer(const Request& request, const fleet::Snapshot& fleet,
                                     const std::function<Json(const fleet::Node&)>& view);
 
-// Returns the nodes that the parameter `node` names, or none if it is missing or empty.
+// Refuses a filter that is given without a value. Scripts act on what a list returns.
+Status check_filter_has_value(const Request& request, const std::string& name);
+
+// Returns the nodes that the parameter `node` names, or none if it is missing.
 Result<std::vector<const fleet::Node*>> nodes_of_filter(const Request& request,
                                                         const fleet::Snapshot& fleet);
 

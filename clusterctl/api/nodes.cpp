@@ -20,6 +20,7 @@
 #include "http/paging.h"
 #include "http/problem.h"
 #include "http/response_writer.h"
+#include "plan/empty_choice.h"
 #include "plan/plan.h"
 #include "plan/variable_rules.h"
 
@@ -48,6 +49,15 @@ Status known_word(const std::string& word, std::string_view what) {
               "known: " + join(fleet::all_words<Enum>(), ", "));
 }
 
+// Beside names, an empty filter widens nothing.
+Status check_node_filters(const Request& request) {
+  if (request.query.contains("names")) return {};
+  for (const char* name : {"lifecycle", "host_group", "presence", "capability", "selector"}) {
+    if (auto ok = check_filter_has_value(request, name); !ok) return ok;
+  }
+  return plan::check_excluded_values(request.query_string("selector"));
+}
+
 // The filters of a list, read once.
 struct Filter {
   bool any = false;  // at least one filter is set
@@ -65,6 +75,7 @@ struct Filter {
     if (auto ok = known_word<fleet::Presence>(f.presence, "presence"); !ok) return fail(ok.error());
     auto selector = fleet::Selector::parse(request.query_string("selector"));
     if (!selector) return fail(selector.error());
+    if (auto ok = check_node_filters(request); !ok) return fail(ok.error());
     f.selector = std::move(*selector);
     f.any = !f.lifecycle.empty() || !f.host_group.empty() || !f.presence.empty() ||
             !f.capability.empty() || !request.query_string("selector").empty();

@@ -16,6 +16,7 @@
 #include "fleet/input_checks.h"
 #include "fleet/problems.h"
 #include "fleet/selector.h"
+#include "plan/empty_choice.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -47,6 +48,10 @@ tl::unexpected<Error> bad_scope(std::string message, std::string hint) {
   return fail(Code::kInvalid, "bad_scope", std::move(message), std::move(hint));
 }
 
+tl::unexpected<Error> empty_scope() {
+  return bad_scope("the scope is empty", "give a selector or a host group, or leave it out");
+}
+
 Result<access::Scope> read_scope(const Json& body, const catalog::Catalog& catalog) {
   const auto given = get_object(body, "scope");
   if (!given) return fail(given.error());
@@ -62,8 +67,13 @@ Result<access::Scope> read_scope(const Json& body, const catalog::Catalog& catal
   }
   access::Scope out{trim(*selector), *group};
   // An unset variable in a script must not make a token for the whole fleet.
-  if (out.empty() && body.value("scope", Json()).is_object())
-    return bad_scope("the scope is empty", "give a selector or a host group, or leave it out");
+  if (out.empty() && body.value("scope", Json()).is_object()) return empty_scope();
+  for (const char* key : {"selector", "host_group"}) {
+    if (plan::has_empty_field(*given, key))
+      return bad_scope(fmt::format("\"{}\" of the scope is empty", key),
+                       "give it a value, or leave it out");
+  }
+  if (auto ok = plan::check_excluded_values(out.selector); !ok) return fail(ok.error());
   return out;
 }
 
@@ -80,7 +90,9 @@ Result<access::Grant> read_grant(const Json& body, const catalog::Catalog& catal
     }
     out.roles.add(*role);
   }
-  if (!out.scope.empty() && (out.roles.empty() || out.only_reads())) {
+  const bool takes_scope = !out.roles.empty() && !out.only_reads();
+  if (takes_scope && plan::has_empty_field(body, "scope")) return empty_scope();
+  if (!out.scope.empty() && !takes_scope) {
     return bad_scope("a scope limits what a token changes, so it needs a role that changes nodes",
                      "give the role operator, enroller or admin");
   }

@@ -16,6 +16,7 @@
 #include "fleet/selector.h"
 #include "fleet/words.h"
 #include "plan/context.h"
+#include "plan/empty_choice.h"
 #include "plan/kinds.h"
 #include "plan/plain_fields.h"
 #include "plan/request_fields.h"
@@ -292,6 +293,7 @@ Result<Request> parse_request(const Json& body) {
   }
   read_maintenance_fields(problems, body, r);
   if (problems.empty()) check_request_fields(problems, r);
+  if (problems.empty()) problems.take(check_choice_of_job(body, r));
   if (!problems.empty()) return problems.refuse("the request is refused");
   return r;
 }

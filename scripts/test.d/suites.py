@@ -27,7 +27,7 @@ SUITES = [
     Suite("tsan", "unit tests that have threads, with the thread sanitizer"),
     Suite("unit", "unit tests of the release build", fast="base fleet catalog plan job health store"),
     Suite("api", "the daemon and the CLI against a stand-in for ansible-playbook", "api/",
-          fast="""access adopt apply audit backup cli cluster_backup cluster_restore compat globals health import init jobs join maintenance
+          fast="""access adopt apply audit backup cli cluster_backup cluster_restore compat empty_values globals health import init jobs join maintenance
                   membership meta nodes page_files plan recover released_state rolling rotate service_upgrade tokens"""),
     Suite("web", "the page's types, lint and format; the page in Chromium", "web/"),
     Suite("roles", "static tests of roles and playbooks; plugins and modules", "unit-ansible/ roles/test_static.py", fast="* !static"),

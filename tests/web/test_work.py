@@ -181,6 +181,16 @@ def test_a_link_presets_nothing_unseen(page, cluster):
     page.lists(".command code", ["clusterctl node decommission w1 --force"])
 
 
+def test_a_link_with_an_empty_choice_plans_nothing(page, cluster):
+    page.open(cluster)
+    for choice in ("nodes=", "nodes=+", "nodes=,", "host_group=", "selector=", "services="):
+        page.go("/?do=update&" + choice)
+        page.find(".refusal")
+        assert not page.texts("dialog button.first"), choice
+        page.press(Keys.ESCAPE)
+        page.lacks("dialog[open]")
+
+
 LINKS = {
     "commission": "nodes=spare&host_group=service-worker", "check": "nodes=spare", "maintenance-enter": "nodes=w1&for=2h&reason=it's+the+fan",
     "maintenance-exit": "nodes=w2", "drain": "nodes=w1&max_unavailable=2", "activate": "nodes=w1", "pause": "nodes=w1", "verify": "",

@@ -168,5 +168,6 @@ interface Form {
   phase: "incomplete" | "planning" | "planned" | "refused" | "starting";
   preview?: Preview;
   problem?: Problem;
+  emptyInLink: string[];
   idempotencyKey: string;
 }

@@ -34,6 +34,7 @@ class FleetPlan : public Command {
     o.flag("--prune", prune_,
            "decommission and remove nodes that are not in the inventory; this deletes their "
            "containers and volumes, unless you pass --level membership");
+    o.flag("--end-cluster", end_cluster_, "let --prune remove every commissioned node");
     o.value("--level", "LEVEL", level_,
             "for decommissions: membership keeps containers and volumes; state (default), packages "
             "and images delete them")
@@ -86,6 +87,7 @@ class FleetPlan : public Command {
       body["changes"] = {{"nodes", std::move(list)}};
     }
     if (prune_) body["prune"] = true;
+    if (end_cluster_) body["end_cluster"] = true;
     if (records_) body["work"] = false;
     if (!records_) body["look"] = true;
     Json options = Json::object();
@@ -137,7 +139,7 @@ class FleetPlan : public Command {
   bool downtime_ = false;
   std::optional<int64_t> revision_, max_failures_;
   bool prune_ = false, records_ = false, outage_ = false, force_ = false, own_machine_ = false;
-  bool keep_existing_ = false;
+  bool keep_existing_ = false, end_cluster_ = false;
 };
 
 class PlanCommand final : public FleetPlan {

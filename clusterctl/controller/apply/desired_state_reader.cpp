@@ -39,7 +39,7 @@ Json resolve_known(const Json& vars, const std::map<std::string, Json>& values) 
 Result<PlanRequest> read_plan_request(const Json& body) {
   if (auto ok = check_keys(body,
                            {"document", "changes", "to_revision", "job", "prune", "work", "options",
-                            "dry_run", "look"},
+                            "dry_run", "look", "end_cluster"},
                            "a plan request");
       !ok)
     return fail(ok.error());
@@ -67,14 +67,16 @@ Result<PlanRequest> read_plan_request(const Json& body) {
                 "give exactly one of them");
   }
   const auto prune = get_bool(body, "prune"), work = get_bool(body, "work", true),
-             dry_run = get_bool(body, "dry_run"), look = get_bool(body, "look");
-  for (const auto* flag : {&prune, &work, &dry_run, &look}) {
+             dry_run = get_bool(body, "dry_run"), look = get_bool(body, "look"),
+             end_cluster = get_bool(body, "end_cluster");
+  for (const auto* flag : {&prune, &work, &dry_run, &look, &end_cluster}) {
     if (!*flag) return fail(flag->error());
   }
   auto options = get_object(body, "options");
   if (!options) return fail(options.error());
   if (auto ok = check_keys(*options, plan::kStepOptions, "options"); !ok) return fail(ok.error());
   out.prune = *prune;
+  out.end_cluster = *end_cluster;
   out.work = *work;
   out.dry_run = *dry_run;
   if (out.dry_run && out.job.is_object()) out.job["dry_run"] = true;
@@ -208,7 +210,7 @@ Status DesiredStateReader::read_node(NodeEntry& entry, plan::DesiredFleet& out) 
 }
 
 Status DesiredStateReader::read_globals(const Json& source, bool changes, plan::DesiredFleet& out) {
-  if (!source.contains("globals")) return {};
+  if (!source.contains("globals") || source["globals"].is_null()) return {};
   auto globals = get_object(source, "globals");
   if (!globals) return fail(globals.error());
   if (auto ok = ansible::check_var_names(*globals, "globals"); !ok) return ok;

@@ -20,6 +20,7 @@ struct PlanRequest {
   Json document, changes, job;  // null: not given
   std::optional<uint64_t> revision;
   bool prune = false, work = true, dry_run = false, look = false;
+  bool end_cluster = false;  // `prune` may remove every node
   Json options = Json::object();
 };
 // Requires exactly one of "document", "changes", "to_revision" and "job".

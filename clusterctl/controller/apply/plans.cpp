@@ -19,6 +19,7 @@
 #include "controller/vars/secrets.h"
 #include "controller/vars/unknown_words.h"
 #include "fleet/node.h"
+#include "fleet/problems.h"
 #include "plan/difference.h"
 #include "plan/kinds.h"
 #include "plan/plan.h"
@@ -105,12 +106,45 @@ Status limit_preview(Core& core, const Caller& caller, plan::Difference& d) {
   return Permission(caller, *edit.fleet(), core.catalog()).check_change(edit.change);
 }
 
+// A query that has found nothing gives a document without nodes.
+Status check_pruning_document(const PlanRequest& request) {
+  if (!request.prune || request.end_cluster || request.document.is_null()) return {};
+  if (request.document.contains("nodes") && !request.document["nodes"].empty()) return {};
+  return fail(Code::kInvalid, "no_nodes",
+              "the document lists no nodes, so \"prune\" would remove all of them",
+              "list the nodes to keep; to end the cluster, add \"end_cluster\": true");
+}
+
+// The inventory of another site, or a revision from before the first node, keeps no member either.
+Status check_cluster_stays(const PlanRequest& request, const fleet::Snapshot& fleet,
+                           const plan::Difference& d) {
+  if (!request.prune || request.end_cluster) return {};
+  std::set<std::string> removed;
+  for (const plan::Step& step : d.steps) {
+    if (plan::kind_of(step.request.kind).joins) return {};
+    if (step.removes) removed.insert(step.plan.targets.begin(), step.plan.targets.end());
+  }
+  if (removed.empty()) return {};
+  for (const auto& [id, node] : fleet.nodes) {
+    if (fleet::is_commissioned(node) && !removed.contains(id)) return {};
+  }
+  fleet::Problems problems;
+  problems.add(Code::kConflict,
+               Problem{"prunes_all",
+                       "pruning would remove every commissioned node",
+                       "list the nodes to keep; to end the cluster, add --end-cluster",
+                       "",
+                       {"end_cluster"}});
+  return problems.refuse("nothing is changed");
+}
+
 }  // namespace
 
 Result<Json> Plans::create(const Json& body, const Caller& caller, Idempotency* idempotency) {
   auto request = read_plan_request(body);
   if (!request) return fail(request.error());
   if (auto ok = check_may_plan(caller, *request); !ok) return fail(ok.error());
+  if (auto ok = check_pruning_document(*request); !ok) return fail(ok.error());
   const std::string digest = request_digest("POST /v1/plans", body);
   if (idempotency && !idempotency->key.empty()) {
     // This comes before planning, which would find nothing to do after the plan was applied.
@@ -141,6 +175,7 @@ Result<Json> Plans::create(const Json& body, const Caller& caller, Idempotency* 
     values = reader.take_values();
     auto d = difference_to(core_, *now, *wanted, stored.new_ids);
     if (!d) return fail(d.error());
+    if (auto ok = check_cluster_stays(*request, *now->fleet, *d); !ok) return fail(ok.error());
     if (auto ok = limit_preview(core_, caller, *d); !ok) return fail(ok.error());
     if (auto ok = foresee_steps(core_, request->look, *d); !ok) return fail(ok.error());
     for (Problem& warning : reader.take_warnings()) d->warnings.push_back(std::move(warning));

@@ -6,11 +6,12 @@ import { refreshNow } from "../daemon/sync.js";
 import { redraw, state } from "../state.js";
 import { someNames } from "../text.js";
 import { ACTIONS } from "./actions.js";
-import { FIELDS, parseInput } from "./fields.js";
+import { badInput, FIELDS, parseInput } from "./fields.js";
 import { job } from "./methods.js";
 
 const TYPING_PAUSE_MS = 300;
 const TARGETS = ["nodes", "job", "check", "adoption"];
+const CHOICES = ["nodes", "selector", "host_group", "services", "bmcs"];
 
 /** @type {Form | null} */
 let form = null;
@@ -45,6 +46,7 @@ export function currentForm() {
     action,
     input: Object.fromEntries(preset.map(key => [key, query[key]])),
     shown: new Set(shown.flat().filter(key => !TARGETS.includes(key) || asksFor(action, key))),
+    emptyInLink: CHOICES.filter(key => query[key]?.trim() === ""),
     phase: "planning",
     idempotencyKey: "",
   };
@@ -73,10 +75,20 @@ function refuse(open, problem) {
   if (problem.status === 401) refreshNow();
 }
 
+/**
+ * A link with an empty choice must not plan the work for all nodes.
+ * @param {Form} open
+ */
+function checkChoice({ input, emptyInLink }) {
+  const empty = !input.nodes?.trim() && emptyInLink.find(key => !input[key]?.trim());
+  if (empty) throw badInput(`The link has no value for “${empty}”`, "select nodes in the list");
+}
+
 /** @param {Form} open */
 async function plan(open) {
   const asked = open.idempotencyKey;
   try {
+    checkChoice(open);
     const preview = await (open.action.method ?? job).preview(open.kind, parseInput(open.input));
     if (asked !== open.idempotencyKey) return;
     Object.assign(open, { phase: "planned", preview, problem: undefined });

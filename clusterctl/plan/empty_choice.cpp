@@ -1,0 +1,54 @@
+#include "plan/empty_choice.h"
+
+#include <fmt/format.h>
+
+#include "base/strings.h"
+#include "fleet/input_checks.h"
+#include "plan/kinds.h"
+
+namespace clusterctl::plan {
+
+bool is_blank_choice(std::string_view text) {
+  return text.find_first_not_of(", \t\r\n") == std::string_view::npos;
+}
+
+bool has_empty_field(const Json& object, std::string_view key) {
+  const auto value = object.find(key);
+  if (value == object.end()) return false;
+  return value->is_string() ? is_blank_choice(value->get_ref<const std::string&>())
+                            : value->is_null();
+}
+
+Status check_excluded_values(std::string_view selector) {
+  for (const std::string& piece : split(selector, ',')) {
+    const std::string term = trim(piece);
+    if (!term.ends_with('=') || term.find('=') + 1 != term.size()) continue;
+    if (!trim(term.substr(0, term.size() - 1)).ends_with('!')) continue;
+    return fail(Code::kInvalid, "bad_selector",
+                fmt::format("the condition {} has no value", fleet::shown(term)),
+                "give the value to exclude, or write !key for the nodes without that label");
+  }
+  return {};
+}
+
+Status check_choice_of_job(const Json& body, const Request& request) {
+  if (!request.nodes.empty() || !request.from.empty()) return {};
+  const Kind& kind = kind_of(request.kind);
+  const bool chooses_nodes = kind.targets == Targets::kNodes && !kind.adopts;
+  const struct {
+    const char *key, *code;
+    bool chooses;
+  } fields[] = {{"nodes", "no_nodes", chooses_nodes},
+                {"selector", "no_nodes", chooses_nodes},
+                {"host_group", "no_nodes", chooses_nodes},
+                {"services", "no_services", kind.takes.has(Field::kServices)},
+                {"bmcs", "bad_bmc", kind.takes.has(Field::kBmcs)}};
+  for (const auto& field : fields) {
+    if (!field.chooses || !has_empty_field(body, field.key)) continue;
+    return fail(Code::kInvalid, field.code, fmt::format("\"{}\" is empty", field.key),
+                "give it a value, or leave it out");
+  }
+  return check_excluded_values(request.selector);
+}
+
+}  // namespace clusterctl::plan
