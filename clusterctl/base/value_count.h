@@ -1,5 +1,5 @@
-// Counts the values of a text before it is parsed, because a parsed value takes up to a hundred
-// times the bytes of its text. Nothing is allocated. Pure; any thread.
+// Counts the values of a text before it is parsed, without allocating memory.
+// A parsed value takes many times the bytes of its text. Pure; any thread.
 #pragma once
 
 #include <string_view>

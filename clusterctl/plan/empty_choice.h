@@ -1,5 +1,5 @@
-// Refuses an empty value where leaving the field out would choose more nodes. Such a value usually
-// comes from an unset variable, or from a query that found nothing. Pure; any thread.
+// Refuses an empty value where leaving the field out would choose more nodes.
+// Such a value usually comes from a variable that a script has not set. Pure; any thread.
 #pragma once
 
 #include <string_view>
