@@ -119,7 +119,7 @@ PARTS = [
     Part("lab-sites", "lab", "lab", 14, "no Internet; slices; the stack on used machines",
          "lab/test_offline.py lab/test_slices.py lab/test_open_stack_lived.py", covers=STACK + " roles/slices/"),
     Part("lab-debian-13", "lab", "lab", 10, "a living cluster goes from Debian 12 to 13", "lab/test_release_upgrade.py", covers="*Debian *patch *upgrade"),
-    Part("lab-other", "lab", "lab", 20, "the tutorial, Vagrant, a newer Ansible and the rest", "lab/", covers=CLUSTER + " docs/tutorial.md"),
+    Part("lab-other", "lab", "lab", 20, "the tutorial, Vagrant and the rest", "lab/", covers=CLUSTER + " docs/tutorial.md"),
 ]
 
 
