@@ -111,7 +111,7 @@ def includes_follow_the_edges(top):
         for line, ours, _ in includes(text):
             if not ours:
                 continue
-            if not (top / ours).is_file():
+            if ".." in ours or not (top / ours).is_file():
                 yield f'{name}:{line}: "{ours}" is not a header of a room (write the path from clusterctl/)'
             elif room and ours.split("/")[0] not in [room, *declared[room]]:
                 yield f"{name}:{line}: {room} must not include {ours}"
@@ -209,6 +209,7 @@ PLANTED = [
     (includes_follow_the_edges, {"fleet/node.h": '#include "store/store.h"\n', "store/store.h": ""}, "fleet/node.h:1: fleet must not include"),
     (includes_follow_the_edges, {"base/error.h": '\n  # include "fleet/node.h"\n'}, "base/error.h:2: base must not include"),
     (includes_follow_the_edges, {"store/sqlite_store.cpp": '#include "sqlite_store_db.h"\n'}, "not a header of a room"),
+    (includes_follow_the_edges, {"base/error.h": '#include "base/../fleet/node.h"\n'}, "not a header of a room"),
     (includes_follow_the_edges, {"garage/x.cpp": ""}, "not declared"),
     (folders_keep_their_order, {"controller/state/edit.h": '#include "controller/jobs/jobs.h"\n'}, "state comes before controller/jobs/jobs.h"),
     (folders_keep_their_order, {"cli/garage/x.cpp": ""}, "no place in the order"),

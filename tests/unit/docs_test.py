@@ -26,7 +26,8 @@ def test_requirements_have_ids_of_their_own_and_an_answer():
 
 def test_every_package_is_explained():
     text = (TOP / "scripts/setup").read_text()
-    packages = " ".join(re.sub(r"#.*", "", block) for block in re.findall(r"^\w+=\(([^)]*)\)", text, re.M)).split()
+    lists = re.findall(r"(?:^\w+|\w\+)=\(([^)]*)\)", re.sub(r"(?m)(^| )#.*", "", text), re.M)
+    packages = [word for word in " ".join(lists).split() if "$" not in word]
     known = set(re.findall(r"[\w.+-]+", (TOP / "docs/dependencies.md").read_text()))
     assert len(packages) > 20
     assert not set(packages) - known

@@ -5,7 +5,9 @@ import pathlib
 import re
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
-ROOMS = ["access", "api", "base", "controller", "http", "job", "plan", "fleet", "ansible", "store", "notify", "health", "lead"]
+# All other sources are read, so that a new room or file is checked from its first day.
+NOT_READ = ("api/compat/", "backup/", "catalog/", "cli/", "client/", "inventory/", "look/", "monitor/", "run/", "scan/",
+            "daemon.cpp", "daemon_config.cpp", "daemon_moves.cpp", "installation.cpp", "serve_arguments.cpp")
 WORD = r'"([a-z]+(?:_[a-z0-9]+)*)"'
 # What these say reaches nobody by its code: it is read at start, or becomes the text of a failed run. Nor does what contiv's routes say
 # (api/compat): those answer text.
@@ -57,12 +59,11 @@ def codes_of_text(text):
 
 def codes_of_sources():
     found = collections.defaultdict(set)
-    for room in ROOMS:
-        for path in sorted((TOP / "clusterctl" / room).rglob("*")):
-            name = path.relative_to(TOP / "clusterctl").as_posix()
-            if path.suffix in (".h", ".cpp") and name not in TEXT_ONLY and not name.startswith("api/compat/"):
-                for word, status in codes_of_text(re.sub(r"(?<![:\"])//[^\n]*", "", path.read_text())):
-                    found[word].add(status)
+    for path in sorted((TOP / "clusterctl").rglob("*")):
+        name = path.relative_to(TOP / "clusterctl").as_posix()
+        if path.suffix in (".h", ".cpp") and name not in TEXT_ONLY and not name.startswith(NOT_READ):
+            for word, status in codes_of_text(re.sub(r"(?<![:\"])//[^\n]*", "", path.read_text())):
+                found[word].add(status)
     for statuses in found.values():
         statuses.discard("500")  # the client is told `internal`
     return {word: statuses for word, statuses in found.items() if statuses and word not in AT_START}
