@@ -30,7 +30,8 @@ SUITES = [
           fast="""access adopt apply audit backup cli cluster_backup cluster_restore compat empty_values globals health import init jobs join maintenance
                   membership meta nodes page_files plan recover released_state rolling rotate service_upgrade tokens"""),
     Suite("web", "the page's types, lint and format; the page in Chromium", "web/"),
-    Suite("roles", "static tests of roles and playbooks; plugins and modules", "unit-ansible/ roles/test_static.py", fast="* !static"),
+    Suite("roles", "static tests of roles and playbooks; plugins and modules", "unit-ansible/ roles/test_static.py",
+          fast="* !bmc_protocols !bmc_rules !bundle !ca !check_doors !events !packages !packing !turns"),
     Suite("fuzz", "each fuzz target for a few seconds, with the sanitizers of asan", "fuzz/"),
 ]
 
