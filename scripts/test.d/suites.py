@@ -21,7 +21,7 @@ class Suite(NamedTuple):
 SUITES = [
     Suite("tour", "the life of one cluster with Debian 13, under request load", "tour/", release="trixie"),
     Suite("lint", "all linters; tests of the architecture, the manual and this runner", "unit/"),
-    Suite("lab", "commissions and decommissions on real nodes", "lab/ contract/", fast="*"),
+    Suite("lab", "commissions and decommissions on real nodes", "lab/ contract/", fast="product"),
     Suite("trixie", "Debian 13 nodes and their Ansible: a drain; tests of the lab itself", "lab/test_rolling.py lab/test_lab.py"),
     Suite("asan", "unit tests with the address and undefined-behaviour sanitizers"),
     Suite("tsan", "unit tests that have threads, with the thread sanitizer"),
