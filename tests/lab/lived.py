@@ -5,7 +5,7 @@ import real_cluster
 SETTINGS = '{"default-address-pools": [{"base": "192.168.240.0/21", "size": 24}], "no-new-privileges": true, "log-opts": {"max-size": "7m"}}'
 ENGINE = """set -e
 export DEBIAN_FRONTEND=noninteractive
-apt-get install -qy --no-install-recommends docker.io >/dev/null
+apt-get install -qy --no-install-recommends docker.io '?exact-name(docker-cli)?version(.)' >/dev/null
 systemctl enable -q --now containerd docker.socket docker
 """
 LIFE = """set -e

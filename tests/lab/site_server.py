@@ -1,4 +1,4 @@
-"""A lab node that is no member of the cluster, and serves a package archive and S3 to it.
+"""A lab node that is no member of the cluster, and serves a package archive, files and S3 to it.
 
 A "newer" package is Debian's own with a higher version. The engine's program gets that number too, and may be made to fail.
 """
@@ -26,6 +26,13 @@ dpkg-deb -Znone -b /srv/tree ${name}_$version.deb >/dev/null; rm -r /srv/tree
 """
 INDEX = ("cd /srv/archive && apt-ftparchive --db /srv/index.db packages . >Packages && rm -f Release && "
          "apt-ftparchive -o APT::FTPArchive::Release::Label=Lab-Security release . >/srv/Release && mv /srv/Release .")
+# Like that of many sites, this authority lacks the extension keyUsage.
+HTTPS = """
+set -e; cd /srv; key='-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes'
+openssl req -x509 $key -subj /CN=site -keyout ca.key -out ca.crt
+openssl req -x509 $key -subj /CN=files -CA ca.crt -CAkey ca.key -addext subjectAltName=IP:{0} -keyout files.key -out files.crt
+systemd-run --unit files --working-directory /srv/files openssl s_server -quiet -WWW -accept {0}:443 -key /srv/files.key -cert /srv/files.crt
+"""
 S3_KEYS = {"accessKey": "lab", "secretKey": "only-for-the-lab"}
 
 
@@ -74,6 +81,14 @@ class Site:
         self.lab.feed(self.node, "cat >/srv/tree/DEBIAN/postinst && chmod 755 /srv/tree/DEBIAN/postinst", f"#!/bin/sh\n{script}\n".encode())
         self.sh(f"dpkg-deb -b /srv/tree /srv/archive/{name}_{version}.deb && rm -r /srv/tree")
         self.publish()
+
+    def serve_by_https(self, path, *nodes):
+        """Serves one file with a certificate that these nodes trust, and returns its URL."""
+        self.lab.feed(self.node, f"mkdir -p /srv/files && cat >/srv/files/{path.name}", path.read_bytes())
+        self.sh(HTTPS.format(self.address))
+        for node in nodes:
+            self.lab.feed(node, "cat >/usr/local/share/ca-certificates/site.crt && update-ca-certificates", self.sh("cat /srv/ca.crt").encode())
+        return f"https://{self.address}/{path.name}"
 
     def serve_s3(self):
         """Starts SeaweedFS, and returns the registry's settings for it."""

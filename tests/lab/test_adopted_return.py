@@ -2,6 +2,7 @@
 
 import pytest
 
+import lived
 import product
 from real_cluster import give_image, swarm
 
@@ -13,7 +14,7 @@ controller = product.running_controller(imported=False)
 
 def test_its_commission_deletes_none_of_its_volumes(lab, c):
     for node in ("node1", "node2"):
-        lab.sh(node, "apt-get -qq install -y --no-install-recommends docker.io && systemctl start docker")
+        lab.sh(node, lived.ENGINE)
     lab.sh("node1", "docker swarm init --advertise-addr " + lab.address("node1"))
     lab.sh("node2", f"docker swarm join --token {lab.sh('node1', 'docker swarm join-token -q worker')} {lab.address('node1')}:2377")
     c.cli("cluster", "adopt", lab.address("node1"), "--yes")

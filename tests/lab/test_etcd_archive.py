@@ -3,20 +3,16 @@
 The archives hold Debian's programs in the layout of etcd's releases. The newer one has another version number in its programs.
 """
 
-import hashlib
-import io
 import json
-import tarfile
 
 import pytest
 
 import product
+from etcd_archives import HOME, pack, program
 
 pytestmark = pytest.mark.full
 
 NODES = ["node1", "node2"]
-HOME = "/usr/local/libexec/clusterctl-etcd"
-DOWNLOAD = "cd $(mktemp -d) && apt-get -qq download etcd-server etcd-client 2>/dev/null && for p in *.deb; do dpkg-deb -x $p .; done && pwd"
 OPERATORS = "#!/bin/sh\nexit 3"
 CTL = "set -a; . /etc/etcd/etcdctl.env; etcdctl "
 
@@ -27,27 +23,11 @@ controller = product.running_controller()
 @pytest.fixture(scope="module", name="releases")
 def packed_releases(lab, tmp_path_factory):
     """Returns the value for etcd_archive, and the checksums of an older and a newer version."""
-    folder, unpacked = tmp_path_factory.mktemp("archives"), lab.sh("node1", DOWNLOAD)
-    old = lab.sh("node1", f"{unpacked}/usr/bin/etcd --version").split()[2]
-    programs = {name: lab.feed("node1", f"cat {unpacked}/usr/bin/{name}", b"") for name in ("etcd", "etcdctl")}
-    checksums = {}
-    for version in (old, "%s.%d" % (old.rpartition(".")[0], int(old.rpartition(".")[2]) + 1)):
-        path = folder / f"etcd-v{version}.tar.gz"
-        with tarfile.open(path, "w:gz", compresslevel=1) as archive:
-            for name, data in programs.items():
-                member = tarfile.TarInfo(f"etcd-v{version}-linux-amd64/{name}")
-                member.size = len(data)
-                archive.addfile(member, io.BytesIO(data.replace(old.encode(), version.encode())))
-        checksums[version] = hashlib.sha256(path.read_bytes()).hexdigest()
-    return f"{folder}/etcd-v{{version}}.tar.gz", checksums
+    return pack(lab, tmp_path_factory.mktemp("archives"), 2)
 
 
 def set_globals(c, **variables):
     c.cli("global", "set", "-e", json.dumps(variables))
-
-
-def program(lab, node):
-    return lab.sh(node, "readlink /proc/$(systemctl show -p MainPID --value etcd)/exe")
 
 
 def test_a_wrong_checksum_is_refused_before_anything_is_installed(lab, c, releases):

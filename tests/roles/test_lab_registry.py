@@ -13,13 +13,13 @@ IMAGE = PLACE + "/box:1"
 SET_UP = f"""
 set -e
 echo "$1 registry.lab" >>/etc/hosts
-DEBIAN_FRONTEND=noninteractive apt-get -qy install --no-install-recommends docker-registry openssl >/dev/null 2>&1
+DEBIAN_FRONTEND=noninteractive apt-get -qy install --no-install-recommends apache2-utils docker-registry openssl >/dev/null 2>&1
 cd /etc/docker/registry
 openssl req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=lab -keyout ca.key -out ca.pem 2>/dev/null
 openssl req -newkey rsa:2048 -nodes -subj /CN=registry -keyout key.pem -out csr.pem 2>/dev/null
 printf 'subjectAltName=DNS:registry.lab\\n' >ext
 openssl x509 -req -in csr.pem -CA ca.pem -CAkey ca.key -CAcreateserial -days 2 -extfile ext -out cert.pem 2>/dev/null
-python3 -W ignore -c "import crypt; print('{USER}:' + crypt.crypt('{PASSWORD}', crypt.mksalt(crypt.METHOD_BLOWFISH)))" >users
+echo '{PASSWORD}' | htpasswd -ciB users {USER}
 cat >config.yml <<'END'
 version: 0.1
 storage: {{filesystem: {{rootdirectory: /var/lib/docker-registry}}}}

@@ -3,10 +3,11 @@
 import time
 
 import pytest
+import repetitions
 from vip_lab import (MANAGERS, UNIT, WATCHDOG, alone, answering, converge, everywhere, fixtures, holder, holders, moved, others, seconds_until, settled,
                      timed_silence, vip)
 
-ROUNDS = 3
+ROUNDS = repetitions.rounds(1, 3)
 
 founded, ucarp = fixtures("moves")
 

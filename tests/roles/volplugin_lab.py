@@ -18,6 +18,7 @@ POLICY = {"backends": {"crud": "", "mount": "nfs", "snapshot": ""}, "driver": {}
 ONLY = {"clusterctl_only_services": ["volplugin"]}
 # The role asks whether the server of a share answers, before the driver mounts it.
 SERVER = "[Service]\nExecStart=/usr/bin/python3 -m http.server -b 127.0.0.1 -d /srv 2049\n[Install]\nWantedBy=multi-user.target\n"
+SERVE_SHARE = f"mkdir -p {SHARE_FOLDER}; printf '{SERVER}' >/etc/systemd/system/nfs-server.service; systemctl enable -q --now nfs-server"
 
 until = Product.until
 
@@ -37,7 +38,7 @@ class Volplugin(Lab):
         self.hosts = {name + self.domain: values for name, values in self.hosts.items()}
         self.groups = {group: [name + self.domain for name in names] for group, names in self.groups.items()}
         for node in self.hosts:
-            self.on(node, f"mkdir -p {SHARE_FOLDER}; printf '{SERVER}' >/etc/systemd/system/nfs-server.service; systemctl enable -q --now nfs-server")
+            self.on(node, SERVE_SHARE)
 
     def lab(self, *arguments, check=True):
         return super().lab(*arguments[:1], *(node.removesuffix(self.domain) for node in arguments[1:2]), *arguments[2:], check=check)

@@ -1,0 +1,178 @@
+"""The modules that read and write a swarm's private files run against each of Debian's Docker engines. Every swarm has autolock."""
+
+import contextlib
+import functools
+import hashlib
+import itertools
+import json
+import shutil
+
+import pytest
+
+import debian_engines
+from bare_engines import Machine, Switch, until
+
+pytestmark = pytest.mark.full
+
+VERSIONS = list(debian_engines.RELEASES)
+# With this interval, the swarm's state lies partly in a snapshot and partly in the log.
+FOUND = """
+docker swarm init --advertise-addr eth0 --autolock --default-addr-pool 10.40.0.0/16 --data-path-port 4790 --task-history-limit 3 --snapshot-interval 10
+echo sesame | docker secret create word -
+echo hello | docker config create page -
+docker network create -d overlay inner
+docker service create --detach --no-resolve-image --replicas 0 --network inner --secret word --config page --name web localhost/box:1
+"""
+
+
+@pytest.fixture(scope="module", name="programs")
+def unpacked_engines(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("engines")
+    yield functools.cache(lambda version: debian_engines.unpack(version, folder / version))
+    shutil.rmtree(folder)
+
+
+@pytest.fixture(name="start")
+def machines(programs, tmp_path):
+    """Yields a function that starts another machine with an engine of the given version."""
+    with contextlib.ExitStack() as stack:
+        switch, numbers = Switch(), itertools.count(1)
+        stack.callback(switch.switch_off)
+
+        def start(version):
+            number = next(numbers)
+            machine = Machine(tmp_path / f"node{number}", programs(version), f"192.0.2.{number}")
+            stack.callback(shutil.rmtree, machine.folder / "lib")
+            stack.callback(machine.switch_off)
+            switch.connect(machine)
+            machine.restart_engine()
+            return machine
+
+        yield start
+
+
+def unlock_key(manager):
+    return manager.sh("docker swarm unlock-key -q")
+
+
+def found(manager):
+    manager.sh(FOUND)
+    return unlock_key(manager)
+
+
+def members(manager):
+    return sorted(manager.sh("docker node ls --format '{{.Status}} {{.ManagerStatus}}'", check=False).splitlines())
+
+
+def join(machine, manager):
+    machine.sh(f"docker swarm join --token {manager.sh('docker swarm join-token -q manager')} {manager.address}:2377")
+    until(lambda: members(machine) == ["Ready Leader", "Ready Reachable"], "the swarm has two managers")
+
+
+def get(manager, path):
+    """All engines are asked in the same version of the API, so that their answers can be compared."""
+    return json.loads(manager.sh("curl -sSf --unix-socket /run/docker.sock http://engine/v1.41" + path))
+
+
+def content(manager):
+    swarm = get(manager, "/swarm")
+    return {"swarm": {name: swarm[name] for name in ("ID", "Spec", "TLSInfo", "DefaultAddrPool", "DataPathPort")}, "unlock key": unlock_key(manager),
+            "networks": {one["Id"]: one["IPAM"]["Config"] for one in get(manager, "/networks") if one["Scope"] == "swarm"},
+            **{path: {one["ID"]: one["Spec"] for one in get(manager, path)} for path in ("/services", "/secrets", "/configs")}}
+
+
+def restart_and_unlock(manager, key):
+    manager.module("swarm_rotation", step="confirm-unlock-key", unlock_key=key)
+    manager.restart_engine()
+    assert manager.state() == "locked"
+    manager.module("clusterctl_swarm", op="unlock", unlock_key=key)
+    manager.module("swarm_rotation", step="find-leader")
+
+
+def rotate_ca(manager):
+    old = manager.module("swarm_rotation", step="read-ca")["report"]["replaces"]
+    manager.module("swarm_rotation", step="renew-ca", replaces=old)
+    assert manager.module("swarm_rotation", step="confirm-ca", replaces=old)["report"]["complete"]
+
+
+def save(manager, **arguments):
+    path = manager.module("swarm_data", op="save", **arguments)["path"]
+    return (manager.folder / path.removeprefix("/var/")).read_bytes()
+
+
+def restore(machine, archive, **arguments):
+    path = machine.folder / "swarm.tar.gz"
+    path.write_bytes(archive)
+    return machine.module("swarm_data", op="restore", archive=str(path), sha256=hashlib.sha256(archive).hexdigest(), address=machine.address, **arguments)
+
+
+@pytest.mark.parametrize("saved_by, restored_by", [*zip(VERSIONS, VERSIONS), *itertools.pairwise(VERSIONS)])
+def test_a_restore_at_another_address_keeps_everything_and_takes_a_new_manager(start, saved_by, restored_by):
+    old, new = start(saved_by), start(restored_by)
+    key = found(old)
+    rotate_ca(old)
+    old.sh("ls /var/lib/docker/swarm/raft/snap-v3-encrypted/*.snap; echo last | docker config create newest -")
+    before, archive = content(old), save(old)
+    old.switch_off()
+    restore(new, archive)
+    assert content(new) == before and [node["ManagerStatus"]["Addr"] for node in get(new, "/nodes")] == [new.address + ":2377"]
+    assert not restore(new, archive)["changed"]
+    restart_and_unlock(new, key)
+    second = start(restored_by)
+    join(second, new)
+    assert content(second) == before
+
+
+def test_an_older_engine_refuses_a_restore_and_stays_empty(start):
+    old, new = start(VERSIONS[-1]), start(VERSIONS[-2])
+    found(old)
+    archive = save(old)
+    old.switch_off()
+    assert "docker_version" in restore(new, archive, check=False)["msg"]
+    assert new.state() == "inactive" and new.sh("ls -A /var/lib/docker/swarm") == ""
+
+
+@pytest.mark.parametrize("state", ["running", "locked"])
+@pytest.mark.parametrize("version", VERSIONS)
+def test_a_forced_recovery_keeps_everything_and_the_lock(start, version, state):
+    lost, survivor = start(version), start(version)
+    key = found(lost)
+    join(survivor, lost)
+    before = content(survivor)
+    if state == "locked":
+        survivor.restart_engine()
+    lost.switch_off()
+    given = {"address": survivor.address, "unlock_key": key}
+    standing = survivor.module("swarm_recovery", op="assess", **given)["standing"]
+    assert (standing["state"], standing["has_data"], standing["leader"], standing.get("problem")) == (state, True, False, None)
+    assert "forced a new cluster" in survivor.module("swarm_recovery", op="force", **given)["changes"]
+    assert content(survivor) == before and not survivor.module("swarm_recovery", op="force", **given)["changed"]
+    restart_and_unlock(survivor, key)
+    assert content(survivor) == before
+    survivor.sh("echo later | docker config create later -")
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+def test_the_files_of_a_locked_manager_are_restored_only_with_its_key(start, version):
+    old, new = start(version), start(version)
+    key, before = found(old), content(old)
+    old.restart_engine()
+    archive = save(old, cold=True)
+    old.switch_off()
+    assert restore(new, archive, unlock_key="SWMKEY-1-" + "A" * 43, check=False)["failed"] and new.state() == "inactive"
+    restore(new, archive, unlock_key=key)
+    assert content(new) == before
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+def test_rotations_replace_the_tokens_the_ca_and_the_unlock_key(start, version):
+    manager = start(version)
+    old_key, before = found(manager), get(manager, "/swarm")
+    manager.module("swarm_rotation", step="renew-tokens")
+    assert not set(get(manager, "/swarm")["JoinTokens"].values()) & set(before["JoinTokens"].values())
+    rotate_ca(manager)
+    assert get(manager, "/swarm")["TLSInfo"]["TrustRoot"] != before["TLSInfo"]["TrustRoot"]
+    key = manager.module("swarm_rotation", step="renew-unlock-key", replaces=hashlib.sha256(old_key.encode()).hexdigest())["key"]
+    assert key != old_key
+    restart_and_unlock(manager, key)
+    assert content(manager)["swarm"]["Spec"] == dict(before["Spec"], CAConfig=dict(before["Spec"]["CAConfig"], ForceRotate=1))
