@@ -67,6 +67,9 @@ PARTS = [
     Part("roles-vendors", "roles", "role_nodes", 15, "MKE and MSR: slow, from a mirror, backed up", "roles/test_lab_vendors.py", covers=VENDORS),
     Part("roles-volplugin", "roles", "role_nodes", 20, "volplugin", "roles/test_lab_volplugin.py roles/test_lab_volplugin_life.py",
          covers="roles/volplugin/ tests/doubles/volplugin"),
+    Part("roles-engines", "roles", "roles", 5, "the swarm's files with Docker 20.10, 26 and 28", "roles/test_swarm_files.py",
+         covers="roles/swarm/ roles/etcd/module_utils/etcd_wal roles/etcd/module_utils/etcd_data playbooks/plugins/module_utils/"),
+    Part("roles-13", "roles", "role_nodes", 2, "Debian 13: an existing registry", "roles/test_lab_registry.py", covers="roles/registry/", release="trixie"),
     Part("roles-other", "roles", "role_nodes", 18, "engine, registry and the rest", "roles/",
          covers="roles/base/ roles/docker/ roles/registry roles/distribution/"),
     Part("lab-product", "lab", "lab", 17, "the life of one cluster; the lab itself", "lab/test_product.py lab/test_lab.py",
@@ -119,6 +122,12 @@ PARTS = [
     Part("lab-sites", "lab", "lab", 14, "no Internet; slices; the stack on used machines",
          "lab/test_offline.py lab/test_slices.py lab/test_open_stack_lived.py", covers=STACK + " roles/slices/"),
     Part("lab-debian-13", "lab", "lab", 10, "a living cluster goes from Debian 12 to 13", "lab/test_release_upgrade.py", covers="*Debian *patch *upgrade"),
+    Part("lab-13-services", "lab", "lab", 8, "Debian 13: all open services in one cluster", "lab/test_open_stack_complete.py",
+         covers=STACK + " roles/etcd/ roles/ucarp/ roles/slices/ roles/volplugin/", needs="weed"),
+    Part("lab-13-recover", "lab", "lab", 6, "Debian 13: rotation, recovery and restore", "lab/test_adopt_and_recover.py",
+         covers="*adopt *rotat *authority *backup *recover *restore roles/swarm/ roles/etcd/"),
+    Part("lab-13-adopt", "lab", "lab", 3, "Debian 13: a swarm made by hand is adopted", "lab/test_adopt.py",
+         "points_to or are_adopted or adopted_later or only_compares or forced_converge", covers="*adopt *survey", release="trixie"),
     Part("lab-other", "lab", "lab", 20, "the tutorial, Vagrant and the rest", "lab/", covers=CLUSTER + " docs/tutorial.md"),
 ]
 

@@ -1,6 +1,6 @@
-"""A cluster with autolock loses its controller, then its majority, and then its last manager. The tests run in order.
+"""A cluster of Debian 13 with autolock loses its controller, then its majority, and then its last manager. The tests run in order.
 
-Other files test each step in depth. This one is short enough to run on a second release.
+Other files test each step in depth, on Debian 12.
 """
 
 import shutil
@@ -14,7 +14,7 @@ from real_cluster import both_say, holders
 
 pytestmark = pytest.mark.full
 
-lab = product.running_lab("adoptrecover", nodes=4)
+lab = product.running_lab("adoptrecover", nodes=4, releases="trixie")
 controller = product.running_controller(imported=False)
 
 

@@ -1,6 +1,6 @@
-"""One cluster has every service that needs no licence, and each is seen to work. The tests run in order.
+"""One cluster of Debian 13 has every service that needs no licence, and each is seen to work. The tests run in order.
 
-Other files test each service in depth. This one is short enough to run on a second release.
+Other files test each service in depth, on Debian 12.
 """
 
 import json
@@ -23,7 +23,7 @@ pytestmark = [pytest.mark.full, needs_s3]
 
 WORKER = "node6"
 
-lab = product.running_lab("complete", nodes=7)
+lab = product.running_lab("complete", nodes=7, releases="trixie")
 controller = product.running_controller(imported=False)
 
 

@@ -166,7 +166,7 @@ def test_verify_units(ucarp, damage, message):
 
 def test_verify_holder_without_the_address(ucarp):
     if ucarp.provider == "keepalived":
-        pytest.skip("a keepalived that loses the address stops being the holder at once")
+        pytest.skip("does not apply: a keepalived that loses the address stops being the holder at once")
     node = holder(ucarp)
     still(ucarp, node)
     ucarp.on(node, "ip address delete %s/32 dev eth0" % vip(ucarp))

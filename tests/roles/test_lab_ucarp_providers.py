@@ -54,7 +54,7 @@ def test_only_the_chosen_package_is_installed_and_its_own_unit_stays_off(ucarp):
 
 def test_an_update_from_the_previous_release_restarts_only_the_watchdog(ucarp, tmp_path, monkeypatch):
     if ucarp.provider != "ucarp":
-        pytest.skip("that release has only ucarp")
+        pytest.skip("does not apply: that release has only ucarp")
     archive = subprocess.run(["git", "-C", harness.TOP, "archive", RELEASE, "ansible.cfg", "playbooks", "roles"], capture_output=True)
     if archive.returncode != 0:
         pytest.skip("this clone does not have the commit " + RELEASE)
