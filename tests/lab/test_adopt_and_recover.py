@@ -83,7 +83,7 @@ def test_a_restore_with_etcd_from_an_archive_has_the_data_of_the_backup(lab, c, 
     lab.run("kill", "node1")
     add_manager(lab, c, "node4")
     c.cli("manager", "ls", "--refresh", code=None)
-    [backup] = (c.state / "cluster-backups").glob("*.tar.age")
+    backup, _saved_by_the_recovery = sorted((c.state / "cluster-backups").glob("*.tar.age"), key=lambda path: path.stat().st_mtime)
     c.cli("cluster", "recover", "--from-backup", backup.name.partition(".")[0], "node4", "--i-have-powered-it-off", "--yes")
     assert_only_manager(lab, c, "node4", ["first"])
     assert etcd_archives.program(lab, "node4") == etcd_archives.HOME + "/etcd"

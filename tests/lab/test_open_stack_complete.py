@@ -92,5 +92,8 @@ def test_the_address_of_the_registry_moves_when_its_replica_stops(lab, c):
 def test_a_decommission_of_each_kind_of_node_leaves_nothing(lab, c):
     leaving = ["node3", "node5", WORKER]
     c.do("decommission", leaving, force=True)
-    assert [product.leftovers(lab, node) for node in leaving] == [{}] * 3
+    for node in leaving:
+        # A cleanup never stops a slice, so systemd keeps the empty one until the next boot.
+        assert lab.sh(node, "systemctl show --value -p TasksCurrent -p FragmentPath clusterctl.slice && systemctl stop clusterctl.slice") == "0"
+        assert not product.leftovers(lab, node)
     assert lab.sh(WORKER, f"cat {SHARE_FOLDER}/note") == "kept"
