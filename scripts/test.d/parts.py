@@ -67,7 +67,7 @@ PARTS = [
     Part("roles-vendors", "roles", "role_nodes", 15, "MKE and MSR: slow, from a mirror, backed up", "roles/test_lab_vendors.py", covers=VENDORS),
     Part("roles-volplugin", "roles", "role_nodes", 20, "volplugin", "roles/test_lab_volplugin.py roles/test_lab_volplugin_life.py",
          covers="roles/volplugin/ tests/doubles/volplugin"),
-    Part("roles-engines", "roles", "roles", 5, "the swarm's files with Docker 20.10, 26 and 28", "roles/test_swarm_files.py",
+    Part("roles-engines", "roles", "roles", 5, "the swarm's files with Docker 20.10, 26 and 28", "roles/test_lab_swarm_files.py",
          covers="roles/swarm/ roles/etcd/module_utils/etcd_wal roles/etcd/module_utils/etcd_data playbooks/plugins/module_utils/"),
     Part("roles-13", "roles", "role_nodes", 2, "Debian 13: an existing registry", "roles/test_lab_registry.py", covers="roles/registry/", release="trixie"),
     Part("roles-other", "roles", "role_nodes", 18, "engine, registry and the rest", "roles/",

@@ -13,6 +13,10 @@ REAL = os.environ.get("CLUSTERCTL_TEST_VOLPLUGIN", "")
 BUILD = pathlib.Path(__file__).resolve().parents[1] / "doubles" / "ddc" / "build"
 # The only server that lab nodes reach through a plain network card is the node itself.
 SHARE, SHARE_FOLDER = "127.0.0.1:/export", "/var/lib/standin-shares/127.0.0.1:_export"
+POLICY = {"backends": {"crud": "", "mount": "nfs", "snapshot": ""}, "driver": {}, "create": {}, "runtime": {}}
+# The role asks whether the server of a share answers, before the driver mounts it.
+SERVER = "[Service]\nExecStart=/usr/bin/python3 -m http.server -b 127.0.0.1 -d /srv 2049\n[Install]\nWantedBy=multi-user.target\n"
+SERVE_SHARE = f"mkdir -p {SHARE_FOLDER}; printf '{SERVER}' >/etc/systemd/system/nfs-server.service; systemctl enable -q --now nfs-server"
 
 needs_stand_in = pytest.mark.skipif(bool(REAL), reason="does not apply: only the stand-in takes orders for faults")
 

@@ -15,9 +15,9 @@ import real_cluster
 from open_stack import MANAGERS, NODES, REPLICAS
 from site_server import Site, needs_s3
 
-sys.path.append(str(product.ROOT / "tests" / "roles"))
+sys.path.append(str(product.ROOT / "tests" / "contract"))
 
-from volplugin_lab import POLICY, SERVE_SHARE, SHARE, SHARE_FOLDER, Archive  # noqa: E402  pylint: disable=wrong-import-order
+from volplugin_archive import POLICY, SERVE_SHARE, SHARE, SHARE_FOLDER, Archive  # noqa: E402  pylint: disable=wrong-import-order
 
 pytestmark = [pytest.mark.full, needs_s3]
 

@@ -9,16 +9,12 @@ from harness import TOP, Lab
 sys.path += [str(TOP / "tests" / "contract"), str(TOP / "tests" / "lab")]
 
 from product import Product  # noqa: E402
-from volplugin_archive import SHARE, SHARE_FOLDER, Archive, box, needs_stand_in  # noqa: E402,F401  pylint: disable=unused-import
+from volplugin_archive import POLICY, SERVE_SHARE, SHARE, SHARE_FOLDER, Archive, box, needs_stand_in  # noqa: E402,F401  pylint: disable=unused-import
 
 HOME = "/usr/local/lib/clusterctl-volplugin"
 ETCD = "clusterctl-volplugin-etcd"
 CTL = "set -a; . /etc/clusterctl-volplugin/etcdctl.env; set +a; "
-POLICY = {"backends": {"crud": "", "mount": "nfs", "snapshot": ""}, "driver": {}, "create": {}, "runtime": {}}
 ONLY = {"clusterctl_only_services": ["volplugin"]}
-# The role asks whether the server of a share answers, before the driver mounts it.
-SERVER = "[Service]\nExecStart=/usr/bin/python3 -m http.server -b 127.0.0.1 -d /srv 2049\n[Install]\nWantedBy=multi-user.target\n"
-SERVE_SHARE = f"mkdir -p {SHARE_FOLDER}; printf '{SERVER}' >/etc/systemd/system/nfs-server.service; systemctl enable -q --now nfs-server"
 
 until = Product.until
 
