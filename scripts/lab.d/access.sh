@@ -15,7 +15,11 @@ ssh_node() {
 }
 
 # The host key as the node itself says it, not as the network says it.
-host_key() { docker exec "$prefix-$1" cut -d' ' -f1,2 /etc/ssh/ssh_host_ed25519_key.pub; }
+host_key() {
+  local entry
+  mapfile -t entry < <(entry_of "$1")
+  docker exec "${entry[@]}" cut -d' ' -f1,2 /etc/ssh/ssh_host_ed25519_key.pub
+}
 
 wait_ssh() {
   for _ in {1..100}; do

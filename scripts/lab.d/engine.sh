@@ -80,7 +80,7 @@ remove_engine() {
   done
   # An interrupted build needs a moment to clean up.
   lock_builds -w 30 || die "the engine stays, another scripts/lab is building an image"
-  docker images -q clusterctl-node 2>/dev/null | sort -u | xargs -r docker rmi -f >/dev/null
+  docker images --format '{{.Repository}}:{{.Tag}}' clusterctl-node 2>/dev/null | sort -u | xargs -r docker rmi -f >/dev/null
   sweep_engine
   awk -v d="$engine/" 'index($2, d) == 1 { print $2 }' /proc/mounts | sort -r | xargs -r umount -l
   rm -rf --one-file-system "$engine"

@@ -35,7 +35,8 @@ create_node() {
     --label "clusterctl.lab=$lab" --label "clusterctl.node=$node" --label "clusterctl.dir=$dir" \
     --label "clusterctl.release=$release" --label "clusterctl.run=${CLUSTERCTL_TEST_RUN:-}" \
     --label "clusterctl.key=$(cat "$key.pub")" --env "LAB_AUTHORIZED_KEY=$(cat "$key.pub")" \
-    "${run_flags[@]}" "${tags[$release]}" >/dev/null
+    --label "clusterctl.kernel=$kernel" "${run_flags[@]}" "${tags[$release]}" >/dev/null
+  [ "$kernel" = host ] || add_boot_files "$node"
 }
 
 remove_nodes() { [ $# = 0 ] || docker rm -fv "${@/#/$prefix-}" >/dev/null; }
@@ -54,6 +55,9 @@ start_node() {
   case $(docker container inspect -f '{{.State.Status}}' "$prefix-$1") in
     paused) docker unpause "$prefix-$1" >/dev/null ;;
     running) ;;
+    created) # An interrupted `up` may not have finished it.
+      [ "$(kernel_of "$1")" = host ] || add_boot_files "$1"
+      docker start "$prefix-$1" >/dev/null ;;
     *) docker start "$prefix-$1" >/dev/null ;;
   esac
 }
@@ -66,18 +70,23 @@ ensure_node() {
     return
   elif [ -n "${CLUSTERCTL_LAB_RELEASES:-}" ] && [ "$(runs_release "$1")" != "$(release_of "$1")" ]; then
     say "$1 stays on $(runs_release "$1"); for $(release_of "$1"), remove the lab first: scripts/lab down"
+  elif [ -n "${CLUSTERCTL_LAB_KERNEL:-}" ] && [ "$(kernel_of "$1")" != "$kernel" ]; then
+    say "$1 keeps its kernel; for CLUSTERCTL_LAB_KERNEL=$kernel, remove the lab first: scripts/lab down"
   fi
   start_node "$1"
 }
 
 wait_booted() {
-  local state='' end=$((SECONDS + 120))
+  local state='' entry limit end
+  mapfile -t entry < <(entry_of "$1")
+  limit=${boot_seconds[$(kernel_of "$1")]}
+  end=$((SECONDS + limit))
   while [ $SECONDS -lt $end ]; do
     # It answers when the boot has ended, or at once that systemd does not listen yet.
-    state=$(timeout 120 docker exec "$prefix-$1" systemctl is-system-running --wait 2>/dev/null) && return
+    state=$(timeout "$limit" docker exec "${entry[@]}" systemctl is-system-running --wait 2>/dev/null) && return
     # "degraded" is up too: a unit a test broke must not keep the lab from coming up.
     if [ "$state" = degraded ]; then
-      say "$1 is degraded: $(docker exec "$prefix-$1" systemctl list-units --failed --plain --no-legend |
+      say "$1 is degraded: $(docker exec "${entry[@]}" systemctl list-units --failed --plain --no-legend |
         awk '{ print $1 }' | paste -sd' ')"
       return
     fi

@@ -89,6 +89,14 @@ def test_an_unknown_release_is_refused_before_anything_is_made(tmp_path, command
     assert list(tmp_path.iterdir()) == []
 
 
+@pytest.mark.parametrize("kernel, packages", [("uml", ""), ("host", "ucarp"), ("own", "ucarp,curl")])
+def test_wrong_kernel_settings_are_refused_before_anything_is_made(tmp_path, kernel, packages):
+    lab = Lab(tmp_path / "keys")
+    lab.env.update(CLUSTERCTL_LAB_KERNEL=kernel, CLUSTERCTL_LAB_PACKAGES=packages, CLUSTERCTL_LAB_ENGINE_DIR=str(tmp_path / "engine"))
+    result = lab.run("up", "1", check=False)
+    assert (result.returncode, len(result.stderr.splitlines()), list(tmp_path.iterdir())) == (1, 1, [])
+
+
 def processes_with(text):
     """Processes whose command line names this text."""
     found = []
