@@ -38,3 +38,6 @@
             tasks_from: "{{ clusterctl_left_door.door }}"
           loop: "{{ clusterctl_doors_left }}"
           loop_control: {loop_var: clusterctl_left_door}
+
+        - name: Sync
+          ansible.builtin.import_tasks: tasks/sync.yml

@@ -67,3 +67,6 @@
         clusterctl_turns: >-
           {{ ansible_play_hosts_all | select('in', groups.clusterctl_role_manager) | list | clusterctl_turns(clusterctl_initiator | default(''))
           | reverse | list }}
+
+    - name: Sync
+      ansible.builtin.import_tasks: tasks/sync.yml

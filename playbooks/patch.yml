@@ -21,3 +21,6 @@
       ansible.builtin.include_role:
         name: "{{ clusterctl_machine_role }}"
         tasks_from: patch
+
+    - name: Sync
+      ansible.builtin.import_tasks: tasks/sync.yml

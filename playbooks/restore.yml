@@ -29,3 +29,6 @@
         tasks_from: restore
       loop: "{{ clusterctl_services | clusterctl_with_door('restore') | reverse | list }}"
       loop_control: {loop_var: clusterctl_service}
+
+    - name: Sync
+      ansible.builtin.import_tasks: tasks/sync.yml

@@ -35,6 +35,9 @@
     - name: Unlock
       ansible.builtin.import_tasks: tasks/unlock.yml
 
+    - name: Sync
+      ansible.builtin.import_tasks: tasks/sync.yml
+
     - name: Verify
       ansible.builtin.import_tasks: tasks/verify_doors.yml
       vars:

@@ -133,7 +133,7 @@
         clusterctl_joining: "{{ clusterctl_of_turn }}"
         clusterctl_turns: "{{ hostvars | clusterctl_worker_turns(ansible_play_hosts_all) }}"
 
-# The controller asks for this to save the start of another run. It fails no host: whatever is not reported healthy is verified again.
+# The controller asks for the verification to save the start of another run. It fails no host: whatever is not reported healthy is verified again.
 - name: Verify in the same run
   hosts: clusterctl_targets
   strategy: linear
@@ -143,6 +143,9 @@
   ignore_unreachable: true
   environment: {CLUSTERCTL_RUN_ID: "{{ clusterctl_run_id | default('') }}"}
   tasks:
+    - name: Sync
+      ansible.builtin.import_tasks: tasks/sync.yml
+
     - name: End unless this is asked for and all hosts have converged
       ansible.builtin.meta: end_play
       when: not clusterctl_verify | default(false) | bool or ansible_play_hosts | length < groups.clusterctl_targets | length

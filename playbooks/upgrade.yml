@@ -33,3 +33,6 @@
 
     - name: Unlock
       ansible.builtin.import_tasks: tasks/unlock.yml
+
+    - name: Sync
+      ansible.builtin.import_tasks: tasks/sync.yml

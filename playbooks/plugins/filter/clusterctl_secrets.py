@@ -30,6 +30,11 @@ def clusterctl_stored_secret(path: str, first: str = "") -> str:
             draft.flush()
             os.fsync(draft.fileno())
             os.link(draft.name, path)
+        folder = os.open(os.path.dirname(path), os.O_RDONLY)
+        try:
+            os.fsync(folder)
+        finally:
+            os.close(folder)
     end = time.monotonic() + STORE_SECONDS
     while not is_stored(pathlib.Path(path)):  # No node may get a secret that could be lost with this machine.
         if time.monotonic() > end:

@@ -11,6 +11,7 @@ import time
 from typing import Any, Dict, List, Optional, Tuple
 
 from ansible.module_utils.clusterctl_network import NAME, as_address
+from ansible.module_utils.clusterctl_notes import sync_paths
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_revoked import LIST, NOTE, Certificates
 
@@ -101,15 +102,14 @@ class Authority:
                 os.umask(old)
             self.openssl("req", "-new", "-x509", "-key", key, "-sha256", "-days", str(self.params["authority_days"]),
                          "-subj", "/CN=" + self.params["common_name"], "-config", config, "-extensions", "ca", "-out", certificate)
-            for path in (key, certificate):
-                with open(path) as handle:
-                    os.fsync(handle.fileno())
+            sync_paths(key, certificate)
             os.chmod(key, 0o600)
             for name in (NOTE, LIST):  # of an earlier authority
                 if os.path.exists(os.path.join(self.directory, name)):
                     os.unlink(os.path.join(self.directory, name))
             os.rename(key, self.key)
             os.rename(certificate, self.certificate)
+            sync_paths(self.directory)
         finally:
             shutil.rmtree(scratch, ignore_errors=True)
         self.changed = True

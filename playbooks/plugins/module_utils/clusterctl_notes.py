@@ -18,8 +18,18 @@ def read_note(path):
     return found if isinstance(found, dict) else {}
 
 
+def sync_paths(*paths: str) -> None:
+    """Writes files to the disk. For a folder, it writes the names in it."""
+    for path in paths:
+        descriptor = os.open(path, os.O_RDONLY)
+        try:
+            os.fsync(descriptor)
+        finally:
+            os.close(descriptor)
+
+
 def write_note(path, value, durable=False, mode=None):
-    """`durable` is for what must be known after a power cut that follows at once."""
+    """A power cut leaves the old note or the new one. With `durable` it leaves the new one."""
     folder = os.path.dirname(path)
     if not os.path.isdir(folder):
         os.makedirs(folder, 0o755)
@@ -29,9 +39,8 @@ def write_note(path, value, durable=False, mode=None):
                 os.fchmod(handle.fileno(), mode)
             json.dump(value, handle, indent=1, sort_keys=True)
             handle.write("\n")
-            if durable:
-                handle.flush()
-                os.fsync(handle.fileno())
+            handle.flush()
+            os.fsync(handle.fileno())
     except OSError as error:  # The error of a full disk names no file.
         if os.path.exists(path + ".new"):
             os.unlink(path + ".new")
@@ -39,8 +48,4 @@ def write_note(path, value, durable=False, mode=None):
         raise
     os.rename(path + ".new", path)
     if durable:
-        place = os.open(folder, os.O_RDONLY)
-        try:
-            os.fsync(place)
-        finally:
-            os.close(place)
+        sync_paths(folder)

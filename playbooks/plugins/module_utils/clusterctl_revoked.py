@@ -8,7 +8,7 @@ import time
 
 from typing import Any, Dict, List, Optional
 
-from ansible.module_utils.clusterctl_notes import read_note, write_note
+from ansible.module_utils.clusterctl_notes import read_note, sync_paths, write_note
 from ansible.module_utils.clusterctl_problem import Problem
 
 NOTE, LIST = "certificates.json", "revoked.crl"
@@ -79,7 +79,7 @@ class Certificates:
         return sorted(serial for serial, entry in self.known.items() if "revoked" in entry)
 
     def list_is_current(self) -> bool:
-        return self.note["listed"] == self.revoked_serials() and os.path.exists(self.list_file)
+        return self.note["listed"] == self.revoked_serials() and os.path.exists(self.list_file) and os.path.getsize(self.list_file) > 0
 
     def unchanged_list(self, certificate: str) -> Optional[str]:
         """Returns the list of revoked certificates, or None if it is outdated or this certificate has not been remembered yet."""
@@ -107,6 +107,7 @@ class Certificates:
                                    "-cert", self.authority.certificate, "-out", made)
             # Newer releases of etcd read this form only.
             self.authority.openssl("crl", "-in", made, "-outform", "DER", "-out", ready)
+            sync_paths(ready)
             os.rename(ready, self.list_file)
         finally:
             shutil.rmtree(scratch, ignore_errors=True)

@@ -8,6 +8,8 @@ import zlib
 
 from typing import Any, Callable, Dict
 
+from ansible.module_utils.clusterctl_notes import sync_paths
+
 
 def is_archive(path: str) -> bool:
     """Reads the archive to its end, so that one that is cut off does not pass."""
@@ -25,6 +27,7 @@ def save_archive(tool: Callable[[], Dict[str, Any]], path: str) -> str:
     if answer["resumed"]:
         answer = tool()  # The first call has followed the command of an interrupted run, whose archive may be old.
     if not answer["fatal"] and is_archive(path):
+        sync_paths(path)
         return ""
     with contextlib.suppress(FileNotFoundError):
         os.unlink(path)

@@ -104,6 +104,7 @@ from typing import List, Tuple, Union
 from ansible.module_utils import clusterctl_apt_lists
 from ansible.module_utils import clusterctl_own_packages
 from ansible.module_utils.basic import AnsibleModule
+from ansible.module_utils.clusterctl_apparmor import apparmor_packages
 from ansible.module_utils.clusterctl_before import has_traces
 from ansible.module_utils.clusterctl_installed import arrivals_file, read_record
 from ansible.module_utils.clusterctl_kernel import packages_with_modules
@@ -176,6 +177,7 @@ def install(module: AnsibleModule, manager: Manager, record: dict) -> Tuple[List
     missing = to_install(module, manager, before)
     if any(not optional for _name, _version, optional in missing) and not module.check_mode:
         manager.refresh()
+    missing += [(name, "", True) for name in apparmor_packages(named(module), before) if name not in named(module)]
     wanted, skipped = fitting(module, manager, missing, before)
     names, warnings = [name for name, _version in wanted], [warning["message"] for warning in skipped]
     if not wanted or module.check_mode:

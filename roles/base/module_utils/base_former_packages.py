@@ -8,6 +8,7 @@ import tempfile
 
 from typing import Any, Dict, List
 
+from ansible.module_utils.clusterctl_notes import sync_paths
 from ansible.module_utils.clusterctl_problem import Problem
 
 FOLDER = "/var/cache/clusterctl-former-packages"
@@ -64,6 +65,7 @@ def keep(module: Any, service: str, versions: Dict[str, str]) -> None:
     for name, version in sorted(versions.items()):
         if module.run_command(["env", "--chdir=" + folder, "apt-get", "-qq", "download", "%s=%s" % (name, version)])[0] != 0:
             repack(module, name, folder)
+    sync_paths(*kept(service), folder)
 
 
 def kept(service: str) -> List[str]:

@@ -9,6 +9,7 @@ from typing import Any, Dict, Iterator, List, Optional, Set, Tuple
 
 from ansible.module_utils import clusterctl_apt_lists
 from ansible.module_utils.clusterctl_locks import LOCKED, run_when_free
+from ansible.module_utils.clusterctl_notes import sync_paths
 from ansible.module_utils.clusterctl_offered import SKIP_BROKEN_SOURCES, dnf_versions, first_match
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_simulation import (APT_OPTIONS, BROKEN_SOURCE, Simulation, apt_can_install, apt_errors, held_by_apt, held_by_dnf,
@@ -198,6 +199,7 @@ class Apt:
         with open(POLICY, "w", encoding="ascii") as handle:
             handle.write(POLICY_TEXT)
         os.chmod(POLICY, 0o755)
+        sync_paths(POLICY)  # After a power cut, an empty file would be taken for the operator's.
         # Each package would reload systemd, although none may start its service. One reload follows below.
         self.environment.update(SYSTEMD_OFFLINE="1", CLUSTERCTL_INSTALLING="1")
         try:

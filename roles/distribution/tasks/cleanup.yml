@@ -4,6 +4,14 @@
     path: /etc/systemd/system/clusterctl-registry.service
   register: distribution_unit_file
 
+- name: Stop waiting for the share
+  ansible.builtin.systemd:
+    name: clusterctl-registry-boot.service
+    state: stopped
+    enabled: false
+  when: distribution_unit_file.stat.exists
+  failed_when: false  # Only a replica on a share has this unit.
+
 - name: Stop the service
   ansible.builtin.systemd:
     name: clusterctl-registry.service
@@ -24,6 +32,7 @@
     state: absent
   loop:
     - /etc/systemd/system/clusterctl-registry.service
+    - /etc/systemd/system/clusterctl-registry-boot.service
     - /etc/systemd/system/srv-clusterctl_images.mount
     - "{{ distribution_etc }}"
   when: clusterctl_cleanup_level != 'membership'

@@ -86,7 +86,7 @@
     dest: "{{ item.dest }}"
     group: "{{ 'clusterctl-registry' if item.mode == '0640' else 'root' }}"
     mode: "{{ item.mode }}"
-  loop: "{{ distribution_files + (distribution_mount_files if distribution_share else []) }}"
+  loop: "{{ distribution_files + (distribution_mount_files if distribution_share else []) + (distribution_boot_files if distribution_storage == 'nfs' else []) }}"
   loop_control: {label: "{{ item.dest }}"}
   diff: false
   register: distribution_written

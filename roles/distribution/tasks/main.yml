@@ -37,13 +37,37 @@
     mode: "0750"
   when: distribution_storage == 'local'
 
+# A power cut may have left an empty file.
+- name: Try the key of the replica
+  ansible.builtin.command:
+    argv: [openssl, pkey, -noout, -in, "{{ distribution_etc }}/server.key"]
+  register: distribution_key_tried
+  changed_when: false
+  failed_when: false
+  check_mode: false
+
 - name: Make the key of the replica
   ansible.builtin.command:
     argv: [openssl, genpkey, -algorithm, EC, -pkeyopt, "ec_paramgen_curve:P-256", -out, "{{ distribution_etc }}/server.key"]
-    creates: "{{ distribution_etc }}/server.key"
+  changed_when: true
+  when: distribution_key_tried.rc != 0
 
 - name: Configure the replica
   ansible.builtin.import_tasks: configure.yml
+
+- name: Let the replica wait for its share at boot
+  ansible.builtin.systemd:
+    name: clusterctl-registry-boot.service
+    enabled: true
+    daemon_reload: "{{ distribution_written is changed }}"
+  when: distribution_storage == 'nfs'
+
+# systemd leaves a share mounted when its unit names another one. The start of the replica mounts the right one.
+- name: Unmount a share that may be the former one
+  ansible.builtin.systemd:
+    name: srv-clusterctl_images.mount
+    state: stopped
+  when: distribution_share != '' and (distribution_outdated.rc != 0 or distribution_etc ~ '/place' in distribution_outdated.stdout_lines)
 
 - name: Run the replica
   ansible.builtin.systemd:

@@ -28,6 +28,8 @@ distribution_files:
   - {src: curlrc.j2, dest: "{{ distribution_etc }}/curlrc", mode: "0600"}
   - {src: place.j2, dest: "{{ distribution_etc }}/place", mode: "0640"}
   - {src: clusterctl-registry.service.j2, dest: /etc/systemd/system/clusterctl-registry.service, mode: "0644"}
+distribution_boot_files:
+  - {src: clusterctl-registry-boot.service.j2, dest: /etc/systemd/system/clusterctl-registry-boot.service, mode: "0644"}
 distribution_mount_files:
   - {src: images.mount.j2, dest: /etc/systemd/system/srv-clusterctl_images.mount, mode: "0644"}
 

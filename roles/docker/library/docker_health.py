@@ -6,6 +6,7 @@ import os
 from typing import Any, Dict, List
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible.module_utils.clusterctl_apparmor import apparmor_findings
 from ansible.module_utils.clusterctl_disks import DataDisk
 from ansible.module_utils.clusterctl_dockerd import settings_path, unit_flags
 from ansible.module_utils.clusterctl_dockerd_trial import start_obstacle
@@ -84,6 +85,7 @@ def verify(module: Any) -> Dict[str, Any]:
         found += start_findings(engine)
     found += blocker_findings(module, carrying_interfaces(given["node"]).values())
     found += network_findings(info, networks, carrying_interfaces(given["node"]))
+    found += apparmor_findings()
     return {"findings": found, "version": info.get("ServerVersion", ""), "driver": info.get("Driver", "")}
 
 

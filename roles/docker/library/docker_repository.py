@@ -45,6 +45,7 @@ from typing import Any, Dict, List
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_files import Files
 from ansible.module_utils.clusterctl_machine import read_text
+from ansible.module_utils.clusterctl_notes import sync_paths
 from ansible.module_utils.clusterctl_problem import Problem, in_words
 
 KEYS = {"Debian": "etc/apt/keyrings/clusterctl-docker.asc", "RedHat": "etc/pki/rpm-gpg/clusterctl-docker.asc"}
@@ -113,11 +114,13 @@ def take(module: Any, folder: str) -> None:
         shutil.move(path, target)
         os.chown(target, 0, 0)
         os.chmod(target, 0o644)
+        sync_paths(target)
     for name in set(os.listdir(folder)) - set(wanted):
         os.unlink(os.path.join(folder, name))
     index = "\n".join(entry_of(module, folder, name) for name in sorted(wanted))
     with open(os.path.join(folder, "Packages"), "w", encoding="utf-8") as handle:
         handle.write(index)
+    sync_paths(handle.name)
 
 
 def converge(module: Any, files: Any) -> List[str]:
@@ -130,7 +133,7 @@ def converge(module: Any, files: Any) -> List[str]:
     missing = lacking(params["folder"], params["files"])
     if set(missing) - set(params["copies"]):
         return missing
-    if params["files"] and (missing or not os.path.exists(os.path.join(params["folder"], "Packages"))):
+    if params["files"] and (missing or not files.read(os.path.join(params["folder"], "Packages"))):
         files.note("filled", params["folder"])
         if not module.check_mode:
             take(module, params["folder"])

@@ -7,6 +7,7 @@ from typing import Any, Dict, List
 from ansible.module_utils import clusterctl_dockerd as dockerd
 from ansible.module_utils.clusterctl_before import LEFT, LEFT_TEXT, Before, spared
 from ansible.module_utils.clusterctl_files import Files
+from ansible.module_utils.clusterctl_late_disks import release_disk
 from ansible.module_utils.clusterctl_notes import read_note
 from ansible.module_utils.clusterctl_units import Units
 from ansible.module_utils.docker_restart import Containers, containers_of_operator, deleted_by_restart
@@ -36,6 +37,8 @@ class Release:
             self.stop(stays)
             self.remove_data()
         self.restore_settings()
+        for name in UNITS:
+            self.units.changes += release_disk(self.module, name)
         put_off = self.keep_running(containers) if containers else ""
         for name in UNITS if self.before.unit(SERVICE).get("active") else []:
             self.units.stop({"name": name, "state": None, "enabled": self.before.unit(name).get("enabled", False)})

@@ -11,11 +11,13 @@ from ansible.module_utils import clusterctl_dockerd_trial as dockerd_trial
 from ansible.module_utils import docker_settings as settings
 from ansible.module_utils.clusterctl_before import FOLDER, Before, attributes_of, has_traces, spared
 from ansible.module_utils.clusterctl_files import Files
+from ansible.module_utils.clusterctl_late_disks import compare_disk, require_disk
 from ansible.module_utils.clusterctl_machine import read_bytes, read_text
 from ansible.module_utils.clusterctl_notes import read_note, write_note
 from ansible.module_utils.clusterctl_parts import Parts, digest_of
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_systemd import Record, show
+from ansible.module_utils.docker_disks import CONTAINERD_DATA
 from ansible.module_utils.docker_flags import flag_settings
 from ansible.module_utils.docker_found import FOUND, SERVICE, as_found, program_stamp, read_found
 from ansible.module_utils.docker_restart import Containers, containers_of_operator, deleted_by_restart, restart_refusal, running_ones, standalone_containers
@@ -170,17 +172,22 @@ class Service:
         wanted = settings.wanted(self.sources())
         parts = self.parts(wanted, False)
         runs = parts.units.show(SERVICE).get("ActiveState") == "active"
+        folders = {SERVICE: wanted.get("data-root") or self.params["data_root"], "containerd.service": CONTAINERD_DATA}
+        disk_changes = []
         if self.module.check_mode:
             parts.converge()
+            disk_changes = [change for unit, folder in folders.items() for change in compare_disk(self.module, unit, folder)]
         else:
             self.prepare(parts, wanted, runs)
             if runs:
                 self.refuse_loss(wanted)
+            for unit, folder in folders.items():
+                self.changes += require_disk(self.module, unit, folder)
             self.apply(parts, runs)
             self.hand_over_to_variables()
         self.changes += parts.changes
         states = {unit["name"]: parts.units.show(unit["name"]) for unit in parts.wanted["units"]}
-        return {"settings": wanted, "restarted": parts.units.restarted, "started": parts.units.started,
+        return {"settings": wanted, "restarted": parts.units.restarted, "started": parts.units.started, "disk_changes": disk_changes,
                 "units": {name: {"active": now.get("ActiveState"), "enabled": now.get("UnitFileState"), "sub": now.get("SubState")}
                           for name, now in states.items()}}
 

@@ -1,5 +1,5 @@
 ---
-# The door verify already reports everything that main would write or restart.
-- name: Report no further changes
+# The door verify already reports everything else that main would write or restart.
+- name: Report the units that do not wait for their disk
   ansible.builtin.set_fact:
-    clusterctl_changes_docker: []
+    clusterctl_changes_docker: "{{ docker_seen.disk_changes | default([]) }}"

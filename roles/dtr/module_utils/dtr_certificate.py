@@ -4,6 +4,7 @@ import os
 
 from typing import Any, Dict
 
+from ansible.module_utils.clusterctl_notes import sync_paths
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.dtr_settings import KEY
 
@@ -38,6 +39,7 @@ def new_request(node: Any) -> str:
         run(node, "genpkey", "-algorithm", "RSA", "-pkeyopt", "rsa_keygen_bits:2048", "-out", KEY)
     finally:
         os.umask(old)
+    sync_paths(KEY)
     return run(node, "req", "-new", "-key", KEY, "-subj", "/CN=registry")
 
 

@@ -5,6 +5,7 @@ import os
 
 from typing import Any, Dict
 
+from ansible.module_utils.clusterctl_late_disks import compare_disk
 from ansible.module_utils.clusterctl_machine import read_bytes, read_text
 from ansible.module_utils.etcd_config import outdated, write, write_settings
 from ansible.module_utils.etcd_own_programs import has_release, in_use
@@ -32,6 +33,7 @@ def compare(node: Any) -> Dict[str, Any]:
         node.changes.append("installed the member")
         return {"changed": False, "csr": ""}
     write_settings(node)
+    node.changes += compare_disk(node.module, node.s["unit"], node.s["data_dir"])
     if compare_programs(node) or "wrote %s" % node.s["config"] in node.changes or outdated(node):
         node.changes.append("restarted %s" % node.s["unit"])
     if not node.s["secure"]:

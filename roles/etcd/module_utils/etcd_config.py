@@ -9,6 +9,7 @@ import hashlib
 import json
 import os
 
+from ansible.module_utils.clusterctl_late_disks import require_disk
 from ansible.module_utils.clusterctl_machine import read_text
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.common.text.converters import to_bytes
@@ -119,6 +120,7 @@ def write_files(node, **start):
     if node.s["secure"]:
         write_certificates(node)
     write_settings(node, **start)
+    node.changes += require_disk(node.module, node.s["unit"], node.s["data_dir"])
     if node.files.reload or node.unit().get("NeedDaemonReload") == "yes":
         node.must("systemctl", "daemon-reload")
 

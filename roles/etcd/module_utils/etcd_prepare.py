@@ -11,6 +11,7 @@ import tempfile
 
 from ansible.module_utils.clusterctl_disks import DataDisk
 from ansible.module_utils.clusterctl_machine import read_bytes, read_text
+from ansible.module_utils.clusterctl_notes import sync_paths
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.etcd_check import holds_foreign_keys
 from ansible.module_utils.etcd_own_programs import REQUIRED, in_use, set_in_use
@@ -59,6 +60,7 @@ def prepare(node):
         descriptor, temporary = tempfile.mkstemp(prefix=".clusterctl-", dir=node.s["config_dir"])
         os.close(descriptor)
         node.must("openssl", "genpkey", "-algorithm", "EC", "-pkeyopt", "ec_paramgen_curve:P-256", "-out", temporary)
+        sync_paths(temporary)
         node.files.before.save(key)
         os.rename(temporary, key)
         node.changes.append("made %s" % key)

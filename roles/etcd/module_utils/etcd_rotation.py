@@ -10,6 +10,7 @@ from typing import Any, Dict, List
 
 from ansible.module_utils.clusterctl_authority import is_filled
 from ansible.module_utils.clusterctl_machine import read_bytes, read_text
+from ansible.module_utils.clusterctl_notes import sync_paths
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_revoked import Certificates
 from ansible.module_utils.etcd_authorities import COMMON_NAME, has_signed, is_complete, text_of
@@ -19,14 +20,6 @@ PHASES = ("trust", "issue", "drop")
 ASIDE = "former"
 
 
-def sync_folder(path: str) -> None:
-    folder = os.open(path, os.O_RDONLY)
-    try:
-        os.fsync(folder)
-    finally:
-        os.close(folder)
-
-
 def copy_durably(source: str, target: str) -> None:
     with open(os.open(target + ".new", os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "wb") as handle:
         handle.write(read_bytes(source))
@@ -34,7 +27,7 @@ def copy_durably(source: str, target: str) -> None:
         os.fsync(handle.fileno())
     shutil.copymode(source, target + ".new")
     os.rename(target + ".new", target)
-    sync_folder(os.path.dirname(target))
+    sync_paths(os.path.dirname(target))
 
 
 def require_all(members: List[Dict[str, Any]]) -> None:
@@ -51,7 +44,7 @@ def create(state: Any) -> None:
     shutil.rmtree(folder, ignore_errors=True)  # Without a phase in the note, nobody has seen what is in there.
     os.mkdir(folder, 0o700)
     state.authority(directory=folder, common_name="%s %s %s" % (COMMON_NAME, time.strftime("%Y-%m-%d", time.gmtime()), os.urandom(4).hex())).make()
-    sync_folder(folder)
+    sync_paths(folder)
 
 
 def safe_phase(state: Any, members: List[Dict[str, Any]]) -> str:

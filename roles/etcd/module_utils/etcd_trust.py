@@ -10,6 +10,7 @@ import tempfile
 from typing import Any, Dict, List
 
 from ansible.module_utils.clusterctl_machine import read_bytes, read_text
+from ansible.module_utils.clusterctl_notes import sync_paths
 from ansible.module_utils.clusterctl_problem import Problem, still_wrong
 from ansible.module_utils.etcd_applied import use_applied_settings
 from ansible.module_utils.etcd_client import Client
@@ -111,6 +112,7 @@ def use_certificate(node: Any) -> Dict[str, Any]:
     was_current = not outdated(node)
     for name in ("key", "crt"):
         os.rename(staged(node, name), node.s[name])
+    sync_paths(os.path.dirname(node.s["key"]))
     node.changes.append("replaced the key and the certificate")
     if was_current:  # The next update has no reason to restart the member.
         remember(node)

@@ -8,6 +8,7 @@ import glob
 import os
 
 from ansible.module_utils.clusterctl_installed import installed_by_us, read_record
+from ansible.module_utils.clusterctl_late_disks import release_disk
 from ansible.module_utils.clusterctl_machine import processes
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.etcd_cluster import look, remove_through
@@ -35,6 +36,7 @@ def wipe(node):
     if node.remove_data():
         node.changes.append("removed the data")
     node.founding.remove()
+    node.changes += release_disk(node.module, node.s["unit"])
     before = node.files.before
     data_dir = node.s["data_dir"]
     made = not os.path.islink(data_dir) and os.path.realpath(data_dir) not in before.first.get("folders", {})

@@ -8,7 +8,7 @@ import tempfile
 
 from typing import Any, Dict, List
 
-from ansible.module_utils.clusterctl_notes import read_note, write_note
+from ansible.module_utils.clusterctl_notes import read_note, sync_paths, write_note
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.volplugin_download import download
 from ansible.module_utils.volplugin_layout import DATA, HOME
@@ -75,6 +75,7 @@ def unpack(path: str) -> None:
             with open(place + ".new", "wb") as target:
                 shutil.copyfileobj(source, target, PIECE)
                 os.fchmod(target.fileno(), 0o755)
+            sync_paths(place + ".new")
             os.rename(place + ".new", place)
 
 
