@@ -59,7 +59,7 @@
   ansible.builtin.systemd:
     name: clusterctl-registry-boot.service
     enabled: true
-    daemon_reload: "{{ distribution_written is changed }}"
+    daemon_reload: "{{ distribution_written.changed }}"
   when: distribution_storage == 'nfs'
 
 # systemd leaves a share mounted when its unit names another one. The start of the replica mounts the right one.
