@@ -52,7 +52,7 @@ PARTS = [
          covers="clusterctl/inventory/ clusterctl/base/ clusterctl/scan/ *selector *subnet"),
     Part("fuzz-other", "fuzz", "fuzz", 2, "the same: archive and events", "fuzz/", covers="clusterctl/backup/ clusterctl/ansible/ clusterctl/look/ *redactor"),
     Part("tsan", "tsan", "tsan", 20, "all unit tests with the thread sanitizer", covers=UNIT),
-    Part("tour-12", "tour", "tour", 15, "the tour of CI on Debian 12", "tour/", covers="clusterctl/ playbooks/ roles/ packaging/ tests/lab/product.py",
+    Part("tour-12", "tour", "tour", 25, "the tour on Debian 12", "tour/", covers="clusterctl/ playbooks/ roles/ packaging/ tests/lab/product.py",
          release="bookworm"),
     Part("roles", "roles", "roles", 5, "roles and plugins without nodes", "unit-ansible/ roles/test_static.py",
          covers="roles/ playbooks/ ansible.cfg tests/doubles/bmc/"),

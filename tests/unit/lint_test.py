@@ -109,6 +109,7 @@ def test_clang_tidy_reads_every_room_of_an_unchanged_tree_and_otherwise_the_chan
     tree.append("clusterctl/main.cpp", "// A change.\n")
     assert re.findall(r"clang-tidy read (\w+)", tree.passes(*LINT, "tidy")) == ["main"]
     assert "DivideZero" in tree.fails(*LINT, "--full", "tidy")
+    assert "DivideZero" in tree.fails("env", "CLUSTERCTL_TIDY_ROOMS=base", *LINT, "tidy")
 
 
 @pytest.mark.parametrize("preset, text, finding", [

@@ -188,12 +188,12 @@ def test_ci_ends_with_its_numbers_whatever_fails(tree, broken, counts):
     assert done.stdout.splitlines()[-1].startswith(counts + " failed") and (done.returncode == 0) == (broken == "nothing")
 
 
-def test_the_second_step_lints_all_rooms_and_tours_debian_13(tree):
+def test_the_second_step_names_rooms_for_clang_tidy_and_the_tour_gets_debian_13(tree):
     tree.project("")
-    tree.write("scripts/test.d/lint", '#!/bin/sh\n[ "$2 $(nice)" = "--full 19" ]\n')
+    tree.write("scripts/test.d/lint", '#!/bin/sh\n[ "${CLUSTERCTL_TIDY_ROOMS:+named} $(nice)" = "named 19" ]\n')
     tree.write("tests/unit/a_test.py", PASSES)
     tree.write("tests/tour/test_tour.py", "import os\ndef test_release():\n    assert os.environ['CLUSTERCTL_TEST_RELEASE'] == 'trixie'\n")
-    assert tree.rows("--rest", "tour", "lint") == ["tour", "lint"]
+    assert tree.rows("--rest", "lint") + tree.rows("tour") == ["lint", "tour"]
     assert tree.read("lab-calls") == "image bookworm\nimage trixie\n"
 
 
