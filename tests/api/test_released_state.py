@@ -102,7 +102,8 @@ def test_a_key_that_was_stored_without_its_caller_still_replays(stopped):
     # A key expires after a day and its record is sealed, so the record is written again under its old name.
     request = "POST /v1/jobs\n" + json.dumps(released_state.KEYED_REQUEST[2], sort_keys=True, separators=(",", ":"))
     record = {"v": 1, "request": hashlib.sha256(request.encode()).hexdigest(), "made": job, "used": int(time.time() * 1000)}
-    with contextlib.closing(sqlite3.connect(stopped.state_dir / "clusterctl.db")) as store, store:
+    with contextlib.closing(sqlite3.connect(stopped.state_dir / "clusterctl.db")) as store:
         assert store.execute("UPDATE record SET value = ? WHERE key LIKE 'keys/%'", (json.dumps(record),)).rowcount == 1
+        store.commit()
     answer = stopped.start().send(*released_state.KEYED_REQUEST)
     assert answer.ok(202)["id"] == job and answer.headers["Idempotency-Replayed"] == "true"

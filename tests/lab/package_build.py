@@ -42,4 +42,4 @@ def install(lab, node):
     lab.feed(node, "mkdir -p /root/packages && cat >/root/packages/clusterctl.deb", package())
     for name in libraries_missing_on(lab, node):
         lab.feed(node, f"cat >/root/packages/{name}.deb", download(name))
-    lab.feed(node, "apt-get -qq update && DEBIAN_FRONTEND=noninteractive apt-get -qy install --no-install-recommends /root/packages/*.deb ansible-core >&2", b"")
+    lab.feed(node, "apt-get -qq update; DEBIAN_FRONTEND=noninteractive apt-get -qy install --no-install-recommends /root/packages/*.deb ansible-core >&2", b"")
