@@ -114,7 +114,7 @@ Status check_one(std::string_view what, const std::string& name, const Json& val
   return {};
 }
 
-// What a viewer has read must not replace the real value when somebody writes it back.
+// Refuses the placeholder that viewers see, so that writing it back cannot replace the real value.
 Status check_not_hidden(std::string_view what, const std::string& name, const Json& given) {
   const Json* value = &given;
   for (const char* mark : {kSecretMark, kUnsafeMark}) {
