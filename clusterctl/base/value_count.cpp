@@ -24,8 +24,7 @@ tl::unexpected<Error> too_many_values(std::string_view what, size_t limit, std::
 
 Status check_json_value_count(std::string_view text, std::string_view what) {
   size_t values = 1, depth = 0;
-  // Each open object has a count of its keys. The parser refuses deeper nesting.
-  std::array<size_t, 64> keys{};
+  std::array<size_t, 64> keys{};  // Each open object has a count of its keys.
   bool in_string = false, expects_item = false;
   for (size_t i = 0; i < text.size() && values <= kMaxJsonValues; ++i) {
     const char c = text[i];
@@ -34,8 +33,12 @@ Status check_json_value_count(std::string_view text, std::string_view what) {
       in_string = c != '"';
     } else if (c != ' ' && c != '\t' && c != '\r' && c != '\n') {
       if (expects_item && c != ']' && c != '}') ++values;
-      if (c == '{' && depth + 1 < keys.size()) keys[++depth] = 0;
-      if (c == '}' && depth > 0) --depth;
+      if (c == '{' || c == '[') {
+        // The parser stops before this depth, and names the nesting as the fault.
+        if (++depth == keys.size()) return {};
+        keys[depth] = 0;
+      }
+      if ((c == '}' || c == ']') && depth > 0) --depth;
       if (c == ':' && ++keys[depth] > kMaxKeysOfObject)
         return too_many_values(what, kMaxKeysOfObject, "keys in one object");
       expects_item = precedes_item(c);
