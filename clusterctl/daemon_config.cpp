@@ -288,7 +288,7 @@ void read_unix_roles(Section& listen, DaemonConfig& out, Status& status) {
 Result<DaemonConfig> decode(const Json& document) {
   DaemonConfig out;
   Status status;
-  std::string tcp, unix_socket = out.unix_socket.string();
+  std::string tcp;
   Section top(
       document, "",
       {"listen", "state_dir", "log_level", "cluster_name", "ansible", "ssh", "jobs", "logs",

@@ -52,7 +52,7 @@ Status Daemon::enable(lead::Seat seat, const std::stop_token& stop) {
     return lead_group();
   }
   if (group) group->reset();
-  const Status left = leave_group();
+  Status left = leave_group();
   orders_.finish(moved);
   if (!left || leader_) return left;
   return lead_alone();

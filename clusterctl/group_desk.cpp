@@ -22,7 +22,7 @@ constexpr std::chrono::minutes kRecentJob{2};
 // Returns the configuration and the files that it names, except the machine's own certificate.
 Result<Json> configuration_for_standby(const DaemonConfig& config) {
   const auto text = config.file.empty() ? Result<std::string>("") : read_file(config.file);
-  const auto parsed = text ? backup::parse_config(*text, config.file) : fail(text.error());
+  auto parsed = text ? backup::parse_config(*text, config.file) : fail(text.error());
   if (!parsed) return parsed;
   Json files = Json::object();
   for (const backup::NamedFile& file : backup::named_files(*parsed)) {

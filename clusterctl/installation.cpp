@@ -201,7 +201,7 @@ Result<std::string> initial_accept_policy(const fs::path& state_dir) {
   if (!content && content.error().code == Code::kNotFound) return std::string("always");
   if (!content) return fail(content.error());
   const auto j = parse_json_object(*content, file.string());
-  const std::string policy = j ? get_string(*j, "accept_policy").value_or("") : "";
+  std::string policy = j ? get_string(*j, "accept_policy").value_or("") : "";
   if (policy == "always" || policy == "manual") return policy;
   return fail(Code::kInvalid, "damaged", fmt::format("{} is damaged", file.string()),
               "clusterctl cluster init recreates it");

@@ -26,6 +26,7 @@ constexpr size_t kShownDigest = 12;
 // Connecting a datagram socket only looks the route up; nothing is sent.
 std::string address_of_default_route() {
   const Fd fd(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  if (fd.get() < 0) return "";
   sockaddr_in address{};
   address.sin_family = AF_INET;
   address.sin_port = htons(9);

@@ -63,6 +63,16 @@ Evidence evidence_of(const Node& node) {
   return out;
 }
 
+// Host keys count where no hardware can be compared; machines made from one image share them.
+// `holders` counts the nodes with one key, by their kinds of evidence.
+bool is_ambiguous(const std::array<size_t, kAllKinds>& holders, unsigned own_kinds) {
+  size_t others = 0;
+  for (unsigned kinds = 0; kinds < kAllKinds; ++kinds) {
+    if ((kinds & own_kinds) == 0) others += holders[kinds];
+  }
+  return others > (own_kinds == 0 ? 1U : 0U);
+}
+
 }  // namespace
 
 SharedEvidence::SharedEvidence(const Snapshot& fleet) {
@@ -77,14 +87,8 @@ SharedEvidence::SharedEvidence(const Snapshot& fleet) {
   for (const auto& [id, e] : all) {
     const bool piece = std::any_of(e.pieces.begin(), e.pieces.end(),
                                    [&](const std::string& p) { return having[p] > 1; });
-    // Host keys count where no hardware can be compared; machines made from one image share them.
-    const bool key = std::any_of(e.host_keys.begin(), e.host_keys.end(), [&](const auto& k) {
-      size_t others = 0;
-      for (unsigned kinds = 0; kinds < kAllKinds; ++kinds) {
-        if ((kinds & e.kinds) == 0) others += by_kinds[k][kinds];
-      }
-      return others > (e.kinds == 0 ? 1U : 0U);
-    });
+    bool key = false;
+    for (const std::string& k : e.host_keys) key = key || is_ambiguous(by_kinds[k], e.kinds);
     if (piece || key) nodes_.insert(id);
   }
   for (const auto& [piece, nodes] : having) {

@@ -46,6 +46,7 @@ int askpass(const std::string& socket_name, const std::string& question) {
   if (kind && std::string_view(kind) == "none") return kExitOk;
   const pid_t ssh = ::getppid();
   const Fd socket(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0));
+  if (socket.get() < 0) return kExitRefused;
   const sockaddr_un address = abstract_address(socket_name);
   if (::connect(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 &&
       errno != ECONNREFUSED)
@@ -85,7 +86,8 @@ Status Dialogue::listen(ProcessSpec& spec) {
   const std::string name = "clusterctl-" + random_hex(16);
   const sockaddr_un address = abstract_address(name);
   listener_.reset(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-  if (::bind(listener_.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
+  if (listener_.get() < 0 ||
+      ::bind(listener_.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
       ::listen(listener_.get(), 4) != 0)
     return fail(errno_error("create", "the socket for the questions of ssh"));
   std::error_code ec;
