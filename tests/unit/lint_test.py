@@ -14,7 +14,7 @@ HELPER = "def double(number: int) -> int:\n    return 2 * number\n"
 GOOD = {
     **dict.fromkeys(EXEMPT, ""),
     "build/steps": "",
-    "clusterctl/CMakeLists.txt": "clusterctl_library(base)\nadd_executable(clusterctl main.cpp)\n",
+    "clusterctl/CMakeLists.txt": "clusterctl_library(base)\nadd_executable(clusterctl main.cpp)\ntarget_link_libraries(clusterctl clusterctl_base)\n",
     "clusterctl/precompiled.h": "",
     "clusterctl/main.cpp": "int main() {}\n",
     "clusterctl/base/one.cpp": '#include "base/one.h"\n',
@@ -109,7 +109,16 @@ def test_clang_tidy_reads_every_room_of_an_unchanged_tree_and_otherwise_the_chan
     tree.append("clusterctl/main.cpp", "// A change.\n")
     assert re.findall(r"clang-tidy read (\w+)", tree.passes(*LINT, "tidy")) == ["main"]
     assert "DivideZero" in tree.fails(*LINT, "--full", "tidy")
-    assert "DivideZero" in tree.fails("env", "CLUSTERCTL_TIDY_ROOMS=base", *LINT, "tidy")
+    assert "DivideZero" in tree.fails("scripts/test.d/lint.tidy", "base")
+    assert "no room 'bass'" in tree.fails("scripts/test.d/lint.tidy", "bass")
+
+
+def test_clang_tidy_finds_a_fault_in_each_of_many_rooms(tree):
+    rooms = ("one", "two", "three", "four", "five")
+    for room in rooms:
+        tree.append(f"clusterctl/{room}/a.cpp", f"namespace {room} {{\n{DIVISION}}}\n")
+    output = tree.fails(*LINT, "tidy")
+    assert sorted(re.findall(r"clusterctl/(\w+)/a.cpp:.*DivideZero", output)) == sorted(rooms)
 
 
 @pytest.mark.parametrize("preset, text, finding", [
