@@ -60,8 +60,8 @@ class Execution:
         with self.mutex, (RESULTS / task.name / "log").open("a") as log:
             if self.stopping:
                 return 1
-            # It gets a process group but no session, because Linux may apply nice only within a session.
-            process = subprocess.Popen(command, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log, process_group=0)
+            # With a session of its own, a suite can lower its share of the processors (give_way in scripts/test.d/suite).
+            process = subprocess.Popen(command, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
             self.pids.add(process.pid)
         code = process.wait()
         with self.mutex:

@@ -47,8 +47,6 @@ def of_suite(suite: suites.Suite, scope: str) -> list[Task]:
     """Returns the suite's task for this scope, or none if the other step runs all of the suite."""
     name, members = suite.name, suites.members_of(suite)
     if scope != "whole":
-        if not suite.in_ci:
-            return []
         members = [member for member in members if suites.is_fast(suite, member) == (scope == "fast")]
         if not members and (suite.fast or scope == "fast"):
             return []

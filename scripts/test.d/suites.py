@@ -15,12 +15,11 @@ class Suite(NamedTuple):
     # that begins with ! takes names out again. The second step runs everything else.
     fast: str = ""
     release: str = ""  # This is the default of CLUSTERCTL_TEST_RELEASE.
-    in_ci: bool = True  # Otherwise the suite runs only when it is named.
 
 
 # Suites start in this order, except that one that computes is paired with one that waits (schedule.py).
 SUITES = [
-    Suite("tour", "the life of one cluster with Debian 13, under load; not in CI", "tour/", release="trixie", in_ci=False),
+    Suite("tour", "the life of one cluster with Debian 13, under load", "tour/", release="trixie"),
     Suite("lint", "all linters; tests of the architecture, the manual and this runner", "unit/"),
     Suite("lab", "commissions and decommissions on real nodes", "lab/ contract/", fast="product"),
     Suite("trixie", "Debian 13 nodes and their Ansible: a drain; tests of the lab itself", "lab/test_rolling.py lab/test_lab.py"),

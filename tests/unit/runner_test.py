@@ -188,13 +188,20 @@ def test_ci_ends_with_its_numbers_whatever_fails(tree, broken, counts):
     assert done.stdout.splitlines()[-1].startswith(counts + " failed") and (done.returncode == 0) == (broken == "nothing")
 
 
-def test_the_second_step_names_rooms_for_clang_tidy_and_the_tour_gets_debian_13(tree):
+def test_the_second_step_lints_every_room_and_runs_the_tour_on_debian_13(tree):
     tree.project("")
-    tree.write("scripts/test.d/lint", '#!/bin/sh\n[ "${CLUSTERCTL_TIDY_ROOMS:+named} $(nice)" = "named 19" ]\n')
+    tree.write("scripts/test.d/lint", '#!/bin/sh\n[ "$2 $(nice)" = "--full 19" ]\n')
     tree.write("tests/unit/a_test.py", PASSES)
     tree.write("tests/tour/test_tour.py", "import os\ndef test_release():\n    assert os.environ['CLUSTERCTL_TEST_RELEASE'] == 'trixie'\n")
-    assert tree.rows("--rest", "lint") + tree.rows("tour") == ["lint", "tour"]
+    assert tree.rows("--rest", "lint", "tour") == ["lint", "tour"]
     assert tree.read("lab-calls") == "image bookworm\nimage trixie\n"
+
+
+@pytest.mark.skipif(not os.path.exists("/proc/self/autogroup"), reason="does not apply: this kernel does not share time among sessions")
+def test_a_linter_lowers_the_share_of_its_session_and_the_tests_after_it_do_not(tree):
+    tree.write("scripts/test.d/lint", "#!/bin/sh\ngrep 'nice 19' /proc/self/autogroup\n")
+    tree.write("tests/unit/a_test.py", "def test_share():\n    assert 'nice 0' in open('/proc/self/autogroup').read()\n")
+    assert tree.rows("lint") == ["lint"]
 
 
 def test_a_terminal_shows_the_progress_of_a_running_suite(tree):
