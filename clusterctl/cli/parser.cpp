@@ -47,6 +47,7 @@ class Parser {
 
   Result<Parsed> parse(std::vector<std::string> args) {
     if (auto empty = refuse_empty_values(args); !empty) return fail(empty.error());
+    const std::vector<std::string> words = args;
     std::ranges::for_each(args, shield_range);
     std::reverse(args.begin(), args.end());
     try {
@@ -56,11 +57,13 @@ class Parser {
       if (!app_.remaining(true).empty()) return fail(explain(e));
       return Parsed{nullptr, app_.help()};
     } catch (const CLI::ParseError& e) {
+      if (auto ok = refuse_options_as_values(words); !ok) return fail(ok.error());
       if (!error_.message.empty()) return fail(std::move(error_));
       return fail(explain(e));
     } catch (const std::exception& e) {
       return fail(Code::kInternal, "parser", one_line(e.what()));
     }
+    if (auto ok = refuse_options_as_values(words); !ok) return fail(ok.error());
     if (!error_.message.empty()) return fail(std::move(error_));
     return Parsed{chosen_, ""};
   }
@@ -168,6 +171,31 @@ class Parser {
       }
     }
     return {};
+  }
+
+  // With an unset variable, CLI11 would read "--reason $WHY --plan" as a job whose reason is
+  // "--plan".
+  Status refuse_options_as_values(const std::vector<std::string>& args) const {
+    for (size_t i = 0; i + 1 < args.size() && args[i] != "--"; ++i) {
+      const CLI::Option* option = option_named(args[i]);
+      if (!option || option->get_items_expected_max() == 0) continue;
+      const std::string& value = args[++i];
+      if (!option_named(value.substr(0, value.find('=')))) continue;
+      const std::string name = option->get_name();
+      return fail(Code::kInvalid, "usage",
+                  fmt::format("{} needs a value, but the option {} follows", name, one_line(value)),
+                  "is a shell variable unset? If that is the value, join both with \"=\"");
+    }
+    return {};
+  }
+
+  // Returns the option of the chosen command or of the program, or null.
+  const CLI::Option* option_named(const std::string& word) const {
+    if (word.size() < 2 || word[0] != '-') return nullptr;
+    for (const CLI::App* app = deepest(); app; app = app->get_parent()) {
+      if (const CLI::Option* option = app->get_option_no_throw(word)) return option;
+    }
+    return nullptr;
   }
 
   const CLI::App* deepest() const {

@@ -198,6 +198,21 @@ def test_no_blank_option_or_argument_widens_a_command(site):
     report(found)
 
 
+def test_no_option_takes_the_next_option_as_its_value(cluster):
+    """A shell drops an unset variable that is not quoted."""
+    tried, jobs = 0, cluster.get("/v1/jobs").ok()["jobs"]
+    for command, options in commands(json.loads(cluster.cli("__commands").stdout)):
+        if not any("--plan" in option["names"] for option in options):
+            continue
+        for name in (name for option in options if option["value"] for name in option["names"].split(",") if name.startswith("-")):
+            done = cluster.cli(*command.split(), *NEEDED_WORDS.get(command, "").split(), name, "--plan")
+            assert done.returncode == 64 and "needs a value, but the option --plan follows" in done.stderr, (command, name, done.stderr)
+            tried += 1
+    assert tried > 100 and cluster.get("/v1/jobs").ok()["jobs"] == jobs
+    for reason in (["--reason=--plan"], ["--reason", "--no-such-option"], ["--reason", "-5 degrees"]):
+        assert cluster.cli("node", "update", "m1", *reason, "--plan").returncode == 0
+
+
 def test_a_condition_that_excludes_an_empty_value_is_refused(cluster):
     plan_job(cluster, {"kind": "decommission", "selector": "rack!= "}).problem(400, "bad_selector")
     cluster.get("/v1/nodes?selector=rack!%3D").problem(400, "bad_selector")
