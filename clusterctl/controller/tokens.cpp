@@ -49,7 +49,7 @@ tl::unexpected<Error> bad_scope(std::string message, std::string hint) {
 }
 
 tl::unexpected<Error> empty_scope() {
-  return bad_scope("the scope is empty", "give a selector or a host group, or leave it out");
+  return bad_scope("the scope is empty", "give a selector or a host group");
 }
 
 Result<access::Scope> read_scope(const Json& body, const catalog::Catalog& catalog) {
@@ -71,7 +71,7 @@ Result<access::Scope> read_scope(const Json& body, const catalog::Catalog& catal
   for (const char* key : {"selector", "host_group"}) {
     if (plan::has_empty_field(*given, key))
       return bad_scope(fmt::format("\"{}\" of the scope is empty", key),
-                       "give it a value, or leave it out");
+                       "give it a value; is a variable unset?");
   }
   if (auto ok = plan::check_excluded_values(out.selector); !ok) return fail(ok.error());
   return out;

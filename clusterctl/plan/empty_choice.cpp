@@ -46,7 +46,7 @@ Status check_choice_of_job(const Json& body, const Request& request) {
   for (const auto& field : fields) {
     if (!field.chooses || !has_empty_field(body, field.key)) continue;
     return fail(Code::kInvalid, field.code, fmt::format("\"{}\" is empty", field.key),
-                "give it a value, or leave it out");
+                "give it a value; is a variable unset?");
   }
   return check_excluded_values(request.selector);
 }

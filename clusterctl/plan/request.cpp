@@ -96,7 +96,7 @@ void read_nodes(fleet::Problems& problems, const Json& body, Request& r) {
     problems.add(
         Code::kInvalid,
         Problem{"no_nodes", blank ? "\"nodes\" holds an empty name" : "\"nodes\" is an empty list",
-                "name the nodes, or leave the field out", ""});
+                "name the nodes; is a variable unset?", ""});
   }
 }
 
@@ -166,7 +166,7 @@ void read_services(fleet::Problems& problems, const Json& body, Request& r) {
   if (const auto given = body.find("services");
       given != body.end() && given->is_array() && given->empty()) {
     problems.add(Code::kInvalid, Problem{"no_services", "\"services\" is an empty list",
-                                         "name the services, or leave the field out", ""});
+                                         "name the services; is a variable unset?", ""});
   }
   const auto version = body.find("version");
   if (version == body.end()) return;
@@ -191,7 +191,7 @@ void read_bmcs(fleet::Problems& problems, const Json& body, Request& r) {
   r.bmcs.erase(std::unique(r.bmcs.begin(), r.bmcs.end()), r.bmcs.end());
   if (r.bmcs.size() > kMaxNodes || (r.bmcs.empty() && body.value("bmcs", Json()).is_array())) {
     problems.add(Code::kInvalid, Problem{"bad_bmc", "\"bmcs\" is an empty or overlong list",
-                                         "name the BMCs, or leave the field out", ""});
+                                         "name the BMCs; is a variable unset?", ""});
   }
 }
 
