@@ -1,4 +1,11 @@
 clusterctl_library(base LIBS nlohmann_json::nlohmann_json fmt::fmt spdlog::spdlog Threads::Threads yaml-cpp OpenSSL::Crypto)
+
+# Ninja compiles in this order. The two largest rooms begin early, so that no processor is idle at the end.
+clusterctl_library(controller DEPS job health look monitor notify backup store plan run fleet catalog ansible scan access base)
+clusterctl_library(cli DEPS client inventory backup lead scan access base LIBS CLI11::CLI11)
+clusterctl_embed(clusterctl_cli ../packaging/clusterctl.service clusterctl::cli kUnitText)
+clusterctl_embed(clusterctl_cli ../packaging/clusterctl-etcd.service clusterctl::cli kEtcdUnitText)
+
 clusterctl_library(access DEPS base LIBS OpenSSL::Crypto)
 clusterctl_library(scan DEPS base)
 clusterctl_embed(clusterctl_scan ../packaging/first-contact clusterctl::scan kFirstContactScript)
@@ -16,7 +23,6 @@ clusterctl_library(job DEPS plan run fleet catalog ansible base)
 clusterctl_library(monitor DEPS fleet base)
 clusterctl_library(look DEPS ansible fleet base)
 clusterctl_library(health DEPS plan fleet catalog base)
-clusterctl_library(controller DEPS job health look monitor notify backup store plan run fleet catalog ansible scan access base)
 clusterctl_page(clusterctl_page_files ${CMAKE_SOURCE_DIR}/web)
 clusterctl_library(api DEPS controller health job notify plan fleet catalog access http base LIBS OpenSSL::Crypto clusterctl_page_files)
 clusterctl_embed(clusterctl_ansible ../playbooks/hints.yml clusterctl::ansible kHintsText)
@@ -25,9 +31,6 @@ clusterctl_embed(clusterctl_api ../packaging/install-and-join clusterctl::api kI
 clusterctl_library(inventory DEPS base)
 clusterctl_embed(clusterctl_inventory inventory/clusterctl_values.py clusterctl::inventory kValuesPlugin)
 clusterctl_library(client DEPS base LIBS CURL::libcurl OpenSSL::SSL OpenSSL::Crypto)
-clusterctl_library(cli DEPS client inventory backup lead scan access base LIBS CLI11::CLI11)
-clusterctl_embed(clusterctl_cli ../packaging/clusterctl.service clusterctl::cli kUnitText)
-clusterctl_embed(clusterctl_cli ../packaging/clusterctl-etcd.service clusterctl::cli kEtcdUnitText)
 
 add_executable(clusterctl main.cpp serve.cpp serve_arguments.cpp daemon.cpp daemon_config.cpp daemon_moves.cpp daemon_setup.cpp group_desk.cpp
                installation.cpp leader.cpp listeners.cpp own_report.cpp sealed_state.cpp standby.cpp)

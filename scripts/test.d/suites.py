@@ -18,6 +18,7 @@ class Suite(NamedTuple):
 
 
 # Suites start in this order, except that one that computes is paired with one that waits (schedule.py).
+# api comes late, because it can use all processors when it runs alone.
 SUITES = [
     Suite("tour", "the life of one cluster with Debian 13, under load", "tour/", release="trixie"),
     Suite("lint", "all linters; tests of the architecture, the manual and this runner", "unit/"),
@@ -26,12 +27,12 @@ SUITES = [
     Suite("asan", "unit tests with the address and undefined-behaviour sanitizers"),
     Suite("tsan", "unit tests that have threads, with the thread sanitizer"),
     Suite("unit", "unit tests of the release build", fast="base fleet catalog plan job health store"),
-    Suite("api", "the daemon and the CLI against a stand-in for ansible-playbook", "api/",
-          fast="""access adopt apply audit backup cli cluster_backup cluster_restore compat empty_values globals health import init jobs join maintenance
-                  membership meta nodes page_files plan recover released_state rolling rotate service_upgrade tokens"""),
     Suite("web", "the page's types, lint and format; the page in Chromium", "web/"),
     Suite("roles", "static tests of roles and playbooks; plugins and modules", "unit-ansible/ roles/test_static.py",
           fast="* !bmc_protocols !bmc_rules !bundle !ca !check_doors !events !packages !packing !turns"),
+    Suite("api", "the daemon and the CLI against a stand-in for ansible-playbook", "api/",
+          fast="""access adopt apply audit backup cli cluster_backup cluster_restore compat empty_values globals health import init jobs join maintenance
+                  membership meta nodes page_files plan recover released_state rolling rotate service_upgrade tokens"""),
     Suite("fuzz", "each fuzz target for a few seconds, with the sanitizers of asan", "fuzz/"),
 ]
 
