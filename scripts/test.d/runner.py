@@ -32,7 +32,7 @@ usage: scripts/test                  the fast tier
                                      affect, then the oldest
 options:
   --plan  lists what would run, and runs nothing
-  --soak  runs all repetitions in the full tier; otherwise the seed chooses some
+  --soak  runs the full tier with all repetitions; otherwise the seed picks some
   -v      shows the output as it comes; it is always kept in build/test/NAME/log
 
 The fast tier has tests of the suites with a *.
@@ -76,7 +76,10 @@ def read_options() -> argparse.Namespace:
     options = parser.parse_intermixed_args()
     for what, names, known in (("suite", options.suites, set(SUITE_BY_NAME)), ("part", options.part, set(PART_BY_NAME))):
         if unknown := [name for name in names if name not in known]:
-            parser.error(f"unknown {what} {unknown[0]!r}")
+            name = unknown[0]
+            if name in SUITE_BY_NAME or name in PART_BY_NAME:
+                raise ValueError(f"{name} is no {what}; run scripts/test {'--full' if what == 'part' else '--part'} {name}")
+            parser.error(f"unknown {what} {name!r}")
     for name, (pattern, meaning) in VARIABLES.items():
         if os.environ.get(name) and not re.fullmatch(pattern, os.environ[name]):
             raise ValueError(f"{name} must be {meaning}")
@@ -186,7 +189,9 @@ def main() -> int:
     if options.plan or options.due:
         display.write(*(f"{task.name:<18} {text}".rstrip() for task, text in tasks.items()))
     if options.full and not options.soak:
-        display.say(f"this should take about {schedule.expected_minutes(list(tasks)):.0f} min")
+        display.say(f"this should take about {schedule.expected_minutes(list(tasks)):.0f} min, with two parts at a time")
+    if options.plan and not options.full:
+        display.say("tests with the mark 'full' are left out, and many files have no others")
     if options.plan:
         return 0
     RESULTS.mkdir(parents=True, exist_ok=True)
