@@ -37,7 +37,11 @@ need_image() {
   if [ "$kernel" = own ]; then
     donor=$("$here/lab.d/build-image" --tag "$kernel_release")
     build_if_missing "$donor" "$here/lab.d/build-image" "$engine/build" "$kernel_release"
-    recipe=$(kernel_recipe "$tag" "$donor")
+    recipe=$(uml_recipe "$tag" "$donor")
+  elif [ "$kernel" = qemu ]; then
+    recipe=$(qemu_recipe "$tag")
+  fi
+  if [ "$kernel" != host ]; then
     tag+=-kernel-$(sha256sum <<<"$recipe" | cut -c1-12)
     build_if_missing "$tag" env DOCKER_BUILDKIT=0 docker build --force-rm --network host --tag "$tag" - <<<"$recipe"
   fi

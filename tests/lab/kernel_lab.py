@@ -15,7 +15,11 @@ PATIENCE = {"docker_wait": 300, "etcd_wait": 240, "swarm_wait": 240, "etcd_comma
 class KernelLab(product.Lab):
     def __init__(self, name, directory):
         super().__init__(name, directory, "trixie")
-        self.env.update(CLUSTERCTL_LAB_KERNEL="own", CLUSTERCTL_LAB_PACKAGES=PACKAGES)
+        self.use_kernel("own", PACKAGES)
+
+    def use_kernel(self, kernel, packages=""):
+        """Chooses the kernel of the nodes that the next `up` adds."""
+        self.env.update(CLUSTERCTL_LAB_KERNEL=kernel, CLUSTERCTL_LAB_PACKAGES=packages)
 
     def sh(self, node, command, check=True):
         result = self.run("exec", node, "sh", "-c", command, check=False, stdin=subprocess.DEVNULL)
