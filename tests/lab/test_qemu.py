@@ -36,10 +36,11 @@ def cluster(lab, tmp_path_factory):
 
 
 def test_a_commission_reads_the_blade_and_its_chassis_from_the_dmi_table(c):
-    status = c.node(WORKER)["status"]
+    node = c.node(WORKER)
+    status = node["status"]
     assert [status["hardware"][name] for name in ("series", "model", "serial")] == ["b-series", "UCSB-B200-M5", "FCH2100A2"]
     assert status["identity"]["uuid"].startswith("5c1c0a52-7e11-4d0b-9a35-")
-    assert [status["failure_domain"][name] for name in ("source", "chassis", "slot")] == ["dmi", "FOX2100CHS1", "2"]
+    assert [node["failure_domain"][name] for name in ("source", "chassis", "slot")] == ["dmi", "FOX2100CHS1", "2"]
 
 
 def test_a_patch_installs_a_new_kernel_and_the_node_returns_with_it(lab, c):
