@@ -75,4 +75,6 @@ class Cluster:
     def diagnosis(self):
         commands = ["clusterctl health", "clusterctl job ls --limit 5", "clusterctl job logs last --tail 40", "docker node ls",
                     "docker stack ps --no-trunc shop", "journalctl -n 30 -u clusterctl", "journalctl -n 20 -u clusterctl-haproxy"]
-        return "\n".join(f"# {command}\n" + self.lab.sh(self.controller, f"timeout 20 {command} 2>&1", check=False) for command in commands)
+        asked = [(self.controller, command) for command in commands]
+        asked += [(node, "journalctl -n 20 -u 'clusterctl-ucarp*'") for node in MANAGERS]  # It says why the virtual address has moved.
+        return "\n".join(f"{node}# {command}\n" + self.lab.sh(node, f"timeout 20 {command} 2>&1", check=False) for node, command in asked)
