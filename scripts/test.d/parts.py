@@ -123,7 +123,7 @@ PARTS = [
          "lab/test_offline.py lab/test_slices.py lab/test_open_stack_lived.py", covers=STACK + " roles/slices/"),
     Part("lab-kernels", "lab", "lab", 20, "own kernels: mesh, cgroup v2, NFS, power cuts", "lab/test_kernels.py", alone=True,
          covers="scripts/lab.d/ roles/distribution/ roles/docker/ roles/slices/ roles/volplugin/ *disks *apparmor playbooks/tasks/sync.yml"),
-    Part("lab-qemu", "lab", "lab", 15, "QEMU: a real DMI table and kernel update", "lab/test_qemu.py",
+    Part("lab-qemu", "lab", "lab", 12, "QEMU: a real DMI table and kernel update", "lab/test_qemu.py",
          covers="scripts/lab.d/ roles/base/ playbooks/patch.yml playbooks/reboot.yml playbooks/plugins/modules/clusterctl_node.py"),
     Part("lab-debian-13", "lab", "lab", 10, "a living cluster goes from Debian 12 to 13", "lab/test_release_upgrade.py", covers="*Debian *patch *upgrade"),
     Part("lab-13-services", "lab", "lab", 8, "Debian 13: all open services in one cluster", "lab/test_open_stack_complete.py",
