@@ -24,7 +24,7 @@ class ActionModule(DirectAction):
         began = time.monotonic()
         left: Dict[str, Any] = {}
         while True:
-            arguments = dict(call.arguments, reported=left, waited=int(time.monotonic() - began))
+            arguments = dict(call.arguments, reported=left, waited=int(call.arguments.get("waited", 0)) + int(time.monotonic() - began))
             result, = super().call_on_node([call._replace(arguments=arguments)], variables)
             if "left" not in result:
                 return [result]

@@ -93,6 +93,11 @@ def swarm_drained(hostvars: dict, hosts: list) -> list:
     return [swarm_scheduled(hostvars, name)[0] for name in hosts if hostvars[name].get("clusterctl_availability") == "drain"]
 
 
+def swarm_all_scheduled(hostvars: dict, hosts: list) -> list:
+    """Returns the hosts as C(members) of the module."""
+    return [swarm_scheduled(hostvars, name)[0] for name in hosts]
+
+
 def swarm_lost(lost):
     return [
         {"name": item.get("name", ""), "addr": item.get("addr", ""), "ids": [i for i in [(item.get("ids") or {}).get("swarm")] if i]}
@@ -215,6 +220,6 @@ class FilterModule(object):
             "swarm_peer": swarm_peer, "swarm_witness": swarm_witness, "swarm_entry": swarm_entry, "swarm_lost": swarm_lost,
             "swarm_scheduled": swarm_scheduled, "swarm_moved": swarm_moved, "swarm_copy_of": swarm_copy_of, "swarm_own": swarm_own,
             "swarm_problems": swarm_problems, "swarm_pool_problems": swarm_pool_problems, "swarm_verdict": swarm_verdict,
-            "swarm_drained": swarm_drained,
+            "swarm_drained": swarm_drained, "swarm_all_scheduled": swarm_all_scheduled,
             "swarm_stale_entries": swarm_stale_entries, "swarm_possible_members": swarm_possible_members, "swarm_newcomers": swarm_newcomers,
         }

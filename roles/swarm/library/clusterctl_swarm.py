@@ -109,11 +109,24 @@ options:
     type: list
     elements: str
     default: []
+  ill:
+    description: Places like O(slots) whose tasks did not run before the drain. They are not waited for (vacate).
+    type: list
+    elements: str
+    default: []
+  abrupt:
+    description: The members are drained at once (predict, before_drain).
+    type: bool
+    default: false
+  change_services:
+    description: A service may be changed even if it loses the target of its rollback (predict, before_drain).
+    type: bool
+    default: false
   reported:
     description: The previous result C(left), or empty at first. The step returns once what is left differs from it. The action sets it (vacate).
     type: dict
   waited:
-    description: Seconds of O(wait) that earlier calls have used. The action sets it (vacate).
+    description: Seconds of O(wait) that earlier steps have used (vacate).
     type: int
     default: 0
   drains:
@@ -232,6 +245,9 @@ def main():
             slots=dict(type="list", elements="str", default=[]),
             if_listed=dict(type="bool", default=False),
             stranded=dict(type="list", elements="str", default=[]),
+            ill=dict(type="list", elements="str", default=[]),
+            abrupt=dict(type="bool", default=False),
+            change_services=dict(type="bool", default=False),
             reported=dict(type="dict"),
             waited=dict(type="int", default=0),
             drains=dict(type="list", elements="list", default=[]),

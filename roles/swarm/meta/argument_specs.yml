@@ -46,7 +46,7 @@ argument_specs:
       swarm_drain_wait:
         type: int
         default: 600
-        description: Seconds a drain may take to empty the node and get its replicas running elsewhere. A job's deadline overrides it.
+        description: Seconds that a drain or a rebalance waits for the next task to move. A job's deadline limits the whole drain instead.
       swarm_unlock_key:
         type: str
         default: ""
@@ -68,6 +68,9 @@ argument_specs:
     options: *options
   availability:
     short_description: "Through a manager: set the node's availability; a drain waits until it is empty"
+    options: *options
+  rebalance:
+    short_description: "Through a manager: spread the replicas of services evenly"
     options: *options
   labels:
     short_description: "Through a manager: set the node's labels"

@@ -13,7 +13,10 @@ from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import member
 from ansible.module_utils.clusterctl_swarm_lock import restart_problem
 from ansible.module_utils.clusterctl_swarm_manager import Manager, entries_of
-from ansible.module_utils.clusterctl_tasks import blockers, excerpt, held_slots, in_one_line
+from ansible.module_utils.clusterctl_tasks import blockers, excerpt, held_slots, in_one_line, is_live, slot_of
+from ansible.module_utils.swarm_changes import Changes
+from ansible.module_utils.swarm_service import idle_nodes, services_of
+from ansible.module_utils.swarm_ways import forecast
 
 REPORT_PAUSE = 2  # seconds before a call of vacate reports, so that a quick drain needs only one call
 
@@ -40,12 +43,20 @@ class Scheduler(Manager):
         """Predicts each of the drains by itself. A node that is down has no findings, because its tasks are lost already."""
         nodes, services, tasks = self.nodes(), self.engine.get("/services", timeout=60), self.tasks(**{"desired-state": ["running"]})
         members = [member(node) for node in nodes]
+        # Only the history of a slot shows how many of its restarts are used up.
+        limited = [one["ID"] for one in services if (one["Spec"]["TaskTemplate"].get("RestartPolicy") or {}).get("MaxAttempts")][:200]
+        history = self.tasks(service=limited, **{"desired-state": ["shutdown"]}) if limited else []
+        workloads = services_of(services, tasks + history, idle_nodes(nodes))
         findings, stranded = [], set()
         for group in self.params["drains"]:
             entries = [(wanted["name"], entry) for wanted in group for entry in entries_of(wanted, members)]
             drain = Drain(nodes, services, tasks, {entry["id"] for _name, entry in entries})
             findings += [found for name, entry in entries if entry["state"] == "ready" for found in drain.findings(entry["id"], name)]
-            stranded |= {stuck.task["ServiceID"] for stuck in drain.stuck}
+            stuck = {one.task["ServiceID"] for one in drain.stuck}
+            stranded |= stuck
+            movable, ids = [one for one in workloads if one.id not in stuck], {entry["id"] for _name, entry in entries}
+            for name, entry in entries:
+                findings += forecast(movable, {"id": entry["id"], "name": name}, ids, self.params.get("change_services", False), self.params.get("abrupt", False))
         return {"findings": findings, "stranded": sorted(stranded)}
 
     def predict(self) -> dict:
@@ -65,7 +76,8 @@ class Scheduler(Manager):
         for found in findings:
             if found["code"] == "cannot_move" and not p["accept_downtime"] and not (found["alone"] and p["accept_no_place"]):
                 raise Problem(found["message"])
-        return {"findings": findings, "stranded": foreseen["stranded"]}
+        # The result of the drain says what has become of the other findings.
+        return {"findings": [found for found in findings if found["code"] != "will_interrupt"], "stranded": foreseen["stranded"]}
 
     def schedule(self):
         if self.params.get("if_listed") and self.is_no_member():
@@ -74,6 +86,8 @@ class Scheduler(Manager):
         slots = held_slots(self.tasks(node=[entry["id"]]), entry["id"])
         if entry["availability"] != self.params["availability"]:
             self.set_spec(entry["id"], Availability=self.params["availability"])
+        if not self.check:  # A drain that broke off may have left constraints against this node.
+            Changes(self.engine, self.changes).undo_all(entry["id"])
         now = entry if self.check else self.listed()
         return {"before": entry["availability"], "availability": now["availability"], "slots": slots}
 
@@ -87,6 +101,8 @@ class Scheduler(Manager):
         known = set(t["ID"] for t in tasks)
         # What runs on of a service that was removed meanwhile.
         tasks += [t for t in here if t["ID"] not in known]
+        ill = self.params.get("ill", [])
+        tasks = [t for t in tasks if slot_of(t) not in ill or (t.get("NodeID") == entry["id"] and is_live(t))]
         return blockers(entry, tasks, services, self.params["slots"], self.params.get("stranded", []), self.params.get("accept_downtime", False))
 
     def vacate(self):

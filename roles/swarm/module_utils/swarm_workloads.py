@@ -9,6 +9,8 @@ from urllib.parse import urlencode
 
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_tasks import reason_of, state_of
+from ansible.module_utils.swarm_service import has_failed, idle_nodes, services_of
+from ansible.module_utils.swarm_spread import Spread
 
 MOST_SERVICES, MOST_TASKS, MOST_FILTERED, LONGEST_MESSAGE = 2000, 20000, 200, 300
 WANTED = ("ready", "accepted", "running", "complete")  # The tasks of a job are meant to complete.
@@ -67,7 +69,17 @@ def summary(service: Dict[str, Any], tasks: List[Task], down: Set[str]) -> Dict[
     return {"name": spec.get("Name", ""), "mode": mode, "running": running, "wanted": wanted,
             "image": ((spec.get("TaskTemplate") or {}).get("ContainerSpec") or {}).get("Image", "").partition("@")[0],
             "updating": (service.get("UpdateStatus") or {}).get("State") in ("updating", "rollback_started"),
-            "reason": reason_of(telling[0])[:LONGEST_MESSAGE] if telling and running < wanted else ""}
+            "reason": reason_of(telling[0])[:LONGEST_MESSAGE] if telling and running < wanted else "", "failing": any(map(has_failed, past))}
+
+
+def heaped_services(nodes: List[Task], services: List[Task], tasks: Dict[str, List[Task]]) -> Dict[str, str]:
+    """Returns the id of the node for each service whose replicas all run there, although they need not."""
+    places = {key: [task.get("NodeID", "") for task in own if task["DesiredState"] == "running"] for key, own in tasks.items()}
+    suspects = {key: ids[0] for key, ids in places.items() if len(ids) > 1 and len(set(ids)) == 1}
+    if not suspects:
+        return {}
+    spread = Spread(nodes, services_of(services, [task for own in tasks.values() for task in own], idle_nodes(nodes)))
+    return {service.name: suspects[service.id] for service in spread.services if service.id in suspects and spread.is_heaped(service)}
 
 
 def needs_history(service: Dict[str, Any], tasks: List[Task], down: Set[str]) -> bool:
@@ -102,6 +114,8 @@ def read_workloads(engine: Any) -> Dict[str, Any]:
     tasks += history(engine, node=[node["ID"] for node in nodes if node["Spec"].get("Availability") == "drain"] + sorted(down))
     current, names = by_service(tasks), {service["ID"]: service["Spec"]["Name"] for service in services}
     rows = [summary(service, current[service["ID"]], down) for service in services]
+    heaped = heaped_services(nodes, services, current)
+    rows = [dict(row, heaped_on=heaped[row["name"]]) if row["name"] in heaped else row for row in rows]
     listed = [task_row(task, names.get(key, key)) for key, own in current.items()
               for task in [one for one in own if state_of(one) not in ENDED] + [one for one in last_words(own) if state_of(one) in FAILED]]
     # Services that have all their replicas are left out first.

@@ -6,14 +6,27 @@
     drains: ["{{ hostvars | swarm_drained(ansible_play_hosts_all) }}"]
     accept_downtime: "{{ clusterctl_accept_downtime | default(false) }}"
     accept_no_place: "{{ clusterctl_accept_no_place | default(false) }}"
+    abrupt: "{{ swarm_abrupt }}"
+    change_services: "{{ clusterctl_change_services | default(false) }}"
     restarts: "{{ clusterctl_role == 'manager' and clusterctl_restart_follows | default(false) }}"
     unlock_key: "{{ swarm_unlock_key }}"
     wait: "{{ swarm_wait }}"
-  delegate_to: "{{ hostvars | clusterctl_peer_for(inventory_hostname, anyone=true) or inventory_hostname }}"
+  delegate_to: "{{ swarm_through }}"
   register: swarm_foreseen
   when: clusterctl_availability == 'drain'
 
-# All targets change before anything is waited for: what leaves one of them must not come to rest on another.
+- name: Note the containers that belong to no service
+  swarm_containers:
+    op: list
+  register: swarm_plain
+  failed_when: false
+  ignore_unreachable: true
+  when: inventory_hostname in clusterctl_returning | default([])
+
+- name: Move the tasks
+  ansible.builtin.include_tasks: evacuate.yml
+  when: clusterctl_availability == 'drain' and swarm_deadline | int > 0
+
 - name: Set the availability
   clusterctl_swarm:
     op: schedule
@@ -22,20 +35,50 @@
     # A node that is no member runs no tasks, and gets its availability when it joins. Stages that undo a drain have the deadline 0.
     if_listed: "{{ clusterctl_availability != 'active' or clusterctl_drain_deadline | default(1) | int == 0 }}"
     wait: "{{ swarm_wait }}"
-  delegate_to: "{{ hostvars | clusterctl_peer_for(inventory_hostname, anyone=true) or inventory_hostname }}"
+  delegate_to: "{{ swarm_through }}"
   register: swarm_set
 
 - name: Wait until nothing runs there any more
   clusterctl_swarm:
     op: vacate
     members: "{{ hostvars | swarm_scheduled(inventory_hostname) }}"
-    slots: "{{ swarm_set.slots }}"
+    slots: "{{ swarm_set.slots + swarm_moved.state.slots[inventory_hostname] | default([]) }}"
+    ill: "{{ swarm_moved.state | swarm_ill_slots }}"
     stranded: "{{ swarm_foreseen.stranded }}"
     accept_downtime: "{{ clusterctl_accept_downtime | default(false) }}"
-    wait: "{{ clusterctl_drain_deadline | default(swarm_drain_wait) }}"
-  delegate_to: "{{ hostvars | clusterctl_peer_for(inventory_hostname, anyone=true) or inventory_hostname }}"
-  when: swarm_set.listed | default(true) and clusterctl_availability == 'drain' and clusterctl_drain_deadline | default(swarm_drain_wait) | int > 0
+    wait: "{{ swarm_deadline }}"
+    waited: "{{ swarm_moved.waited | default(0) }}"
+  delegate_to: "{{ swarm_through }}"
+  when: swarm_set.listed | default(true) and clusterctl_availability == 'drain' and swarm_deadline | int > 0
+
+- name: Find out what the drain has done to the services
+  swarm_tasks:
+    op: account
+    members: "{{ hostvars | swarm_drained(ansible_play_hosts) }}"
+    state: "{{ swarm_moved.state }}"
+    stranded: "{{ hostvars | swarm_stranded(ansible_play_hosts) }}"
+    returns: "{{ clusterctl_job_returns | default(false) }}"
+    wait: "{{ swarm_wait }}"
+  delegate_to: "{{ swarm_through }}"
+  register: swarm_accounted
+  when: swarm_moved.state.services | default({}) | length > 0
+
+- name: Bring back what ran before the drain
+  ansible.builtin.include_tasks: return.yml
+  when: swarm_departure | length > 0 and clusterctl_availability == 'active'
 
 - name: Report
   ansible.builtin.set_fact:
-    clusterctl_scheduling: {v: 1, availability: "{{ swarm_set.availability }}", warnings: "{{ swarm_foreseen.findings | default([]) }}"}
+    clusterctl_scheduling:
+      v: 1
+      availability: "{{ swarm_set.availability }}"
+      warnings: >-
+        {{ swarm_foreseen.findings | default([]) + swarm_account.warnings | default([])
+        + swarm_awaited.warnings_about_services | default([]) + swarm_resumed.findings | default([]) }}
+    clusterctl_report:
+      v: 1
+      moved: "{{ swarm_account.moved | default([]) }}"
+      awaits: "{{ swarm_account.awaits | default({}) }}"
+      containers: "{{ swarm_plain.containers | default([]) }}"
+  vars:
+    swarm_account: "{{ swarm_accounted.hosts[inventory_hostname] | default({}) }}"

@@ -3,6 +3,8 @@
   clusterctl_swarm:
     op: predict
     drains: "{{ clusterctl_drains | map('swarm_lost') | list }}"
+    abrupt: "{{ clusterctl_abrupt | default(false) }}"
+    change_services: "{{ clusterctl_change_services | default(false) }}"
   register: swarm_predicted
   when: clusterctl_drains is defined and clusterctl_peer | default('') == inventory_hostname
 
@@ -22,3 +24,17 @@
   ansible.builtin.set_fact:
     clusterctl_label_findings: "{{ swarm_labels_predicted.prediction }}"
   when: swarm_labels_predicted is not skipped
+
+- name: Predict a rebalance
+  swarm_tasks:
+    op: predict
+    members: "{{ clusterctl_rebalanced | swarm_lost }}"
+    services: "{{ clusterctl_workloads | default([]) }}"
+    change_services: "{{ clusterctl_change_services | default(false) }}"
+  register: swarm_moves_predicted
+  when: clusterctl_rebalanced is defined and clusterctl_peer | default('') == inventory_hostname
+
+- name: Report the moves
+  ansible.builtin.set_fact:
+    clusterctl_rebalance_findings: "{{ swarm_moves_predicted.prediction }}"
+  when: swarm_moves_predicted is not skipped

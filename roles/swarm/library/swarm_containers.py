@@ -1,0 +1,151 @@
+#!/usr/bin/python
+"""The part of a drain that runs on the node itself: it stops single tasks, and looks after containers that belong to no service."""
+
+DOCUMENTATION = r"""
+module: swarm_containers
+short_description: Stop tasks of a swarm on their node, and keep track of its other containers
+description:
+  - C(stop) stops the containers of O(tasks) at the same time, without refusing a connection that swarm still sends there.
+  - C(list) returns the running containers that belong to no service.
+  - C(resume) starts those of O(containers) that their restart policy should have started, and names the others that do not run.
+options:
+  op: {description: The step., type: str, required: true, choices: [stop, list, resume]}
+  tasks: {description: "The tasks, as C({id, name, balanced}).", type: list, elements: dict, default: []}
+  containers: {description: The result of C(list)., type: list, elements: dict, default: []}
+  attended: {description: An operator has worked on the node and may have stopped containers., type: bool, default: false}
+  socket: {description: The engine's socket., type: path, default: /var/run/docker.sock}
+author: [clusterctl]
+"""
+
+RETURN = r"""
+containers: {description: "the containers, as C({id, name})", type: list, elements: dict, returned: by list}
+findings: {description: warnings about containers that do not run, type: list, elements: dict, returned: by resume}
+"""
+
+import concurrent.futures
+import contextlib
+import os
+import signal
+import time
+
+from typing import Any, Dict, List
+
+from ansible.module_utils.basic import AnsibleModule
+from ansible.module_utils.clusterctl_engine import Engine, EngineError, is_probe
+from ansible.module_utils.clusterctl_machine import read_text
+from ansible.module_utils.clusterctl_placement import at, listing
+from ansible.module_utils.clusterctl_problem import in_words
+
+Item = Dict[str, Any]
+
+TASK_LABEL = "com.docker.swarm.task.id"
+QUIET_SECONDS = 2  # Swarm waits as long after it has taken a task out of its load balancers.
+HOLD = ["INPUT", "!", "-i", "lo", "-p", "tcp", "--syn", "-j", "DROP"]
+LISTENING = "0A"
+OPEN = ("01", "03", "04", "08", "09")  # Data may still be on its way in these states of TCP.
+MOST_CONTAINERS = 200
+
+
+def in_network_of(module: Any, pid: int, *arguments: str) -> bool:
+    if not module.get_bin_path("nsenter") or not module.get_bin_path("iptables"):
+        return False
+    return bool(module.run_command(["nsenter", "-t", str(pid), "-n", module.get_bin_path("iptables"), "-w", *arguments])[0] == 0)
+
+
+def has_inbound_connections(pid: int) -> bool:
+    """Reads the kernel's table of the process's network, whose second, third and fourth columns are the two addresses and the state."""
+    rows = [line.split() for name in ("tcp", "tcp6") for line in read_text("/proc/%d/net/%s" % (pid, name)).splitlines()[1:]]
+    listening = {row[1].partition(":")[2] for row in rows if row[3] == LISTENING}
+    return any(row[3] in OPEN and row[1].partition(":")[2] in listening and row[1].partition(":")[0] != row[2].partition(":")[0] for row in rows)
+
+
+def stop_task(module: Any, engine: Engine, task: Item) -> List[str]:
+    """Swarm sends connections to a container until it has ended. They get no answer here, so their clients repeat them and reach another task."""
+    listed = engine.get("/containers/json", {"filters": '{"label": ["%s=%s"]}' % (TASK_LABEL, task["id"])})
+    for container in (engine.get("/containers/%s/json" % one["Id"]) for one in listed):
+        pid = container["State"]["Pid"]
+        own_network = os.readlink("/proc/%d/ns/net" % pid) != os.readlink("/proc/self/ns/net")
+        held = task["balanced"] and own_network and in_network_of(module, pid, "-I", *HOLD)
+        try:
+            if held:
+                leave_routing_mesh(engine, container)
+            engine.post("/containers/%s/stop" % container["Id"], timeout=(at(container, "Config.StopTimeout") or 10) + 60)
+        except EngineError:
+            if held:
+                in_network_of(module, pid, "-D", *HOLD)
+            raise
+    return ["stopped the task " + task["name"]] if listed else []
+
+
+def leave_routing_mesh(engine: Engine, container: Item) -> None:
+    """Without this, published ports would lead to the container for as long as it takes to stop."""
+    until = time.monotonic() + QUIET_SECONDS
+    while has_inbound_connections(container["State"]["Pid"]):
+        if time.monotonic() >= until:
+            return
+        time.sleep(0.02)
+    for network in at(container, "NetworkSettings.Networks").values():
+        with contextlib.suppress(EngineError):
+            if engine.get("/networks/" + network["NetworkID"]).get("Ingress"):
+                engine.post("/networks/%s/disconnect" % network["NetworkID"], {"Container": container["Id"]})
+
+
+def stop(module: Any, engine: Engine) -> Item:
+    signal.signal(signal.SIGHUP, signal.SIG_IGN)  # A container that takes no connections has to be stopped, even if the controller is gone.
+    with concurrent.futures.ThreadPoolExecutor(16) as pool:
+        changes = sum(pool.map(lambda task: stop_task(module, engine, task), module.params["tasks"]), [])
+    return {"changed": bool(changes), "changes": changes}
+
+
+def list_containers(_module: Any, engine: Engine) -> Item:
+    plain = [one for one in engine.get("/containers/json") if TASK_LABEL not in (one.get("Labels") or {}) and not is_probe(one)]
+    return {"containers": [{"id": one["Id"][:12], "name": one["Names"][0].lstrip("/")} for one in plain[:MOST_CONTAINERS]]}
+
+
+def why_not_running(engine: Engine, container: Item, attended: bool, changes: List[str]) -> str:
+    """The engine cannot start a container on an overlay network while its node is drained, and does not try again."""
+    try:
+        found = engine.get("/containers/%s/json" % container["name"])
+    except EngineError as error:
+        return "it was removed" if error.status == 404 else str(error)
+    policy = at(found, "HostConfig.RestartPolicy.Name")
+    if at(found, "State.Running"):
+        return ""
+    if policy not in ("always", "unless-stopped"):
+        return "its restart policy does not start it"
+    if attended and not at(found, "State.Error"):
+        return "it was stopped"
+    try:
+        engine.post("/containers/%s/start" % found["Id"], timeout=90)
+    except EngineError as error:
+        return str(error)
+    changes.append("started the container " + container["name"])
+    return ""
+
+
+def resume(module: Any, engine: Engine) -> Item:
+    changes: List[str] = []
+    reasons = [(one["name"], why_not_running(engine, one, module.params["attended"], changes)) for one in module.params["containers"]]
+    stopped = ["%s (%s)" % pair for pair in reasons if pair[1]]
+    finding = {"code": "containers_stopped", "message": "containers that ran before the work do not run: " + listing(stopped),
+               "hint": "start those that you need with docker start on the node"}
+    return {"changed": bool(changes), "changes": changes, "findings": [finding] if stopped else []}
+
+
+def main() -> None:
+    steps = {"stop": stop, "list": list_containers, "resume": resume}
+    module = AnsibleModule(argument_spec={
+        "op": {"type": "str", "required": True, "choices": list(steps)},
+        "tasks": {"type": "list", "elements": "dict", "default": []},
+        "containers": {"type": "list", "elements": "dict", "default": []},
+        "attended": {"type": "bool", "default": False},
+        "socket": {"type": "path", "default": "/var/run/docker.sock"},
+    })
+    try:
+        module.exit_json(**{"changed": False, **steps[module.params["op"]](module, Engine(module.params["socket"]))})
+    except (EngineError, OSError) as error:
+        module.fail_json(msg=in_words(error))
+
+
+if __name__ == "__main__":
+    main()

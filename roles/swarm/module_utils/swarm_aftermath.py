@@ -1,0 +1,75 @@
+"""Tells what a drain has really done to the services, and waits for those that come back only with their node."""
+
+import time
+
+from typing import Dict, List
+
+from ansible.module_utils.clusterctl_engine import EngineError
+from ansible.module_utils.clusterctl_tasks import in_one_line
+from ansible.module_utils.swarm_mover import PAUSE, Mover, lines_about_missing
+from ansible.module_utils.swarm_service import Item, Service, seconds_of
+
+SCHEDULER_PATIENCE = 15  # seconds within which the scheduler has to use a node that is active again
+
+
+def interruption(service: Service, since: float) -> Item:
+    """The service has a healthy task again. That task was last changed when it began to run."""
+    seconds = max(1, round(min(seconds_of(task["UpdatedAt"]) for task in service.healthy) - since))
+    return {"code": "interrupted", "message": "%s had no running task for about %d s" % (service.name, seconds), "hint": ""}
+
+
+def shortage(service: Service, what: str) -> Item:
+    reasons = lines_about_missing(service, service.empty_slots()) or ["swarm starts no further task"]
+    return {"code": "not_back", "message": "%s %s: %s" % (service.name, what, in_one_line(reasons, 1)), "hint": "clusterctl workload ps " + service.name}
+
+
+class Aftermath(Mover):
+    def account(self) -> Item:
+        """Returns the warnings and the report of each drained host. The state is that of the drain."""
+        known: Dict[str, Item] = {key: one for key, one in self.state.get("services", {}).items() if one["hosts"]}
+        services, = self.wait_for("the list of tasks", lambda: [self.services(self.nodes(), set(known))])
+        hosts: Dict[str, Item] = {one["name"]: {"warnings": [], "moved": [], "awaits": {}} for one in self.params["members"]}
+        for service in services:
+            before = known[service.id]
+            own = [hosts[name] for name in before["hosts"] if name in hosts]
+            returns = not service.replicated or service.id in self.params["stranded"]
+            for host in own:
+                host["moved"] += [service.name] if service.replicated else []
+                host["awaits"].update({service.id: 0 if service.healthy else before.get("down", 0)} if returns else {})
+            if own:
+                own[0]["warnings"] += self.warnings_about(service, before, returns)
+        for host in list(hosts.values())[:1]:
+            host["warnings"] += self.state["warnings"]
+        return {"hosts": hosts}
+
+    def warnings_about(self, service: Service, before: Item, returns: bool) -> List[Item]:
+        if "down" in before and service.healthy:
+            return [interruption(service, before["down"])]
+        if "down" in before and returns:
+            down = {"code": "interrupted", "message": "%s has no running task until a node can run it again" % service.name, "hint": ""}
+            return [] if self.params["returns"] else [down]
+        if not returns and len(service.healthy) < min(before["ran"] - len(before["ill"]), service.wanted):
+            return [shortage(service, "runs %d of %d tasks after the drain" % (len(service.healthy), service.wanted))]
+        return []
+
+    def await_return(self) -> Item:
+        """`awaits` has the services that could not move, each with the time at which it lost its last task, or 0."""
+        began, awaits = time.time(), self.params["awaits"]
+        while not self.check:
+            late, settled = time.time() - began >= self.params["wait"], time.time() - began >= SCHEDULER_PATIENCE
+            try:
+                nodes = self.nodes()
+                own = set(self.hosts(nodes))
+                services = self.services(nodes, set(awaits))
+            except EngineError:
+                if late:
+                    raise
+                time.sleep(PAUSE)
+                continue
+            short = [one for one in services if (one.missing() if one.replicated else not one.on(own))]
+            coming = [one for one in short if not settled or not all(map(one.is_hopeless, one.empty_slots().values()))]
+            if late or not coming:
+                back = [interruption(one, awaits[one.id]) for one in services if awaits[one.id] and one.healthy]
+                return {"warnings_about_services": back + [shortage(one, "has not come back") for one in short]}
+            time.sleep(PAUSE)
+        return {"warnings_about_services": []}

@@ -1,0 +1,165 @@
+"""Empties nodes of a swarm within the limit of each service, and drains them."""
+
+import time
+
+from typing import Dict, List, Set
+
+from ansible.module_utils.clusterctl_placement import at
+from ansible.module_utils.clusterctl_tasks import WANTED, held_slots, in_one_line
+from ansible.module_utils.swarm_changes import has_had_its_effect, kept_off
+from ansible.module_utils.swarm_mover import Mover, lines_about_missing
+from ansible.module_utils.swarm_service import Item, Service, has_no_node, idle_nodes
+from ansible.module_utils.swarm_ways import AT_ONCE, CHANGE, STOP, room_of, way_of
+
+START_PATIENCE = 60  # seconds for which the drain waits for a task or an update that was under way before it began
+MOST_CHANGES = 3  # A deploy can overwrite a change before it has had its effect.
+
+
+class Evacuation(Mover):
+    def evacuate(self) -> Item:
+        return self.work()
+
+    def step(self) -> bool:
+        nodes = self.nodes()
+        hosts = self.hosts(nodes)
+        leaving = set(hosts) - idle_nodes(nodes)
+        here = [task for task in self.tasks(node=sorted(leaving)) if task.get("ServiceID") and task.get("NodeID") in leaving]
+        services = self.services(nodes, {task["ServiceID"] for task in here if task["DesiredState"] in WANTED} | set(self.state.get("services", {})))
+        if "slots" not in self.state:
+            self.state["slots"] = {hosts[node]: held_slots(here, node) for node in leaving}
+        for service in services:
+            self.watch(service, leaving, hosts)
+        if sum(len(service.on(leaving)) for service in services) != self.state.get("count"):
+            self.state["count"] = sum(len(service.on(leaving)) for service in services)
+            self.note_progress()
+        paused = {node["ID"] for node in nodes if at(node, "Spec.Availability") != "active"}
+        # What leaves one node must not come to rest on another one that is about to be drained.
+        if not self.params["abrupt"] and leaving - paused and (len(leaving) > 1 or not self.is_empty_at_once(services, leaving)):
+            for node in sorted(leaving - paused):
+                self.set_spec(node, Availability="pause")
+            return False
+        rooms = {service.id: self.prepare(service, leaving, hosts) for service in services if self.is_guarded(service)}
+        for node in sorted(leaving, key=hosts.__getitem__):
+            if self.drain_if_ready(node, hosts[node], services, rooms):
+                leaving.remove(node)
+        return not leaving and not any(service.record for service in services)
+
+    def is_guarded(self, service: Service) -> bool:
+        return not self.params["abrupt"] and service.id not in self.params["stranded"]
+
+    def known(self, service: Service) -> Item:
+        known: Item = self.state["services"][service.id]
+        return known
+
+    def watch(self, service: Service, leaving: Set[str], hosts: Dict[str, str]) -> None:
+        """Notes how the service was before the drain, and when it has no task."""
+        if service.id not in self.state.setdefault("services", {}):
+            slots = service.slots()
+            ill = sorted(set(service.empty_slots()) | {slot for slot, tasks in slots.items() if service.keeps_failing(tasks)})
+            self.state["services"][service.id] = {
+                "name": service.name, "ill": ill, "gap": max(0, service.missing() - len(service.empty_slots())), "closed": [], "changes": 0,
+                "ran": len(service.healthy), "hosts": sorted({hosts[task["NodeID"]] for task in service.on(leaving)})}
+        known = self.known(service)
+        if known["ran"] and service.wanted and not service.healthy:
+            known.setdefault("down", time.time())
+        if self.was_not_stopped(service):
+            known["closed"].append(STOP)
+
+    def excused_slots(self, service: Service) -> Set[str]:
+        """Returns the empty slots that the drain does not wait for."""
+        known, late = self.known(service), time.time() - self.state["began"] > START_PATIENCE
+        accepted = self.params["accept_downtime"] or self.params["stranded"]
+        return {slot for slot, tasks in service.empty_slots().items()
+                if (slot in known["ill"] and (late or service.is_hopeless(tasks))) or (accepted and has_no_node(tasks[-1]))}
+
+    def excused(self, service: Service) -> int:
+        return min(service.missing(), len(self.excused_slots(service)) + int(self.known(service)["gap"]))
+
+    def is_being_updated(self, service: Service) -> bool:
+        """The update takes tasks of its own. One that makes no headway does not block the drain."""
+        known = self.known(service)
+        ids = sorted(task["ID"] for task in service.healthy)
+        if known.get("seen", [None])[0] != ids:
+            known["seen"] = [ids, time.time()]
+        return service.updating and not service.record and time.time() - known["seen"][1] < START_PATIENCE
+
+    def is_empty_at_once(self, services: List[Service], leaving: Set[str]) -> bool:
+        """Returns True if a plain drain keeps all limits."""
+        return all(not service.missing() and not service.updating and
+                   (not service.replicated or way_of(service, leaving, 0, self.params["change_services"]).name not in (CHANGE, STOP))
+                   for service in services if self.is_guarded(service))
+
+    def wait_on(self, service: Service, hosts: List[str], more: List[str]) -> None:
+        excused = self.excused_slots(service)
+        lines = lines_about_missing(service, {slot: tasks for slot, tasks in service.empty_slots().items() if slot not in excused}) + more
+        for host in hosts:
+            self.lines.setdefault(host, []).extend(lines)
+
+    def prepare(self, service: Service, leaving: Set[str], hosts: Dict[str, str]) -> int:
+        """Moves the tasks that a drain must not take. Returns how many it may take now."""
+        known, excused = self.known(service), self.excused(service)
+        short = service.missing() - excused
+        if not service.replicated:  # A global service only has to keep one task.
+            return 0 if short and not set(map(service.slot, service.healthy)) - set(map(service.slot, service.on(leaving))) else len(service.healthy)
+        if service.record or known.get("changed"):
+            self.follow_change(service, excused, [hosts[node] for node in service.record.get("nodes", []) if node in hosts])
+            return 0
+        if not service.on(leaving) or self.is_being_updated(service):
+            return 0
+        way = way_of(service, leaving, excused, self.params["change_services"], tuple(known["closed"]))
+        room = room_of(service, excused)
+        if way.name == CHANGE:
+            at_once = service.limit if service.starts_first else room
+            if not short and self.changer.apply(service, kept_off(service, sorted(leaving), at_once)):
+                known.update(changed=True, changes=known["changes"] + 1)
+                known["closed"] += [CHANGE] if known["changes"] >= MOST_CHANGES else []
+            return 0
+        if way.name == STOP:
+            surplus = [task for node in sorted(leaving) for task in service.on({node})[room:]]
+            for task in surplus[:max(0, room - short)]:
+                self.ask_to_stop(service, task, hosts[task["NodeID"]])
+            return 0
+        if way.name == AT_ONCE and not short:
+            return max(len(service.on({node})) for node in leaving)
+        return room - short
+
+    def follow_change(self, service: Service, excused: int, hosts: List[str]) -> None:
+        """Swarm pauses the change when a new task fails. It is made again once the service is whole."""
+        paused = service.update_state == "paused" and service.missing() <= excused and len(service.current) <= service.wanted
+        recovered = service.update_state == "paused" and len(service.healthy) == len(service.current)
+        if not service.record or has_had_its_effect(service, excused) or paused or recovered:
+            self.changer.undo(service.id)
+            self.known(service)["changed"] = False
+            return
+        healthy = {task["ID"] for task in service.healthy}
+        beside = {service.slot(task) for task in service.current if task["ID"] not in healthy} - set(service.empty_slots())
+        starting = lines_about_missing(service, {slot: tasks for slot, tasks in service.slots().items() if slot in beside})
+        self.wait_on(service, hosts, starting)
+
+    def drain_if_ready(self, node: str, host: str, services: List[Service], rooms: Dict[str, int]) -> bool:
+        taken = [service for service in services if service.on({node})]
+        blocking = [service for service in taken if service.id in rooms and len(service.on({node})) > rooms[service.id]]
+        for service in blocking:
+            turn = ["service %s: task %s still runs on %s, and waits for %s" % (
+                service.name, "%s.%s" % (service.name, task["Slot"]) if task.get("Slot") else service.name, host,
+                "the service's update" if service.updating and not service.record else "its turn") for task in service.on({node})]
+            if service.record:
+                self.lines.setdefault(host, []).extend(turn)
+            else:
+                self.wait_on(service, [host], turn)
+        if blocking or any(node in service.record.get("nodes", []) for service in services):
+            return False
+        self.set_spec(node, Availability="drain")
+        for service in taken:
+            gone = service.on({node})
+            if service.id in rooms:
+                rooms[service.id] -= len(gone)
+            service.healthy = [task for task in service.healthy if task not in gone]
+            if not service.healthy:
+                self.known(service).setdefault("down", time.time())
+        return True
+
+    def give_up(self) -> Item:
+        return {"blocked": {host: "not drained after %d s: %s" % (self.params["wait"], in_one_line(lines or ["its tasks have not moved"]))
+                            for host, lines in self.lines.items()} or
+                           {one["name"]: "not drained after %d s: its tasks have not moved" % self.params["wait"] for one in self.params["members"]}}

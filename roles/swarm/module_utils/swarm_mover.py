@@ -1,0 +1,124 @@
+"""What a drain and a rebalance share: they look at the swarm, take one step, and look again.
+
+Each step follows from what the swarm lists, so a run that breaks off leaves nothing that the next one could not finish or undo.
+"""
+
+import json
+import time
+
+from typing import Dict, List, Set
+
+from ansible.module_utils.clusterctl_engine import EngineError
+from ansible.module_utils.clusterctl_placement import at
+from ansible.module_utils.clusterctl_problem import Problem
+from ansible.module_utils.clusterctl_swarm import member
+from ansible.module_utils.clusterctl_swarm_manager import Manager, entries_of
+from ansible.module_utils.clusterctl_tasks import excerpt, progress_of, state_of
+from ansible.module_utils.swarm_changes import Changes
+from ansible.module_utils.swarm_service import Item, Service, idle_nodes, services_of
+
+PAUSE = 0.5
+REPORT_PAUSE = 2  # seconds before a call reports what it waits for, so that quick work needs only one call
+STOP_PATIENCE = 20  # seconds within which swarm has to notice that a container was stopped
+MOST_FILTERED = 200  # A longer list of ids would not fit into a request.
+
+
+class Mover(Manager):
+    """`state` is handed from one call of the module to the next."""
+
+    def __init__(self, engine: object, params: Item, check: bool = False) -> None:
+        super().__init__(engine, params, check)
+        self.state: Item = params["state"]
+        self.changer = Changes(engine, self.changes)
+        self.changer.warnings = self.state.setdefault("warnings", [])
+        self.lines: Dict[str, List[str]] = {}  # what each host waits for
+        self.stops: Dict[str, List[Item]] = {}  # the tasks that are to be stopped on each host
+
+    def step(self) -> bool:
+        """Returns True when the work is done."""
+        raise NotImplementedError
+
+    def give_up(self) -> Item:
+        raise NotImplementedError
+
+    def hosts(self, nodes: List[Item]) -> Dict[str, str]:
+        """Returns the names in the inventory by the ids of the nodes."""
+        members = [member(node) for node in nodes]
+        by_id = {one["id"]: one for one in members}
+        found = {}
+        for wanted in self.params["members"]:
+            known = [by_id[one] for one in wanted.get("ids") or [] if one in by_id] or entries_of(wanted, members)
+            found.update({entry["id"]: wanted["name"] for entry in sorted(known, key=lambda entry: entry["state"] != "ready")[:1]})
+        return found
+
+    def tasks(self, **filters: List[str]) -> List[Item]:
+        usable = {key: values for key, values in filters.items() if len(values) <= MOST_FILTERED}
+        return list(self.engine.get("/tasks", {"filters": json.dumps(usable)}, timeout=60)) if all(filters.values()) else []
+
+    def services(self, nodes: List[Item], ids: Set[str]) -> List[Service]:
+        listed = self.engine.get("/services", {"filters": json.dumps({"id": sorted(ids)} if len(ids) <= MOST_FILTERED else {})}, timeout=60) if ids else []
+        listed = [one for one in listed if one["ID"] in ids]
+        tasks = self.tasks(service=[one["ID"] for one in listed])
+        return services_of(listed, tasks, idle_nodes(nodes) | set(self.state.get("stopped", {})))
+
+    def ask_to_stop(self, service: Service, task: Item, host: str) -> None:
+        self.state.setdefault("stopped", {})[task["ID"]] = 0
+        self.stops.setdefault(host, []).append({"id": task["ID"], "name": "%s.%s" % (service.name, task["Slot"]),
+                                                "balanced": bool(at(service.raw, "Endpoint.VirtualIPs"))})
+
+    def was_not_stopped(self, service: Service) -> bool:
+        """Returns True once if a task still runs long after its node was asked to stop it."""
+        stopped, failed = self.state.get("stopped", {}), False
+        for task in (one for one in service.current if one["ID"] in stopped and state_of(one) == "running"):
+            stopped[task["ID"]] = stopped[task["ID"]] or time.time()
+            if time.time() - stopped[task["ID"]] > STOP_PATIENCE:
+                del stopped[task["ID"]]
+                failed = True
+        return failed
+
+    def note_progress(self) -> None:
+        self.state["progress"] = time.time()
+
+    def is_late(self) -> bool:
+        """A deadline that was given limits the whole work. The default one starts anew with each task that has moved."""
+        return bool(time.time() - self.state["began" if self.params["strict"] else "progress"] >= self.params["wait"])
+
+    def work(self) -> Item:
+        """Returns when the work is done, when containers have to be stopped, or when there is news about what it waits for."""
+        called = time.time()
+        if self.check:
+            return {"state": self.state, "done": True}
+        if "began" not in self.state:
+            self.state.update(began=called, progress=called)
+            self.wait_for("a leader of the swarm", self.nodes)
+            self.changer.undo_all()  # A run that broke off may have left something.
+        self.changer.use_newest_api()
+        while True:
+            self.lines = {}
+            try:
+                if self.step():
+                    return {"state": self.state, "done": True, "waited": int(time.time() - self.state["began"]) if self.params["strict"] else 0}
+            except EngineError as error:  # The leader may change meanwhile.
+                self.lines = {one["name"]: [str(error)] for one in self.params["members"][:20]}
+            if self.stops:
+                return {"state": self.state, "stop": [{"host": host, "tasks": tasks} for host, tasks in sorted(self.stops.items())]}
+            if self.is_late():
+                self.undo_before_giving_up()
+                return dict(self.give_up(), state=self.state, done=True)
+            left = {host: excerpt(lines) for host, lines in self.lines.items()}
+            if self.params["reported"] is not None and time.time() - called >= REPORT_PAUSE and (left != self.params["reported"] or time.time() - called > 10):
+                return {"state": self.state, "left": left}
+            time.sleep(PAUSE)
+
+    def undo_before_giving_up(self) -> None:
+        try:
+            self.changer.undo_all()
+        except EngineError as error:
+            raise Problem("the time is up after %d s, and the swarm does not answer: %s" % (self.params["wait"], error)) from error
+
+
+def lines_about_missing(service: Service, slots: Dict[str, List[Item]], node_id: str = "") -> List[str]:
+    def name_of(task: Item) -> str:
+        return "%s.%s" % (service.name, task["Slot"]) if task.get("Slot") else service.name
+
+    return ["service %s: task %s %s" % (service.name, name_of(slot[-1]), progress_of(slot[-1], slot, node_id)) for slot in slots.values()]

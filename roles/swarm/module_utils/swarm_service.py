@@ -1,0 +1,228 @@
+"""One service of a swarm with its tasks: how many of them may be missing, and what its owner allows. The input is as the engine lists it."""
+
+import calendar
+import copy
+import hashlib
+import json
+import re
+import time
+
+from typing import Any, Dict, List, Optional, Set
+
+from ansible.module_utils.clusterctl_placement import at
+from ansible.module_utils.clusterctl_tasks import WANTED, is_live, reason_of, slot_of, state_of
+
+Item = Dict[str, Any]
+
+LIMIT_LABEL = "clusterctl.max-unavailable"
+CHANGE_LABEL = "clusterctl.change-definition"
+# While clusterctl has changed a service, this label says how to undo that. It is written by the same update as the change.
+RECORD_LABEL = "clusterctl.temporary-change"
+ALLOW_CHANGE = "pass --change-services, or give the service the label %s=true" % CHANGE_LABEL
+RECENT_SECONDS = 300
+KEPT_TASKS = 5  # By default, swarm keeps so many tasks of a slot.
+
+
+def seconds_of(timestamp: str) -> float:
+    """Reads one of the engine's times, which are in UTC."""
+    return calendar.timegm(time.strptime(timestamp[:19], "%Y-%m-%dT%H:%M:%S")) + float("0" + re.sub(r"[^.\d].*", "", timestamp[19:]))
+
+
+def digest_of(spec: Item) -> str:
+    return hashlib.sha256(json.dumps(spec, sort_keys=True).encode()).hexdigest()[:12]
+
+
+def record_of(spec: Item) -> Item:
+    try:
+        record = json.loads((spec.get("Labels") or {}).get(RECORD_LABEL, "{}"))
+    except ValueError:
+        return {}
+    return record if isinstance(record, dict) else {}
+
+
+def constraint_against(node_id: str) -> str:
+    return "node.id != " + node_id
+
+
+def owners_spec(spec: Item) -> Item:
+    """Returns the definition without clusterctl's temporary change. A value that somebody has changed since stays as it is."""
+    record, spec = record_of(spec), copy.deepcopy(spec)
+    (spec.get("Labels") or {}).pop(RECORD_LABEL, None)
+    if "replicas" in record and at(spec, "Mode.Replicated.Replicas") == record["replicas"][1]:
+        spec["Mode"]["Replicated"]["Replicas"] = record["replicas"][0]
+    if "update" in record and spec.get("UpdateConfig") == record["update"][1]:
+        del spec["UpdateConfig"]
+        spec.update({"UpdateConfig": record["update"][0]} if record["update"][0] else {})
+    placement = at(spec, "TaskTemplate.Placement")
+    if "nodes" in record and placement:
+        ours = [constraint_against(node) for node in record["nodes"]]
+        placement["Constraints"] = [one for one in placement.get("Constraints") or [] if one not in ours]
+        if not placement["Constraints"]:
+            del placement["Constraints"]
+        if not placement and not record.get("placement"):
+            del spec["TaskTemplate"]["Placement"]
+    return spec
+
+
+def without_placement(template: Item) -> Item:
+    return {key: value for key, value in template.items() if key != "Placement"}
+
+
+def has_failed(task: Item) -> bool:
+    """A container that was told to stop has not failed, although swarm says so."""
+    return state_of(task) in ("failed", "rejected") and "non-zero exit (143)" not in reason_of(task)
+
+
+class Service:
+    """`away` has the ids of nodes and tasks that serve no more, although swarm may still list those tasks as running."""
+
+    def __init__(self, service: Item, tasks: List[Item], away: Set[str]) -> None:
+        self.raw = service
+        self.spec = owners_spec(service["Spec"])
+        self.tasks = sorted(tasks, key=lambda task: (task.get("CreatedAt", ""), task["ID"]))
+        self.current = [task for task in self.tasks if task.get("DesiredState") in WANTED]
+        self.healthy = [task for task in self.current if state_of(task) == "running" and task.get("NodeID") not in away and task["ID"] not in away]
+
+    @property
+    def id(self) -> str:
+        return str(self.raw["ID"])
+
+    @property
+    def name(self) -> str:
+        return str(self.spec["Name"])
+
+    @property
+    def replicated(self) -> bool:
+        return "Replicated" in (self.spec.get("Mode") or {})
+
+    @property
+    def wanted(self) -> int:
+        return int(at(self.spec, "Mode.Replicated.Replicas") or 0) if self.replicated else len(self.current)
+
+    @property
+    def record(self) -> Item:
+        return record_of(self.raw["Spec"])
+
+    @property
+    def update_state(self) -> str:
+        return str(at(self.raw, "UpdateStatus.State") or "")
+
+    @property
+    def updating(self) -> bool:
+        return self.update_state in ("updating", "rollback_started")
+
+    def label(self, name: str) -> str:
+        return str((self.spec.get("Labels") or {}).get(name, "")).strip().lower()
+
+    def labelled_limit(self) -> Optional[int]:
+        found = re.fullmatch(r"([0-9]{1,6})(%?)", self.label(LIMIT_LABEL))
+        if not found:
+            return None
+        number = int(found.group(1))
+        return max(1, self.wanted * number // 100) if found.group(2) and number else number
+
+    def bad_labels(self) -> List[str]:
+        bad = [LIMIT_LABEL] if self.label(LIMIT_LABEL) and self.labelled_limit() is None else []
+        return bad + ([CHANGE_LABEL] if self.label(CHANGE_LABEL) not in ("", "true", "false") else [])
+
+    @property
+    def limit(self) -> int:
+        """So many tasks may move at the same time. Swarm's parallelism of 0 means all."""
+        labelled = self.labelled_limit()
+        if labelled is not None:
+            return max(1, labelled)
+        config = self.spec.get("UpdateConfig")
+        return int(config.get("Parallelism") or max(self.wanted, 1)) if config else 1
+
+    @property
+    def starts_first(self) -> bool:
+        return at(self.spec, "UpdateConfig.Order") == "start-first" or self.labelled_limit() == 0
+
+    def on(self, nodes: Set[str]) -> List[Item]:
+        return [task for task in self.healthy if task["NodeID"] in nodes]
+
+    def slot(self, task: Item) -> str:
+        return slot_of(task) if self.replicated else "%s.%s" % (self.id, task.get("NodeID"))
+
+    def slots(self) -> Dict[str, List[Item]]:
+        """Returns the tasks of each slot, the oldest first. A slot of a global service is a node."""
+        found: Dict[str, List[Item]] = {}
+        for task in self.tasks:
+            if task.get("DesiredState") != "remove":
+                found.setdefault(self.slot(task), []).append(task)
+        return found
+
+    def missing(self) -> int:
+        return max(0, self.wanted - len({self.slot(task) for task in self.healthy}))
+
+    def empty_slots(self) -> Dict[str, List[Item]]:
+        """Returns the slots in which a task is wanted and none is healthy."""
+        wanted = {self.slot(task) for task in self.current} - {self.slot(task) for task in self.healthy}
+        return {slot: tasks for slot, tasks in self.slots().items() if slot in wanted}
+
+    def keeps_failing(self, slot: List[Item]) -> bool:
+        """The two tasks before the present one have failed, and the last of them only minutes ago."""
+        ended = [task for task in slot if not is_live(task) and state_of(task) not in ("new", "pending")][-2:]
+        return len(ended) == 2 and all(map(has_failed, ended)) and time.time() - seconds_of(ended[-1]["UpdatedAt"]) < RECENT_SECONDS
+
+    def is_hopeless(self, slot: List[Item]) -> bool:
+        return has_no_node(slot[-1]) or self.keeps_failing(slot)
+
+    def has_both_tasks_starting(self) -> bool:
+        """A slot has its old task and a new one that is starting. If the definition changed now, swarm might keep the new one."""
+        old = {self.slot(task) for task in self.healthy}
+        return any(self.slot(task) in old and task["DesiredState"] == "running" and state_of(task) != "running" for task in self.current)
+
+    def why_not_changed(self, allowed: bool) -> str:
+        """Returns why clusterctl must not change the definition for a while, or "". `allowed` is the job's option."""
+        if self.label(CHANGE_LABEL) == "false":
+            return "its label %s is false" % CHANGE_LABEL
+        template = without_placement(self.spec["TaskTemplate"])
+        if not self.record and (self.update_state.endswith("paused") or any(without_placement(task["Spec"]) != template for task in self.current)):
+            return "its last update is not finished"
+        previous = self.raw.get("PreviousSpec")
+        if previous and owners_spec(previous) != self.spec and not self.may_lose_history(allowed):
+            return "that would overwrite the target of docker service rollback"
+        return ""
+
+    def may_lose_history(self, allowed: bool) -> bool:
+        return allowed or self.label(CHANGE_LABEL) == "true"
+
+    def uses_slots(self) -> bool:
+        return bool(re.search(r"\.Task\.(Slot|Name)", json.dumps(self.spec["TaskTemplate"])))
+
+    def attempts_left(self, task: Item) -> Optional[int]:
+        """Returns how often swarm will still restart the task's slot, as far as its history shows, or None without a limit."""
+        policy = at(task, "Spec.RestartPolicy") or {}
+        if not policy.get("MaxAttempts"):
+            return None
+        since = time.time() - policy["Window"] / 1e9 if policy.get("Window") else 0
+        alike = [one for one in self.slots()[self.slot(task)] if one["Spec"] == task["Spec"]]
+        restarts = sum(seconds_of(one["CreatedAt"]) > since for one in alike[1:])
+        return 0 if len(alike) >= KEPT_TASKS and restarts == len(alike) - 1 else max(0, int(policy["MaxAttempts"]) - restarts)
+
+    def why_not_stopped(self, tasks: List[Item]) -> str:
+        """Returns why swarm might not replace these tasks if their containers were stopped, or ""."""
+        condition = at(self.spec, "TaskTemplate.RestartPolicy.Condition") or "any"
+        if condition != "any":
+            return "its restart condition is " + condition
+        left = [self.attempts_left(task) for task in tasks]
+        return "it has too few restart attempts left" if any(number is not None and number < 2 for number in left) else ""
+
+
+def has_no_node(task: Item) -> bool:
+    return state_of(task) == "pending" and "no suitable node" in reason_of(task)
+
+
+def services_of(services: List[Item], tasks: List[Item], away: Set[str]) -> List[Service]:
+    """Leaves out the services that run jobs."""
+    own: Dict[str, List[Item]] = {}
+    for task in tasks:
+        own.setdefault(task.get("ServiceID", ""), []).append(task)
+    lasting = [one for one in services if {"Replicated", "Global"} & set(at(one, "Spec.Mode") or {})]
+    return sorted((Service(one, own.get(one["ID"], []), away) for one in lasting), key=lambda service: service.name)
+
+
+def idle_nodes(nodes: List[Item]) -> Set[str]:
+    """Returns the nodes whose tasks do not count."""
+    return {node["ID"] for node in nodes if at(node, "Status.State") == "down" or at(node, "Spec.Availability") == "drain"}

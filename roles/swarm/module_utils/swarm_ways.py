@@ -1,0 +1,100 @@
+"""Chooses how the tasks of a service leave a node, and predicts what its clients will notice (docs/decisions/moving-tasks.md)."""
+
+from typing import Dict, List, NamedTuple, Set, Tuple
+
+from ansible.module_utils.clusterctl_placement import listing
+from ansible.module_utils.swarm_service import ALLOW_CHANGE, CHANGE_LABEL, LIMIT_LABEL, Item, Service
+
+DRAIN = "drain"  # The node has no more tasks than may be missing, so swarm's own drain takes them.
+CHANGE = "change"  # A temporary constraint makes swarm replace them.
+STOP = "stop"  # Containers are stopped on the node until the drain can take the rest.
+AT_ONCE = "at once"  # The drain takes more tasks than the service's limit allows.
+
+
+class Way(NamedTuple):
+    name: str
+    not_changed: str = ""  # why a better way was not open
+    not_stopped: str = ""
+
+
+def room_of(service: Service, excused: int) -> int:
+    """Returns how many tasks may be missing at once. One of several always stays. `excused` counts those that are missing anyway."""
+    return max(1, min(service.limit, service.wanted - excused - 1))
+
+
+def way_of(service: Service, nodes: Set[str], excused: int, allowed: bool, closed: Tuple[str, ...] = ()) -> Way:
+    """`closed` has the ways that were tried in vain."""
+    tasks = service.on(nodes)
+    too_many = any(len(service.on({node})) > room_of(service, excused) for node in nodes)
+    uses_an_attempt = any(service.attempts_left(task) is not None for task in tasks)
+    if not too_many and not service.starts_first and not uses_an_attempt:
+        return Way(DRAIN)
+    not_changed = "changing it has not moved its tasks" if CHANGE in closed else service.why_not_changed(allowed)
+    if not not_changed:
+        return Way(CHANGE)
+    if not too_many:
+        return Way(DRAIN, not_changed)
+    not_stopped = "its containers could not be stopped" if STOP in closed else service.why_not_stopped(tasks)
+    return Way(AT_ONCE if not_stopped else STOP, not_changed, not_stopped)
+
+
+def setting_for(service: Service, way: Way) -> str:
+    if "not finished" in way.not_changed:
+        return "finish or roll back the service's update first"
+    return "remove the label " + CHANGE_LABEL if service.label(CHANGE_LABEL) == "false" else ALLOW_CHANGE
+
+
+class Remark(NamedTuple):
+    code: str
+    reason: str
+    hint: str
+
+
+def interruption(service: Service, nodes: Set[str], way: Way, abrupt: bool) -> Remark:
+    """Says why all tasks of the service stop at the same time."""
+    if not service.replicated:
+        return Remark("will_interrupt", "it is global and runs nowhere else", "let its constraints allow a second node")
+    if abrupt and (service.starts_first or len(service.on(nodes)) > 1):
+        return Remark("will_interrupt", "all its tasks are there", "leave out --abrupt")
+    if way.name == AT_ONCE:
+        reason = "all its replicas are there and cannot leave one by one: %s, and it is not changed because %s; %s"
+        return Remark("cannot_move", reason % (way.not_stopped, way.not_changed, setting_for(service, way)), "")
+    if service.starts_first:
+        return Remark("will_interrupt", "starting first needs a change of it, but " + way.not_changed, setting_for(service, way))
+    if service.wanted > 1:
+        return Remark("will_interrupt", "its other replicas do not run", "repair it first")
+    return Remark("will_interrupt", "it has one replica", "give it a second replica, or the update order start-first")
+
+
+def remarks_on(service: Service, node: str, nodes: Set[str], allowed: bool, abrupt: bool) -> List[Remark]:
+    found = [Remark("bad_label", name, "%s takes a number or a percentage, and %s true or false" % (LIMIT_LABEL, CHANGE_LABEL)) for name in service.bad_labels()]
+    way = Way(DRAIN) if abrupt or not service.replicated else way_of(service, nodes, service.missing(), allowed)
+    here = service.on(nodes if abrupt or not service.replicated else {node})
+    loses_all = len(here) == len(service.healthy) and (way.name in (DRAIN, AT_ONCE) or len(here) == 1)
+    if loses_all and not (way.name == CHANGE and service.starts_first):
+        return found + [interruption(service, nodes, way, abrupt)]
+    if any(service.attempts_left(task) == 0 for task in here) and way.name != CHANGE and service.replicated:
+        found.append(Remark("not_gentle", "its restart attempts may be used up, and swarm then replaces no task", setting_for(service, way)))
+    elif way.name == AT_ONCE:
+        reason = "it lacks %d tasks at once, since %s; it is not changed because %s" % (len(here), way.not_stopped, way.not_changed)
+        found.append(Remark("not_gentle", reason, setting_for(service, way)))
+    elif service.starts_first and way.not_changed:
+        found.append(Remark("not_gentle", "its tasks stop first; it is not changed because " + way.not_changed, setting_for(service, way)))
+    elif way.name == STOP and len(here) > room_of(service, service.missing()):
+        reason = "its containers are stopped one by one, which delays some connections; it is not changed because "
+        found.append(Remark("not_gentle", reason + way.not_changed, setting_for(service, way)))
+    return found
+
+
+HEADS = {"will_interrupt": "a drain of %s interrupts %s", "not_gentle": "a drain of %s affects %s",
+         "cannot_move": "a drain of %s stops tasks that cannot move: %s", "bad_label": "the drain of %s ignores a label that it cannot read: %s"}
+
+
+def forecast(services: List[Service], node: Item, nodes: Set[str], allowed: bool, abrupt: bool) -> List[Item]:
+    """Returns findings about `node`, which is drained together with all `nodes`. Services with the same remark share a finding."""
+    names: Dict[Remark, List[str]] = {}
+    for service in services:
+        for remark in remarks_on(service, node["id"], nodes, allowed, abrupt) if service.on({node["id"]}) else []:
+            names.setdefault(remark, []).append(service.name)
+    return [{"node": node["name"], "code": remark.code, "hint": remark.hint, "firm": False, "alone": False,
+             "message": HEADS[remark.code] % (node["name"], "%s (%s)" % (listing(some), remark.reason))} for remark, some in names.items()]

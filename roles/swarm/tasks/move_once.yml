@@ -1,0 +1,31 @@
+---
+# One call serves all hosts, because their tasks count towards the same limits.
+- name: Move tasks a few at a time  # noqa: run-once[task]
+  swarm_tasks:
+    op: "{{ swarm_move.op }}"
+    members: "{{ swarm_move.members }}"
+    stranded: "{{ swarm_move.stranded | default([]) }}"
+    services: "{{ swarm_move.services | default([]) }}"
+    to: "{{ swarm_move.to | default([]) }}"
+    host: "{{ inventory_hostname }}"
+    state: "{{ swarm_moved.state | default({}) }}"
+    abrupt: "{{ swarm_abrupt }}"
+    change_services: "{{ clusterctl_change_services | default(false) }}"
+    accept_downtime: "{{ clusterctl_accept_downtime | default(false) }}"
+    wait: "{{ swarm_deadline }}"
+    strict: "{{ clusterctl_drain_deadline is defined }}"
+  delegate_to: "{{ swarm_through }}"
+  run_once: true
+  register: swarm_moved
+
+# The next step notices a container that has not stopped.
+- name: Stop tasks on their nodes  # noqa: run-once[task]
+  swarm_containers:
+    op: stop
+    tasks: "{{ swarm_stop.tasks }}"
+  loop: "{{ swarm_moved.stop | default([]) }}"
+  loop_control: {loop_var: swarm_stop, label: "{{ swarm_stop.host }}"}
+  delegate_to: "{{ swarm_stop.host }}"
+  run_once: true
+  failed_when: false
+  ignore_unreachable: true

@@ -1,0 +1,6 @@
+---
+# The doors availability and rebalance share these.
+swarm_through: "{{ hostvars | clusterctl_peer_for(inventory_hostname, anyone=true) or inventory_hostname }}"
+swarm_deadline: "{{ clusterctl_drain_deadline | default(swarm_drain_wait) }}"
+swarm_abrupt: "{{ clusterctl_abrupt | default(false) | bool or swarm_deadline | int == 0 }}"
+swarm_departure: "{{ clusterctl_departures[inventory_hostname] | default({}) }}"
