@@ -29,6 +29,7 @@ options:
   listen: {type: float, default: 1.5, description: Seconds to wait for answers on the network.}
   alone: {type: bool, default: false, description: There is no other node that could hold the address.}
   ports: {type: list, elements: int, default: [], description: TCP ports that must accept connections at the address after C(step_aside).}
+  successors: {type: list, elements: str, default: [], description: Addresses of the nodes that C(step_aside) asks to take over.}
   keep: {type: bool, default: false, description: Keep what was written while the service ran.}
 author: [clusterctl]
 """
@@ -43,12 +44,20 @@ from ansible.module_utils.clusterctl_machine import read_text
 from ansible.module_utils.clusterctl_problem import Problem, in_words, still_wrong
 from ansible.module_utils.clusterctl_systemd import show, show_all
 from ansible.module_utils.ucarp_check import problems
+from ansible.module_utils.ucarp_handover import new_connections_held, pass_on_with_ucarp
 from ansible.module_utils.ucarp_network import Finding, ask, carriers, links, place
 from ansible.module_utils.ucarp_providers import CONFIG, PROVIDERS, RUN, UNIT, applied, applied_provider, disable_package_unit, refuse_other_provider
 from ansible.module_utils.ucarp_verify import UNITS, address_problem, package_version
 
 ARMED = "/var/lib/clusterctl-node/ucarp-armed.json"
 ASIDE = "/var/lib/clusterctl-node/ucarp-aside"
+
+
+def resolved(name: str) -> str:
+    try:
+        return socket.gethostbyname(name)
+    except (OSError, UnicodeError):
+        return ""
 
 
 class Node(object):
@@ -88,6 +97,7 @@ class Node(object):
     # -- step aside, take part --
 
     def step_aside(self):
+        self.p = dict(self.p, **dict((name, value) for name, value in applied().items() if name in ("vip", "interface")))
         self.stand(True)
         if self.p["alone"]:
             return {}
@@ -118,6 +128,17 @@ class Node(object):
             self.changes.append("stepped aside" if aside else "takes part again")
         if self.skewed() == aside or (aside and self.p["alone"]):
             return
+        if not aside or not read_text(RUN + "/held"):
+            self.restart()
+        elif self.provider.name == "ucarp":
+            addresses = [address for address in map(resolved, self.p["successors"]) if address]
+            pass_on_with_ucarp(self.module, place(self.p, links(self.module)), applied(), addresses)
+            self.restart()
+        else:
+            with new_connections_held(self.module, self.p["vip"]):
+                self.restart()
+
+    def restart(self):
         code, _out, error = self.module.run_command(["systemctl", "restart", UNIT])
         if code != 0:
             raise Problem("restarting %s: %s" % (UNIT, error.strip()))
@@ -195,6 +216,7 @@ def main():
         listen=dict(type="float", default=1.5),
         alone=dict(type="bool", default=False),
         ports=dict(type="list", elements="int", default=[]),
+        successors=dict(type="list", elements="str", default=[]),
         keep=dict(type="bool", default=False),
     ))
     node = Node(module)
