@@ -24,7 +24,7 @@ def spoken(seconds):
 
 class ActionModule(ActionBase):
     TRANSFERS_FILES = False
-    _VALID_ARGS = frozenset(("order", "wait", "delay", "switched_on"))
+    _VALID_ARGS = frozenset(("order", "wait", "delay", "lock_wait", "switched_on"))
 
     def run(self, tmp=None, task_vars=None):
         result = super(ActionModule, self).run(tmp, task_vars)

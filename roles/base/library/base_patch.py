@@ -7,11 +7,14 @@ short_description: The operating system's updates, without those of the cluster'
 description:
   - C(survey) lists the updates, and C(verify) warns of them. Neither changes the node, unless O(refresh) is set.
   - C(fetch) reads the package lists anew and downloads the updates. C(install) installs them.
+  - C(install_services) installs the fixes of O(services) without restarting them. A package that gives a service its version keeps that version.
 options:
-  op: {description: The step., type: str, required: true, choices: [survey, verify, fetch, install]}
+  op: {description: The step., type: str, required: true, choices: [survey, verify, fetch, install, install_services]}
   family: {description: Family of the operating system., type: str, required: true, choices: [Debian, RedHat]}
   held: {description: Packages that stay as they are., type: list, elements: str, default: []}
   versioned: {description: The packages that give each service its version. They are held too., type: dict, default: {}}
+  services: {description: Held packages whose fixes this patch installs during a reboot., type: list, elements: str, default: []}
+  excluded: {description: Held packages that belong to no service., type: list, elements: str, default: []}
   refresh: {description: Read the package lists anew before C(verify)., type: bool, default: false}
   max_age: {description: Seconds after which C(survey) does not trust the package lists., type: int, default: 3600}
   lock_wait: {description: Seconds to wait for another program that changes packages., type: int, default: 300}
@@ -21,56 +24,97 @@ author: [clusterctl]
 
 RETURN = r"""
 updates: {description: the fact clusterctl_updates, type: dict, returned: by survey}
-found: {description: "C(warnings) and C(offered) for the verify fact", type: dict, returned: by verify}
+found: {description: "C(warnings), C(offered) and C(installed) for the verify fact", type: dict, returned: by verify}
 report: {description: the fact clusterctl_report, type: dict, returned: by fetch and install}
 """
 
-from typing import Any, Dict
+from typing import Any, Dict, List
 
-from ansible.module_utils.base_updates import NEEDS_REBOOT, AptUpdates, DnfUpdates, ask_for_reboot, reboot_reason, summary, warnings
+from ansible.module_utils.base_unfinished import check_room_for_kernel
+from ansible.module_utils.base_updates import (NEEDS_REBOOT, AptUpdates, DnfUpdates, Update, ask_for_reboot, first_of, left_out_warnings, reboot_reason, summary,
+                                               upstream_version, warnings)
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_problem import Problem, in_words
 
 Result = Dict[str, Any]
 
 
-def survey(manager: Any, _params: Result) -> Result:
+def fixes_of_services(manager: Any, params: Result) -> List[Update]:
+    """A new version of a service is left to its upgrade, which makes a backup and can go back."""
+    if not params["services"]:
+        return []
+    versioned, installed = set().union(*params["versioned"].values()), manager.installed()
+    return [update for update in manager.everything() if update.name in params["services"] and update.name in installed
+            and (update.name not in versioned or upstream_version(update.version) == upstream_version(installed[update.name]))]
+
+
+def left_out(manager: Any, params: Result, pending: List[Update], on_hold: List[str]) -> List[Dict[str, str]]:
+    left = [update for update in manager.everything() if update.name not in {one.name for one in pending} | set(on_hold) | set(params["excluded"])]
+    fixable = fixes_of_services(manager, dict(params, services=manager.held)) if any(update.name in manager.held for update in left) else []
+    return left_out_warnings(left, manager.held, fixable)
+
+
+def survey(manager: Any, params: Result) -> Result:
     with manager.newest_lists() as fresh:
-        return {"updates": dict(summary(manager.pending()), on_hold=manager.on_hold()[:500], fresh=fresh)}
+        fixes, on_hold, unfinished = fixes_of_services(manager, params), manager.on_hold(), manager.unfinished()
+        pending = manager.pending() + fixes
+        remarks = ["the patch finishes the installation of %s." % first_of(unfinished)] if unfinished else []
+        remarks += ["%s; %s." % (one["message"], one["hint"]) for one in left_out(manager, params, pending, on_hold)]
+    found = summary(pending)
+    return {"updates": dict(found, needs_reboot=found["needs_reboot"] or bool(fixes), on_hold=on_hold[:500], fresh=fresh, remarks=remarks)}
 
 
 def verify(manager: Any, params: Result) -> Result:
     if params["refresh"]:
         manager.refresh()
-    known = manager.offered([names[0] for names in params["versioned"].values()]) if params["versioned"] else {}
-    offered = {service: [version.split(":")[-1] for version in known.get(names[0], [])] for service, names in params["versioned"].items()}
-    return {"found": {"warnings": warnings(manager.pending(), manager.on_hold(), manager.age_of_lists()), "offered": offered}}
+    packages = {service: names[0] for service, names in params["versioned"].items()}
+    known, present = (manager.offered(list(packages.values())), manager.installed()) if packages else ({}, {})
+    offered = {service: [version.split(":")[-1] for version in known.get(name, [])] for service, name in packages.items()}
+    installed = {service: present[name].split(":")[-1] for service, name in packages.items() if name in present}
+    pending, on_hold = manager.pending(), manager.on_hold()
+    found = warnings(pending, on_hold, manager.age_of_lists(), manager.unfinished()) + left_out(manager, params, pending, on_hold)
+    return {"found": {"warnings": found, "offered": offered, "installed": installed}}
 
 
-def fetch(manager: Any, _params: Result) -> Result:
+def fetch(manager: Any, params: Result) -> Result:
     manager.refresh()
-    updates = manager.pending()
+    updates, fixes = manager.pending(), fixes_of_services(manager, params)
+    check_room_for_kernel([update.name for update in updates])
     if updates:
         manager.fetch()
-    return {"report": {"v": 1, "count": len(updates), "work": bool(updates or reboot_reason())}}
+    if fixes:
+        manager.fetch([update.name for update in fixes])
+    return {"report": {"v": 1, "count": len(updates + fixes), "work": bool(updates or fixes or manager.unfinished() or reboot_reason())}}
 
 
-def install(manager: Any, _params: Result) -> Result:
+def install(manager: Any, params: Result) -> Result:
+    finished = manager.finish()
     names = [update.name for update in manager.pending()]
+    check_room_for_kernel(names)
     # This comes first, so that the reboot is not forgotten if the run breaks off.
-    ask_for_reboot([name for name in names if NEEDS_REBOOT.fullmatch(name)])
+    ask_for_reboot([name for name in finished + names if NEEDS_REBOOT.fullmatch(name)])
     manager.install()
-    report = {"v": 1, "count": len(names), "needs_reboot": bool(reboot_reason())}
-    return {"changed": bool(names), "msg": "updated " + (", ".join(names) or "nothing"), "report": report}
+    report = {"v": 1, "count": len(names), "needs_reboot": bool(reboot_reason() or fixes_of_services(manager, params))}
+    return {"changed": bool(finished or names), "msg": "updated " + (", ".join(finished + names) or "nothing"), "report": report}
+
+
+def install_services(manager: Any, params: Result) -> Result:
+    names = [update.name for update in fixes_of_services(manager, params)]
+    ask_for_reboot(names)
+    if names:
+        manager.install(names)
+    return {"changed": bool(names), "msg": "updated " + (", ".join(names) or "nothing")}
 
 
 def main() -> None:
-    steps = {"survey": survey, "verify": verify, "fetch": fetch, "install": install}
+    steps = {"survey": survey, "verify": verify, "fetch": fetch, "install": install, "install_services": install_services}
     module = AnsibleModule(argument_spec={
         "op": {"type": "str", "required": True, "choices": list(steps)},
         "family": {"type": "str", "required": True, "choices": ["Debian", "RedHat"]},
         "held": {"type": "list", "elements": "str", "default": []},
         "versioned": {"type": "dict", "default": {}},
+        "services": {"type": "list", "elements": "str", "default": []},
+        "excluded": {"type": "list", "elements": "str", "default": []},
         "refresh": {"type": "bool", "default": False},
         "max_age": {"type": "int", "default": 3600},
         "lock_wait": {"type": "int", "default": 300},

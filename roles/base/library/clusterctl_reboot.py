@@ -16,6 +16,7 @@ options:
   look: {type: bool, default: false, description: Only say which boot this is.}
   switched_on: {type: bool, default: false, description: Order nothing and only wait, for base_reboot_wait if that is set.}
   delay: {type: int, default: 2, description: Seconds between the order and the reboot, for the answer to get through.}
+  lock_wait: {type: int, default: 300, description: Seconds to wait for a program that is changing packages.}
   wait: {type: int, default: 900, description: Seconds that the node may take until it runs in a new boot.}
 author: [clusterctl]
 """
@@ -27,6 +28,7 @@ state: {description: what systemd says of the system as a whole, type: str, retu
 """
 
 from ansible.module_utils import clusterctl_process  # pylint: disable=unused-import
+from ansible.module_utils.base_unfinished import await_package_manager
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_dockerd_trial import start_obstacle
 from ansible.module_utils.clusterctl_notes import read_note, write_note
@@ -62,6 +64,7 @@ def main():
         look=dict(type="bool", default=False),
         switched_on=dict(type="bool", default=False),
         delay=dict(type="int", default=2),
+        lock_wait=dict(type="int", default=300),
         wait=dict(type="int", default=900),
     ))
     now = boot_id()
@@ -71,6 +74,9 @@ def main():
     order, before = module.params["order"], read_note(NOTE)
     if order and before.get("order") == order and before.get("boot_id") != now:
         module.exit_json(changed=False, boot_id=now, ordered=False)
+    program = await_package_manager(module.params["lock_wait"])
+    if program:
+        module.fail_json(msg="the node was not rebooted: %s is still changing packages after %d s" % (program, module.params["lock_wait"]))
     refuse_loss_of_engine(module)
     try:
         write_note(NOTE, {"order": order, "boot_id": now}, durable=True)

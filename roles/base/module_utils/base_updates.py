@@ -7,12 +7,14 @@ import re
 import tempfile
 import time
 
-from typing import Any, Dict, Iterator, List, NamedTuple, Sequence, Set
+from typing import Any, Dict, Iterator, List, NamedTuple, Optional, Sequence, Set
 
 from ansible.module_utils import clusterctl_apt_lists
+from ansible.module_utils.base_old_libraries import services_with_old_libraries
+from ansible.module_utils.base_unfinished import unfinished_packages
 from ansible.module_utils.clusterctl_machine import read_text
 from ansible.module_utils.clusterctl_offered import SKIP_BROKEN_SOURCES, all_dnf_versions, all_versions, new_lists, rpm_order
-from ansible.module_utils.clusterctl_package_managers import Apt, Dnf
+from ansible.module_utils.clusterctl_package_managers import Apt, Dnf, dpkg_errors
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_simulation import APT_OPTIONS, apt_errors, simulate_dnf
 
@@ -20,12 +22,18 @@ REBOOT_REQUIRED = "/run/reboot-required"
 # A running system goes on with the old version of these packages.
 NEEDS_REBOOT = re.compile(r"linux-image-.*|kernel(-core|-uek)?|libc6|glibc|dbus(-broker|-daemon)?|(intel|amd64)-microcode|microcode_ctl")
 OLD_LISTS_DAYS = 7
+KEEP_SETTINGS = ("-o", "Dpkg::Options::=--force-confdef", "-o", "Dpkg::Options::=--force-confold")
 
 
 class Update(NamedTuple):
     name: str
     version: str
     security: bool
+
+
+def upstream_version(version: str) -> str:
+    """Returns 20.10.24 for 1:20.10.24+dfsg1-1+deb12u1."""
+    return re.sub(r"^\d+:|[^\d.:].*$", "", version)
 
 
 def boot_time() -> float:
@@ -42,7 +50,8 @@ def reboot_reason() -> str:
         if "rescue" not in release and rpm_order(release) > rpm_order(running) and os.stat(path).st_ctime > boot_time():
             return "the kernel %s is installed, and %s runs" % (release, running)
     if not os.path.exists(REBOOT_REQUIRED):
-        return ""
+        services = services_with_old_libraries()
+        return "an update has replaced libraries that are still in use by " + first_of(services) if services else ""
     return "an update of %s needs a reboot" % (", ".join(sorted(set(read_text(REBOOT_REQUIRED + ".pkgs").split()))[:5]) or "a package")
 
 
@@ -61,19 +70,39 @@ class AptUpdates:
     def __init__(self, module: Any, held: Set[str]) -> None:
         self.module, self.held, self.apt = module, held, Apt(module)
         self.lists: List[str] = []  # These options choose other package lists than the node's own.
+        self.all_updates: Optional[List[Update]] = None
 
     @contextlib.contextmanager
-    def upgrade_command(self) -> Iterator[List[str]]:
+    def upgrade_command(self, freed: Sequence[str] = ()) -> Iterator[List[str]]:
         """Pins the held packages for this command alone, so that an interrupted run leaves no hold behind."""
-        pins = ["Package: %s\nPin: version %s\nPin-Priority: 1001\n\n" % pair for pair in sorted(self.apt.installed().items()) if pair[0] in self.held]
+        held = self.held - set(freed)
+        pins = ["Package: %s\nPin: version %s\nPin-Priority: 1001\n\n" % pair for pair in sorted(self.installed().items()) if pair[0] in held]
         with tempfile.NamedTemporaryFile("w", prefix="clusterctl-pins-") as preferences:
             preferences.write("".join(pins) + read_text("/etc/apt/preferences"))
             preferences.flush()
             yield ["upgrade", "--with-new-pkgs", "--no-install-recommends", "-o", "Dir::Etc::Preferences=" + preferences.name] + self.lists
 
+    def installed(self) -> Dict[str, str]:
+        return dict(self.apt.installed(unfinished=True))
+
+    def unfinished(self) -> List[str]:
+        return list(unfinished_packages(self.module))
+
     def pending(self, *options: str) -> List[Update]:
         with self.upgrade_command() as command:
-            code, out, error = self.module.run_command(["apt-get", "-q", "--simulate", *command, *options, *APT_OPTIONS])
+            return self.simulate(*command, *options)
+
+    def everything(self) -> List[Update]:
+        """Returns the updates of installed packages that apt would make if it could remove packages and nothing was pinned."""
+        if self.all_updates is None:
+            installed = self.installed()
+            self.all_updates = [update for update in self.simulate("dist-upgrade", "--no-install-recommends", *self.lists) if update.name in installed]
+        return self.all_updates
+
+    def simulate(self, *command: str) -> List[Update]:
+        code, out, error = self.module.run_command(["apt-get", "-q", "--simulate", *command, *APT_OPTIONS])
+        if code != 0 and self.unfinished():  # apt may refuse all work until those are finished.
+            return []
         if code != 0:
             raise Problem("apt-get upgrade: " + apt_errors(out + error))
         rows = re.findall(r"^Inst ([^\s:]+)\S* (?:\[\S*\] )?\((\S+) ([^)]*)\)", out, re.M)
@@ -107,29 +136,68 @@ class AptUpdates:
     def offered(self, names: List[str]) -> Dict[str, List[str]]:
         return dict(all_versions(self.module, names, self.lists))
 
-    def fetch(self) -> None:
-        with self.upgrade_command() as command:
+    def fetch(self, freed: Sequence[str] = ()) -> None:
+        with self.upgrade_command(freed) as command:
             self.apt.apt(*command, "--download-only")
 
-    def install(self) -> None:
-        keep_settings = ["-o", "Dpkg::Options::=--force-confdef", "-o", "Dpkg::Options::=--force-confold"]
-        if os.listdir("/var/lib/dpkg/updates"):  # An interrupted installation has left its journal.
-            self.apt.wait_until_free()
-            self.module.run_command(["dpkg", "--force-confdef", "--force-confold", "--configure", "--pending"], environ_update=self.apt.environment)
-        with self.upgrade_command() as command:
-            self.apt.apt(*command, *keep_settings)
+    def finish(self) -> List[str]:
+        """Finishes what an interrupted or failed installation has left, and returns those packages."""
+        self.apt.wait_until_free()
+        names = self.unfinished()
+        if not names and not os.listdir("/var/lib/dpkg/updates"):
+            return []
+        command = ["sh", "-c", "dpkg --force-confdef --force-confold --configure --pending 2>&1"]
+        code, out, _error = self.module.run_command(command, environ_update=self.apt.environment)
+        # A newer version may mend a script that fails, and apt fetches what a half-installed package lacks.
+        if code != 0 and set(self.unfinished()) - {update.name for update in self.pending()} and "dependency problems" not in out:
+            raise Problem("dpkg cannot finish the installation of %s: %s" % (first_of(self.unfinished()), dpkg_errors(out)))
+        if self.unfinished() and not self.pending():
+            self.apt.apt("install", "--fix-broken", "--no-remove", *KEEP_SETTINGS)
+        return names
+
+    def install(self, freed: Sequence[str] = ()) -> None:
+        """The services of the `freed` packages are not restarted."""
+        with self.upgrade_command(freed) as command, (self.apt.services_held_back() if freed else contextlib.suppress()):
+            self.apt.apt(*command, *KEEP_SETTINGS)
+        if self.unfinished():
+            raise Problem("the installation of %s is not finished; dpkg --audit on the node says more" % first_of(self.unfinished()))
 
 
 class DnfUpdates:
     def __init__(self, module: Any, held: Set[str]) -> None:
-        self.module, self.dnf = module, Dnf(module)
-        self.command = ["upgrade", *["--exclude=" + name for name in sorted(held)]]
+        self.module, self.held, self.dnf = module, held, Dnf(module)
+        self.all_updates: Optional[List[Update]] = None
+
+    def command(self, freed: Sequence[str] = ()) -> List[str]:
+        return ["upgrade", *["--exclude=" + name for name in sorted(self.held - set(freed))]]
+
+    def installed(self) -> Dict[str, str]:
+        return dict(self.dnf.installed())
+
+    @staticmethod
+    def unfinished() -> List[str]:
+        """rpm knows no such state."""
+        return []
+
+    finish = unfinished
 
     def pending(self) -> List[Update]:
-        everything = simulate_dnf(self.module, SKIP_BROKEN_SOURCES, *self.command)
+        return self.simulate(*self.command())
+
+    def everything(self) -> List[Update]:
+        """Returns only the updates of held packages, because dnf keeps nothing else back."""
+        if self.all_updates is None:
+            held = sorted(self.held & set(self.installed()))
+            found = [update for update in self.simulate("upgrade", *held) if update.name in held] if held else []
+            newest = self.offered([update.name for update in found]) if found else {}
+            self.all_updates = [update._replace(version=(newest.get(update.name) or [""])[0]) for update in found]
+        return self.all_updates
+
+    def simulate(self, *command: str) -> List[Update]:
+        everything = simulate_dnf(self.module, SKIP_BROKEN_SOURCES, *command)
         if everything.error:
             raise Problem("dnf upgrade: " + everything.error)
-        security = simulate_dnf(self.module, SKIP_BROKEN_SOURCES, *self.command, "--security").installs if everything.installs else set()
+        security = simulate_dnf(self.module, SKIP_BROKEN_SOURCES, *command, "--security").installs if everything.installs else set()
         return [Update(name, "", name in security) for name in sorted(everything.installs)]
 
     @staticmethod
@@ -152,11 +220,11 @@ class DnfUpdates:
     def offered(self, names: List[str]) -> Dict[str, List[str]]:
         return dict(all_dnf_versions(self.module, names)[0])
 
-    def fetch(self) -> None:
-        self.dnf.dnf(*self.command, "--downloadonly")
+    def fetch(self, freed: Sequence[str] = ()) -> None:
+        self.dnf.dnf(*self.command(freed), "--downloadonly")
 
-    def install(self) -> None:
-        self.dnf.dnf(*self.command)
+    def install(self, freed: Sequence[str] = ()) -> None:
+        self.dnf.dnf(*self.command(freed))
 
 
 def summary(updates: List[Update]) -> Dict[str, Any]:
@@ -170,8 +238,27 @@ def first_of(names: Sequence[str]) -> str:
     return ", ".join(names[:5]) + (" and %d more" % (len(names) - 5) if len(names) > 5 else "")
 
 
-def warnings(updates: List[Update], on_hold: Sequence[str], age_of_lists: float) -> List[Dict[str, str]]:
+def left_out_warnings(left: List[Update], held: Set[str], fixable: List[Update]) -> List[Dict[str, str]]:
+    """`left` has the updates that a plain patch does not install. A patch with the services installs those in `fixable`."""
+    fixes = [update.name for update in left if update.security and update in fixable]
+    upgrades = [update.name for update in left if update.security and update.name in held and update not in fixable]
+    kept_back = [update.name for update in left if update.security and update.name not in held]
     found = []
+    if fixes or upgrades:
+        hints = ["clusterctl node patch --with-services installs " + first_of(fixes)] if fixes else []
+        hints += ["clusterctl service upgrade installs the new version of " + first_of(upgrades)] if upgrades else []
+        found.append({"code": "service_updates", "message": "there are security updates for " + first_of(fixes + upgrades), "hint": "; ".join(hints)})
+    if kept_back:
+        found.append({"code": "security_kept_back", "message": "apt keeps back the security updates of " + first_of(kept_back),
+                      "hint": "they need a removal or a newer version of a service; apt-get --simulate full-upgrade on the node says which"})
+    return found
+
+
+def warnings(updates: List[Update], on_hold: Sequence[str], age_of_lists: float, unfinished: Sequence[str] = ()) -> List[Dict[str, str]]:
+    found = []
+    if unfinished:
+        found.append({"code": "packages_unfinished", "message": "the installation of %s is not finished" % first_of(unfinished),
+                      "hint": "clusterctl node patch finishes it"})
     names = [update.name for update in updates if update.security]
     if names:
         found.append({"code": "security_updates", "message": "there are security updates for " + first_of(names),
@@ -179,8 +266,9 @@ def warnings(updates: List[Update], on_hold: Sequence[str], age_of_lists: float)
     if on_hold:
         found.append({"code": "updates_held", "message": "a hold keeps back the updates of " + first_of(on_hold),
                       "hint": "after apt-mark unhold on the node, clusterctl node patch installs them"})
-    if reboot_reason():
-        found.append({"code": "reboot_due", "message": reboot_reason(), "hint": "clusterctl node reboot drains the node first"})
+    reason = reboot_reason()
+    if reason:
+        found.append({"code": "reboot_due", "message": reason, "hint": "clusterctl node reboot drains the node first"})
     if age_of_lists > OLD_LISTS_DAYS * 86400:
         found.append({"code": "updates_unknown", "message": "the package lists are older than %d days, so pending updates are not known" % OLD_LISTS_DAYS,
                       "hint": "clusterctl service ls --refresh reads them anew"})

@@ -47,6 +47,16 @@ def exact_version(name: str, version: str, offered: List[str]) -> str:
     return found
 
 
+def dpkg_errors(output: str) -> str:
+    """Returns dpkg's first complaint about a package, after what the package's script has printed before it."""
+    lines = [line.strip() for line in output.replace("\r", "\n").splitlines() if line.strip()]
+    error = next((index for index, line in enumerate(lines) if line.startswith("dpkg: error processing")), None)
+    if error is None:
+        return " ".join(lines[-2:])[:800]
+    steps = [index for index, line in enumerate(lines[:error]) if re.match(r"(Setting up|Unpacking|Preparing to unpack|Processing triggers) ", line)]
+    return "; ".join(lines[max(steps[-1] + 1, error - 3) if steps else error:error] + [" ".join(lines[error:error + 2])])[:800]
+
+
 class Apt:
     def __init__(self, module: Any) -> None:
         self.module = module
@@ -101,7 +111,8 @@ class Apt:
         command = ["apt-get", quiet, "-y", "-o", "Acquire::Retries=%d" % self.module.params["retries"], *arguments, *APT_OPTIONS]
         code, out, error = run_when_free(self.module, command, self.module.params["lock_wait"], environ_update=self.environment)
         if code != 0:
-            raise Problem("apt-get %s: %s" % (arguments[0], apt_errors(out + error)))
+            scripts = dpkg_errors(out) + "; " if "dpkg: error processing" in out else ""
+            raise Problem("apt-get %s: %s%s" % (arguments[0], scripts, apt_errors(out + error)))
 
     def wait_until_free(self) -> None:
         run_when_free(self.module, ["apt-get", "-q", "check"], self.module.params["lock_wait"])

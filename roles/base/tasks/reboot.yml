@@ -1,9 +1,21 @@
 ---
+# The node is drained by now, and the reboot starts the new programs.
+- name: Install the fixes of the cluster's services
+  base_patch:
+    op: install_services
+    family: "{{ clusterctl_node.family }}"
+    held: "{{ base_held_packages }}"
+    versioned: "{{ base_versioned }}"
+    services: "{{ base_patched_services }}"
+    lock_wait: "{{ base_lock_wait }}"
+  when: base_patched_services | length > 0
+
 - name: Reboot and wait for the new boot
   clusterctl_reboot:
     order: "{{ clusterctl_order | default(clusterctl_run_id) }}"
     wait: "{{ base_reboot_wait }}"
     delay: "{{ base_reboot_delay }}"
+    lock_wait: "{{ base_lock_wait }}"
 
 - name: Finish the boot
   ansible.builtin.import_tasks: after_boot.yml

@@ -34,6 +34,8 @@
     family: "{{ clusterctl_node.family }}"
     held: "{{ base_held_packages }}"
     versioned: "{{ base_versioned }}"
+    excluded: "{{ base_patch_exclude }}"
+    services: "{{ base_patched_services }}"
     lock_wait: "{{ base_lock_wait }}"
     max_age: "{{ base_package_lists_max_age }}"
   register: base_surveyed

@@ -1,4 +1,4 @@
-"""Carries the operator's containers over a restart of the engine, which stops, starts or deletes them according to their own settings."""
+"""Carries the containers that belong to no service over a restart of the engine, which stops, starts or deletes them according to their own settings."""
 
 import contextlib
 import os
@@ -56,7 +56,7 @@ class Containers:
 
     def __init__(self, runs: bool = True) -> None:
         self.left_over: Dict[str, str] = read_note(NOTE).get("states", {})
-        self.states = {item["Id"]: item.get("State", "running") for item in (containers_of_operator() if runs else [])}
+        self.states = {item["Id"]: item.get("State", "running") for item in (standalone_containers() if runs else [])}
         self.states.update(self.left_over)
         if self.states != self.left_over:
             with contextlib.suppress(OSError):  # A full disk must not stop a repair.
