@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <functional>
 #include <random>
 
@@ -18,6 +19,7 @@
 #include "controller/nodes/presence.h"
 #include "controller/state/core.h"
 #include "controller/state/ssh_keys.h"
+#include "fleet/placement_host.h"
 #include "installation.h"
 #include "own_report.h"
 #include "store/timed_store.h"
@@ -50,7 +52,20 @@ fleet::Standbys standbys_of(const lead::Roster& roster) {
   fleet::Standbys out{{}, roster.spare_votes()};
   for (const lead::Entry* entry : roster.voting_standbys())
     out.hosts.push_back({{canonical_addr(entry->seat.address)}, entry->report->machine_id});
+  out.missing = static_cast<int>(std::ranges::count(roster.entries, true, &lead::Entry::voter) -
+                                 std::ssize(out.hosts) - 1);
   return out;
+}
+
+// Gives the problem of a controller that does not answer the name of the node that it runs on.
+void name_machine(Problem& problem, const lead::Roster& roster, const fleet::Snapshot& fleet) {
+  for (const lead::Entry& entry : roster.entries) {
+    if (entry.report || !problem.message.starts_with(entry.seat.name + " ")) continue;
+    const fleet::Standbys there{{{{canonical_addr(entry.seat.address)}, ""}}};
+    for (const auto& [id, node] : fleet.nodes) {
+      if (runs_a_standby(there, node)) problem.node = node.name;
+    }
+  }
 }
 
 }  // namespace
@@ -127,7 +142,11 @@ std::vector<Problem> Leader::problems() const {
   auto out = listeners_->problems();
   for (Problem& problem : state_->problems()) out.push_back(std::move(problem));
   if (standing_.group) {
-    for (Problem& p : lead::problems_of(standing_.group->roster())) out.push_back(std::move(p));
+    const lead::Roster roster = standing_.group->roster();
+    for (Problem& p : lead::problems_of(roster)) {
+      name_machine(p, roster, *controller_->core().fleet());
+      out.push_back(std::move(p));
+    }
   }
   if (setup_.trial) {
     out.push_back({"trial", "this is a trial copy: it shows the cluster at the time of a backup",
@@ -175,8 +194,13 @@ Result<controller::Settings> Leader::controller_settings() const {
   out.own_host.machine_id = this_machine_id();
   for (const std::string& name : this_host_names())
     out.own_host.addresses.insert(canonical_addr(name));
-  if (const lead::Group* group = standing_.group)
+  if (const lead::Group* group = standing_.group) {
     out.own_host.standbys = [group] { return standbys_of(group->roster()); };
+    out.step_down = [group, &orders = standing_.orders] {
+      return !group->roster().ready_standbys().empty() &&
+             orders.place({lead::Order::Kind::kStepDown}).has_value();
+    };
+  }
   out.ca_fingerprint = listeners_->fingerprint();
   if (!config_.ssh_private_key.empty()) {
     if (auto key = ansible::public_key_of(config_.ssh_private_key)) {
@@ -192,6 +216,7 @@ Result<controller::Settings> Leader::controller_settings() const {
   out.run_defaults = {config_.ssh_user, config_.ssh_private_key, pki_dir().string(),
                       std::make_shared<const ansible::Hints>(std::move(*hints)),
                       ansible_looks_for_python(config_)};
+  out.run_defaults.boot_id = this_boot_id();
   return out;
 }
 

@@ -112,6 +112,11 @@ Result<fleet::ServiceStatus> decode_service_fact(const Json& fact, Time observed
   if (auto ok = decode_members(fact, out.members); !ok) return fail(ok.error());
   if (const auto offered = fact.find("offered"); offered != fact.end() && offered->is_object())
     out.offered = decode_offered(*offered);
+  const Json installed = get_object(fact, "installed").value_or(Json::object());
+  for (const auto& [service, version] : installed.items()) {
+    if (out.offered && out.offered->contains(service) && version.is_string())
+      out.installed[service] = truncate_utf8(one_line(version.get<std::string>()), kMaxWord);
+  }
   const auto ends = text(fact, "certificate_ends");
   if (!ends) return fail(ends.error());
   if (!ends->empty()) {

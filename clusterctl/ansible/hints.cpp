@@ -299,11 +299,30 @@ std::vector<std::string> evidence_lines(std::string_view text, size_t max_lines)
   return out;
 }
 
+namespace {
+
+// A warning is never the cause. Ansible breaks it into lines of at most 79 columns.
+std::string without_warnings(std::string_view text) {
+  constexpr size_t kFullLine = 60;
+  std::string out;
+  bool goes_on = false;
+  for (const std::string& line : split(text, '\n')) {
+    const bool begins = line.starts_with("[WARNING]") || line.starts_with("[DEPRECATION WARNING]");
+    const bool warns =
+        begins || (goes_on && !after_error_mark(line) && !line.starts_with("TASK ["));
+    goes_on = warns && line.size() >= kFullLine && line.size() < 80 && !line.ends_with('.');
+    if (!warns) out += line + "\n";
+  }
+  return out;
+}
+
+}  // namespace
+
 Evidence output_evidence(std::string_view tail, int code, int signal) {
   Evidence out;
   out.whole_run = true;
   out.rc = signal ? -signal : code;
-  std::vector<std::string> lines = evidence_lines(tail, 200);
+  std::vector<std::string> lines = evidence_lines(without_warnings(tail), 200);
   const auto last = std::find_if(lines.rbegin(), lines.rend(), [](const std::string& line) {
     return after_error_mark(line).has_value();
   });

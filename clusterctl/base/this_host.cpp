@@ -41,6 +41,11 @@ std::vector<std::string> this_host_names() {
   return out;
 }
 
+std::string this_boot_id() {
+  const auto text = read_file("/proc/sys/kernel/random/boot_id", 4096);
+  return text ? trim(*text) : std::string();
+}
+
 std::string this_machine_id() {
   const auto text = read_file("/etc/machine-id", 4096);
   return text ? trim(*text) : std::string();

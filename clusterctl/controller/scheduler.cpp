@@ -25,6 +25,7 @@
 #include "fleet/operation.h"
 #include "job/continue.h"
 #include "job/locks.h"
+#include "job/next_batches.h"
 #include "plan/kinds.h"
 #include "plan/plan.h"
 
@@ -114,6 +115,7 @@ bool Scheduler::start_job(Edit& edit, const job::Job& queued) {
     keep_unrequested_fields(job, plan->work.changes);
     job.take_plan(*plan);
     job::leave_out_passed(job);
+    job::leave_out_unplanned(job, *plan, *snapshot);
     job.state = job::State::kRunning;
     job.started = edit.now();
     if (const auto& events = plan::kind_of(job.kind).events; events && !events->by_batch) {

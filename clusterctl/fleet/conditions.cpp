@@ -11,9 +11,9 @@ namespace clusterctl::fleet {
 std::span<const ConditionType> condition_types() {
   using enum Milestone;
   using enum Remedy;
-  static const std::vector<Remedy> kAfterFailure{kForgetHostKey,   kEndMaintenance,    kUpdateAgain,
-                                                 kCommissionAgain, kDecommissionAgain, kCleanUp,
-                                                 kCheck,           kRemoveAsDead};
+  static const std::vector<Remedy> kAfterFailure{
+      kForgetHostKey,     kEndMaintenance, kPatchAgain, kUpdateAgain, kCommissionAgain,
+      kDecommissionAgain, kCleanUp,        kCheck,      kRemoveAsDead};
   static const std::vector<ConditionType> kTypes{
       {.word = condition::kDirty,
        .meaning = "A failed job may have left parts of the cluster on the machine.",

@@ -64,6 +64,7 @@ enum class Remedy {
   kDecommissionAgain,
   kEndMaintenance,
   kForgetHostKey,
+  kPatchAgain,
   kPowerCycle,
   kRemoveAsDead,
   kRestoreAvailability,

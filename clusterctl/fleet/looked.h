@@ -19,7 +19,9 @@ struct Workload {
   std::string name, mode, image;
   int64_t running = 0, wanted = 0;
   bool updating = false;
-  std::string reason;  // why fewer tasks run than are wanted
+  std::string reason;   // why fewer tasks run than are wanted
+  bool failing = true;  // False if the missing tasks are only starting or waiting for a node.
+  std::string heaped_on = {};  // the member that runs all of its replicas, although it need not
 
   bool is_short() const { return running < wanted; }
 };
@@ -44,6 +46,7 @@ struct Shortage {
   bool paused = false;    // The last look found it whole.
   bool relapsed = false;  // It has been whole in between.
   std::string reason;
+  bool failing = false;  // A task has failed.
 };
 
 // The failure of the last look at a node, or the wrong clock that it has found.

@@ -94,6 +94,7 @@ struct ServiceStatus {
   bool looked = false;     // A quick look has found it unhealthy, so the next may take that back.
   // The machine's own service lists the versions that its repositories have of each service.
   std::optional<std::map<std::string, std::vector<std::string>>> offered = std::nullopt;
+  std::map<std::string, std::string> installed = {};  // It comes with `offered`: package versions.
   bool operator==(const ServiceStatus&) const = default;
 };
 

@@ -155,6 +155,8 @@ ServiceStatus read_service(Reader& r, const Json& o) {
     for (const auto& [name, versions] : offered.items())
       (*s.offered)[name] = r.texts(offered, name);
   }
+  const Json installed = r.object(o, "installed");
+  for (const auto& [name, version] : installed.items()) s.installed[name] = r.text(installed, name);
   return s;
 }
 
@@ -300,6 +302,7 @@ Json to_json(const ServiceStatus& s) {
   if (!s.cause.empty()) out["cause"] = s.cause;
   if (s.looked) out["looked"] = true;
   if (s.offered) out["offered"] = *s.offered;
+  if (!s.installed.empty()) out["installed"] = s.installed;
   return out;
 }
 

@@ -171,6 +171,14 @@ bool clear_applied(Node& node) {
   return bump(node, changed);
 }
 
+std::string installed_package(const Node& node, const std::string& service) {
+  for (const auto& [name, status] : node.status.services) {
+    if (const auto it = status.installed.find(service); it != status.installed.end())
+      return it->second;
+  }
+  return "";
+}
+
 bool record_service(Node& node, const std::string& service, ServiceStatus status) {
   const auto it = node.status.services.find(service);
   if (it == node.status.services.end()) {
@@ -179,7 +187,10 @@ bool record_service(Node& node, const std::string& service, ServiceStatus status
   }
   ServiceStatus& old = it->second;
   if (status.member_id.empty() && !status.healthy) status.member_id = old.member_id;
-  if (!status.offered) status.offered = old.offered;
+  if (!status.offered) {
+    status.offered = old.offered;
+    status.installed = old.installed;
+  }
   const Time observed = status.observed;
   status.observed = old.observed;
   const bool changed = !(old == status);

@@ -51,6 +51,8 @@ bool clear_applied(Node& node);
 // Stores a service report. An unhealthy report without member_id keeps the recorded id, which is
 // needed to remove the member later.
 bool record_service(Node& node, const std::string& service, ServiceStatus status);
+// Returns the version of the package that the node has of this service, or "" if it is not known.
+std::string installed_package(const Node& node, const std::string& service);
 bool forget_service(Node& node, const std::string& service);
 bool record_hardware(Node& node, Hardware hardware);
 // A node in service that reappears gets NeedsVerification, since it may have changed meanwhile.

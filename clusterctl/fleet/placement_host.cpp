@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "base/strings.h"
 #include "fleet/found.h"
 #include "fleet/input_checks.h"
@@ -25,6 +27,30 @@ OwnHostMatch match_own_host(const OwnHost& own, const Node& node) {
   const bool same = !own.machine_id.empty() && node.status.hardware &&
                     lower(node.status.hardware->machine_id) == lower(own.machine_id);
   return same ? OwnHostMatch::kMachineId : OwnHostMatch::kNothing;
+}
+
+namespace {
+
+bool is_machine_of(const OwnHost& host, Node node) {
+  node.spec.labels.erase(kControllerHostLabel);
+  return match_own_host(host, node) != OwnHostMatch::kNothing;
+}
+
+}  // namespace
+
+// The label of the controller's machine outlives a failover, so two machine ids that differ
+// overrule it.
+bool runs_this_controller(const OwnHost& own, const Node& node) {
+  if (!is_confirmed_controller_host(node))
+    return match_own_host(own, node) != OwnHostMatch::kNothing;
+  const bool comparable =
+      !own.machine_id.empty() && node.status.hardware && !node.status.hardware->machine_id.empty();
+  return !comparable || is_machine_of(own, node);
+}
+
+bool runs_a_standby(const Standbys& standbys, const Node& node) {
+  return std::ranges::any_of(standbys.hosts,
+                             [&](const OwnHost& host) { return is_machine_of(host, node); });
 }
 
 std::string own_host_hint(OwnHostMatch by, const std::string& name) {

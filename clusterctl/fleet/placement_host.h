@@ -11,6 +11,9 @@ namespace clusterctl::fleet {
 // (fleet/found.h) gives kNothing, since its operator has confirmed it.
 enum class OwnHostMatch { kNothing, kAddress, kMachineId };
 OwnHostMatch match_own_host(const OwnHost& own, const Node& node);
+// These say whether a node is the machine of this controller, or of one of its standbys.
+bool runs_this_controller(const OwnHost& own, const Node& node);
+bool runs_a_standby(const Standbys& standbys, const Node& node);
 // Returns the hint for the problem "own_host".
 std::string own_host_hint(OwnHostMatch by, const std::string& name);
 

@@ -54,6 +54,7 @@ struct OwnHost {
 struct Standbys {
   std::vector<OwnHost> hosts;
   int spare = 0;
+  int missing = 0;  // controllers that do not answer
 };
 
 struct Backups;  // backups.h

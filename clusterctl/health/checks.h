@@ -36,6 +36,7 @@ struct Facts {
   std::set<std::string> awaited = {};  // ids of the nodes of unfinished jobs that change nodes
   std::vector<Problem> own = {};       // the problems of the daemon itself
   std::string store_trouble = {};      // the code of the one that keeps the store from writing
+  std::optional<Time> last_work = {};  // when the last job that changes nodes has ended
 };
 
 struct Check;
@@ -100,15 +101,19 @@ inline constexpr std::string_view kNodeFault = "NodeFault";
 inline constexpr std::string_view kNotSeen = "NotSeen";
 inline constexpr std::string_view kOldMajority = "OldMajority";
 inline constexpr std::string_view kOutOfSwarm = "OutOfSwarm";
+inline constexpr std::string_view kPackagesUnfinished = "PackagesUnfinished";
 inline constexpr std::string_view kPoweredOff = "PoweredOff";
 inline constexpr std::string_view kRebootDue = "RebootDue";
 inline constexpr std::string_view kScanFailed = "ScanFailed";
 inline constexpr std::string_view kSecurityUpdates = "SecurityUpdates";
+inline constexpr std::string_view kServiceUpdates = "ServiceUpdates";
+inline constexpr std::string_view kReplicasHeaped = "ReplicasOnOneNode";
 inline constexpr std::string_view kReplicasMissing = "ReplicasMissing";
 inline constexpr std::string_view kSharedChassis = "SharedChassis";
 inline constexpr std::string_view kStandbyLacksFile = "StandbyLacksFile";
 inline constexpr std::string_view kStandbyMissing = "StandbyMissing";
 inline constexpr std::string_view kUnhealthy = "Unhealthy";
+inline constexpr std::string_view kUpdatesKeptBack = "UpdatesKeptBack";
 inline constexpr std::string_view kVersionsDiffer = "VersionsDiffer";
 inline constexpr std::string_view kWaiting = "WaitingForAcceptance";
 }  // namespace code

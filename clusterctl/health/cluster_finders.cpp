@@ -150,6 +150,21 @@ void find_versions_of(const Facts& facts, const catalog::Service& service, Findi
   }
 }
 
+// A controller that is missing because its machine is dead shares the machine's row.
+void join_with_dead_machine(const Facts& facts, const Problem& problem, Finding& finding,
+                            Findings& others) {
+  const fleet::Node* node = facts.fleet.by_name(problem.node);
+  for (Finding& other : others) {
+    if (!node || other.node != node || other.code != code::kDisappeared) continue;
+    finding.node = node;
+    other.advice = fmt::format(
+        "start the machine. If it is gone for good, run clusterctl node replace {} --with NEW "
+        "--force --i-have-powered-it-off and clusterctl controller rm {}; clusterctl controller "
+        "token then prints the line that makes NEW a controller",
+        node->name, problem.message.substr(0, problem.message.find(' ')));
+  }
+}
+
 }  // namespace
 
 void find_majorities(const Facts& facts, Findings& out) {
@@ -202,8 +217,10 @@ void find_workloads(const Facts& facts, Findings& out) {
     const auto known = facts.looked.shortages.find(one.name);
     if (known == facts.looked.shortages.end()) continue;
     const fleet::Shortage& shortage = known->second;
-    const int looks = one.updating || !facts.busy.empty() ? kShortDuringWork : kShortForLooks;
-    if ((shortage.paused && !shortage.relapsed) ||
+    // A shortage that was last seen before the end of a job may be that job's doing.
+    const bool by_work = !facts.busy.empty() || facts.last_work >= shortage.last;
+    const int looks = one.updating || by_work ? kShortDuringWork : kShortForLooks;
+    if ((shortage.paused && (!shortage.relapsed || by_work)) ||
         shortage.last - shortage.first < facts.looked.interval * looks)
       continue;
     auto nodes = troubled.empty() ? std::set<const fleet::Node*>()
@@ -215,6 +232,26 @@ void find_workloads(const Facts& facts, Findings& out) {
     if (!shortage.reason.empty()) message += ": " + shortage.reason;
     for (const fleet::Node* node : nodes)
       out.push_back({code::kReplicasMissing, node, message, "", one.name, shortage.first});
+  }
+}
+
+// A job that is under way, or has just ended, spreads again what it has heaped up.
+void find_heaps(const Facts& facts, Findings& out) {
+  const auto& workloads = facts.looked.workloads;
+  if (!workloads || facts.now - workloads->observed > fleet::kManagersAge ||
+      !facts.awaited.empty() || facts.last_work >= workloads->observed)
+    return;
+  for (const fleet::Workload& one : workloads->services) {
+    if (one.heaped_on.empty() || one.updating) continue;
+    std::string place = "one node";
+    for (const auto& [id, node] : facts.fleet.nodes) {
+      for (const auto& [service, status] : node.status.services) {
+        if (status.member_id == one.heaped_on) place = node.name;
+      }
+    }
+    out.push_back({code::kReplicasHeaped, nullptr,
+                   fmt::format("{} runs all {} replicas on {}", one.name, one.running, place), "",
+                   one.name});
   }
 }
 
@@ -235,6 +272,7 @@ void find_own_problems(const Facts& facts, Findings& out) {
       if (problem.code == cause) finding = {check, nullptr, problem.message, problem.message};
     }
     finding.advice = problem.hint;
+    if (!problem.node.empty()) join_with_dead_machine(facts, problem, finding, out);
     if (problem.code == facts.store_trouble || problem.code == "no_majority")
       finding.level = Level::kCritical;
     out.push_back(std::move(finding));

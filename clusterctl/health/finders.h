@@ -16,6 +16,7 @@ void find_shared_chassis(const Facts& facts, Findings& out);  // shared_chassis.
 void find_address(const Facts& facts, Findings& out);
 void find_isolation(const Facts& facts, Findings& out);
 void find_workloads(const Facts& facts, Findings& out);
+void find_heaps(const Facts& facts, Findings& out);
 void find_versions(const Facts& facts, Findings& out);
 void find_own_problems(const Facts& facts, Findings& out);
 void find_old_backups(const Facts& facts, Findings& out);  // backup_finders.cpp

@@ -107,6 +107,17 @@ class ServiceJudge {
   std::set<std::string> lost_;  // the services that have lost their majority
 };
 
+struct WarningCheck {
+  std::string_view warning, check;
+};
+constexpr WarningCheck kChecksOfWarnings[] = {
+    {fleet::kDiskSpaceWarning, code::kDiskLow},
+    {fleet::kSecurityUpdatesWarning, code::kSecurityUpdates},
+    {fleet::kRebootDueWarning, code::kRebootDue},
+    {"service_updates", code::kServiceUpdates},
+    {"security_kept_back", code::kUpdatesKeptBack},
+    {"packages_unfinished", code::kPackagesUnfinished}};
+
 }  // namespace
 
 bool is_on_duty(const Facts& facts, const fleet::Node& node) {
@@ -217,12 +228,10 @@ void find_warnings(const Facts& facts, Findings& out) {
       if (w.fault) {
         finding.subject = w.code;
         finding.advice = w.hint;
-      } else if (w.code == fleet::kDiskSpaceWarning) {
-        finding.code = code::kDiskLow;
-      } else if (w.code == fleet::kSecurityUpdatesWarning) {
-        finding.code = code::kSecurityUpdates;
-      } else if (w.code == fleet::kRebootDueWarning) {
-        finding.code = code::kRebootDue;
+      } else if (const auto* row =
+                     std::ranges::find(kChecksOfWarnings, w.code, &WarningCheck::warning);
+                 row != std::end(kChecksOfWarnings)) {
+        finding.code = row->check;
       } else if (w.code == fleet::kDriftedWarning && !drift_is_told) {
         finding.code = fleet::condition::kDrifted;
       } else {

@@ -77,7 +77,7 @@ std::set<std::string> inactive_services(const ansible::RunResult& result, const 
 
 // Returns the node if the job still has to deal with it.
 const fleet::Node* unfinished_node(const NodeOutcome& n, const fleet::Snapshot& fleet) {
-  if (has_failed(n) || is_up_to_date(n)) return nullptr;
+  if (has_failed(n) || is_up_to_date(n) || is_left_out(n)) return nullptr;
   const auto it = fleet.nodes.find(n.node);
   return it != fleet.nodes.end() && it->second.status.applied ? &it->second : nullptr;
 }
@@ -139,6 +139,7 @@ std::vector<NodeChange> finish_up_to_date(Job& job, const fleet::Snapshot& fleet
       continue;
     }
     n.state = OutcomeState::kSucceeded;
+    n.settled = !job.work.basis.empty();
     NodeChange& change = out.emplace_back();
     change.id = n.node;
     change.applied = plan::applied_as_compared(fleet, catalog, job.request, check, *node);
@@ -163,6 +164,7 @@ bool plan_differing(Job& job, const fleet::Snapshot& fleet, const catalog::Catal
     if (!is_check(def)) job.stages.emplace_back().def = std::move(def);
   }
   job.work.later = std::move(plan.work.later);
+  if (!job.work.basis.empty()) job.work.basis = std::move(plan.work.basis);
   job.warnings.insert(job.warnings.end(), plan.warnings.begin(), plan.warnings.end());
   return true;
 }

@@ -55,7 +55,7 @@ class Finish {
     const std::vector<UndoEntry> before = job_.undo_steps;
     close_undo_steps(job_);
     for (const NodeOutcome& n : job_.nodes) {
-      bad += n.state != OutcomeState::kSucceeded && !was_not_needed(n);
+      bad += n.state != OutcomeState::kSucceeded && !was_not_needed(n) && !is_left_out(n);
       if (!fleet_.nodes.count(n.node)) continue;
       changes.push_back(change_of(n));
       mark_failed_undo(n, changes.back());
@@ -71,6 +71,11 @@ class Finish {
     const Kind& kind = plan::kind_of(job_.part_of(n.node));
     const bool done = n.state == OutcomeState::kSucceeded;
     if (is_up_to_date(n)) return unchanged(n);  // It was recorded after the check.
+    if (n.settled) {                            // Other jobs may have changed it since.
+      NodeChange change = unchanged(n);
+      change.undo_spec = !done;
+      return change;
+    }
     if (plan::kind_of(job_.kind).sets) return scheduled(n);
     if (is_maintenance(job_)) return maintenance_change(job_, n, fleet_.nodes.at(n.node), now_);
     if (!kind.events) return without_lifecycle(n);
@@ -263,7 +268,7 @@ class Finish {
     if (wanted == job_.work.changes.end()) return change;
     const bool kept = n.cleanup == "kept";  // The change stays, in the spec too.
     if (n.state == OutcomeState::kSucceeded || kept)
-      change.applied_availability = wanted->second.availability;
+      change.applied_availability = reached_availability(n.node, wanted->second.availability);
     if (n.state != OutcomeState::kSucceeded) {
       change.undo_spec = !kept;
       return change;
@@ -273,6 +278,15 @@ class Finish {
     if (unsure && unsure->reason.starts_with(kUnsureAvailability))
       change.clear_conditions.emplace_back(unsure->type);
     return change;
+  }
+
+  fleet::Availability reached_availability(const std::string& id,
+                                           fleet::Availability wanted) const {
+    for (const UndoEntry& e : job_.undo_steps) {
+      const auto to = fleet::from_word<fleet::Availability>(e.to);
+      if (e.node == id && to) return *to;
+    }
+    return wanted;
   }
 
   void mark_failed_undo(const NodeOutcome& n, NodeChange& change) const {

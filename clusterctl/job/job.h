@@ -55,6 +55,8 @@ struct StageStatus {
   std::map<std::string, Json> reports;
   // The controller that began the run has lost the lead, so the run must not start or go on.
   bool orphaned = false;
+  // The boot id of the controller's machine, if the run reboots that machine (own_reboot.h).
+  std::string own_boot = {};
 
   // A stage that undoes changes is not stopped by a cancel, a pause or a timeout.
   bool undoes() const { return added_to_undo || def.restores; }
@@ -88,10 +90,16 @@ struct NodeOutcome {
   std::string
       cleanup;  // after a failure: "", "cleaned", "rolled back", "failed: <message>", "kept"
   std::optional<Comparison> comparison = std::nullopt;
+  // Rolling work has recorded all about the node and let go of it, so other jobs may change it.
+  bool settled = false;
 };
 // Returns true if the node has succeeded without being worked on.
 inline bool is_up_to_date(const NodeOutcome& n) {
   return n.state == OutcomeState::kSucceeded && n.comparison && n.comparison->differences.empty();
+}
+// Returns true if the job has passed over a node that died or left after the job was accepted.
+inline bool is_left_out(const NodeOutcome& n) {
+  return n.state == OutcomeState::kUntouched && n.settled;
 }
 // A node that was cancelled halfway counts as failed.
 inline bool has_failed(const NodeOutcome& n) {
@@ -180,6 +188,9 @@ struct Job {
   std::map<std::string, std::string> rendered;
   // The keys of the outages that the cluster had when the job began (verdict_gate.h).
   std::optional<std::set<std::string>> troubles_before;
+  // The batch whose nodes rolling work has locked (locks.h). A paused job has none.
+  std::optional<int> held_batch = 0;
+  std::set<std::string> moved;    // the swarm's services whose tasks its drains have moved
   std::vector<Problem> problems;  // findings of the check stage, per node
   std::vector<Problem> warnings;
   Time created{};

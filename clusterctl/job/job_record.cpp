@@ -133,6 +133,7 @@ Json def_json(const plan::Stage& s) {
            {"services", services_json(s.services)},
            {"vars", vars_json(s.vars)}};
   if (!s.only_if.empty()) out["only_if"] = s.only_if;
+  if (s.optional) out["optional"] = true;
   return out;
 }
 
@@ -150,6 +151,7 @@ plan::Stage def_from(const Json& j) {
     s.in_service = side.get<bool>();
   s.batch = j.value("batch", 0);
   s.only_if = j.value("only_if", "");
+  s.optional = j.value("optional", false);
   s.as_before = j.value("as_before", false);
   s.about = j.value("about", std::vector<std::string>());
   const Json availability = j.value("availability", Json::object());
@@ -171,6 +173,7 @@ Json stage_json(const StageStatus& s) {
            {"ended", time_number(s.ended)},
            {"fences", s.fences}};
   if (s.orphaned) out["orphaned"] = true;
+  if (!s.own_boot.empty()) out["own_boot"] = s.own_boot;
   if (!s.reports.empty()) out["reports"] = s.reports;
   return out;
 }
@@ -186,6 +189,7 @@ StageStatus stage_from(const Json& j) {
   s.ended = time_from(j.at("ended"));
   s.fences = j.value("fences", std::vector<std::string>());
   s.orphaned = j.value("orphaned", false);
+  s.own_boot = j.value("own_boot", "");
   s.reports = j.value("reports", std::map<std::string, Json>());
   return s;
 }
@@ -205,6 +209,7 @@ Json outcome_json(const NodeOutcome& n) {
            {"hint", n.hint},
            {"code", n.code},
            {"cleanup", n.cleanup}};
+  if (n.settled) out["settled"] = true;
   if (n.comparison)
     out["comparison"] = {{"differences", n.comparison->differences},
                          {"disrupts", n.comparison->disrupts},
@@ -219,6 +224,7 @@ NodeOutcome outcome_from(const Json& j) {
   n.state = from_word(j.at("state"), OutcomeState::kUntouched);
   n.touched = j.at("touched");
   n.begun = j.value("begun", false);
+  n.settled = j.value("settled", false);
   n.was_out = j.value("was_out", false);
   n.generation = j.value("generation", uint64_t{0});
   n.stage = j.at("stage");
@@ -317,6 +323,13 @@ Job decode(const Json& j) {
   }
   job.work.parts = j.value("parts", std::map<std::string, std::string>());
   job.work.later = j.value("later", std::vector<std::string>());
+  job.work.basis = j.value("basis", std::map<std::string, std::string>());
+  if (const Json held = j.value("held_batch", Json(0)); held.is_null()) {
+    job.held_batch.reset();
+  } else {
+    job.held_batch = held.get<int>();
+  }
+  job.moved = j.value("moved", std::set<std::string>());
   if (j.contains("troubles")) job.troubles_before = j.at("troubles").get<std::set<std::string>>();
   job.problems = problems_from(j.at("problems"));
   job.warnings = problems_from(j.at("warnings"));
@@ -358,6 +371,9 @@ Json to_record(const Job& job) {
     j["chain"] = {
         {"plan", job.chain.plan}, {"after", job.chain.after}, {"removes", job.chain.removes}};
   if (job.troubles_before) j["troubles"] = *job.troubles_before;
+  if (!job.work.basis.empty()) j["basis"] = job.work.basis;
+  if (job.held_batch != 0) j["held_batch"] = job.held_batch ? Json(*job.held_batch) : Json();
+  if (!job.moved.empty()) j["moved"] = job.moved;
   if (!job.work.parts.empty()) j["parts"] = job.work.parts;
   if (!job.work.later.empty()) j["later"] = job.work.later;
   for (const auto& [id, stages] : job.work.undo_stages) {

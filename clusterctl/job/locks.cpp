@@ -10,18 +10,6 @@
 namespace clusterctl::job {
 namespace {
 
-// Returns the nodes that the job uses although they are not its targets.
-std::set<std::string> helpers(const Job& job) {
-  std::set<std::string> out;
-  for (const StageStatus& stage : job.stages) {
-    // Removing a dead machine contacts one survivor. The other managers are only data.
-    if (!urgent(job)) out.insert(stage.def.peers.begin(), stage.def.peers.end());
-    out.insert(stage.def.nodes.begin(), stage.def.nodes.end());
-  }
-  for (const NodeOutcome& n : job.nodes) out.erase(n.node);
-  return out;
-}
-
 // These are the ways in which a job uses a node, and the pairs that exclude each other.
 enum Use { kHelps, kLooks, kSchedules, kChanges, kUses };
 constexpr bool kClash[kUses][kUses] = {
@@ -34,30 +22,66 @@ constexpr bool kClash[kUses][kUses] = {
 
 Use use_of_target(const Job& job) {
   if (read_only(job)) return kLooks;
-  return plan::kind_of(job.kind).sets ? kSchedules : kChanges;
+  const plan::Kind& kind = plan::kind_of(job.kind);
+  if (kind.only_moves_tasks) return kHelps;
+  return kind.sets ? kSchedules : kChanges;
 }
+
+// Returns the stages whose nodes the job holds. No stage of batch 0 counts after the last batch.
+std::vector<const StageStatus*> held_stages(const Job& job) {
+  std::vector<const StageStatus*> out;
+  const bool all = !holds_only_batches(job);
+  for (const StageStatus& stage : job.stages) {
+    if (all || stage.def.batch == job.held_batch) out.push_back(&stage);
+  }
+  const auto has_ended = [](const StageStatus* stage) { return is_final(stage->state); };
+  if (!all && std::ranges::all_of(out, has_ended)) out.clear();
+  return out;
+}
+
+// What one job needs at this moment.
+struct Claim {
+  explicit Claim(const Job& of) : job(of), use(use_of_target(of)), targets(held_nodes(of)) {
+    for (const StageStatus* stage : held_stages(job)) {
+      // Removing a dead machine contacts one survivor. The other managers are only data.
+      if (!urgent(job)) helpers.insert(stage->def.peers.begin(), stage->def.peers.end());
+      helpers.insert(stage->def.nodes.begin(), stage->def.nodes.end());
+    }
+    for (const std::string& id : targets) helpers.erase(id);
+    managers = !holds_only_batches(job)
+                   ? disrupts_managers(job)
+                   : std::ranges::any_of(targets, [&](const std::string& id) {
+                       const auto role = job.work.roles.find(id);
+                       return role != job.work.roles.end() && role->second == fleet::Role::kManager;
+                     });
+  }
+
+  const Job& job;
+  Use use;
+  std::vector<std::string> targets;
+  std::set<std::string> helpers;  // It uses these although they are not its targets.
+  bool managers = false;
+};
 
 // Maps each lock to the first job that claimed it.
 class Table {
  public:
-  void claim(const Job& job) {
-    const Use use = use_of_target(job);
-    for (const NodeOutcome& n : job.nodes) set(nodes_[n.node][use], job);
-    for (const std::string& node : helpers(job)) set(nodes_[node][kHelps], job);
-    if (disrupts_managers(job)) set(managers_, job);
+  void add(const Claim& claim) {
+    for (const std::string& node : claim.targets) set(nodes_[node][claim.use], claim.job);
+    for (const std::string& node : claim.helpers) set(nodes_[node][kHelps], claim.job);
+    if (claim.managers) set(managers_, claim.job);
   }
 
-  std::optional<Conflict> check(const Job& job) const {
-    const Use use = use_of_target(job);
+  std::optional<Conflict> check(const Claim& claim) const {
     // Removing a dead machine does not wait for jobs that only read it or delegate to it.
-    const Use least = urgent(job) ? kSchedules : kHelps;
-    for (const NodeOutcome& n : job.nodes) {
-      if (const Job* h = holder(n.node, use, least)) return Conflict{h->id, n.node, "node"};
+    const Use least = urgent(claim.job) ? kSchedules : kHelps;
+    for (const std::string& node : claim.targets) {
+      if (const Job* h = holder(node, claim.use, least)) return Conflict{h->id, node, "node"};
     }
-    for (const std::string& node : helpers(job)) {
+    for (const std::string& node : claim.helpers) {
       if (const Job* h = holder(node, kHelps, kHelps)) return Conflict{h->id, node, "node"};
     }
-    if (managers_ && disrupts_managers(job)) return Conflict{managers_->id, "", "managers"};
+    if (managers_ && claim.managers) return Conflict{managers_->id, "", "managers"};
     return std::nullopt;
   }
 
@@ -78,6 +102,25 @@ class Table {
   const Job* managers_ = nullptr;
 };
 
+bool has_begun(const Job& job) {
+  return job.state != State::kQueued && !is_final(job.state);
+}
+
+// Two long jobs on the same nodes keep the order in which they were asked for.
+std::optional<Conflict> earlier_rolling_work(const std::vector<const Job*>& jobs,
+                                             const Job& queued) {
+  const auto is_later = [](const StageStatus& s) { return s.def.batch > 1; };
+  if (queued.work.basis.empty() || std::ranges::none_of(queued.stages, is_later))
+    return std::nullopt;
+  for (const Job* other : jobs) {
+    if (other->state != State::kRunning || !holds_only_batches(*other)) continue;
+    for (const NodeOutcome& n : queued.nodes) {
+      if (still_needs(*other, n.node)) return Conflict{other->id, n.node, "node"};
+    }
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 bool read_only(const Job& job) {
@@ -97,11 +140,39 @@ bool urgent(const Job& job) {
   return kind.recovers || (kind.leaves && job.request.force && job.request.leaves_off());
 }
 
+bool holds_only_batches(const Job& job) {
+  return job.state != State::kQueued && !job.work.basis.empty();
+}
+
+bool still_needs(const Job& job, const std::string& node) {
+  const NodeOutcome* n = is_final(job.state) ? nullptr : job.outcome(node);
+  return n && !n->settled;
+}
+
+std::vector<std::string> held_nodes(const Job& job) {
+  const auto stages =
+      holds_only_batches(job) ? held_stages(job) : std::vector<const StageStatus*>();
+  const bool all = !holds_only_batches(job) || (job.held_batch == 0 && !stages.empty());
+  std::set<std::string_view> in_batch;
+  for (const StageStatus* stage : stages) {
+    if (all || counts_members(stage->def)) continue;
+    in_batch.insert(stage->def.nodes.begin(), stage->def.nodes.end());
+    in_batch.insert(stage->def.about.begin(), stage->def.about.end());
+  }
+  std::vector<std::string> out;
+  for (const NodeOutcome& n : job.nodes) {
+    // The end of the job records the failure of a node, so nobody may repair it before that.
+    if (!n.settled && (all || n.begun || has_failed(n) || in_batch.contains(n.node)))
+      out.push_back(n.node);
+  }
+  return out;
+}
+
 std::vector<std::optional<Conflict>> conflicts(const std::vector<const Job*>& jobs) {
   std::vector<std::optional<Conflict>> out(jobs.size());
   Table begun;
   for (const Job* job : jobs) {
-    if (job->state != State::kQueued && !is_final(job->state)) begun.claim(*job);
+    if (has_begun(*job)) begun.add(Claim(*job));
   }
   Table all = begun;
   for (size_t i = 0; i < jobs.size(); ++i) {
@@ -109,14 +180,30 @@ std::vector<std::optional<Conflict>> conflicts(const std::vector<const Job*>& jo
     const auto before = std::find_if(jobs.begin(), jobs.end(), [&](const Job* j) {
       return !jobs[i]->chain.after.empty() && j->id == jobs[i]->chain.after;
     });
-    if (before != jobs.end()) {  // It claims no locks yet, so other jobs may go first.
-      out[i] = Conflict{(*before)->id, "", "plan"};
-      continue;
-    }
-    out[i] = (urgent(*jobs[i]) ? begun : all).check(*jobs[i]);
-    all.claim(*jobs[i]);
+    // A job that may wait for days claims no locks yet, so other jobs may go first.
+    out[i] = before != jobs.end() ? Conflict{(*before)->id, "", "plan"}
+                                  : earlier_rolling_work(jobs, *jobs[i]);
+    if (out[i]) continue;
+    const Claim claim(*jobs[i]);
+    out[i] = (urgent(*jobs[i]) ? begun : all).check(claim);
+    all.add(claim);
   }
   return out;
+}
+
+std::optional<Conflict> conflict_of_batch(const std::vector<const Job*>& jobs, const Job& wanting,
+                                          bool yields) {
+  const bool any_queued =
+      std::ranges::any_of(jobs, [](const Job* job) { return job->state == State::kQueued; });
+  const auto waiting =
+      yields && any_queued ? conflicts(jobs) : std::vector<std::optional<Conflict>>();
+  Table others;
+  for (size_t i = 0; i < jobs.size(); ++i) {
+    const bool may_start = jobs[i]->state == State::kQueued && !waiting.empty() && !waiting[i];
+    if (jobs[i]->id != wanting.id && (has_begun(*jobs[i]) || may_start))
+      others.add(Claim(*jobs[i]));
+  }
+  return others.check(Claim(wanting));
 }
 
 }  // namespace clusterctl::job

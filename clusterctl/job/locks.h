@@ -1,6 +1,7 @@
 // Decides which jobs may run at the same time.
-// Locks are derived from the unfinished jobs and are never stored. They are exclusive on targets,
-// and shared on delegates and on the targets of read-only work. Pure; any thread.
+// Locks are derived from the unfinished jobs. They are exclusive on targets, and shared on
+// delegates and on the targets of read-only work. Rolling work holds only the batch that its record
+// names (Job::held_batch), and the nodes on which it has failed. Pure; any thread.
 #pragma once
 
 #include <optional>
@@ -29,8 +30,21 @@ bool disrupts_managers(const Job& job);
 // for queued jobs, for jobs that list the dead machine as a peer, or for a free slot.
 bool urgent(const Job& job);
 
+// Returns true if the job has started and takes its locks batch by batch. One that an earlier
+// release has started holds all of its nodes until it ends.
+bool holds_only_batches(const Job& job);
+// Returns true if the node is a target of the unfinished job, and the job has not let go of it.
+bool still_needs(const Job& job, const std::string& node);
+// Returns the ids of the targets that the job holds at this moment.
+std::vector<std::string> held_nodes(const Job& job);
+
 // Returns for each queued job the running, paused or earlier queued job that blocks it. `jobs`
 // holds all unfinished jobs, oldest first.
 std::vector<std::optional<Conflict>> conflicts(const std::vector<const Job*>& jobs);
+
+// Returns the job that keeps `wanting` from the batch in its Job::held_batch. With `yields`, queued
+// jobs that could start now go first. `jobs` has the stored record of `wanting` too.
+std::optional<Conflict> conflict_of_batch(const std::vector<const Job*>& jobs, const Job& wanting,
+                                          bool yields);
 
 }  // namespace clusterctl::job

@@ -13,4 +13,12 @@ namespace clusterctl::job {
 // while the others continue. An Error means that no node can continue.
 Status plan_next_batches(Job& job, const fleet::Snapshot& fleet, const catalog::Catalog& catalog);
 
+// Passes over the job's nodes that its new plan has left out, because they have died meanwhile.
+void leave_out_unplanned(Job& job, const plan::Plan& plan, const fleet::Snapshot& fleet);
+
+// Moves the nodes of this batch and of all later ones back into `job.work.later`, if the batch was
+// planned on something that has changed since. Returns true if it has done so.
+bool drop_outdated_batches(Job& job, int batch, const fleet::Snapshot& fleet,
+                           const catalog::Catalog& catalog);
+
 }  // namespace clusterctl::job

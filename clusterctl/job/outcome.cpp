@@ -1,5 +1,7 @@
 #include "job/outcome.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "base/strings.h"
@@ -12,6 +14,21 @@
 
 namespace clusterctl::job {
 namespace {
+
+constexpr size_t kMostWarnings = 100;  // A job's record has a size limit.
+
+void warn_of_failures(Job& job, const StageStatus& stage, const StageOutcome& outcome) {
+  if (outcome.state != StageState::kFailed) return;
+  for (const Failure& failure : outcome.failures) {
+    const NodeOutcome* n = type_of(stage.def).spreads ? nullptr : job.outcome(failure.node);
+    if (job.warnings.size() >= kMostWarnings) return;
+    job.warnings.push_back(
+        {"stage_failed",
+         fmt::format("the stage {}{} has failed, and the job went on: {}", stage.def.name,
+                     n ? " on " + n->name : "", truncate_utf8(failure.message, 500)),
+         n ? "" : "`clusterctl workload rebalance` tries again", n ? n->name : ""});
+  }
+}
 
 void mark_failed(NodeOutcome& n, const StageStatus& stage, const Failure& failure, bool cancelled) {
   n.state = cancelled ? OutcomeState::kCancelled : OutcomeState::kFailed;
@@ -47,12 +64,12 @@ std::vector<StageStatus> role_undo_stages(const Job& job, const std::vector<std:
 void record_outcome(Job& job, const StageStatus& stage, const StageOutcome& outcome,
                     const std::vector<std::string>& touched) {
   job.problems.insert(job.problems.end(), outcome.problems.begin(), outcome.problems.end());
-  constexpr size_t kMostWarnings = 100;  // A job's record has a size limit.
   for (const Problem& warning : outcome.warnings) {
     if (job.warnings.size() < kMostWarnings) job.warnings.push_back(warning);
   }
   // An unreachable member is a result of an observation, not a failure of the job.
   if (counts_members(stage.def)) return;
+  if (stage.def.optional) return warn_of_failures(job, stage, outcome);
   const bool undoing = stage.added_to_undo;
   if (undoing && stage.def.restores) return;  // Job::undo_steps holds its result.
   const bool cancelled = outcome.state == StageState::kCancelled;

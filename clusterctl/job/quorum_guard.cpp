@@ -68,7 +68,7 @@ Status check_observed_quorum(const Job& job, const StageStatus& seen, const flee
   plan::Plan plan = job.as_plan();  // Only the unfinished nodes of rolling work count.
   std::erase_if(plan.targets, [&](const std::string& id) {
     const NodeOutcome* n = job.outcome(id);
-    if (n && is_up_to_date(*n)) return true;
+    if (n && (is_up_to_date(*n) || is_left_out(*n))) return true;
     return seen.def.batch > 0 && n && n->state != OutcomeState::kPending &&
            n->state != OutcomeState::kRunning;
   });

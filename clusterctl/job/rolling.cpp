@@ -11,6 +11,7 @@
 #include "job/causes.h"
 #include "job/conditional.h"
 #include "job/finish.h"
+#include "job/locks.h"
 #include "job/maintenance.h"
 #include "job/survey.h"
 #include "plan/kinds.h"
@@ -126,8 +127,7 @@ std::optional<Stop> pass_gate(Job& job, const StageStatus& stage, const fleet::S
   const int batch = stage.def.batch;
   if (!asks_budget(job, batch)) return std::nullopt;
   const std::vector<std::string> nodes = nodes_of(job, batch);
-  const plan::Budget budget =
-      plan::budget_for(fleet, catalog, job.request.max_unavailable, nodes, waiting);
+  const plan::Budget budget = plan::budget_for(fleet, catalog, job.request, nodes, waiting);
   if (budget.fits()) return std::nullopt;
   if (enters(job)) {  // Either all nodes enter maintenance or none does.
     const Problem problem = plan::over_budget(budget, fleet);
@@ -190,7 +190,7 @@ Status check_proposal_budget(const Proposal& proposal, const fleet::Snapshot& fl
   std::vector<std::string> nodes;
   for (const NodeChange& c : proposal.nodes) nodes.push_back(c.id);
   const plan::Budget budget =
-      plan::budget_for(fleet, catalog, proposal.job.request.max_unavailable, nodes, waiting);
+      plan::budget_for(fleet, catalog, proposal.job.request, nodes, waiting);
   if (budget.fits()) return {};
   const Problem problem = plan::over_budget(budget, fleet);
   return fail(Code::kConflict, problem.code, problem.message, problem.hint);
@@ -235,6 +235,10 @@ std::vector<NodeChange> finish_batches(Job& job, const fleet::Snapshot& fleet,
     }
   }
   auto out = nodes_done(job, succeeded, fleet, catalog);
+  for (const NodeOutcome* n : succeeded) {
+    job.outcome(n->node)->settled = holds_only_batches(job);
+    job.work.basis.erase(n->node);
+  }
   note_replaced(job, fleet, out);
   return out;
 }

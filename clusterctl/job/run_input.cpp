@@ -10,6 +10,7 @@
 #include "job/bmc_runs.h"
 #include "job/early_verify.h"
 #include "job/gate.h"
+#include "job/moved_tasks.h"
 #include "job/undo.h"
 #include "plan/added_services.h"
 #include "plan/adopted.h"
@@ -20,6 +21,7 @@
 #include "plan/labels.h"
 #include "plan/losses.h"
 #include "plan/plan.h"
+#include "plan/rebalance.h"
 
 namespace clusterctl::job {
 namespace {
@@ -94,7 +96,7 @@ Json earlier_reports(const Job& job, const StageStatus& reader, const fleet::Sna
   for (const StageStatus& stage : job.stages) {
     for (const auto& [id, report] : stage.reports) {
       const plan::StageType& type = type_of(stage.def);
-      if (asks_bmcs(stage.def)) continue;
+      if (asks_bmcs(stage.def) || type.drains) continue;
       if ((type.downloads || type.patches) && !contains(reader.nodes, id)) continue;
       const auto node = fleet.nodes.find(id);
       if (node != fleet.nodes.end()) out[stage.def.name][node->second.name] = report;
@@ -113,6 +115,7 @@ class InputBuilder {
     in.vars = stage_.def.vars;
     in.also_verify = verify_within(job_, stage_).has_value();
     in.stage_vars = drain_vars(job_, stage_.def);
+    in.stage_vars.update(variables_of_moves(context_.surroundings, job_, stage_));
     in.stage_vars.update(stage_.def.vars.own);
     if (Json reports = earlier_reports(job_, stage_, *fleet_); !reports.empty())
       in.stage_vars["clusterctl_reports"] = std::move(reports);
@@ -123,6 +126,7 @@ class InputBuilder {
     if (plan::kind_of(job_.kind).asks_for_updates && verifies(stage_.def))
       in.stage_vars["clusterctl_asks_for_updates"] = true;
     if (job_.request.no_reboot) in.stage_vars["clusterctl_no_reboot"] = true;
+    if (job_.request.with_services) in.stage_vars["clusterctl_with_services"] = true;
     in.run_id = run_id;
     in.cluster_name = fleet_->cluster.name;
     in.controller_id = fleet_->cluster.id;
@@ -140,7 +144,7 @@ class InputBuilder {
     for (const std::string& id : stage_.nodes) {
       if (auto status = add_host(in, id, true); !status) return fail(status.error());
     }
-    for (const std::string& id : stage_.def.peers) {
+    for (const std::string& id : peers()) {
       if (std::find(stage_.nodes.begin(), stage_.nodes.end(), id) != stage_.nodes.end()) continue;
       if (auto status = add_host(in, id, false); !status) return fail(status.error());
     }
@@ -155,6 +159,15 @@ class InputBuilder {
  private:
   static void keep_secrets(ansible::RunInput& in, const std::vector<std::string>& values) {
     in.secret_values.insert(in.secret_values.end(), values.begin(), values.end());
+  }
+
+  std::vector<std::string> peers() const {
+    std::vector<std::string> out = stage_.def.peers;
+    if (!type_of(stage_.def).spreads) return out;
+    for (const auto& [id, node] : fleet_->nodes) {
+      if (plan::answers_for_tasks(node) && !contains(stage_.def.peers, id)) out.push_back(id);
+    }
+    return out;
   }
 
   Json known_nodes() const {

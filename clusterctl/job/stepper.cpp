@@ -8,20 +8,21 @@
 #include "base/pause.h"
 #include "base/strings.h"
 #include "fleet/conditions.h"
-#include "job/backup_stages.h"
 #include "job/bmc_runs.h"
 #include "job/comparison.h"
 #include "job/conditional.h"
 #include "job/fence.h"
 #include "job/identity.h"
+#include "job/locks.h"
+#include "job/moved_tasks.h"
 #include "job/next_batches.h"
 #include "job/outcome.h"
+#include "job/own_reboot.h"
 #include "job/quorum_guard.h"
 #include "job/rollback.h"
 #include "job/rolling.h"
 #include "job/run_input.h"
 #include "job/undo.h"
-#include "job/verdict_gate.h"
 #include "plan/kinds.h"
 
 namespace clusterctl::job {
@@ -39,7 +40,11 @@ void Stepper::run_stages(std::stop_token stop) {
   }
   for (;;) {
     insert_rollback();
-    if (!act_on_comparison() || !advance_batches(stop)) return;
+    if (!act_on_comparison()) return;
+    if (const auto instead = advance_batches(stop)) {
+      if (*instead == Next::kDetached) return;
+      continue;
+    }
     const auto next = std::find_if(job_.stages.begin(), job_.stages.end(),
                                    [](const StageStatus& s) { return !is_final(s.state); });
     if (next == job_.stages.end() && job_.reason.empty() && !job_.work.later.empty()) {
@@ -50,17 +55,24 @@ void Stepper::run_stages(std::stop_token stop) {
       continue;
     }
     if (next == job_.stages.end()) {
-      if (auto undo = undo_stage(job_, *c_.surroundings.fleet(), c_.catalog)) {
-        job_.stages.push_back(std::move(*undo));
-        continue;
-      }
-      const auto more = undo_stages_for_failed(job_, *c_.surroundings.fleet());
-      if (more.empty()) return finish();
-      job_.stages.insert(job_.stages.end(), more.begin(), more.end());
+      if (!add_last_stages()) return finish();
       continue;
     }
     if (step(*next, stop) == Next::kDetached) return;
   }
+}
+
+// Adds what follows the planned stages. Returns false if nothing does.
+bool Stepper::add_last_stages() {
+  const auto fleet = c_.surroundings.fleet();
+  std::vector<StageStatus> more;
+  if (auto undo = undo_stage(job_, *fleet, c_.catalog)) more.push_back(std::move(*undo));
+  if (more.empty()) more = undo_stages_for_failed(job_, *fleet);
+  if (more.empty()) {
+    if (auto closing = closing_stage(c_, job_)) more.push_back(std::move(*closing));
+  }
+  job_.stages.insert(job_.stages.end(), more.begin(), more.end());
+  return !more.empty();
 }
 
 void Stepper::insert_rollback() {
@@ -69,23 +81,6 @@ void Stepper::insert_rollback() {
   if (next != job_.stages.end() && !next->run.empty()) return;
   if (auto rollback = rollback_stage(job_, c_.catalog))
     job_.stages.insert(next, std::move(*rollback));
-}
-
-// Waits for the cluster to be as well as it was, and gives up otherwise. Returns false on `stop`.
-bool Stepper::await_verdict(std::stop_token stop) {
-  constexpr std::chrono::milliseconds kRound(250);
-  for (auto left = c_.defaults.verdict_patience; job_.troubles_before; left -= kRound) {
-    const auto troubles = new_troubles(job_, c_.surroundings.troubles());
-    if (troubles.empty() || cancel_wanted()) break;
-    if (left < kRound) {
-      Stop why = stop_for_troubles(job_, troubles);
-      give_up(std::move(why.reason), std::move(why.error));
-      job_.hint = std::move(why.hint);
-      break;
-    }
-    if (!pause_for(kRound, stop)) return false;
-  }
-  return true;
 }
 
 // Narrows the job to the nodes that differ. Returns false if that could not be stored.
@@ -99,34 +94,6 @@ bool Stepper::act_on_comparison() {
   const std::string message = fmt::format(
       "{} of {} up to date", std::ranges::count_if(job_.nodes, is_up_to_date), job_.nodes.size());
   return propose(std::move(done), "job.stage", message);
-}
-
-// Finishes ended batches and checks whether the next one may start. Returns false if a step could
-// not be stored.
-bool Stepper::advance_batches(std::stop_token stop_token) {
-  auto done = finish_batches(job_, *c_.surroundings.fleet(), c_.catalog);
-  if (!done.empty() && !propose(std::move(done), "job.stage", outcome_counts(job_))) return false;
-  const auto next = std::find_if(job_.stages.begin(), job_.stages.end(),
-                                 [](const StageStatus& s) { return !is_final(s.state); });
-  if (next == job_.stages.end()) return true;
-  if (auto stop = stop_before_backup(job_, *next); stop && !cancel_reaches(*next)) {
-    give_up(std::move(stop->reason), std::move(stop->error));
-    job_.hint = std::move(stop->hint);
-  }
-  if (is_final(next->state) || !opens_batch(job_, *next)) return true;
-  // A cancel or a pause comes first, so that the job does not fail at the gate instead.
-  if (cancel_reaches(*next) || (!next->undoes() && pause_wanted())) return true;
-  if (!too_many_failures(job_)) {
-    if (ends_canaries(job_)) return pause(*next, true) != Next::kDetached;
-    if (!await_verdict(stop_token)) return false;
-    if (!job_.reason.empty()) return true;
-  }
-  if (auto stop = pass_gate(job_, *next, *c_.surroundings.fleet(), c_.catalog,
-                            c_.surroundings.waiting_drains())) {
-    give_up(std::move(stop->reason), std::move(stop->error));
-    job_.hint = std::move(stop->hint);
-  }
-  return true;
 }
 
 Stepper::Next Stepper::step(StageStatus& stage, std::stop_token stop) {
@@ -146,6 +113,9 @@ Stepper::Next Stepper::step(StageStatus& stage, std::stop_token stop) {
       stage.state = StageState::kSkipped;
       return Next::kContinue;
     }
+    if (const std::string what = c_.surroundings.awaited_by(job_, stage); !what.empty())
+      return wait_for(what, stop);
+    awaited_.clear();
     if (observes_first(stage)) return Next::kContinue;
     if (!choose_work(stage)) return Next::kContinue;
     if (const auto refused = take_out(stage)) return *refused;
@@ -199,6 +169,7 @@ bool Stepper::choose_work(StageStatus& stage) {
 // The thread ends here; the controller starts another one when the job is resumed.
 Stepper::Next Stepper::pause(const StageStatus& stage, bool by_itself) {
   job_.state = State::kPaused;
+  if (holds_only_batches(job_)) job_.held_batch.reset();
   job_.pause.since = c_.clock.now();
   (void)store({job_, {}, "job.paused", fmt::format("before {}", stage.def.name), false, by_itself});
   return Next::kDetached;
@@ -213,6 +184,8 @@ Stepper::Next Stepper::prepare(StageStatus& stage) {
   c_.surroundings.renew_keys(c_.defaults);
   stage.run = c_.ids.ulid();
   stage.fences = fence_runs(c_, job_, stage);
+  if (reboots_own_machine(stage.def, *c_.surroundings.fleet()))
+    stage.own_boot = c_.defaults.boot_id;
   note_rendered(job_, stage, *c_.surroundings.fleet(), c_.catalog);
   auto input = make_run_input(c_, job_, stage, stage.run);
   Status prepared;
@@ -358,7 +331,7 @@ bool Stepper::propose(std::vector<NodeChange> nodes, std::string event, std::str
 
 Status Stepper::store(const Proposal& proposal) {
   auto done = c_.surroundings.propose(proposal);
-  if (done || done.error().reason == "budget") return done;
+  if (done || done.error().reason == "budget" || done.error().reason == "busy") return done;
   // The store's writer logs a full disk once.
   const bool told = done.error().code == Code::kUnavailable;
   log::write(told ? log::Level::kDebug : log::Level::kError,

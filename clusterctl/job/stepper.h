@@ -10,6 +10,7 @@
 
 #include "ansible/events.h"
 #include "job/job.h"
+#include "job/rolling.h"
 #include "job/surroundings.h"
 
 namespace clusterctl::job {
@@ -38,7 +39,11 @@ class Stepper {
   bool conclude_early_verify(const StageStatus& site, const run::RunState& state,
                              const ansible::RunResult& result);
   bool act_on_comparison();
-  bool advance_batches(std::stop_token stop);
+  std::optional<Next> advance_batches(std::stop_token stop);
+  std::optional<Next> pass_batch_gate(const StageStatus& first, std::stop_token stop);
+  std::optional<Next> take_locks(int batch, std::stop_token stop);
+  Next wait_for(const std::string& what, std::stop_token stop);
+  bool add_last_stages();
   bool await_verdict(std::stop_token stop);
   void insert_rollback();
   std::set<std::string> own_nodes() const;
@@ -48,6 +53,7 @@ class Stepper {
   void check_returned(const StageStatus& stage);
   void skip_planned();
   void give_up(std::string reason, std::string error);
+  void give_up(Stop why);
   void fail_stage(StageStatus& stage, const Error& why);
   void give_up_cancelled();
   void name_overrun();
@@ -62,6 +68,7 @@ class Stepper {
   Context c_;
   Job job_;
   std::optional<Time> looked_;    // start of this stepper's last observation
+  std::string awaited_;           // what the job has last said that it waits for
   std::optional<Error> refused_;  // the store's permanent refusal of the last step
 };
 

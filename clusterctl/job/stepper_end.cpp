@@ -49,6 +49,11 @@ void Stepper::give_up(std::string reason, std::string error) {
   skip_planned();
 }
 
+void Stepper::give_up(Stop why) {
+  give_up(std::move(why.reason), std::move(why.error));
+  job_.hint = std::move(why.hint);
+}
+
 void Stepper::fail_stage(StageStatus& stage, const Error& why) {
   stage.state = StageState::kFailed;
   if (job_.reason.empty()) job_.hint = why.hint;

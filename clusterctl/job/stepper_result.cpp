@@ -10,12 +10,13 @@
 #include "job/gate.h"
 #include "job/hardware_fit.h"
 #include "job/host_names.h"
+#include "job/moved_tasks.h"
 #include "job/node_warnings.h"
 #include "job/outcome.h"
+#include "job/own_reboot.h"
 #include "job/quorum_guard.h"
 #include "job/result_checks.h"
 #include "job/stepper.h"
-#include "job/survey.h"
 #include "job/undo.h"
 #include "run/output_log.h"
 
@@ -56,7 +57,13 @@ Stepper::Next Stepper::follow(StageStatus& stage, std::stop_token stop) {
       c_.runs.follow(stage.run, stop, [&](std::string_view line) { result.feed_line(line); });
   if (state.phase != run::Phase::kFinished && state.phase != run::Phase::kInterrupted)
     return Next::kDetached;
-  return end_stage(stage, state, result);
+  if (stage.own_boot.empty() || stage.own_boot == c_.defaults.boot_id || result.complete())
+    return end_stage(stage, state, result);
+  const std::string run = stage.run;
+  go_on_after_own_reboot(job_, stage, c_.clock.now());
+  if (!propose({}, "job.stage", "the controller's machine has restarted")) return Next::kDetached;
+  if (auto scrubbed = c_.runs.scrub(run); !scrubbed) log::warn("{}", scrubbed.error().line());
+  return Next::kContinue;
 }
 
 // Ends the run of a former leader. Its result counts only if it was complete on this machine.
@@ -119,7 +126,7 @@ bool Stepper::conclude(StageStatus& stage, const run::RunState& state,
                  asks_bmcs(stage.def) ? nodes_in_cycle(job_, stage)
                                       : touched_nodes(stage, *fleet, result, state));
   record_comparison(job_, stage, *fleet, c_.catalog, result, outcome);
-  record_drain_warnings(job_, stage, result);
+  record_moves(job_, stage, result);
   note_fences(stage, result.complete(), outcome);
   settle_changes(job_, stage, outcome);
   if (auto known_hosts = c_.runs.read_known_hosts(stage.run)) {

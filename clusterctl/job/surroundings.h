@@ -81,6 +81,8 @@ struct Proposal {
   bool takes_out = false;
   bool asks_for_pause = false;  // The job stays paused until somebody resumes it.
   std::vector<Scan> scans = {};
+  // The job wants the locks of Job::held_batch. The commit may fail with kConflict "busy".
+  bool takes_locks = false;
 };
 
 struct Resolved {
@@ -118,6 +120,12 @@ class Surroundings {
   virtual void renew_keys(RunDefaults&) const {}
   // Returns false while no job may prepare a further run.
   virtual bool admit_run(const std::string& /*job_id*/) { return true; }
+  // Says that an admitted job prepares no run after all.
+  virtual void rest(const std::string& /*job_id*/) {}
+  // Returns what the stage has to wait for although its job is admitted, or "".
+  virtual std::string awaited_by(const Job&, const StageStatus&) { return ""; }
+  // Returns another running job that has taken workers out of service for a while, or "".
+  virtual std::string other_job_with_workers(const std::string& /*job_id*/) const { return ""; }
 };
 
 // Settings of the daemon that runs need.
@@ -131,6 +139,7 @@ struct RunDefaults {
   std::vector<std::string> other_keys = {};  // ssh offers these after private_key.
   // After a batch, the looks at the other nodes need a while to see that its nodes are back.
   std::chrono::milliseconds verdict_patience = std::chrono::seconds(60);
+  std::string boot_id = {};  // of the controller's machine; empty if it is not known
 };
 
 struct Context {

@@ -4,6 +4,7 @@
 
 #include "base/strings.h"
 #include "job/gate.h"
+#include "job/undo.h"
 
 namespace clusterctl::job {
 namespace {
@@ -20,7 +21,8 @@ std::vector<plan::DrainFinding> findings_in(const Json& list) {
   for (const Json& one : list) {
     if (!one.is_object()) continue;
     out.push_back({line_in(one, "node"), line_in(one, "code"), line_in(one, "message"),
-                   get_bool(one, "firm").value_or(false), get_bool(one, "alone").value_or(false)});
+                   get_bool(one, "firm").value_or(false), get_bool(one, "alone").value_or(false),
+                   line_in(one, "hint")});
   }
   return out;
 }
@@ -73,7 +75,7 @@ plan::Updates updates_in(const Json& fact) {
   const auto packages = [&](const char* key) {
     auto names = get_strings(fact, key).value_or(std::vector<std::string>());
     names.resize(std::min(names.size(), kMaxPackages));
-    for (std::string& name : names) name = truncate_utf8(one_line(name), 200);
+    for (std::string& name : names) name = truncate_utf8(one_line(name), 400);
     return names;
   };
   return {packages("packages"),
@@ -81,7 +83,8 @@ plan::Updates updates_in(const Json& fact) {
           amount("security"),
           get_bool(fact, "needs_reboot").value_or(false),
           get_bool(fact, "fresh").value_or(false),
-          packages("on_hold")};
+          packages("on_hold"),
+          packages("remarks")};
 }
 
 }  // namespace
@@ -113,7 +116,8 @@ plan::Survey read_survey(const ansible::RunResult& result, const std::vector<std
     }
   }
   for (const auto& [name, findings] : {std::pair{"clusterctl_drain_findings", &out.drains},
-                                       {"clusterctl_label_findings", &out.labels}}) {
+                                       {"clusterctl_label_findings", &out.labels},
+                                       {"clusterctl_rebalance_findings", &out.moves}}) {
     const Json* fact = object_fact(result, peer, name);
     if (fact && fact->contains("findings") && fact->at("findings").is_array())
       *findings = findings_in(fact->at("findings"));
@@ -121,18 +125,25 @@ plan::Survey read_survey(const ansible::RunResult& result, const std::vector<std
   return out;
 }
 
+void add_task_warnings(Job& job, const Json& report, const std::string& node) {
+  if (!report.contains("warnings")) return;
+  for (plan::DrainFinding& finding : findings_in(report.at("warnings"))) {
+    if (finding.node.empty()) finding.node = node;
+    const Problem warning = plan::drain_warning(finding);
+    if (job.warnings.size() < kMaxJobWarnings && std::ranges::count(job.warnings, warning) == 0)
+      job.warnings.push_back(warning);
+  }
+}
+
 void record_drain_warnings(Job& job, const StageStatus& stage, const ansible::RunResult& result) {
-  if (!drains(stage.def)) return;
   for (const std::string& id : stage.nodes) {
     const NodeOutcome* node = job.outcome(id);
     const Json* fact = node ? object_fact(result, node->name, "clusterctl_scheduling") : nullptr;
-    if (!fact || !fact->contains("warnings")) continue;
-    for (const plan::DrainFinding& finding : findings_in(fact->at("warnings"))) {
-      const Problem warning = plan::drain_warning(finding);
-      if (job.warnings.size() < kMaxJobWarnings &&
-          std::ranges::find(job.warnings, warning) == job.warnings.end())
-        job.warnings.push_back(warning);
-    }
+    if (!fact) continue;
+    add_task_warnings(job, *fact, node->name);
+    // A drain that has given up before the last tasks could leave has only paused the node.
+    if (drains(stage.def) && has_failed(*node) && line_in(*fact, "availability") == "pause")
+      note_pause_instead(job, id);
   }
 }
 

@@ -15,7 +15,9 @@ namespace clusterctl::job {
 plan::Survey read_survey(const ansible::RunResult& result, const std::vector<std::string>& hosts,
                          const std::string& peer);
 
-// Adds the warnings of a drain to the job, unless its plan had them already.
+// Adds the `warnings` of a fact to the job, unless it has them already. `node` is their default.
+void add_task_warnings(Job& job, const Json& report, const std::string& node);
+// Does that for each target of a stage that has set the availability.
 void record_drain_warnings(Job& job, const StageStatus& stage, const ansible::RunResult& result);
 
 // Returns true if the playbook refused the work before it changed the node, which is then as

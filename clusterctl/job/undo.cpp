@@ -72,7 +72,8 @@ struct Tries {
 Tries tries(const Job& job, const fleet::Snapshot& fleet, bool handover) {
   Tries out;
   for (const StageStatus& s : job.stages) {
-    if (!s.added_to_undo || !s.def.restores || s.def.in_service.has_value() != handover) continue;
+    const bool alike = handover ? s.def.in_service.has_value() : !s.def.availability.empty();
+    if (!s.added_to_undo || !s.def.restores || !alike) continue;
     out.hung = out.hung || s.state == StageState::kCancelled;
     ++out.count;
     out.last = &s;
@@ -129,6 +130,11 @@ void settle_changes(Job& job, const StageStatus& stage, const StageOutcome& outc
     if (!e || failed.count(id)) continue;
     e->state = stage.def.restores ? UndoState::kUndone : UndoState::kDone;
   }
+}
+
+void note_pause_instead(Job& job, const std::string& node) {
+  if (UndoEntry* e = open_entry(job, node, kAvailability))
+    e->to = fleet::word(fleet::Availability::kPause);
 }
 
 std::optional<StageStatus> undo_stage(const Job& job, const fleet::Snapshot& fleet,

@@ -18,6 +18,9 @@ void record_changes(Job& job, const StageStatus& stage, const fleet::Snapshot& f
 // Marks the entries as done or undone after `stage` has ended.
 void settle_changes(Job& job, const StageStatus& stage, const StageOutcome& outcome);
 
+// Records that a drain of the node has only paused it.
+void note_pause_instead(Job& job, const std::string& node);
+
 // Returns the stage that undoes the open entries of nodes that did not succeed. There is none if
 // nothing is open, keep_on_failure is set, or no manager is left to ask. An interrupted attempt is
 // repeated, and a failed one is retried through another manager.

@@ -60,10 +60,11 @@ fleet::Workloads decode_workloads(const Json& given, Time asked) {
   out.observed = asked;
   out.truncated = get_bool(given, "truncated").value_or(false);
   for (const Json* one : objects_of(given, "services", kMaxWorkloads)) {
-    out.services.push_back({line_of(*one, "name"), line_of(*one, "mode"), line_of(*one, "image"),
-                            count_of(*one, "running"), count_of(*one, "wanted"),
-                            get_bool(*one, "updating").value_or(false),
-                            line_of(*one, "reason", 500)});
+    out.services.push_back(
+        {line_of(*one, "name"), line_of(*one, "mode"), line_of(*one, "image"),
+         count_of(*one, "running"), count_of(*one, "wanted"),
+         get_bool(*one, "updating").value_or(false), line_of(*one, "reason", 500),
+         get_bool(*one, "failing", true).value_or(true), line_of(*one, "heaped_on")});
   }
   for (const Json* one : objects_of(given, "tasks", kMaxTasks)) {
     out.tasks.push_back({line_of(*one, "id"), line_of(*one, "service"), count_of(*one, "slot"),

@@ -5,7 +5,7 @@
 namespace clusterctl::look {
 namespace {
 
-// A shortage with a reason, such as a failed task, is over when it stays away for this many looks.
+// A shortage in which a task has failed is over when it stays away for this many looks.
 constexpr int kLooksUntilWhole = 6;
 
 }  // namespace
@@ -22,8 +22,9 @@ void take_workloads(fleet::Looked& looked, std::shared_ptr<const fleet::Workload
       next.relapsed = std::exchange(next.paused, false) || next.relapsed;
       next.last = now;
       if (!one.reason.empty()) next.reason = one.reason;
+      next.failing = next.failing || (one.failing && !one.reason.empty());
       looked.shortages[one.name] = std::move(next);
-    } else if (known != before.end() && !known->second.reason.empty() &&
+    } else if (known != before.end() && known->second.failing &&
                now - known->second.last < looked.interval * kLooksUntilWhole) {
       (looked.shortages[one.name] = known->second).paused = true;
     }

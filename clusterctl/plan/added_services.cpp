@@ -59,8 +59,8 @@ std::vector<std::string> services_to_found(const fleet::Snapshot& snapshot,
   return out;
 }
 
-bool only_switches_services(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
-                            const fleet::Node& node, const std::vector<std::string>& after) {
+bool only_changes_other_services(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
+                                 const fleet::Node& node, const std::vector<std::string>& after) {
   const fleet::Applied& applied = *node.status.applied;
   // An older record has no digests that could tell which variables have changed.
   if (applied.catalog.empty() || applied.vars_fingerprint.empty()) return false;
@@ -70,20 +70,20 @@ bool only_switches_services(const fleet::Snapshot& snapshot, const catalog::Cata
     const bool harmless = had ? service.disrupts == "nothing" : service.disrupts != "node";
     if (had != contains(after, service.name) && !harmless) return false;
   }
-  const auto stays = [&](const std::string& service) {
-    return contains(applied.services, service) && contains(after, service);
+  const auto runs_tasks = [&](const std::string& name) {
+    const catalog::Service* service = catalog.service(name);
+    return service && (service->disrupts == "node" || service->schedules);
   };
   const auto changed = variables_changed_on(snapshot, catalog, node);
   for (const catalog::Service& service : catalog.services()) {
     const auto has_changed = [&](const std::string& name) { return changed.contains(name); };
-    if (stays(service.name) && std::ranges::any_of(service.reads, has_changed)) return false;
+    if (runs_tasks(service.name) && std::ranges::any_of(service.reads, has_changed)) return false;
   }
   const auto selects = [&](const std::string& name) { return selects_a_service(catalog, name); };
-  return std::ranges::any_of(changed, selects) &&
-         std::ranges::all_of(changed, [&](const std::string& name) {
-           const std::string owner = owner_of(catalog, name);
-           return owner.empty() ? selects(name) : !stays(owner);
-         });
+  return !changed.empty() && std::ranges::all_of(changed, [&](const std::string& name) {
+    const std::string owner = owner_of(catalog, name);
+    return owner.empty() ? selects(name) : !runs_tasks(owner);
+  });
 }
 
 }  // namespace clusterctl::plan

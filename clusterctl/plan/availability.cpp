@@ -1,4 +1,5 @@
-// drain, pause, activate: one stage that sets the availability in the scheduler, through a manager.
+// drain, pause, activate: a stage that sets the availability in the scheduler, through a manager.
+// A drained worker is also out of the load balancers until it is activated.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -7,6 +8,7 @@
 #include "plan/context.h"
 #include "plan/kinds.h"
 #include "plan/majority.h"
+#include "plan/out_of_service.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -99,8 +101,8 @@ class SetAvailability {
   void check_workers() {
     std::vector<std::string> ids;
     for (const Node* node : targets_) ids.push_back(node->id);
-    const Budget left = budget_for(context_.snapshot(), context_.catalog(),
-                                   context_.request().max_unavailable, ids);
+    const Budget left =
+        budget_for(context_.snapshot(), context_.catalog(), context_.request(), ids);
     if (!left.fits()) problems_.add(Code::kConflict, over_budget(left, context_.snapshot()));
   }
 
@@ -116,10 +118,22 @@ class SetAvailability {
       plan_.work.changes[node->id] = {node->spec.host_group, node->spec.capabilities, to_, {}, {}};
       availability[node->id] = to_;
     }
-    Stage stage = availability_stage(context_.snapshot(), context_.catalog(), kind_, availability);
-    stage.nodes = plan_.targets;  // in the order in which they were named
-    stage.vars.drain_deadline = context_.request().deadline;
-    plan_.stages.push_back(std::move(stage));
+    // The nodes may be dead although nobody has noticed yet, so no step needs them.
+    const WayOut out{.withdrawn = targets_, .drained = targets_, .needs_nodes = false};
+    WayBack back = reverse_of(context_, out);
+    if (to_ == Availability::kDrain) {
+      plan_.stages = stages_of(context_, out);
+      std::erase_if(back.withdrawn, [&](const Node* n) { return only_serves_tasks(context_, *n); });
+      for (Stage& stage : stages_of(context_, back)) plan_.stages.push_back(std::move(stage));
+      return;
+    }
+    if (to_ == Availability::kPause) back.withdrawn.clear();
+    back.availability = std::move(availability);
+    back.name = kind_;
+    back.restores = false;
+    plan_.stages = stages_of(context_, back);
+    plan_.stages.back().nodes = plan_.targets;  // in the order in which they were named
+    plan_.stages.back().vars.drain_deadline.reset();
   }
 
   const Context& context_;

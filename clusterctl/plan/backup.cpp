@@ -14,6 +14,7 @@
 #include "fleet/input_checks.h"
 #include "fleet/recognize.h"
 #include "plan/no_drain.h"
+#include "plan/out_of_service.h"
 #include "plan/repair.h"
 #include "plan/tested_engines.h"
 
@@ -208,21 +209,19 @@ class BackupPlanner {
   }
 
   void add_offline(const BackupSource& source, std::vector<Stage>& out) const {
-    const auto set = [&](const std::string& name, fleet::Availability availability) {
-      return availability_stage(context_.snapshot(), context_.catalog(), name,
-                                {{source.node->id, availability}});
-    };
+    const NodeList nodes = source.drains ? NodeList{source.node} : NodeList{};
+    const NodeList aside = source.node->status.maintenance ? NodeList{} : nodes;
+    const WayOut way{.withdrawn = aside,
+                     .drained = nodes,
+                     .handing = context_.peer(ids_of(nodes)) ? aside : NodeList{},
+                     .needs_successor = false};
+    WayBack back = reverse_of(context_, way);
+    if (source.drains) back.availability[source.node->id] = last_availability(*source.node);
     out.push_back(on_nodes(stage_name::kObserve, context_.managers()));
-    if (source.drains) {
-      out.push_back(set(stage_name::kDrain, fleet::Availability::kDrain));
-      out.back().vars.drain_deadline = request_.deadline;
-    }
+    for (Stage& step : stages_of(context_, way)) out.push_back(std::move(step));
     out.push_back(stage(stage_name::kOfflineBackup, source));
     out.push_back(stage(stage_name::kVerify, source));
-    if (!source.drains) return;
-    out.push_back(set("restore", last_availability(*source.node)));
-    out.back().vars.drain_deadline = 0;
-    out.back().restores = true;
+    for (Stage& step : stages_of(context_, back)) out.push_back(std::move(step));
   }
 
   const Context& context_;

@@ -7,6 +7,7 @@
 #include "fleet/member_reports.h"
 #include "fleet/words.h"
 #include "plan/context.h"
+#include "plan/long_jobs.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -90,14 +91,16 @@ WorkerState worker_state(const fleet::Snapshot& snapshot, const catalog::Catalog
 }
 
 Budget budget_for(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
-                  const std::string& max_unavailable, const std::vector<std::string>& nodes,
+                  const Request& request, const std::vector<std::string>& nodes,
                   const std::set<std::string>& waiting) {
   const WorkerState state = worker_state(snapshot, catalog);
   Budget out;
-  out.wanted = max_unavailable.empty() ? snapshot.cluster.max_unavailable : max_unavailable;
+  out.wanted =
+      request.max_unavailable.empty() ? snapshot.cluster.max_unavailable : request.max_unavailable;
   out.workers = static_cast<int>(state.all.size());
   out.may = budget(out.wanted, out.workers).value_or(1);
   out.away = state.unavailable;
+  for (const std::string& id : spared_by_budget(snapshot, request, state)) out.away.erase(id);
   for (const std::string& id : nodes) {
     if (state.all.count(id) && !state.unavailable.count(id)) out.costing.insert(id);
   }

@@ -1,5 +1,5 @@
-// decommission: [observe] → [drain] → cleanup → [observe]; of nodes that are powered off for good:
-// [observe] → [cut-power] → forget on a survivor → [observe].
+// decommission: [observe] → the way out of service → cleanup → [observe]. Of nodes that are
+// powered off for good: [observe] → [cut-power] → forget on a survivor → [observe].
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -14,9 +14,9 @@
 #include "plan/context.h"
 #include "plan/kinds.h"
 #include "plan/majority.h"
+#include "plan/out_of_service.h"
 #include "plan/power.h"
 #include "plan/update_stages.h"
-#include "plan/withdrawal.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -49,7 +49,7 @@ class Decommission {
   void check_managers();
   void fill();
   bool should_drain(const Node& node) const;
-  void add_drain();
+  void add_way_out();
   void add_live_stages(const RunVars& vars);
   void add_dead_stages(const RunVars& vars);
 
@@ -205,18 +205,16 @@ bool Decommission::should_drain(const Node& node) const {
          });
 }
 
-void Decommission::add_drain() {
-  const auto leaving = ids_of(targets_);
-  if (request_.drain == "never" || !peer_) return;
-  std::map<std::string, fleet::Availability> drained;
+// A broken node takes no step, since that could block its removal.
+void Decommission::add_way_out() {
+  WayOut way{.not_through = ids_of(targets_), .needs_successor = false, .observes = false};
   for (const Node* node : targets_) {
-    if (should_drain(*node)) drained[node->id] = fleet::Availability::kDrain;
+    if (request_.drain != "never" && peer_ && should_drain(*node)) way.drained.push_back(node);
+    if (!node->status.maintenance && is_intact(node)) way.withdrawn.push_back(node);
   }
-  if (drained.empty()) return;
-  Stage drain = availability_stage(context_.snapshot(), context_.catalog(), stage_name::kDrain,
-                                   drained, leaving);
-  drain.vars.drain_deadline = request_.deadline;
-  plan_.stages.push_back(std::move(drain));
+  sort_by_name(way.drained);
+  if (peer_) way.handing = way.withdrawn;
+  for (Stage& stage : stages_of(context_, way)) plan_.stages.push_back(std::move(stage));
 }
 
 void Decommission::add_live_stages(const RunVars& vars) {
@@ -229,12 +227,7 @@ void Decommission::add_live_stages(const RunVars& vars) {
     sort_by_name(all);
     plan_.stages.push_back(context_.stage(stage_name::kObserve, all, vars));
   }
-  NodeList intact = targets_;
-  std::erase_if(intact,
-                [&](const Node* node) { return node->status.maintenance || !is_intact(node); });
-  if (auto withdraw = withdraw_stage(context_, intact))
-    plan_.stages.push_back(std::move(*withdraw));
-  add_drain();
+  add_way_out();
   Stage cleanup = context_.stage(stage_name::kCleanup, targets_, leaving);
   for (const Node* node : targets_) {
     // A node that was never verified, or that has failed since, may have any service on it.

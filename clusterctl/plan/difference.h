@@ -46,7 +46,7 @@ struct DesiredFleet {
 inline const std::vector<std::string> kStepOptions{
     "keep_existing", "max_unavailable", "max_failures",    "drain",   "allow_outage",
     "force",         "level",           "keep_on_failure", "timeout", "silence_timeout",
-    "deadline",      "controller_host", "accept_downtime"};
+    "deadline",      "controller_host", "accept_downtime", "abrupt",  "change_services"};
 
 // A field that differs: "addr", "ssh.port", "labels.rack", "vars.mtu", "identity.serial". Values of
 // secrets are references.

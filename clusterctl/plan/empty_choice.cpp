@@ -42,6 +42,7 @@ Status check_choice_of_job(const Json& body, const Request& request) {
                 {"selector", "no_nodes", chooses_nodes},
                 {"host_group", "no_nodes", chooses_nodes},
                 {"services", "no_services", kind.takes.has(Field::kServices)},
+                {"workloads", "bad_workload", kind.takes.has(Field::kWorkloads)},
                 {"bmcs", "bad_bmc", kind.takes.has(Field::kBmcs)}};
   for (const auto& field : fields) {
     if (!field.chooses || !has_empty_field(body, field.key)) continue;

@@ -42,6 +42,12 @@ constexpr std::string_view kFieldNames[] = {
     "cut_power",
     "off",
     "bmcs",
+    "abrupt",
+    "change_services",
+    "all",
+    "skip_dead",
+    "with_services",
+    "workloads",
     "force",
     "allow_outage",
 };

@@ -3,6 +3,7 @@
 #include <cctype>
 
 #include "fleet/conditions.h"
+#include "fleet/operation.h"
 #include "plan/drift.h"
 
 namespace clusterctl::plan {
@@ -24,8 +25,12 @@ bool has_wanted_version(const Request& request, const fleet::Node& node) {
       has_condition(node.status, fleet::condition::kFailed))
     return false;
   const auto seen = node.status.services.find(request.services[0]);
-  return seen != node.status.services.end() && seen->second.healthy &&
-         meets_version(seen->second.version, request.version);
+  if (seen == node.status.services.end() || !seen->second.healthy) return false;
+  // A program does not report the revision of its package, as in 3.4.23-4.
+  const std::string package = fleet::installed_package(node, request.services[0]);
+  return meets_version(seen->second.version, request.version) ||
+         (!package.empty() && meets_version(package, seen->second.version) &&
+          meets_version(package, request.version));
 }
 
 fleet::Applied applied_with_version(const fleet::Snapshot& snapshot,

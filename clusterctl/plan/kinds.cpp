@@ -30,6 +30,7 @@ Result<Plan> plan_patch(const Context& context);
 std::vector<Problem> recheck_patch(const Context& context, const Plan& plan);
 Result<Plan> plan_etcd_authority(const Context& context);
 std::vector<Problem> recheck_etcd_authority(const Context& context, const Plan& plan);
+Result<Plan> plan_rebalance(const Context& context);
 Result<Plan> plan_adopt(const Context& context);
 Result<Plan> plan_restore(const Context& context);
 Result<Plan> plan_rotate_ssh_key(const Context& context);
@@ -44,7 +45,8 @@ using fleet::Event;
 
 // Fields that most kinds take.
 constexpr Fields kUsual{Field::kHostGroup, Field::kVars, Field::kKeepOnFailure};
-constexpr Fields kDraining{Field::kDeadline, Field::kAcceptDowntime};
+constexpr Fields kDraining{Field::kDeadline, Field::kAcceptDowntime, Field::kAbrupt,
+                           Field::kChangeServices};
 constexpr Fields kLeaving =
     kDraining | Fields{Field::kVars,       Field::kKeepOnFailure, Field::kLevel,
                        Field::kPoweredOff, Field::kCutPower,      Field::kDrain};
@@ -129,7 +131,8 @@ constexpr std::array kTable{
     Kind{.name = kind_name::kUpdate,
          .make = plan_update,
          .takes = kUsual | kRolling |
-                  Fields{Field::kCapabilities, Field::kServices, Field::kAlways, Field::kUnasked},
+                  Fields{Field::kCapabilities, Field::kServices, Field::kAlways, Field::kUnasked,
+                         Field::kSkipDead},
          .from_apply = kRolling | Fields{Field::kAllowOutage, Field::kKeepOnFailure},
          .events = kMaintained,
          .recheck = recheck_update,
@@ -139,6 +142,7 @@ constexpr std::array kTable{
          .asks_budget = BudgetCheck::kAlways,
          .compares = true,
          .done = "updated",
+         .holds_batches = true,
          .weight = Weight::kUpkeep},
     Kind{.name = kind_name::kPause,
          .make = plan_availability,
@@ -200,7 +204,7 @@ constexpr std::array kTable{
          .weight = Weight::kUpkeep},
     Kind{.name = "reboot",
          .make = plan_reboot,
-         .takes = kOutOfService | Fields{Field::kVars},
+         .takes = kOutOfService | Fields{Field::kVars, Field::kAll, Field::kSkipDead},
          .events = kMaintained,
          .recheck = recheck_stopping,
          .in_maintenance = true,
@@ -208,11 +212,13 @@ constexpr std::array kTable{
          .maintenance = MaintenanceAction::kReboot,
          .asks_budget = BudgetCheck::kUnlessForced,
          .asks_for_updates = true,
+         .holds_batches = true,
          .weight = Weight::kUpkeep},
     Kind{.name = "patch",
          .make = plan_patch,
-         .takes = kOutOfService |
-                  Fields{Field::kVars, Field::kMaxFailures, Field::kNoReboot, Field::kCanary},
+         .takes = kOutOfService | Fields{Field::kVars, Field::kMaxFailures, Field::kNoReboot,
+                                         Field::kCanary, Field::kAll, Field::kSkipDead,
+                                         Field::kWithServices},
          .events = kMaintained,
          .recheck = recheck_patch,
          .in_maintenance = true,
@@ -222,18 +228,22 @@ constexpr std::array kTable{
          .asks_verdict = true,
          .asks_for_updates = true,
          .defaults_to_all = true,
+         .holds_batches = true,
          .weight = Weight::kUpkeep},
     Kind{.name = "service-upgrade",
          .make = plan_service_upgrade,
          .takes = kUsual | kRolling |
-                  Fields{Field::kServices, Field::kVersion, Field::kSkipBackup, Field::kCanary},
+                  Fields{Field::kServices, Field::kVersion, Field::kSkipBackup, Field::kCanary,
+                         Field::kSkipDead},
          .events = kMaintained,
          .recheck = recheck_rolling,
          .in_maintenance = true,
          .group_selects = true,
          .asks_budget = BudgetCheck::kAlways,
          .done = "upgraded",
-         .asks_verdict = true},
+         .asks_verdict = true,
+         .asks_for_updates = true,
+         .holds_batches = true},
     Kind{.name = "unlock",
          .make = plan_unlock,
          .takes = {Field::kHostGroup, Field::kVars},
@@ -319,6 +329,7 @@ constexpr std::array kTable{
          .maintenance = MaintenanceAction::kReboot,
          .asks_budget = BudgetCheck::kUnlessForced,
          .switches = true,
+         .holds_batches = true,
          .weight = Weight::kUpkeep},
     Kind{.name = "locate",
          .make = plan_locate,
@@ -326,6 +337,13 @@ constexpr std::array kTable{
          .read_only = true,
          .in_maintenance = true,
          .group_selects = true,
+         .weight = Weight::kUpkeep},
+    Kind{.name = "rebalance",
+         .make = plan_rebalance,
+         .takes = {Field::kWorkloads, Field::kChangeServices, Field::kDeadline},
+         .targets = Targets::kManagers,
+         .in_maintenance = true,
+         .only_moves_tasks = true,
          .weight = Weight::kUpkeep},
 };
 

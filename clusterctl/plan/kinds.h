@@ -75,6 +75,12 @@ enum class Field : uint8_t {
   kCutPower,
   kLampOff,
   kBmcs,
+  kAbrupt,
+  kChangeServices,
+  kAll,
+  kSkipDead,
+  kWithServices,
+  kWorkloads,
   kForce,
   kAllowOutage
 };
@@ -231,6 +237,11 @@ struct Kind {
   bool defaults_to_all = false;
   // The aim of the job is to switch power, as a verb of `clusterctl node power`.
   bool switches = false;
+  // The job locks only the nodes of its current batch, so that others go on beside it
+  // (job/locks.h).
+  bool holds_batches = false;
+  // The job only moves tasks. Its target is the manager through which it does that.
+  bool only_moves_tasks = false;
   Weight weight = Weight::kCluster;
 };
 

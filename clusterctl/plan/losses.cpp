@@ -108,6 +108,8 @@ class Foresight {
           return drains(s) && !s.only_if.empty();
         });
     if (survey_) note_changes(snapshot_, *survey_, plan_);
+    if (survey_) note_way_out(request_, plan_);
+    if (auto ok = survey_ ? note_moves(*survey_, plan_) : Status(); !ok) return ok;
     if (survey_) note_drains(compares, more_room || !plan_.work.parts.empty());
     if (!problems_.empty()) return problems_.refuse("nothing is done");
     if (warnings_ > kMostWarnings) {
@@ -212,9 +214,9 @@ class Foresight {
                                survey_->trouble.empty() ? "no manager answered" : survey_->trouble),
                    "the drain checks this before it stops anything", ""});
     }
-    std::set<std::pair<std::string, std::string>> told;
+    std::set<std::string> told;
     for (const DrainFinding& found : *survey_->drains) {
-      if (!drained.count(found.node) || !told.emplace(found.node, found.code).second) continue;
+      if (!drained.count(found.node) || !told.insert(found.message).second) continue;
       const bool accepted = request_.accept_downtime || (found.alone && accepts_no_place(request_));
       if (found.code != kCannotMove || accepted) {
         warn(drain_warning(found));
@@ -263,6 +265,10 @@ void add_questions(const fleet::Snapshot& snapshot, const catalog::Catalog& cata
   for (const std::string& id : plan.targets) {
     if (is_wiped(request, plan, id)) questions.wiped.insert(id);
   }
+  if (kind_of(plan.kind).only_moves_tasks) questions.rebalance = request;
+  questions.abrupt = request.abrupt;
+  questions.change_services = request.change_services;
+  questions.with_services = request.with_services;
   for (auto& group : drain_groups(plan)) questions.drains.push_back(std::move(group));
 }
 
@@ -285,8 +291,9 @@ Stage survey_stage(const fleet::Snapshot& snapshot, const catalog::Catalog& cata
   ids.insert(questions.restarted.begin(), questions.restarted.end());
   for (const auto& [id, newcomer] : questions.newcomers) ids.insert(id);
   ids.insert(questions.patched.begin(), questions.patched.end());
-  const Node* peer =
-      questions.drains.empty() && questions.labelled.empty() ? nullptr : context.peer({});
+  const bool asks_scheduler =
+      !questions.drains.empty() || !questions.labelled.empty() || questions.rebalance;
+  const Node* peer = asks_scheduler ? context.peer({}) : nullptr;
   if (peer) ids.insert(peer->id);
   NodeList nodes;
   for (const std::string& id : ids) {
@@ -312,11 +319,11 @@ Status foresee(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
 }
 
 Problem drain_warning(const DrainFinding& finding) {
-  return {finding.code, finding.message,
-          finding.code == kCannotMove
-              ? "they stay down until a node can run them again"
-              : "if they need this data, pin them to the node or move it to shared storage",
-          finding.node};
+  std::string hint = finding.hint;
+  if (finding.code == kCannotMove) hint = "they stay down until a node can run them again";
+  if (finding.code == "data_stays")
+    hint = "if they need this data, pin them to the node or move it to shared storage";
+  return {finding.code, finding.message, std::move(hint), finding.node};
 }
 
 bool accepts_no_place(const Request& request) {

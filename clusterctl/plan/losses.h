@@ -28,9 +28,12 @@ struct Questions {
   std::map<std::string, Newcomer> newcomers;     // a commission may open ports in their firewall
   std::set<std::string> labelled;                // their labels change, which may displace tasks
   std::set<std::string> patched;                 // they get the operating system's updates
+  std::optional<Request> rebalance;              // What would this rebalance move?
+  bool abrupt = false, change_services = false;  // the options of the drains
+  bool with_services = false;                    // the option of the patch
   bool empty() const {
     return cleaned.empty() && wiped.empty() && restarted.empty() && drains.empty() &&
-           newcomers.empty() && labelled.empty() && patched.empty();
+           newcomers.empty() && labelled.empty() && patched.empty() && !rebalance;
   }
 };
 void add_questions(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
@@ -46,17 +49,19 @@ Stage survey_stage(const fleet::Snapshot& snapshot, const catalog::Catalog& cata
 // An entry of the fact clusterctl_drain_findings (docs/run-contract.md).
 struct DrainFinding {
   std::string node, code, message;
-  bool firm = false;   // a node that joins later would not help
-  bool alone = false;  // no other node is active
+  bool firm = false;      // a node that joins later would not help
+  bool alone = false;     // no other node is active
+  std::string hint = {};  // It replaces the usual one of its code.
 };
 
 // The fact clusterctl_updates, which says what a patch would do on one node.
 struct Updates {
   std::vector<std::string> packages;  // The list may be shortened.
   size_t count = 0, security = 0;
-  bool reboot = false;               // One is due already, or the packages will need one.
-  bool fresh = false;                // The package lists were read anew for this answer.
-  std::vector<std::string> on_hold;  // A hold of the package manager keeps their updates back.
+  bool reboot = false;                    // One is due already, or the packages will need one.
+  bool fresh = false;                     // The package lists were read anew for this answer.
+  std::vector<std::string> on_hold;       // A hold of the package manager keeps their updates back.
+  std::vector<std::string> remarks = {};  // sentences on what else the patch does or leaves
 };
 
 // The answers to the questions. The maps are keyed by node name.
@@ -67,6 +72,7 @@ struct Survey {
   std::optional<std::vector<DrainFinding>> drains;         // absent if no manager could tell
   std::map<std::string, Problem> restart_problems;
   std::optional<std::vector<DrainFinding>> labels;  // absent if no manager could tell
+  std::optional<std::vector<DrainFinding>> moves;   // of a rebalance; absent likewise
   std::map<std::string, Updates> updates;
   bool asked_newcomers = false;
   std::map<std::string, std::vector<Problem>> firewalls;  // has every node that answered

@@ -53,7 +53,8 @@ NodeList maintenance_targets(const Context& context, const std::set<Lifecycle>& 
   NodeList found;
   if (!r.nodes.empty()) {
     found = context.named(problems);
-  } else if (r.selector.empty() && r.host_group.empty() && !kind_of(r.kind).defaults_to_all) {
+  } else if (r.selector.empty() && r.host_group.empty() && !r.all &&
+             !kind_of(r.kind).defaults_to_all) {
     problems.add(Code::kInvalid,
                  Problem{"no_nodes", "no nodes are named",
                          fmt::format("`clusterctl node {} NAME…`", command_words(r.kind)), ""});
@@ -121,8 +122,7 @@ void OutagePlanner::check_states(fleet::Problems& problems) const {
 Budget OutagePlanner::workers_budget() const {
   std::vector<std::string> ids;
   for (const Node* node : others_) ids.push_back(node->id);
-  return budget_for(context_.snapshot(), context_.catalog(), context_.request().max_unavailable,
-                    ids);
+  return budget_for(context_.snapshot(), context_.catalog(), context_.request(), ids);
 }
 
 void OutagePlanner::report_risk(bool overridden, Problem problem, fleet::Problems& problems,
@@ -205,40 +205,12 @@ void OutagePlanner::explain_batches(Plan& plan) const {
       .explain(workers_budget().room(), plan);
 }
 
-NodeList OutagePlanner::handing_over(const NodeList& batch) const {
-  NodeList out;
-  for (const Node* node : batch) {
-    const auto services = context_.services_of(*node);
-    const bool moves = std::any_of(services.begin(), services.end(), [&](const std::string& name) {
-      const catalog::Service* service = context_.catalog().service(name);
-      return service && service->hands_over;
-    });
-    if (moves && !is_lost(*node)) out.push_back(node);
-  }
-  return out;
-}
-
-Stage OutagePlanner::availability(const std::string& name, const NodeList& batch,
-                                  Availability to) const {
-  std::map<std::string, Availability> wanted;
-  for (const Node* node : batch) wanted[node->id] = to;
-  Stage out = availability_stage(context_.snapshot(), context_.catalog(), name, wanted);
-  out.nodes.clear();
-  for (const Node* node : batch) out.nodes.push_back(node->id);
-  out.vars.drain_deadline = context_.request().deadline;
+WayOut OutagePlanner::way_out(const NodeList& batch) const {
   // Waiting is pointless if no node can take over, or if the node cannot confirm the drain.
-  if (!out.vars.drain_deadline && (lacks_takeover(batch) || is_lost(*batch[0])))
-    out.vars.drain_deadline = 0;
-  return out;
-}
-
-Stage OutagePlanner::observe() const {
-  const NodeList managers = context_.managers();
-  const Json vars = managers.empty()
-                        ? Json::object()
-                        : effective_vars(context_.snapshot(), context_.catalog(), *managers[0],
-                                         managers[0]->status.applied->host_group);
-  return context_.stage(stage_name::kObserve, managers, context_.run_vars(managers, nullptr, vars));
+  return {.withdrawn = batch,
+          .drained = batch,
+          .handing = batch,
+          .waits = !lacks_takeover(batch) && !is_lost(*batch[0])};
 }
 
 Stage handover_stage(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,

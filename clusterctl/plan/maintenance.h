@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "plan/context.h"
+#include "plan/out_of_service.h"
 
 namespace clusterctl::plan {
 
@@ -53,12 +54,8 @@ class OutagePlanner {
   static bool is_lost(const Node& node) {
     return node.status.presence == fleet::Presence::kDisappeared;
   }
-  // Returns the reachable nodes of `batch` that run a service with `hands_over` in the catalog.
-  NodeList handing_over(const NodeList& batch) const;
-  // Builds a stage that sets the availability of `batch` to `to`.
-  Stage availability(const std::string& name, const NodeList& batch, fleet::Availability to) const;
-  // Builds an observe stage on all managers.
-  Stage observe() const;
+  // Returns the way on which all of `batch` takes every step out of service.
+  WayOut way_out(const NodeList& batch) const;
 
  private:
   Budget workers_budget() const;

@@ -1,6 +1,5 @@
-// maintenance-enter: [observe] → [pause all] → batches of [withdraw] → drain → [handover →
-// observe]. maintenance-exit: [unlock] → verify → [takeback] → return, which gives the availability
-// back.
+// maintenance-enter: [observe] → [pause all] → batches that take the way out of service.
+// maintenance-exit: [unlock] → verify → the way back, whose last stage is called return.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -10,12 +9,24 @@
 #include "fleet/words.h"
 #include "plan/maintenance.h"
 #include "plan/no_drain.h"
-#include "plan/withdrawal.h"
 
 namespace clusterctl::plan {
 
 using fleet::Availability;
 using fleet::Lifecycle;
+
+namespace {
+
+Stage pause_stage(const Context& context, const NodeList& nodes) {
+  std::map<std::string, Availability> paused;
+  for (const Node* node : nodes) paused[node->id] = Availability::kPause;
+  Stage out = availability_stage(context.snapshot(), context.catalog(), "pause", paused);
+  out.nodes.clear();
+  for (const Node* node : nodes) out.nodes.push_back(node->id);
+  return out;
+}
+
+}  // namespace
 
 Result<Plan> plan_maintenance_enter(const Context& context) {
   fleet::Problems problems;
@@ -38,38 +49,24 @@ Result<Plan> plan_maintenance_enter(const Context& context) {
       plan.warnings.push_back(std::move(*warning));
   }
   plan.quorum = std::move(quorum);
-  if (!outage.managers().empty()) plan.stages.push_back(outage.observe());
+  if (!outage.managers().empty()) plan.stages.push_back(observe_managers(context));
   // Pause all targets first, so that tasks drained from one do not land on the next.
   NodeList active;
   std::copy_if(targets.begin(), targets.end(), std::back_inserter(active),
                [](const Node* n) { return last_availability(*n) == Availability::kActive; });
-  if (targets.size() > 1 && !active.empty())
-    plan.stages.push_back(outage.availability("pause", active, Availability::kPause));
+  if (targets.size() > 1 && !active.empty()) plan.stages.push_back(pause_stage(context, active));
   int number = 0;
   for (const NodeList& batch : outage.batches()) {
-    const auto add = [&, n = number + 1](Stage stage) {
-      stage.batch = n;
-      plan.stages.push_back(std::move(stage));
-    };
-    if (auto withdraw = withdraw_stage(context, batch)) add(std::move(*withdraw));
-    add(outage.availability(stage_name::kDrain, batch, Availability::kDrain));
-    const NodeList handing = outage.handing_over(batch);
-    if (!handing.empty()) {
-      add(handover_stage(context.snapshot(), context.catalog(), "handover", ids_of(handing),
-                         false));
-      add(outage.observe());  // records the new holder
-    }
     ++number;
+    for (Stage& stage : stages_of(context, outage.way_out(batch))) {
+      stage.batch = number;
+      plan.stages.push_back(std::move(stage));
+    }
   }
   return plan;
 }
 
 namespace {
-
-bool comes_back(const Context& context, const Node& node) {
-  const OutagePlanner one(context, {&node}, true);
-  return !one.handing_over({&node}).empty() || !withdrawing(context, {&node}).empty();
-}
 
 void check_returning(const NodeList& targets, fleet::Problems& problems) {
   for (const Node* node : targets) {
@@ -115,23 +112,12 @@ Result<Plan> plan_maintenance_exit(const Context& context) {
   });
   if (!lockable.empty()) plan.stages.push_back(context.stage("unlock", lockable, run));
   plan.stages.push_back(context.stage(stage_name::kVerify, targets, run));
-  std::set<std::string> back;
-  std::map<std::string, Availability> before;
+  // A node that missed the last probe may be back. The verify stage finds out.
+  WayBack back{.withdrawn = targets, .handing = targets, .name = "return", .restores = false};
   for (const Node* node : targets) {
-    // A node that missed the last probe may be back. The verify stage finds out.
-    Node there = *node;
-    there.status.presence = fleet::Presence::kDiscovered;
-    if (comes_back(context, there)) back.insert(node->id);
-    if (context.is_scheduled(*node)) before[node->id] = availability_before(*node);
+    if (context.is_scheduled(*node)) back.availability[node->id] = availability_before(*node);
   }
-  if (!back.empty())
-    plan.stages.push_back(
-        handover_stage(context.snapshot(), context.catalog(), "takeback", back, true));
-  if (!before.empty()) {
-    Stage stage = availability_stage(context.snapshot(), context.catalog(), "return", before);
-    stage.vars.drain_deadline = 0;
-    plan.stages.push_back(std::move(stage));
-  }
+  for (Stage& stage : stages_of(context, back)) plan.stages.push_back(std::move(stage));
   return plan;
 }
 

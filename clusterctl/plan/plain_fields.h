@@ -31,6 +31,11 @@ inline constexpr std::array kPlainFields{
     PlainField{.field = Field::kUnasked, .flag = &Request::unasked},
     PlainField{.field = Field::kCutPower, .flag = &Request::cut_power},
     PlainField{.field = Field::kLampOff, .flag = &Request::lamp_off},
+    PlainField{.field = Field::kAbrupt, .flag = &Request::abrupt},
+    PlainField{.field = Field::kChangeServices, .flag = &Request::change_services},
+    PlainField{.field = Field::kAll, .flag = &Request::all},
+    PlainField{.field = Field::kSkipDead, .flag = &Request::skip_dead},
+    PlainField{.field = Field::kWithServices, .flag = &Request::with_services},
 };
 
 }  // namespace clusterctl::plan

@@ -11,6 +11,7 @@
 #include "plan/kinds.h"
 #include "plan/last_holder.h"
 #include "plan/last_replica.h"
+#include "plan/long_jobs.h"
 #include "plan/losses.h"
 #include "plan/majority.h"
 #include "plan/shared_chassis.h"
@@ -88,6 +89,7 @@ Json to_json(const Plan& plan, const fleet::Snapshot& snapshot) {
            {"quorum", std::move(quorum)},
            {"warnings", std::move(warnings)}};
   if (!plan.work.later.empty()) out["later"] = plan.work.later.size();
+  if (plan.estimate) out["estimated_seconds"] = plan.estimate->count();
   if (!plan.notes.empty()) out["notes"] = plan.notes;
   if (plan.cleanup) out["cleanup"] = cleanup_json(*plan.cleanup);
   return out;
@@ -150,6 +152,8 @@ Result<Plan> make_plan(const fleet::Snapshot& snapshot, const catalog::Catalog& 
   warn_of_last_worker(snapshot, catalog, *plan);
   warn_of_last_replica(context, *plan);
   warn_of_shared_chassis(snapshot, catalog, {&*plan}, plan->warnings);
+  note_basis(context, *plan);
+  estimate_time(context, *plan);
   return plan;
 }
 

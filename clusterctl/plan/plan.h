@@ -63,8 +63,14 @@ struct Request {
   int canary = 0;                // service-upgrade: it pauses after so many nodes
   std::string drain = "auto";    // update: "auto", "always", "never"
   bool accept_downtime = false;  // a drain may stop tasks that cannot move
-  bool look = false;             // the nodes are surveyed first (losses.h); it is not stored
-  std::optional<int> deadline;   // drain, update: seconds a drain may take; else the role's default
+  bool abrupt = false;           // swarm's own drain stops all tasks of a node at once
+  bool change_services = false;  // a service may be changed although it loses its rollback
+  bool all = false;              // reboot, patch: all commissioned nodes are meant
+  bool skip_dead = false;        // named nodes that do not answer are left out (long_jobs.h)
+  bool with_services = false;    // patch: the packages of the cluster's services are updated too
+  std::vector<std::string> workloads;  // rebalance: only these services of the swarm
+  bool look = false;                   // the nodes are surveyed first (losses.h); it is not stored
+  std::optional<int> deadline;  // drain, update: seconds a drain may take; else the role's default
   std::vector<std::string> services;  // update: only these; empty: all of them
   bool always = false;                // update: converge also the nodes that do not differ
   bool take_vars = false;             // replace: the new node inherits the old one's variables
@@ -121,6 +127,7 @@ struct Stage {
   // the targets, and true lets them return.
   std::optional<bool> in_service;
   bool restores = false;  // the stage reverts the job's temporary changes, such as a drain
+  bool optional = false;  // If it fails on a node, the job warns and goes on.
   // In rolling work, stages with the same number form a batch. The job checks before each batch
   // whether it may continue (job/rolling.h).
   int batch = 0;
@@ -198,6 +205,9 @@ struct NodeWork {
   // Ids of the targets whose batches are not planned yet, in the order of work. Rolling work in
   // many batches is planned piece by piece.
   std::vector<std::string> later;
+  // Digests of what the batches were planned on (long_jobs.h). Only work that holds one batch at a
+  // time has them.
+  std::map<std::string, std::string> basis;
   // Cleans the nodes that a commission touched and that failed; cleanup_for narrows it to them.
   // It is absent with keep_on_failure.
   std::optional<Stage> undo_cleanup;
@@ -228,7 +238,8 @@ struct Plan {
   std::vector<Problem> warnings;
   // Sentences on what the job will do that its stages do not show. Only a preview has them.
   std::vector<std::string> notes;
-  std::optional<Cleanup> cleanup;  // set by foresee (losses.h)
+  std::optional<std::chrono::seconds> estimate;  // of work in several batches
+  std::optional<Cleanup> cleanup;                // set by foresee (losses.h)
 };
 // Returns true if the plan's check compares the nodes, which may change the stages after it.
 bool compares_first(const Plan& plan);
@@ -304,11 +315,11 @@ struct Budget {
   int room() const { return may - static_cast<int>(away.size()); }
   bool fits() const { return costing.empty() || static_cast<int>(costing.size()) <= room(); }
 };
-// Computes the budget for taking `nodes` down. An empty `max_unavailable` means the cluster's
-// setting. `waiting` holds the ids of nodes whose drain jobs have not started. They do not count,
+// Computes the budget for taking `nodes` down. A request without `max_unavailable` has the
+// cluster's. `waiting` holds the ids of nodes whose drain jobs have not started. They do not count,
 // because those jobs check the budget when they start.
 Budget budget_for(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
-                  const std::string& max_unavailable, const std::vector<std::string>& nodes,
+                  const Request& request, const std::vector<std::string>& nodes,
                   const std::set<std::string>& waiting = {});
 // Returns the problem "budget" for a budget that is exceeded. `snapshot` supplies the node names.
 Problem over_budget(const Budget& budget, const fleet::Snapshot& snapshot);

@@ -18,27 +18,11 @@
 namespace clusterctl::plan {
 namespace {
 
-bool is_machine_of(const fleet::OwnHost& host, Node node) {
-  node.spec.labels.erase(fleet::kControllerHostLabel);
-  return fleet::match_own_host(host, node) != fleet::OwnHostMatch::kNothing;
-}
-
-// The label of the controller's machine outlives a failover, so two machine ids that differ
-// overrule it.
-bool runs_this_controller(const fleet::OwnHost& own, const Node& node) {
-  const bool comparable =
-      !own.machine_id.empty() && node.status.hardware && !node.status.hardware->machine_id.empty();
-  return (!comparable && fleet::is_confirmed_controller_host(node)) || is_machine_of(own, node);
-}
-
 // Without a majority the leader stands down, and nobody would switch the machines on again.
 std::optional<Problem> check_standbys(const fleet::Snapshot& snapshot, NodeList nodes) {
   if (!snapshot.own_host.standbys) return std::nullopt;
   const fleet::Standbys standbys = snapshot.own_host.standbys();
-  std::erase_if(nodes, [&](const Node* node) {
-    return std::ranges::none_of(
-        standbys.hosts, [&](const fleet::OwnHost& host) { return is_machine_of(host, *node); });
-  });
+  std::erase_if(nodes, [&](const Node* node) { return !runs_a_standby(standbys, *node); });
   if (nodes.empty() || std::ssize(nodes) <= standbys.spare) return std::nullopt;
   const std::string& name = nodes.back()->name;
   return Problem{
@@ -221,7 +205,7 @@ Result<Plan> plan_power_off(const Context& context) {
   }
   if (!problems.empty()) return problems.refuse("nothing is switched off");
   if (std::ranges::any_of(targets, [&](const Node* node) { return context.is_member(*node); }))
-    plan.stages.push_back(OutagePlanner(context, targets, true).observe());
+    plan.stages.push_back(observe_managers(context));
   for (const std::string way : {stage_name::kPowerOff, stage_name::kShutdown}) {
     NodeList nodes = targets;
     std::erase_if(nodes, [&](const Node* n) { return way != way_off(context.request(), *n); });

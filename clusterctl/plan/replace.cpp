@@ -8,6 +8,7 @@
 
 #include "base/data_loss.h"
 #include "fleet/conditions.h"
+#include "fleet/found.h"
 #include "fleet/words.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
@@ -234,6 +235,8 @@ SpecChange Replace::desired() const {
   // The new node's own labels describe its machine, so they take precedence.
   std::map<std::string, std::string> labels = new_->spec.labels;
   labels.insert(old_->spec.labels.begin(), old_->spec.labels.end());
+  if (!new_->spec.labels.contains(fleet::kControllerHostLabel))
+    labels.erase(fleet::kControllerHostLabel);  // No controller moves with the node.
   out.labels = std::move(labels);
   if (request_.take_vars) {
     Json vars = old_->spec.vars;

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cctype>
 
 #include "base/duration.h"
 #include "base/name_ranges.h"
@@ -18,6 +19,7 @@
 #include "plan/context.h"
 #include "plan/empty_choice.h"
 #include "plan/kinds.h"
+#include "plan/long_jobs.h"
 #include "plan/plain_fields.h"
 #include "plan/request_fields.h"
 
@@ -69,7 +71,13 @@ const std::vector<std::string> kKeys{"keep_existing",
                                      "unasked",
                                      "cut_power",
                                      "off",
-                                     "bmcs"};
+                                     "bmcs",
+                                     "abrupt",
+                                     "change_services",
+                                     "all",
+                                     "skip_dead",
+                                     "with_services",
+                                     "workloads"};
 const std::vector<std::string> kLevels{"membership", "state", "packages", "images"};
 
 void one_of(fleet::Problems& problems, const std::string& value,
@@ -195,6 +203,27 @@ void read_bmcs(fleet::Problems& problems, const Json& body, Request& r) {
   }
 }
 
+// These are the names that swarm allows for a service.
+void read_workloads(fleet::Problems& problems, const Json& body, Request& r) {
+  r.workloads = problems.take(get_strings(body, "workloads"));
+  std::ranges::sort(r.workloads);
+  r.workloads.erase(std::unique(r.workloads.begin(), r.workloads.end()), r.workloads.end());
+  const auto is_name = [](const std::string& name) {
+    return !name.empty() && name.size() <= 63 && std::ranges::all_of(name, [](unsigned char c) {
+      return std::isalnum(c) != 0 || c == '-' || c == '_' || c == '.';
+    });
+  };
+  const auto bad = std::ranges::find_if_not(r.workloads, is_name);
+  const bool empty = r.workloads.empty() && body.value("workloads", Json()).is_array();
+  if (bad == r.workloads.end() && !empty && r.workloads.size() <= kMaxNodes) return;
+  problems.add(Code::kInvalid,
+               Problem{"bad_workload",
+                       bad == r.workloads.end()
+                           ? "\"workloads\" is an empty or overlong list"
+                           : fmt::format("{} is not the name of a service", fleet::shown(*bad)),
+                       "`clusterctl workload ls` lists the services", ""});
+}
+
 // Reads one line of free text.
 std::string read_line(fleet::Problems& problems, const Json& body, const char* key,
                       size_t longest) {
@@ -255,6 +284,7 @@ Result<Request> parse_request(const Json& body) {
                                       fmt::format("at most {}", fleet::kMaxListItems), ""});
   read_services(problems, body, r);
   read_bmcs(problems, body, r);
+  read_workloads(problems, body, r);
   const std::string availability = problems.take(get_string(body, "availability"));
   if (!availability.empty()) {
     one_of(problems, availability, fleet::all_words<fleet::Availability>(), "unknown_word",
@@ -327,6 +357,7 @@ Json to_json(const Request& r) {
   if (r.deadline) out["deadline"] = *r.deadline;
   if (!r.services.empty()) out["services"] = r.services;
   if (!r.bmcs.empty()) out["bmcs"] = r.bmcs;
+  if (!r.workloads.empty()) out["workloads"] = r.workloads;
   if (!r.version.empty()) out["version"] = r.version;
   for (const PlainField& f : kPlainFields) {
     if (f.given(r)) out[std::string(field_name(f.field))] = f.text ? Json(r.*f.text) : Json(true);
@@ -361,6 +392,8 @@ Request pinned(const Request& request, const Plan& plan, const fleet::Snapshot& 
   }
   // A group that only selected the nodes must go: next to names, it would reassign them.
   if (kind.group_selects && !reassigns(out)) out.host_group.clear();
+  out.skip_dead = skips_dead(request);
+  out.all = false;
   out.nodes.clear();
   out.selector.clear();
   for (const std::string& id : plan.targets) {

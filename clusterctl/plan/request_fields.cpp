@@ -74,6 +74,22 @@ void check_rolling(fleet::Problems& problems, const Request& r) {
   }
 }
 
+void check_combinations(fleet::Problems& problems, const Request& r) {
+  check_field(problems, r, !r.workloads.empty(), Field::kWorkloads);
+  const auto exclude = [&](bool both, std::string_view one, std::string_view other,
+                           std::string hint) {
+    if (!both) return;
+    problems.add(
+        Code::kInvalid,
+        Problem{"not_for_kind", fmt::format("\"{}\" and {} cannot be combined", one, other),
+                std::move(hint), ""});
+  };
+  exclude(r.all && (!r.nodes.empty() || !r.selector.empty() || !r.host_group.empty()), "all",
+          "a choice of nodes", "leave out one of the two");
+  exclude(r.with_services && r.no_reboot, "with_services", "\"no_reboot\"",
+          "the engine and etcd get their updates during a reboot");
+}
+
 void check_pair(fleet::Problems& problems, const Request& r) {
   if (kind_of(r.kind).targets != Targets::kPair ||
       (r.nodes.size() == 1 && !r.with.empty() && r.selector.empty()))
@@ -153,6 +169,7 @@ void check_request_fields(fleet::Problems& problems, const Request& r) {
   check_in_use(problems, r);
   check_power(problems, r);
   check_upgrade(problems, r);
+  check_combinations(problems, r);
   check_rolling(problems, r);
   check_maintenance_fields(problems, r);
   if (r.powered_off && !r.force && kind_of(r.kind).targets != Targets::kHeirs &&

@@ -12,6 +12,7 @@
 #include "plan/backup.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
+#include "plan/tested_engines.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -53,6 +54,7 @@ class ServiceUpgrade {
     if (problems_.empty()) check_installed(*plan);
     if (!problems_.empty()) return problems_.refuse("nothing is upgraded");
     finish(*plan);
+    if (service_->disrupts == "node") warn_of_encrypted_overlays(context_, name_, *plan);
     back_up_before_upgrade(context_, *plan);
     return plan;
   }

@@ -22,6 +22,14 @@ constexpr StageType step_of_rotation(std::string_view name, Effect effect) {
           .any_target = true};
 }
 
+constexpr StageType spreading(std::string_view name) {
+  return {.name = name,
+          .playbook = "rebalance.yml",
+          .effect = Effect::kMovesWork,
+          .proof = Proof::kReport,
+          .spreads = true};
+}
+
 constexpr StageType order_to_bmc(std::string_view name, std::string_view action, Effect effect,
                                  bool vital = false) {
   return {.name = name,
@@ -48,9 +56,16 @@ constexpr std::array kStageTypes{
     StageType{.name = stage_name::kVerify,
               .playbook = "verify.yml",
               .effect = Effect::kReads,
-              .proof = Proof::kHealth},
-    StageType{.name = stage_name::kSite, .playbook = "site.yml", .effect = Effect::kInstalls},
-    StageType{.name = stage_name::kUpgrade, .playbook = "upgrade.yml", .effect = Effect::kUpgrades},
+              .proof = Proof::kHealth,
+              .seconds = 10},
+    StageType{.name = stage_name::kSite,
+              .playbook = "site.yml",
+              .effect = Effect::kInstalls,
+              .seconds = 20},
+    StageType{.name = stage_name::kUpgrade,
+              .playbook = "upgrade.yml",
+              .effect = Effect::kUpgrades,
+              .seconds = 40},
     StageType{.name = stage_name::kCleanup, .playbook = "cleanup.yml", .effect = Effect::kCleans},
     StageType{.name = stage_name::kForget,
               .playbook = "forget.yml",
@@ -63,7 +78,10 @@ constexpr std::array kStageTypes{
               .proof = Proof::kAvailability,
               .through_manager = true,
               .fences = false,  // It fences only the manager.
-              .drains = true},
+              .drains = true,
+              .seconds = 30},
+    spreading("rebalance"),
+    spreading(stage_name::kUndoChanges),
     StageType{.name = kSetsAvailability,
               .playbook = "availability.yml",
               .effect = Effect::kMovesWork,
@@ -78,7 +96,7 @@ constexpr std::array kStageTypes{
               .fences = false},
     StageType{.name = "load-backup", .playbook = "restore.yml", .vital = true},
     StageType{.name = "reconnect", .playbook = "reconnect.yml"},
-    StageType{.name = "reboot", .playbook = "reboot.yml", .falls_silent = true},
+    StageType{.name = "reboot", .playbook = "reboot.yml", .falls_silent = true, .seconds = 240},
     StageType{.name = "labels",
               .playbook = "labels.yml",
               .effect = Effect::kMovesWork,
@@ -91,7 +109,11 @@ constexpr std::array kStageTypes{
               .proof = Proof::kReport,
               .downloads = true},
     StageType{.name = stage_name::kRollback, .playbook = "rollback.yml", .proof = Proof::kHealth},
-    StageType{.name = "patch", .playbook = "patch.yml", .proof = Proof::kReport, .patches = true},
+    StageType{.name = "patch",
+              .playbook = "patch.yml",
+              .proof = Proof::kReport,
+              .patches = true,
+              .seconds = 60},
     StageType{.name = "unlock", .playbook = "unlock.yml"},
     StageType{.name = "release-address", .playbook = "release.yml"},
     StageType{.name = "adopt", .playbook = "adopt.yml"},
@@ -146,7 +168,11 @@ constexpr std::array kStageTypes{
     order_to_bmc("power-off", "off", Effect::kChanges),
     order_to_bmc("cut-power", "off", Effect::kChanges, true),  // A removal builds on its proof.
     order_to_bmc("power-on", "on", Effect::kChanges),
-    StageType{.name = "boot", .playbook = "boot.yml", .falls_silent = true, .revives = true},
+    StageType{.name = stage_name::kBoot,
+              .playbook = "boot.yml",
+              .falls_silent = true,
+              .revives = true,
+              .seconds = 240},
 };
 
 }  // namespace

@@ -24,6 +24,8 @@ inline constexpr const char* kBackup = "backup";
 inline constexpr const char* kOfflineBackup = "offline-backup";
 inline constexpr const char* kFetch = "fetch";
 inline constexpr const char* kRollback = "rollback";
+inline constexpr const char* kBoot = "boot";
+inline constexpr const char* kUndoChanges = "undo-changes";
 }  // namespace stage_name
 
 // Says what a stage does to its targets.
@@ -85,6 +87,10 @@ struct StageType {
   bool cuts_power = false;
   // The stage brings back a machine that is off, so no observation of the quorum may hold it up.
   bool revives = false;
+  // The run works on the tasks of all nodes, so its inventory has them all (job/moved_tasks.h).
+  bool spreads = false;
+  // The usual duration on servers, for the estimate of a plan. Most of a reboot is their self-test.
+  int seconds = 5;
 };
 
 std::span<const StageType> stage_types();

@@ -40,6 +40,30 @@ void warn_of_untested_engine(const Node& manager, Plan& plan) {
     warn_of_engine(manager.name + " runs", engine->second.version, manager.name, plan);
 }
 
+// moby/moby issue 51798 has the cause.
+void warn_of_encrypted_overlays(const Context& context, const std::string& engine, Plan& plan) {
+  const auto is_odd = [](const std::string& version) {
+    std::vector<int> numbers = version_numbers(version);
+    numbers.resize(3, 99);  // A short version means the newest that begins so.
+    return numbers >= std::vector{29, 0, 0} && numbers < std::vector{29, 2, 1};
+  };
+  const std::string& wanted = context.request().version;
+  for (const Node* node : context.commissioned({})) {
+    const auto seen = node->status.services.find(engine);
+    if (seen == node->status.services.end() || seen->second.version.empty() ||
+        is_odd(seen->second.version) == is_odd(wanted))
+      continue;
+    plan.warnings.push_back(
+        {"encrypted_overlays",
+         fmt::format("encrypted overlay networks carry nothing between Docker {} and {}",
+                     one_line(seen->second.version), wanted),
+         is_odd(wanted) ? "if you have such networks, upgrade to 29.2.1 or later instead"
+                        : "if you have such networks, they are split until all nodes are upgraded",
+         ""});
+    return;
+  }
+}
+
 void warn_of_untested_restore(const Context& context, const fleet::Backup& backup, Plan& plan) {
   if (const auto saved = backup.services.find("swarm"); saved != backup.services.end())
     warn_of_engine("the backup comes from", saved->second.version, "", plan);

@@ -14,12 +14,14 @@
 #include "base/strings.h"
 #include "fleet/conditions.h"
 #include "fleet/lifecycle.h"
+#include "fleet/placement_host.h"
 #include "fleet/words.h"
 #include "plan/compared.h"
 #include "plan/context.h"
 #include "plan/domain_groups.h"
 #include "plan/installed_version.h"
 #include "plan/kinds.h"
+#include "plan/long_jobs.h"
 #include "plan/majority.h"
 #include "plan/repair.h"
 #include "plan/update_stages.h"
@@ -121,7 +123,7 @@ void Update::check_services() {
 void Update::find_targets() {
   if (!request_.nodes.empty()) {
     targets_ = context_.named(problems_);
-    return;
+    return leave_out_dead(request_, targets_, plan_.warnings);
   }
   for (const Node* node : context_.selected(problems_)) {
     const bool in_group =
@@ -131,20 +133,13 @@ void Update::find_targets() {
     if (!services_.concerns(*node)) continue;
     if (node->status.maintenance) {
       plan_.warnings.push_back(
-          {"left_out", fmt::format("{} is in maintenance and left out", node->name),
+          {kLeftOut, fmt::format("{} is in maintenance and left out", node->name),
            fmt::format("`clusterctl node maintenance exit {}`", node->name), node->name});
-      continue;
-    }
-    if (node->status.presence == fleet::Presence::kDisappeared) {
-      plan_.warnings.push_back(
-          {"left_out", fmt::format("{} does not answer and is left out", node->name),
-           fmt::format("`clusterctl node check {0}`, then `clusterctl node update {0}`",
-                       node->name),
-           node->name});
       continue;
     }
     targets_.push_back(node);
   }
+  leave_out_dead(request_, targets_, plan_.warnings);
   if (targets_.empty() && problems_.empty()) {
     const std::string what = request_.services.empty() ? "there is no commissioned node to update"
                                                        : "no commissioned node has the service " +
@@ -224,6 +219,12 @@ void Update::sort_targets() {
     const bool votes = role_of(catalog_, *node) == Role::kManager || context_.is_member(*node);
     (votes ? managers_ : others_).push_back(node);
   }
+  // The controller's own machine goes last among its like. Managers stay ahead of the workers.
+  for (NodeList* like : {&managers_, &others_}) {
+    std::ranges::stable_partition(*like, [&](const Node* node) {
+      return !fleet::runs_this_controller(context_.snapshot().own_host, *node);
+    });
+  }
   put_repairs_first(context_, managers_);
   // Workers that are already unavailable go first, since they use none of the budget.
   domains_.emplace(context_.snapshot(), others_, workers_.unavailable);
@@ -292,6 +293,8 @@ void Update::cut_workers() {
   for (const Node* node : others_) {
     if (last_availability(*node) != Availability::kDrain) stay_away.erase(node->id);
   }
+  for (const std::string& id : spared_by_budget(context_.snapshot(), request_, workers_))
+    stay_away.erase(id);
   const int room = std::max(may - static_cast<int>(stay_away.size()), accepted_ ? 1 : 0);
   NodeList batch;
   const auto close = [&] {
@@ -351,7 +354,9 @@ Result<Plan> plan_rolling(const Context& context) {
 Plan plan_remaining(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                     const Request& request, std::vector<const fleet::Node*> nodes) {
   const Context context(snapshot, catalog, request);
-  return Update(context).remake(std::move(nodes));
+  Plan plan = Update(context).remake(std::move(nodes));
+  note_basis(context, plan);
+  return plan;
 }
 
 Result<Plan> plan_update(const Context& context) {

@@ -10,7 +10,7 @@
 namespace clusterctl::plan {
 namespace {
 
-constexpr size_t kMostLabelWarnings = 50;
+constexpr size_t kMostLines = 50;
 
 std::string updates_in_words(const Updates& updates) {
   const std::string_view stale =
@@ -35,7 +35,9 @@ void note_packages(const fleet::Snapshot& snapshot, const Survey& survey, Plan& 
                       ? "the updates are not known before the job fetches them."
                       : updates_in_words(found->second)]
         .push_back(name);
-    if (found == survey.updates.end() || found->second.on_hold.empty()) continue;
+    if (found == survey.updates.end()) continue;
+    for (const std::string& remark : found->second.remarks) nodes_by_text[remark].push_back(name);
+    if (found->second.on_hold.empty()) continue;
     nodes_by_text[fmt::format("the patch leaves out what is on hold (apt-mark hold): {}.",
                               join(found->second.on_hold, ", "))]
         .push_back(name);
@@ -54,12 +56,54 @@ void note_displaced(const Survey& survey, Plan& plan) {
   }
   size_t told = 0;
   for (const DrainFinding& found : *survey.labels) {
-    if (++told <= kMostLabelWarnings)
-      plan.warnings.push_back({found.code, found.message, "", found.node});
+    if (++told <= kMostLines) plan.warnings.push_back({found.code, found.message, "", found.node});
   }
 }
 
 }  // namespace
+
+void note_way_out(const Request& request, Plan& plan) {
+  const auto any_stage = [&](auto is) { return std::ranges::any_of(plan.stages, is); };
+  if (!request.abrupt &&
+      any_stage([](const Stage& s) { return drains(s) && s.vars.drain_deadline != 0; })) {
+    const bool returns =
+        any_stage([](const Stage& s) { return s.restores && !s.availability.empty(); });
+    plan.notes.push_back(fmt::format("Tasks leave a few at a time{}.",
+                                     returns ? ", and are spread again at the end" : ""));
+  }
+  if (any_stage(
+          [](const Stage& s) { return s.in_service == false && s.vars.only_services.empty(); })) {
+    plan.notes.emplace_back(
+        "When the virtual address moves, new connections wait up to 3 s, and those that stay open "
+        "for more than a second are reset.");
+  }
+}
+
+Status note_moves(const Survey& survey, Plan& plan) {
+  if (std::ranges::none_of(plan.stages, [](const Stage& s) { return type_of(s).spreads; }))
+    return {};
+  if (!survey.moves) {
+    plan.warnings.push_back({"tasks_unknown",
+                             "it is not known which tasks would move: " +
+                                 (survey.trouble.empty() ? "no manager answered" : survey.trouble),
+                             "", ""});
+    return {};
+  }
+  size_t moves = 0, warnings = 0;
+  for (const DrainFinding& found : *survey.moves) {
+    if (found.code == "no_such_workload")
+      return fail(Code::kNotFound, "no_such_workload", found.message, found.hint);
+    if (found.code != "move") {
+      if (++warnings <= kMostLines) plan.warnings.push_back(drain_warning(found));
+    } else if (++moves <= kMostLines) {
+      plan.notes.push_back("It moves " + found.message + ".");
+    }
+  }
+  if (moves > kMostLines)
+    plan.notes.push_back(fmt::format("{} more moves follow.", moves - kMostLines));
+  if (moves == 0) plan.notes.emplace_back("No task would move.");
+  return {};
+}
 
 void note_changes(const fleet::Snapshot& snapshot, const Survey& survey, Plan& plan) {
   const auto any_stage = [&](bool StageType::* column) {

@@ -12,7 +12,6 @@
 #include "plan/labels.h"
 #include "plan/no_drain.h"
 #include "plan/repair.h"
-#include "plan/withdrawal.h"
 
 namespace clusterctl::plan {
 
@@ -51,19 +50,31 @@ void UpdateStages::begin(const NodeList& targets) {
   plan_.stages.push_back(stage(stage_name::kObserve, context_.managers()));
 }
 
-// By default a node is drained only if an updated service may disrupt the whole node, and the node
-// has a pending change or a condition.
-bool UpdateStages::should_drain(const Node& node) const {
-  if (request_.drain == "never" || !context_.is_scheduled(node)) return false;
-  if (last_availability(node) == Availability::kDrain) return false;
-  if (request_.drain != "always" && skips_drain(context_, node)) return false;
-  if (request_.drain == "always" || request_.disrupted.count(node.id)) return true;
+// Returns what the job's comparison has found, unless it cannot tell what a converge will restart.
+const Compared* UpdateStages::comparison_of(const Node& node) const {
+  if (!request_.compared || !request_.compared->contains(node.id)) return nullptr;
+  const Compared& found = request_.compared->at(node.id);
+  return found.differing.contains("") ? nullptr : &found;
+}
+
+// Before the comparison, this is assumed if an updated service may disrupt the whole node, and the
+// node has a condition or a pending change that may concern the engine.
+bool UpdateStages::stops_tasks(const Node& node) const {
+  if (!context_.is_scheduled(node) || skips_drain(context_, node)) return false;
+  if (request_.disrupted.count(node.id)) return true;
+  if (const Compared* found = comparison_of(node)) {
+    const auto concerns_tasks = [&](const std::string& name) {
+      const catalog::Service* service = context_.catalog().service(name);
+      return service && (service->disrupts == "node" || service->schedules);
+    };
+    if (std::ranges::none_of(found->differing, concerns_tasks)) return false;
+  }
   const auto services = services_.after(node);
   const bool disrupts = services_.disrupts(node, "node");
-  // The comparison asks for a drain if an added service changes the engine after all.
+  // The comparison asks for a drain if another service changes the engine after all.
   const bool compares = kind_of(request_.kind).compares && !request_.always;
   if (compares && request_.vars.empty() && is_intact(&node) &&
-      only_switches_services(context_.snapshot(), context_.catalog(), node, services))
+      only_changes_other_services(context_.snapshot(), context_.catalog(), node, services))
     return false;
   const fleet::Applied& applied = *node.status.applied;
   // Labels need no drain, nor does the new address of a manager, which is a line in the hosts file.
@@ -73,6 +84,21 @@ bool UpdateStages::should_drain(const Node& node) const {
                        applied.services != services || applied.vars_fingerprint.empty() ||
                        drift_of(context_.snapshot(), context_.catalog(), node).size() > harmless;
   return disrupts && differs;
+}
+
+bool UpdateStages::should_drain(const Node& node) const {
+  if (request_.drain == "never" || !context_.is_scheduled(node)) return false;
+  if (last_availability(node) == Availability::kDrain) return false;
+  return request_.drain == "always" || stops_tasks(node);
+}
+
+bool UpdateStages::restarts_a_service(const Node& node) const {
+  const Compared* found = comparison_of(node);
+  if (!found) return services_.disrupts(node, "node") || services_.disrupts(node, "service");
+  return std::ranges::any_of(found->differing, [&](const std::string& name) {
+    const catalog::Service* service = context_.catalog().service(name);
+    return service && service->disrupts != "nothing";
+  });
 }
 
 Stage UpdateStages::stage(const std::string& name, const NodeList& nodes) const {
@@ -95,8 +121,8 @@ Stage UpdateStages::stage(const std::string& name, const NodeList& nodes) const 
   return out;
 }
 
-std::map<std::string, Availability> UpdateStages::to_drain(const NodeList& batch) {
-  std::map<std::string, Availability> out;
+NodeList UpdateStages::to_drain(const NodeList& batch) {
+  NodeList out;
   const bool place = context_.others_take_work(ids_of(batch));
   for (const Node* node : batch) {
     // An upgrade of the engine alone does not start the other services.
@@ -109,7 +135,7 @@ std::map<std::string, Availability> UpdateStages::to_drain(const NodeList& batch
     if (auto warning = stays_undrained(context_, *node)) {
       plan_.warnings.push_back(std::move(*warning));
     } else if (place) {
-      out[node->id] = Availability::kDrain;
+      out.push_back(node);
     } else {
       plan_.warnings.push_back(
           {"not_drained",
@@ -121,16 +147,27 @@ std::map<std::string, Availability> UpdateStages::to_drain(const NodeList& batch
   return out;
 }
 
-// A node in maintenance has withdrawn already, and has to stay so.
-NodeList UpdateStages::disturbed_nodes(const NodeList& batch,
-                                       const std::map<std::string, Availability>& drained) const {
-  NodeList out = withdrawing(context_, batch);
-  std::erase_if(out, [&](const Node* node) {
-    const bool stops = drained.contains(node->id) || services_.disrupts(*node, "node") ||
-                       services_.disrupts(*node, "service");
-    return !stops || node->status.maintenance || needs_repair(context_, *node);
+// A node in maintenance is out of service already, and has to stay so. One that needs a repair
+// serves nobody, and no step may keep it from that.
+WayOut UpdateStages::way_out(const NodeList& batch) {
+  WayOut way{.drained = to_drain(batch), .needs_successor = false};
+  sort_by_name(way.drained);
+  for (const Node* node : batch) {
+    if (node->status.maintenance || needs_repair(context_, *node)) continue;
+    const bool stops = std::ranges::count(way.drained, node) > 0 || stops_tasks(*node);
+    if (stops || restarts_a_service(*node)) way.withdrawn.push_back(node);
+    if (stops && keeps_address(*node) && context_.peer({node->id})) way.handing.push_back(node);
+  }
+  return way;
+}
+
+// Returns true if the node has a working service that hands over, before and after the update.
+bool UpdateStages::keeps_address(const Node& node) const {
+  return std::ranges::any_of(services_.after(node), [&](const std::string& name) {
+    const auto seen = node.status.services.find(name);
+    return context_.catalog().service(name)->hands_over &&
+           (seen == node.status.services.end() || seen->second.healthy);
   });
-  return out;
 }
 
 Stage UpdateStages::convergence(const NodeList& nodes) const {
@@ -159,15 +196,8 @@ void UpdateStages::add_batch_of_tool(const NodeList& batch) {
 void UpdateStages::add_batch(const NodeList& batch, bool observe_first) {
   const int number = next_batch();
   if (observe_first) add(stage(stage_name::kObserve, context_.managers()), number);
-  const auto drain = to_drain(batch);
-  const NodeList disturbed = disturbed_nodes(batch, drain);
-  if (auto withdraw = withdraw_stage(context_, disturbed)) add(std::move(*withdraw), number);
-  if (!drain.empty()) {
-    Stage s =
-        availability_stage(context_.snapshot(), context_.catalog(), stage_name::kDrain, drain);
-    s.vars.drain_deadline = request_.deadline;
-    add(std::move(s), number);
-  }
+  const WayOut way = way_out(batch);
+  for (Stage& step : stages_of(context_, way)) add(std::move(step), number);
   for (const Node* node : batch) {
     // Remove services that are no longer desired or that an aborted role change left behind.
     const auto leftover_services = context_.leftover_services(*node, services_.after(*node));
@@ -179,15 +209,9 @@ void UpdateStages::add_batch(const NodeList& batch, bool observe_first) {
   }
   add(convergence(batch), number);
   add(stage(stage_name::kVerify, batch), number);
-  if (auto back = reenter_stage(context_, disturbed)) add(std::move(*back), number);
-  if (drain.empty()) return;
-  std::map<std::string, Availability> before;
-  for (const auto& [id, to] : drain)
-    before[id] = last_availability(context_.snapshot().nodes.at(id));
-  Stage s = availability_stage(context_.snapshot(), context_.catalog(), "restore", before);
-  s.vars.drain_deadline = 0;
-  s.restores = true;
-  add(std::move(s), number);
+  WayBack back = reverse_of(context_, way);
+  for (const Node* node : way.drained) back.availability[node->id] = last_availability(*node);
+  for (Stage& step : stages_of(context_, back)) add(std::move(step), number);
 }
 
 }  // namespace clusterctl::plan

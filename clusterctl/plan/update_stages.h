@@ -1,13 +1,12 @@
 // Builds the stages of a rolling update or service upgrade.
-// After [labels], check, [fetch] and observe, each batch runs [withdraw] → [drain] → site or
-// upgrade → verify → [takeback] → [restore]. Internal to this room; used only during the planning
-// call.
+// After [labels], check, [fetch] and observe, each batch runs the way out of service → site or
+// upgrade → verify → the way back. Internal to this room; used only during the planning call.
 #pragma once
 
-#include <map>
 #include <string>
 
 #include "plan/context.h"
+#include "plan/out_of_service.h"
 #include "plan/updated_services.h"
 
 namespace clusterctl::plan {
@@ -34,10 +33,13 @@ class UpdateStages {
   Stage convergence(const NodeList& nodes) const;
   void add(Stage stage, int batch);
   int next_batch() const { return plan_.stages.empty() ? 1 : plan_.stages.back().batch + 1; }
+  const Compared* comparison_of(const Node& node) const;
+  bool stops_tasks(const Node& node) const;
   bool should_drain(const Node& node) const;
-  std::map<std::string, fleet::Availability> to_drain(const NodeList& batch);
-  NodeList disturbed_nodes(const NodeList& batch,
-                           const std::map<std::string, fleet::Availability>& drained) const;
+  bool restarts_a_service(const Node& node) const;
+  bool keeps_address(const Node& node) const;
+  NodeList to_drain(const NodeList& batch);
+  WayOut way_out(const NodeList& batch);
 
   const Context& context_;
   const Request& request_;

@@ -100,6 +100,9 @@ Result<RunRecord> FileRuns::record_of(const RunSpec& spec, const RunDir& dir) co
   out.argv.push_back((playbooks / spec.playbook).string());
   out.env = base_environment(settings_.extra_env);
   out.env.insert({{"ANSIBLE_NOCOLOR", "1"}, {"PYTHONUNBUFFERED", "1"}});
+  // Ansible makes ~/.ansible if it is missing, and the daemon's unit may not write there.
+  if (::access((fs::path(out.env["HOME"]) / ".ansible").c_str(), F_OK) != 0)
+    out.env.insert({"ANSIBLE_HOME", dir.temporary().string()});
   // The configuration must not override these: finding, cancelling and cleaning up need them.
   out.env["TMPDIR"] = dir.temporary().string();
   out.env["ANSIBLE_LOCAL_TEMP"] = dir.temporary().string();

@@ -15,12 +15,12 @@ from power_double import boot, power, scan
 from restore_double import reconnect, redirect, restore
 from recover_double import assess, recover
 from rotation_double import rotate_keys, rotate_ssh
-from upkeep_double import fetch, labels, patch, rollback, send_labels, survey_upkeep
+from upkeep_double import fetch, labels, patch, rebalance, report_of_drain, rollback, send_labels, survey_upkeep
 
 VERSION = "2.14.18"
 DOORS = {"check": "check", "observe": "verify", "site": "main", "verify": "verify", "cleanup": "cleanup", "forget": "forget",
          "show": "verify", "availability": "availability", "handover": "handover", "reboot": "reboot", "upgrade": "upgrade",
-         "survey": "survey", "unlock": "unlock", "look": "verify", "release": "cleanup"}
+         "survey": "survey", "unlock": "unlock", "look": "verify", "release": "cleanup", "rebalance": "rebalance"}
 
 
 class Playbook(AdoptionMixin):
@@ -140,7 +140,7 @@ class Playbook(AdoptionMixin):
 
     rotate_keys, rotate_ssh = rotate_keys, rotate_ssh
 
-    fetch, labels, patch, rollback = fetch, labels, patch, rollback
+    fetch, labels, patch, rebalance, rollback = fetch, labels, patch, rebalance, rollback
 
     def check(self):
         self.events.play("Check", self.targets)
@@ -314,7 +314,8 @@ class Playbook(AdoptionMixin):
     def findings(self, host):
         """What a drain of the host would do, as in the fact clusterctl_drain_findings."""
         kinds = (("pinned", "cannot_move", "a drain of %s stops tasks that cannot move: %s"),
-                 ("local-data", "data_stays", "tasks will start elsewhere without their data on %s: %s"))
+                 ("local-data", "data_stays", "tasks will start elsewhere without their data on %s: %s"),
+                 ("single", "will_interrupt", "a drain of %s interrupts %s (it has one replica)"))
         return [{"node": host, "code": code, "message": text % (host, words[1]), "firm": "firm" in words[2:], "alone": "alone" in words[2:]}
                 for order, code, text in kinds for words in self.orders.all(order) if words[0] == host]
 
@@ -383,6 +384,9 @@ class Playbook(AdoptionMixin):
                 self.wait_at_gate(words[1])
             blocked = {w[0]: ":".join(w[1:]) or "service web: task web.1 still runs on " + w[0] for w in self.orders.all("blocked")}
             if host in blocked:
+                if [host] in self.orders.all("paused"):
+                    self.cluster.set_availability(host, "pause")
+                    self.events.fact(host, "clusterctl_scheduling", {"v": 1, "availability": "pause"})
                 seconds = self.given.vars.get("clusterctl_drain_deadline", 600)
                 self.events.result(host, "failed", delegate=peer, msg="not drained after %s s: %s" % (seconds, blocked[host]))
                 self.failed.add(host)
@@ -394,6 +398,7 @@ class Playbook(AdoptionMixin):
             if not self.orders.has("nofacts"):
                 self.events.fact(host, "clusterctl_scheduling", {"v": 1, "availability": wanted[host],
                                                                  "warnings": self.findings(host) if wanted[host] == "drain" else []})
+                self.events.fact(host, "clusterctl_report", report_of_drain(self, host) if wanted[host] == "drain" else {"v": 1})
 
     def cleanup(self):
         self.events.play("Clean up", self.targets)

@@ -1,4 +1,4 @@
-"""The stand-in's playbooks for labels, patches and the fetch and rollback of an upgrade."""
+"""The stand-in's playbooks for labels, patches, a rebalance, and the fetch and rollback of an upgrade."""
 
 
 def words_of(playbook, order, host):
@@ -38,10 +38,35 @@ def survey_upkeep(playbook, host):
         playbook.events.fact(host, "clusterctl_warnings", [{"code": "stored_images", "message": "1 image of the registry (%s)" % words[0]}])
     if host in playbook.given.vars.get("clusterctl_patched", []):
         playbook.events.fact(host, "clusterctl_updates", updates_of(playbook, host))
+    if host == playbook.given.vars.get("clusterctl_peer") and "clusterctl_rebalanced" in playbook.given.vars:
+        found = [{"code": "move", "message": "1 task of %s from %s to %s" % tuple(words)} for words in heaped_services(playbook)]
+        playbook.events.fact(host, "clusterctl_rebalance_findings", {"v": 1, "findings": found})
     if host == playbook.given.vars.get("clusterctl_peer") and "clusterctl_relabelled" in playbook.given.vars:
         found = [{"node": node["name"], "code": "displaced", "message": "the new labels of %s stop these tasks there: %s" % (node["name"], words[0])}
                  for node in playbook.given.vars["clusterctl_relabelled"] for words in words_of(playbook, "displaced", node["name"])]
         playbook.events.fact(host, "clusterctl_label_findings", {"v": 1, "findings": found})
+
+
+def report_of_drain(playbook, host):
+    """The orders are runs:HOST:SERVICE and container:HOST:NAME."""
+    asked = host in playbook.given.vars.get("clusterctl_returning", [])
+    return {"v": 1, "moved": [words[0] for words in words_of(playbook, "runs", host)], "awaits": {},
+            "containers": [{"id": "0", "name": words[0]} for words in words_of(playbook, "container", host) if asked]}
+
+
+def heaped_services(playbook):
+    """The order is heaped:SERVICE:FROM:TO."""
+    named = playbook.given.vars.get("clusterctl_workloads")
+    return [words for words in playbook.orders.all("heaped") if not named or words[0] in named]
+
+
+def rebalance(playbook):
+    playbook.events.play("Rebalance", playbook.targets)
+    hosts = playbook.begin(playbook.targets)
+    playbook.service_task(hosts, "swarm", "rebalance", lambda host: bool(heaped_services(playbook)))
+    moved = ", ".join("1 task of " + words[0] for words in heaped_services(playbook))
+    for host in playbook.alive(hosts):
+        playbook.events.fact(host, "clusterctl_report", {"v": 1, "warnings": [{"code": "rebalanced", "message": "the rebalance has moved " + moved}] if moved else []})
 
 
 def fetch(playbook):

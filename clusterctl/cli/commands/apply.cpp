@@ -41,6 +41,10 @@ class FleetPlan : public Command {
         .choices = {"membership", "state", "packages", "images"};
     o.flag("--accept-downtime", downtime_,
            "drain even if that stops tasks that cannot move to another node");
+    o.flag("--abrupt", abrupt_, "stop all tasks of a node at once, as swarm's own drain does");
+    o.flag("--change-services", change_services_,
+           "let swarm move tasks by a short change of their service, even if docker service "
+           "rollback loses its target");
     o.flag("--records-only", records_, "update the records without starting any jobs");
     o.value("--max-unavailable", "N|N%", max_unavailable_,
             "for updates: how many workers may be down at once");
@@ -93,6 +97,8 @@ class FleetPlan : public Command {
     Json options = Json::object();
     if (!level_.empty()) options["level"] = level_;
     if (downtime_) options["accept_downtime"] = true;
+    if (abrupt_) options["abrupt"] = true;
+    if (change_services_) options["change_services"] = true;
     if (!max_unavailable_.empty()) options["max_unavailable"] = max_unavailable_;
     if (max_failures_) options["max_failures"] = *max_failures_;
     if (outage_) options["allow_outage"] = true;
@@ -136,7 +142,7 @@ class FleetPlan : public Command {
 
   ReadingOptions reading_;
   std::string file_, max_unavailable_, timeout_, silence_, level_;
-  bool downtime_ = false;
+  bool downtime_ = false, abrupt_ = false, change_services_ = false;
   std::optional<int64_t> revision_, max_failures_;
   bool prune_ = false, records_ = false, outage_ = false, force_ = false, own_machine_ = false;
   bool keep_existing_ = false, end_cluster_ = false;

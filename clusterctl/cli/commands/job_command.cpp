@@ -162,9 +162,18 @@ void JobCommand::max_unavailable(Options& o) {
 
 void JobCommand::deadline(Options& o) {
   value(o, "deadline", "--deadline", "TIME",
-        "time limit for draining, e.g. 90s, 10m, 2h; default: swarm_drain_wait (10 minutes)");
+        "time limit for each drain, e.g. 90s, 10m, 2h; default: 10 minutes for each task "
+        "(swarm_drain_wait)");
   flag(o, "accept_downtime", "--accept-downtime",
        "drain even if that stops tasks that cannot move to another node");
+  flag(o, "abrupt", "--abrupt", "stop all tasks of a node at once, as swarm's own drain does");
+  change_services(o);
+}
+
+void JobCommand::change_services(Options& o) {
+  flag(o, "change_services", "--change-services",
+       "let swarm move tasks by a short change of their service, even if docker service rollback "
+       "loses its target");
 }
 
 void JobCommand::canary(Options& o) {

@@ -53,7 +53,8 @@ class JobCommand : public Command {
   void keep_on_failure(Options& o, std::string help);
   void removal(Options& o);
   void max_unavailable(Options& o);
-  void deadline(Options& o);  // also --accept-downtime
+  void deadline(Options& o);  // also the other options of a drain
+  void change_services(Options& o);
   void canary(Options& o);
   void force(Options& o);
   void allow_outage(Options& o);

@@ -80,6 +80,10 @@ std::string after_upgrade(Session&, const Json&, const Nodes&) {
   return "clusterctl service ls shows the versions";
 }
 
+std::string after_rebalance(Session&, const Json&, const Nodes&) {
+  return "clusterctl workload ps shows where the tasks run";
+}
+
 std::string after_scan(Session&, const Json&, const Nodes&) {
   return "clusterctl bmc machines lists the machines and their nodes";
 }
@@ -148,6 +152,10 @@ constexpr std::array kJobKinds{
             .verb = "upgrade",
             .make = make_service_upgrade,
             .next = after_upgrade},
+    JobKind{.name = "rebalance",
+            .noun = "workload",
+            .make = make_workload_rebalance,
+            .next = after_rebalance},
     JobKind{.name = "adopt", .noun = "cluster", .make = make_cluster_adopt, .next = after_adoption},
     JobKind{.name = "observe", .noun = "manager", .verb = "ls"},
     JobKind{.name = "backup",

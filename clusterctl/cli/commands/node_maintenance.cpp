@@ -39,6 +39,12 @@ class OutOfService : public JobCommand {
     run_modes(o);
   }
   bool has_no_targets() const { return selects_no_nodes({"selector", "host_group"}); }
+  Status check_choice(bool all) const {
+    if (has_no_targets() == all) return {};
+    return usage(
+        all ? "--all cannot be combined with a choice of nodes" : "name the nodes to " + name,
+        fmt::format("clusterctl node {} NAME…, or --selector, --host-group or --all", name));
+  }
 };
 
 class Maintenance final : public OutOfService {
@@ -85,27 +91,30 @@ class Reboot final : public OutOfService {
     details =
         "Reboots managers one at a time, checking quorum before each, then workers, at most\n"
         "--max-unavailable at once. The variable base_reboot_wait sets how long a node may take\n"
-        "to come back (15 minutes by default).\n\n"
+        "to come back (15 minutes by default). The controller's own machine goes last.\n\n"
         "A node that was already in maintenance stays there after the reboot. So does a node\n"
         "that does not come back; repair it, then run clusterctl node maintenance exit NAME.";
   }
 
   void options(Options& o) override {
     targets(o);
+    o.flag("--all", all_, "reboot every commissioned node that answers");
     leaving(o);
     general(o);
   }
 
  private:
-  Status check() const override {
-    if (!has_no_targets()) return {};
-    return usage("name the nodes to reboot",
-                 "clusterctl node reboot NAME…, or --selector, or --host-group");
+  Status check() const override { return check_choice(all_); }
+  Status complete(Json& body) const override {
+    if (all_) body["all"] = true;
+    return {};
   }
   bool asks() const override { return nodes().empty(); }
   std::string question(const std::vector<std::string>& nodes) const override {
     return fmt::format("Reboot {} ({})?", count(nodes.size(), "node"), brief_names(nodes, 40));
   }
+
+  bool all_ = false;
 };
 
 class Patch final : public OutOfService {
@@ -115,7 +124,8 @@ class Patch final : public OutOfService {
     details = job_help(
         "Downloads the updates on all nodes, then installs them on one manager at a time, and on\n"
         "at most --max-unavailable workers at once. Only a node that needs a reboot afterwards\n"
-        "is drained and rebooted. Docker and etcd are left to clusterctl service upgrade.\n\n"
+        "is drained and rebooted. New versions of Docker and etcd need clusterctl service "
+        "upgrade.\n\n"
         "The job stops if the cluster gets worse. --plan lists the packages.\n\n"
         "Examples:\n"
         "  clusterctl node patch --all --plan\n"
@@ -124,7 +134,9 @@ class Patch final : public OutOfService {
 
   void options(Options& o) override {
     targets(o);
-    o.flag("--all", all_, "patch every commissioned node");
+    o.flag("--all", all_, "patch every commissioned node that answers");
+    flag(o, "with_services", "--with-services",
+         "also install the fixes of Docker, containerd, runc and etcd, with a drain and a reboot");
     flag(o, "no_reboot", "--no-reboot",
          "never drain or reboot; a reboot that is due becomes a health check");
     canary(o);
@@ -136,12 +148,7 @@ class Patch final : public OutOfService {
   }
 
  private:
-  Status check() const override {
-    if (has_no_targets() == all_) return {};
-    return usage(
-        all_ ? "--all cannot be combined with a choice of nodes" : "name the nodes to patch",
-        "clusterctl node patch NAME…, or --selector, --host-group or --all");
-  }
+  Status check() const override { return check_choice(all_); }
   bool asks() const override { return true; }
   std::string question(const std::vector<std::string>& nodes) const override {
     return fmt::format("Patch {} ({})?", count(nodes.size(), "node"), brief_names(nodes, 40));

@@ -43,9 +43,9 @@ class Drain final : public Scheduling {
   explicit Drain(const JobKind& kind)
       : Scheduling(kind, "Move workloads off nodes and wait until they run elsewhere") {
     details = job_help(
-        "The drain runs through a manager. It ends when the scheduler runs nothing on the nodes\n"
-        "and every moved replica is running elsewhere. Containers that the scheduler does not\n"
-        "manage stay where they are.\n\n"
+        "Tasks leave a few at a time, within the update parallelism of their service. The drain\n"
+        "ends when the scheduler runs nothing on the nodes and every moved replica is running\n"
+        "elsewhere. Containers that the scheduler does not manage stay where they are.\n\n"
         "If a task cannot move, for example because a constraint pins it, the drain is\n"
         "refused before anything stops. --accept-downtime accepts that the task stops.\n\n"
         "If the deadline passes first, the job reports what blocks the drain and restores the\n"
@@ -76,7 +76,8 @@ class Activate final : public Scheduling {
  public:
   explicit Activate(const JobKind& kind)
       : Scheduling(kind, "Resume scheduling workloads on nodes") {
-    details = job_help("Workloads that moved to other nodes stay there until they are restarted.");
+    details =
+        job_help("Tasks that have left stay away until clusterctl workload rebalance moves them.");
   }
   void options(Options& o) override {
     targets(o);

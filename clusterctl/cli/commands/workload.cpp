@@ -1,8 +1,10 @@
-// The commands `workload ls` and `workload ps`, which show what the swarm runs.
+// The commands `workload ls`, `ps` and `rebalance`, which show and spread what the swarm runs.
 #include <fmt/format.h>
 
 #include "cli/command.h"
 #include "cli/commands/health_requests.h"
+#include "cli/commands/job_command.h"
+#include "cli/commands/job_factories.h"
 #include "cli/session.h"
 #include "cli/text.h"
 #include "cli/views/workload_view.h"
@@ -107,12 +109,48 @@ class WorkloadPs final : public Command {
   std::string service_, node_;
 };
 
+class WorkloadRebalance final : public JobCommand {
+ public:
+  explicit WorkloadRebalance(const JobKind& kind)
+      : JobCommand(kind, "Spread the replicas of services evenly over the nodes") {
+    details = job_help(
+        "Moves as few tasks as it can, a few at a time, as after a new node or an outage. A task\n"
+        "with data on its node stays, and so does the only task of a service.\n\n"
+        "Example:\n"
+        "  clusterctl workload rebalance --plan");
+  }
+  void options(Options& o) override {
+    o.arguments("SERVICES", workloads_, "spread only these services; default: all");
+    change_services(o);
+    value(o, "deadline", "--deadline", "TIME",
+          "time limit, e.g. 90s, 10m, 2h; default: 10 minutes for each task (swarm_drain_wait)");
+    limits(o);
+    reason(o);
+    run_modes(o);
+  }
+
+ private:
+  bool looks() const override { return true; }
+  Status complete(Json& body) const override {
+    if (!workloads_.empty()) body["workloads"] = workloads_;
+    return {};
+  }
+
+  std::vector<std::string> workloads_;
+};
+
 }  // namespace
 
+CommandPtr make_workload_rebalance(const JobKind& kind) {
+  return std::make_unique<WorkloadRebalance>(kind);
+}
+
 Noun workload_noun() {
-  Noun noun{"workload", "Show the swarm's services and tasks", {"workloads"}, {}, nullptr};
+  Noun noun{
+      "workload", "Show and spread the swarm's services and tasks", {"workloads"}, {}, nullptr};
   noun.commands.push_back(std::make_unique<WorkloadLs>());
   noun.commands.push_back(std::make_unique<WorkloadPs>());
+  add_job_commands(noun);
   return noun;
 }
 

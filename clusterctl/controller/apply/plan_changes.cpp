@@ -23,7 +23,9 @@ std::map<std::string, plan::Busy> busy_nodes(const State& now) {
   std::map<std::string, plan::Busy> out;
   for (const auto& [id, job] : now.jobs) {
     if (job::is_final(job->state) || job::read_only(*job)) continue;
-    for (const job::NodeOutcome& n : job->nodes) out.try_emplace(n.node, plan::Busy{id, job->kind});
+    for (const job::NodeOutcome& n : job->nodes) {
+      if (!n.settled) out.try_emplace(n.node, plan::Busy{id, job->kind});
+    }
   }
   return out;
 }

@@ -92,6 +92,7 @@ std::shared_ptr<const Assessment> Health::assess() const {
   UnderWork work = under_work(*state);
   facts.busy = std::move(work.busy);
   facts.awaited = std::move(work.awaited);
+  facts.last_work = work.last_end;
   if (own_problems) facts.own = own_problems();
   if (const auto trouble = core_.store_trouble()) {
     facts.own.push_back({trouble->reason, trouble->message, trouble->hint, ""});

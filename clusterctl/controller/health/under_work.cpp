@@ -24,6 +24,8 @@ void add_busy_nodes(const job::Job& job, std::set<std::string>& busy) {
 UnderWork under_work(const State& state) {
   UnderWork out;
   for (const auto& [id, job] : state.jobs) {
+    if (job->started && job->ended > out.last_end && !job::read_only(*job))
+      out.last_end = job->ended;
     if (job::is_final(job->state) || job::read_only(*job)) continue;
     const bool running = job->state == job::State::kRunning;
     for (const job::NodeOutcome& n : job->nodes) {

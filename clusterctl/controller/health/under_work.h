@@ -2,6 +2,7 @@
 // Pure; any thread.
 #pragma once
 
+#include <optional>
 #include <set>
 #include <string>
 
@@ -13,6 +14,7 @@ namespace clusterctl::controller {
 struct UnderWork {
   std::set<std::string> busy;     // A job is changing them, or verifies its change.
   std::set<std::string> awaited;  // They belong to an unfinished job that changes nodes.
+  std::optional<Time> last_end;   // of a job that changes nodes
 };
 UnderWork under_work(const State& state);
 

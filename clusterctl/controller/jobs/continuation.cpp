@@ -11,6 +11,7 @@
 #include "controller/nodes/secret_records.h"
 #include "controller/vars/secrets.h"
 #include "job/backup_stages.h"
+#include "job/locks.h"
 #include "plan/kinds.h"
 
 namespace clusterctl::controller {
@@ -36,9 +37,11 @@ Status check_in_no_other_job(const State& now, const job::Job& old,
                              const std::vector<std::string>& nodes) {
   for (const auto& [id, job] : now.jobs) {
     if (id == old.id || job::is_final(job->state)) continue;
+    const std::vector<std::string> list = job::held_nodes(*job);
+    const std::set<std::string_view> held(list.begin(), list.end());
     for (const std::string& node : nodes) {
+      if (!held.contains(node)) continue;
       const job::NodeOutcome* n = job->outcome(node);
-      if (!n) continue;
       return fail(
           Code::kConflict, "busy",
           fmt::format("node {} is in job {} ({}, {})", n->name, id, job->kind, to_word(job->state)),

@@ -8,12 +8,14 @@
 #include <vector>
 
 #include "base/log.h"
+#include "base/strings.h"
 #include "controller/jobs/job_queue.h"
 #include "controller/state/change.h"
 #include "controller/state/core.h"
 #include "fleet/conditions.h"
 #include "fleet/node.h"
 #include "job/job.h"
+#include "job/locks.h"
 #include "plan/drift.h"
 #include "plan/kinds.h"
 #include "plan/plan.h"
@@ -34,7 +36,10 @@ bool tried(const State& state, const fleet::Node& node, const fleet::Condition& 
   return std::any_of(state.jobs.begin(), state.jobs.end(), [&](const auto& entry) {
     const job::Job& job = *entry.second;
     if (!job.outcome(node.id)) return false;
-    return !job::is_final(job.state) || (job.initiator == kInitiator && job.created >= cause.since);
+    // A job that may last for days does not keep a node that it is not working on from its repair.
+    const bool holds = job::still_needs(job, node.id) && (job.kind == plan::kind_name::kUpdate ||
+                                                          contains(job::held_nodes(job), node.id));
+    return holds || (job.initiator == kInitiator && job.created >= cause.since);
   });
 }
 

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 #include <map>
-#include <string_view>
+#include <set>
 
 #include "ansible/render.h"
 #include "controller/jobs/continuation.h"
@@ -26,12 +26,28 @@
 namespace clusterctl::controller {
 namespace {
 
-// Returns the unfinished jobs by node id, oldest first for each node.
-std::multimap<std::string_view, const job::Job*> holders_of_nodes(const State& now) {
-  std::multimap<std::string_view, const job::Job*> out;
+// Returns true if the request asks again for all that is left of the job.
+bool repeats(const job::Job& job, const plan::Request& request, const std::set<std::string>& ids) {
+  return job.kind == request.kind && std::ranges::all_of(job.nodes, [&](const job::NodeOutcome& n) {
+           return n.settled || ids.contains(n.node);
+         });
+}
+
+// Returns the unfinished jobs by node id, oldest first for each node. Rolling work counts only with
+// the nodes that it holds, unless the request repeats it.
+std::multimap<std::string, const job::Job*> holders_of_nodes(const State& now,
+                                                             const plan::Request& request,
+                                                             const std::set<std::string>& ids) {
+  std::multimap<std::string, const job::Job*> out;
   for (const auto& [id, job] : now.jobs) {
     if (job::is_final(job->state)) continue;
-    for (const job::NodeOutcome& n : job->nodes) out.emplace(n.node, job.get());
+    if (!repeats(*job, request, ids)) {
+      for (std::string& node : job::held_nodes(*job)) out.emplace(std::move(node), job.get());
+      continue;
+    }
+    for (const job::NodeOutcome& n : job->nodes) {
+      if (!n.settled) out.emplace(n.node, job.get());
+    }
   }
   return out;
 }
@@ -64,7 +80,11 @@ Status check_busy(const State& now, const plan::Request& request) {
   if (!request.with.empty()) refs.push_back(request.with);
   if (!request.from.empty()) refs.push_back(request.from);
   const fleet::NameIndex index(*now.fleet);
-  const auto holders = holders_of_nodes(now);
+  std::set<std::string> ids;
+  for (const std::string& ref : refs) {
+    if (const auto node = index.find(ref)) ids.insert((*node)->id);
+  }
+  const auto holders = holders_of_nodes(now, request, ids);
   for (const std::string& ref : refs) {
     const auto node = index.find(ref);
     if (!node) continue;  // the plan reports it

@@ -6,12 +6,17 @@
 #include "base/log.h"
 #include "controller/backups/backup_folder.h"
 #include "controller/backups/backup_hooks.h"
+#include "controller/jobs/controllers_turn.h"
+#include "controller/jobs/job_queue.h"
 #include "controller/jobs/proposal.h"
 #include "controller/jobs/stage_hooks.h"
 #include "controller/state/core.h"
 #include "controller/state/ssh_keys.h"
 #include "controller/vars/secrets.h"
 #include "fleet/node.h"
+#include "job/locks.h"
+#include "job/moved_tasks.h"
+#include "job/own_reboot.h"
 #include "job/rolling.h"
 #include "job/stepper.h"
 #include "plan/kinds.h"
@@ -42,7 +47,8 @@ void Steppers::launch(Edit& edit, job::Job job) {
 // A thread cannot join itself, so it leaves that to the scheduler.
 void Steppers::note_exit(const std::string& job_id) {
   Edit edit(core_, Caller::daemon("stepper"));
-  admitted_.get(edit).erase(job_id);
+  end_admission(edit, job_id);
+  awaiting_controllers_.get(edit).erase(job_id);
   // The entry is missing if stop() has taken it.
   if (auto self = running_.get(edit).extract(job_id))
     exited_.get(edit).push_back(std::move(self.mapped()));
@@ -81,8 +87,63 @@ void Steppers::hold(bool on) {
 // A job stays admitted until it asks again, so it also counts while it acts on a run's result.
 bool Steppers::admit_run(const std::string& job_id) {
   Edit edit(core_, Caller::daemon("stepper"));
-  admitted_.get(edit).erase(job_id);
+  end_admission(edit, job_id);
   return !held_.get(edit) && admitted_.get(edit).insert(job_id).second;
+}
+
+void Steppers::rest(const std::string& job_id) {
+  Edit edit(core_, Caller::daemon("stepper"));
+  end_admission(edit, job_id);
+}
+
+void Steppers::end_admission(Edit& edit, const std::string& job_id) {
+  admitted_.get(edit).erase(job_id);
+  if (mover_.get(edit) == job_id) mover_.get(edit).clear();
+}
+
+// Returns the other job that is moving tasks, or "" if it is this job's turn now.
+std::string Steppers::take_turn_to_move(const std::string& job_id) {
+  Edit edit(core_, Caller::daemon("stepper"));
+  const auto now = edit.state();
+  const auto is_moving = [](const job::StageStatus& s) {
+    return !s.run.empty() && !is_final(s.state) && job::moves_tasks(s.def);
+  };
+  for (const auto& [id, job] : now->jobs) {
+    if (id == job_id || job->state != job::State::kRunning) continue;
+    if (std::ranges::any_of(job->stages, is_moving)) return id;
+  }
+  if (!mover_.get(edit).empty()) return mover_.get(edit);
+  mover_.get(edit) = job_id;
+  return "";
+}
+
+std::string Steppers::awaited_by(const job::Job& job, const job::StageStatus& stage) {
+  if (job::moves_tasks(stage.def)) {
+    const std::string other = take_turn_to_move(job.id);
+    return other.empty() ? "" : "job " + other + " to move its tasks";
+  }
+  if (!job::orders_reboot(stage.def)) return "";
+  std::string what = awaited_of_controllers(core_.settings(), *core_.fleet(), stage.def);
+  Edit edit(core_, Caller::daemon("stepper"));
+  auto& since = awaiting_controllers_.get(edit);
+  if (what.empty()) since.erase(job.id);
+  if (what.empty() ||
+      edit.now() - since.try_emplace(job.id, edit.now()).first->second < kControllersPatience)
+    return what;
+  return "";
+}
+
+std::string Steppers::other_job_with_workers(const std::string& job_id) const {
+  const auto now = core_.state();
+  for (const auto& [id, job] : now->jobs) {
+    if (id == job_id || job->state != job::State::kRunning) continue;
+    for (const job::NodeOutcome& n : job->nodes) {
+      const auto role = job->work.roles.find(n.node);
+      const bool worker = role != job->work.roles.end() && role->second == fleet::Role::kWorker;
+      if (worker && n.begun && n.state <= job::OutcomeState::kRunning) return id;
+    }
+  }
+  return "";
 }
 
 size_t Steppers::active_runs() {
@@ -112,6 +173,11 @@ Status Steppers::propose(const job::Proposal& proposal) {
             job::check_proposal_budget(proposal, *now->fleet, core_.catalog(), waiting_drains());
         !room)
       return room;
+  }
+  if (proposal.takes_locks) {
+    const auto [open, full] = open_jobs(*now, core_.settings().max_parallel_runs);
+    if (const auto other = job::conflict_of_batch(open, proposal.job, !full))
+      return fail(Code::kConflict, "busy", "job " + other->job);
   }
   note_failed_backup(edit, proposal.job);
   return commit_proposal(edit, proposal);

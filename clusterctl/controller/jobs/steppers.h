@@ -56,9 +56,14 @@ class Steppers final : public job::Surroundings {
   std::vector<job::Trouble> troubles() const override { return outages_(); }
   void renew_keys(job::RunDefaults& defaults) const override;
   bool admit_run(const std::string& job_id) override;
+  void rest(const std::string& job_id) override;
+  std::string awaited_by(const job::Job& job, const job::StageStatus& stage) override;
+  std::string other_job_with_workers(const std::string& job_id) const override;
 
  private:
   void note_exit(const std::string& job_id);
+  void end_admission(Edit& edit, const std::string& job_id);
+  std::string take_turn_to_move(const std::string& job_id);
 
   Core& core_;
   const Outages outages_;
@@ -66,6 +71,8 @@ class Steppers final : public job::Surroundings {
   Guarded<std::vector<std::jthread>> exited_;
   Guarded<bool> held_;
   Guarded<std::set<std::string>> admitted_;  // jobs that may be preparing a run that is not stored
+  Guarded<std::string> mover_;               // the one of them whose run will move tasks
+  Guarded<std::map<std::string, Time>> awaiting_controllers_;  // since when, by job id
 };
 
 }  // namespace clusterctl::controller

@@ -7,6 +7,7 @@
 #include "job/survey.h"
 #include "plan/kinds.h"
 #include "plan/labels.h"
+#include "plan/rebalance.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -66,6 +67,16 @@ Result<ansible::RunInput> survey_input(Core& core, const State& now, const job::
     input->stage_vars["clusterctl_drains"] = drains_variable(*now.fleet, questions);
   if (!questions.labelled.empty())
     input->stage_vars["clusterctl_relabelled"] = relabelled_variable(*now.fleet, questions);
+  if (questions.abrupt) input->stage_vars["clusterctl_abrupt"] = true;
+  if (questions.change_services) input->stage_vars["clusterctl_change_services"] = true;
+  if (questions.with_services) input->stage_vars["clusterctl_with_services"] = true;
+  if (questions.rebalance) {
+    input->stage_vars["clusterctl_workloads"] = questions.rebalance->workloads;
+    Json& members = input->stage_vars["clusterctl_rebalanced"] = Json::array();
+    for (const auto& [id, node] : now.fleet->nodes) {
+      if (plan::answers_for_tasks(node)) members.push_back(member_of(node));
+    }
+  }
   for (const ansible::Host& host : input->hosts) {
     if (questions.patched.contains(host.id))
       input->stage_vars["clusterctl_patched"].push_back(host.name);

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/strings.h"
 #include "job/locks.h"
 #include "plan/kinds.h"
 
@@ -11,8 +12,11 @@ namespace {
 // Returns the unfinished job that is changing the node's lifecycle, or will change it.
 const job::Job* changing(const State& now, const fleet::Node& node) {
   for (const auto& [id, job] : now.jobs) {
-    const bool other = job::read_only(*job) || plan::kind_of(job->kind).sets;
-    if (!job::is_final(job->state) && !other && job->outcome(node.id)) return job.get();
+    const plan::Kind& kind = plan::kind_of(job->kind);
+    if (!job::still_needs(*job, node.id) || job::read_only(*job) || kind.sets ||
+        kind.only_moves_tasks)
+      continue;
+    if (contains(job::held_nodes(*job), node.id)) return job.get();
   }
   return nullptr;
 }

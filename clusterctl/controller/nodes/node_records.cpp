@@ -16,6 +16,7 @@
 #include "fleet/tombstone.h"
 #include "fleet/words.h"
 #include "job/job.h"
+#include "job/locks.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -49,7 +50,7 @@ Status check_not_reserved(const catalog::Catalog& catalog, const std::string& na
 Status check_not_worked_on(const Edit& edit, const fleet::Node& node, bool also_queued) {
   const auto now = edit.state();
   for (const auto& [id, job] : now->jobs) {
-    if (job::is_final(job->state) || !job->outcome(node.id)) continue;
+    if (!job::still_needs(*job, node.id)) continue;
     if (job->state == job::State::kQueued && !also_queued)
       continue;  // it is planned when it starts
     return fail(Code::kConflict, "busy",

@@ -148,7 +148,7 @@ Status Permission::check_reach(const plan::Plan& plan) const {
   if (plan.targets.empty()) return refuse_scoped("reach a job that is about the whole cluster");
   std::set<std::string> reached(plan.targets.begin(), plan.targets.end());
   for (const plan::Stage& stage : plan.stages) {
-    if (plan::is_read_only(stage)) continue;
+    if (plan::is_read_only(stage) || plan::type_of(stage).spreads) continue;
     // A survivor runs the stage that forgets a dead node.
     if (plan::type_of(stage).effect != plan::Effect::kForgets)
       reached.insert(stage.nodes.begin(), stage.nodes.end());

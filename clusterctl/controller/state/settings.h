@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <string>
 
 #include "base/files.h"
@@ -22,6 +23,8 @@ struct Settings {
   job::RunDefaults run_defaults;
   look::Settings looks;
   fleet::OwnHost own_host;  // the machine that the daemon runs on; empty if unknown
+  // It lets a standby take the lead soon, and returns false if none is ready. Only a group has it.
+  std::function<bool()> step_down = {};
   // The public key of ssh.private_key at the start, as one line ("ssh-ed25519 AAAA…"). May be
   // empty. A rotation replaces this key, so ssh_keys.h says which keys are in use.
   std::string ssh_public_key;

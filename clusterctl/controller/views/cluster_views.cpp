@@ -7,6 +7,7 @@
 #include "base/strings.h"
 #include "base/time_json.h"
 #include "base/versions.h"
+#include "fleet/operation.h"
 #include "fleet/placement_vip.h"
 #include "fleet/words.h"
 #include "plan/plan.h"
@@ -79,6 +80,7 @@ struct ServiceSummary {
   std::optional<Time> observed;
   // These are on offer to each node that has told what it is offered, the newest first.
   std::optional<std::vector<std::string>> offered;
+  std::set<std::string> packages;  // the installed versions; "" stands for an unknown one
 };
 
 void keep_common_offers(ServiceSummary& summary, const fleet::Node& node,
@@ -107,6 +109,7 @@ void count(ServiceSummary& summary, const fleet::Node& node, const std::string& 
   if (seen == node.status.services.end()) return;
   ++summary.versions[seen->second.version];
   keep_common_offers(summary, node, service, seen->second.version);
+  summary.packages.insert(fleet::installed_package(node, service));
   if (healthy && !seen->second.endpoint.empty()) summary.endpoints.insert(seen->second.endpoint);
   summary.observed = std::max(summary.observed.value_or(Time{}), seen->second.observed);
 }
@@ -160,6 +163,8 @@ Json services_view(const State& state, const catalog::Catalog& catalog) {
              {"unhealthy", t.unhealthy}, {"endpoints", t.endpoints},
              {"quorum", Json()},         {"observed", time_or_null(t.observed)}};
     row["upgradable"] = !service.version_variable.empty();
+    if (t.offered && t.packages.size() == 1)  // What all nodes have, or had before, is no offer.
+      t.offered->erase(std::ranges::find(*t.offered, *t.packages.begin()), t.offered->end());
     if (t.offered) row["offered"] = *t.offered;
     for (const fleet::View& view : views) {
       if (view.service != service.name || view.members.empty()) continue;

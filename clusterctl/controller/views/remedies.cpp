@@ -58,6 +58,21 @@ Json update(const Case& c) {
   return out;
 }
 
+Json patch_again(const Case& c) {
+  const job::NodeOutcome* outcome = c.job ? c.job->outcome(c.node.id) : nullptr;
+  if (!outcome || !plan::stage_type(outcome->stage).patches || !plan::serves(c.node) ||
+      !c.may_change())
+    return {};
+  Json out = c.request(c.job->kind);
+  if (c.indispensable) out["allow_outage"] = true;
+  return out;
+}
+
+// An update would not finish what a patch has left.
+Json update_again(const Case& c) {
+  return patch_again(c).is_null() ? update(c) : Json();
+}
+
 // A failed commission reverts the spec, so only its job knows what was asked for.
 Json commission(const Case& c) {
   const bool wanted = c.is_accepted() && c.node.spec.allocation == fleet::Allocation::kInService;
@@ -171,11 +186,12 @@ constexpr std::array kTable{
     Row{kDecommissionAgain, "Decommission again", decommission_again},
     Row{kEndMaintenance, "End maintenance", end_maintenance},
     Row{kForgetHostKey, "Forget host key", forget_host_key},
+    Row{kPatchAgain, "Patch again", patch_again},
     Row{kPowerCycle, "Power cycle", power_cycle},
     Row{kRemoveAsDead, "Remove as dead", remove_as_dead},
     Row{kRestoreAvailability, "Restore availability", restore_availability},
     Row{kUpdate, "Update", update},
-    Row{kUpdateAgain, "Update again", update},
+    Row{kUpdateAgain, "Update again", update_again},
     Row{kVerify, "Verify", verify},
 };
 static_assert(kTable.size() == static_cast<size_t>(kVerify) + 1);
@@ -201,7 +217,9 @@ Remedies::Remedies(const State& state, const std::vector<fleet::View>& views) : 
       }
     }
     if (job::is_final(job->state)) continue;
-    for (const job::NodeOutcome& n : job->nodes) under_way_.emplace(n.node, job->kind);
+    for (const job::NodeOutcome& n : job->nodes) {
+      if (!n.settled) under_way_.emplace(n.node, job->kind);
+    }
   }
 }
 

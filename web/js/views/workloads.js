@@ -4,6 +4,7 @@ import { naturalOrder } from "../collections.js";
 import { h } from "../dom.js";
 import { isCutOff, state } from "../state.js";
 import { count, dotted, number } from "../text.js";
+import { actionLink } from "../work/links.js";
 import { headline, link, placeholder, section, sign, table, time } from "./parts.js";
 
 /** @param {WorkloadReport} report */
@@ -86,6 +87,7 @@ export function workloadsView() {
   const heads = ["Service", "Running", "Mode", "Image", "Why fewer run"];
   return [
     h("h1", "Workloads"),
+    rows.length > 0 && h("p", actionLink("rebalance")),
     freshness(list),
     rows.length > 0 && table("workloads", heads, rows),
     !rows.length && list.observed && h("p.none", "The swarm has no services."),

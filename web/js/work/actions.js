@@ -8,10 +8,11 @@ import * as offers from "./offers.js";
 const always = () => true;
 
 const USUAL = ["timeout", "vars", "keep_on_failure"];
-const DRAINING = ["max_unavailable", "deadline", "accept_downtime"];
+const MOVING = ["deadline", "accept_downtime", "abrupt", "change_services"];
+const DRAINING = ["max_unavailable", ...MOVING];
 const ROLLING = [...DRAINING, "max_failures", "drain", ...USUAL];
 const IN_USE = ["keep_existing", "wipe"];
-const LEAVING = ["deadline", "accept_downtime", "no_drain", "force", "powered_off", "cut_power"];
+const LEAVING = [...MOVING, "no_drain", "force", "powered_off", "cut_power"];
 const PLACEMENT = ["host_group", "capabilities"];
 
 /**
@@ -67,8 +68,23 @@ export const ACTIONS = {
   reboot: { label: "Reboot", more: ["owner", ...DRAINING], offered: offers.changeable },
   patch: {
     label: "Patch",
-    more: ["no_reboot", "canary", "owner", ...DRAINING, "max_failures"],
+    more: ["no_reboot", "with_services", "canary", "owner", ...DRAINING, "max_failures"],
     offered: offers.changeable,
+  },
+  "patch-services": {
+    label: "Patch",
+    title: "Patch %s with the cluster's services",
+    command: "node patch --with-services",
+    method: methods.patchWithServices,
+    more: ["canary", ...DRAINING],
+  },
+  rebalance: {
+    label: "Rebalance",
+    title: "Spread the replicas evenly",
+    command: "workload rebalance",
+    fields: ["workloads"],
+    positional: ["workloads"],
+    more: ["change_services", "deadline"],
   },
   "power-cycle": {
     label: "Power cycle",

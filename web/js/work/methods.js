@@ -26,6 +26,13 @@ export const job = {
 };
 
 /** @type {Method} */
+export const patchWithServices = {
+  preview: (_, values) => job.preview("patch", { ...values, with_services: true }),
+  start: (_, values, form) =>
+    send("POST", "jobs", jobRequest("patch", { ...values, with_services: true }), form.idempotencyKey),
+};
+
+/** @type {Method} */
 export const continuation = {
   preview: (kind, { job: id, ...body }) =>
     send("POST", `${jobPath(id)}/${kind}`, { ...body, dry_run: true, look: true }),

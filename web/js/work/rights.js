@@ -39,7 +39,8 @@ export function mayDo(kind, names) {
   const { me, nodes } = state.fleet;
   const right = ACTION_RIGHTS.find(([pattern]) => pattern.test(kind))?.[1];
   if (!inScope(names)) return false;
-  if (!right) return me.job_kinds.includes(kind) && (!me.scope || names.length > 0);
+  const jobKind = kind === "patch-services" ? "patch" : kind;
+  if (!right) return me.job_kinds.includes(jobKind) && (!me.scope || names.length > 0);
   if (me.scope && has("run-jobs") && CHOOSES_MACHINE.includes(kind)) return false;
   const isMember = (/** @type {string} */ name) =>
     nodes.some(node => node.name === name && node.status.applied);

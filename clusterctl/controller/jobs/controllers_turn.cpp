@@ -1,0 +1,25 @@
+#include "controller/jobs/controllers_turn.h"
+
+#include <algorithm>
+
+#include "fleet/placement_host.h"
+#include "job/own_reboot.h"
+
+namespace clusterctl::controller {
+
+std::string awaited_of_controllers(const Settings& settings, const fleet::Snapshot& fleet,
+                                   const plan::Stage& stage) {
+  if (!fleet.own_host.standbys || !job::orders_reboot(stage)) return "";
+  const fleet::Standbys standbys = fleet.own_host.standbys();
+  const bool own = job::reboots_own_machine(stage, fleet);
+  const bool of_standby = std::ranges::any_of(stage.nodes, [&](const std::string& id) {
+    const auto node = fleet.nodes.find(id);
+    return node != fleet.nodes.end() && runs_a_standby(standbys, node->second);
+  });
+  if ((own || of_standby) && standbys.spare < 1 && standbys.missing > 0)
+    return "the other controllers to be back";
+  return own && settings.step_down && settings.step_down() ? "another controller to take the lead"
+                                                           : "";
+}
+
+}  // namespace clusterctl::controller

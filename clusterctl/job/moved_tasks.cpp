@@ -1,0 +1,178 @@
+#include "job/moved_tasks.h"
+
+#include <algorithm>
+
+#include "base/strings.h"
+#include "job/survey.h"
+#include "plan/kinds.h"
+#include "plan/rebalance.h"
+
+namespace clusterctl::job {
+namespace {
+
+constexpr size_t kMostMovedServices = 2000;
+constexpr int kMostResumes = 20;
+
+bool ends_maintenance(const Job& job) {
+  return plan::kind_of(job.kind).maintenance == plan::MaintenanceAction::kExit;
+}
+
+// Returns the job that has taken the node into its maintenance, if that job is still kept.
+std::shared_ptr<const Job> start_of_maintenance(const Surroundings& surroundings,
+                                                const std::string& id) {
+  const auto fleet = surroundings.fleet();
+  const auto node = fleet->nodes.find(id);
+  if (node == fleet->nodes.end() || !node->second.status.maintenance) return nullptr;
+  return surroundings.current(node->second.status.maintenance->job);
+}
+
+const Json* report_of_drain(const Job& job, const std::string& id) {
+  for (const StageStatus& s : job.stages) {
+    const auto report = s.reports.find(id);
+    if (report != s.reports.end() && drains(s.def)) return &report->second;
+  }
+  return nullptr;
+}
+
+bool has_something_to_bring_back(const Json& report) {
+  return !report.value("awaits", Json()).empty() || !report.value("containers", Json()).empty();
+}
+
+// Returns true if the job or a later one is meant to put the drained nodes back into service.
+bool may_restart_nodes(const Job& job) {
+  const plan::Kind& kind = plan::kind_of(job.kind);
+  return !kind.sets && !kind.leaves && job.work.parts.empty();
+}
+
+Json departures(const Surroundings& surroundings, const Job& job, const StageStatus& stage) {
+  Json out = Json::object();
+  for (const std::string& id : stage.nodes) {
+    const auto earlier = ends_maintenance(job) ? start_of_maintenance(surroundings, id) : nullptr;
+    const Json* report = report_of_drain(earlier ? *earlier : job, id);
+    const NodeOutcome* n = job.outcome(id);
+    if (report && n) out[n->name] = *report;
+  }
+  return out;
+}
+
+// Collects the services that have left, and the nodes that are back.
+void add_moves(const Job& job, std::set<std::string>& services, std::set<std::string>& nodes) {
+  services.insert(job.moved.begin(), job.moved.end());
+  for (const NodeOutcome& n : job.nodes) {
+    if (n.begun && !has_failed(n)) nodes.insert(n.name);
+  }
+}
+
+std::optional<StageStatus> spreading_stage(const Context& context, const Job& job) {
+  const bool restored = std::ranges::any_of(job.stages, [](const StageStatus& s) {
+    return s.def.restores && !s.added_to_undo && !s.def.availability.empty() && !s.run.empty();
+  });
+  if (!job.reason.empty() || job.request.abrupt || !(restored || ends_maintenance(job)))
+    return std::nullopt;
+  std::set<std::string> services = job.moved, nodes;
+  bool change_services = job.request.change_services;
+  for (const NodeOutcome& n : job.nodes) {
+    if (has_failed(n) || n.state == OutcomeState::kUntouched || is_up_to_date(n)) continue;
+    nodes.insert(n.name);
+    const auto start =
+        ends_maintenance(job) ? start_of_maintenance(context.surroundings, n.node) : nullptr;
+    if (!start || start->request.abrupt) continue;
+    services.insert(start->moved.begin(), start->moved.end());
+    change_services = change_services || start->request.change_services;
+  }
+  auto earlier = context.surroundings.current(job.continuation.continues);
+  for (int i = 0; earlier && i < kMostResumes; ++i) {
+    add_moves(*earlier, services, nodes);
+    earlier = context.surroundings.current(earlier->continuation.continues);
+  }
+  if (services.empty() || nodes.empty()) return std::nullopt;
+  auto def = plan::rebalance_stage(*context.surroundings.fleet(), context.catalog);
+  if (!def) return std::nullopt;
+  StageStatus out;
+  out.def = std::move(*def);
+  out.def.optional = true;
+  out.def.vars.own = {{"clusterctl_workloads", services}, {"clusterctl_gaining", nodes}};
+  if (change_services) out.def.vars.own["clusterctl_change_services"] = true;
+  return out;
+}
+
+// A stage that restores the availability of a node takes back the changes of its drain too.
+bool may_have_left_changes(const Job& job) {
+  for (auto s = job.stages.rbegin(); s != job.stages.rend(); ++s) {
+    if (s->added_to_undo && (type_of(s->def).spreads || !s->def.availability.empty())) return false;
+    if (s->run.empty() || !moves_tasks(s->def)) continue;
+    return s->state == StageState::kInterrupted || s->state == StageState::kCancelled ||
+           (s->state == StageState::kFailed && type_of(s->def).spreads);
+  }
+  return false;
+}
+
+}  // namespace
+
+bool moves_tasks(const plan::Stage& stage) {
+  return (drains(stage) && stage.vars.drain_deadline != 0) || type_of(stage).spreads;
+}
+
+void record_moves(Job& job, StageStatus& stage, const ansible::RunResult& result) {
+  if (type_of(stage.def).spreads) {
+    for (const auto& [id, report] : stage.reports) add_task_warnings(job, report, "");
+    stage.reports.clear();
+  }
+  if (stage.def.availability.empty()) return;
+  record_drain_warnings(job, stage, result);
+  for (auto& [id, report] : stage.reports) {
+    for (std::string& name : get_strings(report, "moved").value_or(std::vector<std::string>())) {
+      if (job.moved.size() < kMostMovedServices) job.moved.insert(std::move(name));
+    }
+    report.erase("moved");
+  }
+  // A job's record is written at every step, so it keeps a report only until its node is back.
+  std::erase_if(stage.reports, [&](const auto& entry) {
+    return !drains(stage.def) || !has_something_to_bring_back(entry.second);
+  });
+  for (StageStatus& earlier : job.stages) {
+    if (!stage.def.restores || earlier.reports.empty() || !drains(earlier.def)) continue;
+    for (const std::string& id : stage.nodes) earlier.reports.erase(id);
+  }
+}
+
+Json variables_of_moves(const Surroundings& surroundings, const Job& job,
+                        const StageStatus& stage) {
+  Json out = Json::object();
+  if (job.request.abrupt && drains(stage.def)) out["clusterctl_abrupt"] = true;
+  if (job.request.change_services && (drains(stage.def) || type_of(stage.def).spreads))
+    out["clusterctl_change_services"] = true;
+  if (stage.def.availability.empty() || stage.added_to_undo || !may_restart_nodes(job)) return out;
+  const bool enters = plan::kind_of(job.kind).maintenance == plan::MaintenanceAction::kEnter;
+  if (!enters && !ends_maintenance(job)) out["clusterctl_job_returns"] = true;
+  if (drains(stage.def)) {
+    const auto fleet = surroundings.fleet();
+    for (const std::string& id : stage.nodes) {
+      const auto node = fleet->nodes.find(id);
+      if (node != fleet->nodes.end() && !job.request.cut_power &&
+          node->second.status.presence != fleet::Presence::kDisappeared)
+        out["clusterctl_returning"].push_back(node->second.name);
+    }
+  } else if (Json left = departures(surroundings, job, stage); !left.empty()) {
+    out["clusterctl_departures"] = std::move(left);
+  }
+  return out;
+}
+
+std::optional<StageStatus> closing_stage(const Context& context, const Job& job) {
+  if (!may_have_left_changes(job)) {
+    const auto spreads = [](const StageStatus& s) { return type_of(s.def).spreads; };
+    return std::ranges::any_of(job.stages, spreads) ? std::nullopt : spreading_stage(context, job);
+  }
+  auto def = plan::rebalance_stage(*context.surroundings.fleet(), context.catalog);
+  if (!def) return std::nullopt;
+  StageStatus out;
+  out.added_to_undo = true;
+  out.def = std::move(*def);
+  out.def.name = plan::stage_name::kUndoChanges;
+  out.def.optional = out.def.restores = true;
+  out.def.vars.own["clusterctl_only_undo"] = true;
+  return out;
+}
+
+}  // namespace clusterctl::job

@@ -1,0 +1,27 @@
+// Follows the tasks that a job's drains have moved: it tells the way back what ran on a node, and
+// spreads the services again at the end. Pure; any thread.
+#pragma once
+
+#include <optional>
+
+#include "ansible/events.h"
+#include "job/job.h"
+#include "job/surroundings.h"
+
+namespace clusterctl::job {
+
+// Returns true if the stage's run takes tasks away from their nodes a few at a time. The limits of
+// a service hold across jobs because only one such run goes on at a time.
+bool moves_tasks(const plan::Stage& stage);
+
+// Keeps what an ended stage has reported about tasks, and adds its warnings to the job.
+void record_moves(Job& job, StageStatus& stage, const ansible::RunResult& result);
+
+// Returns the variables that tell a run how to move tasks, and what to bring back.
+Json variables_of_moves(const Surroundings& surroundings, const Job& job, const StageStatus& stage);
+
+// Returns the stage that follows all others, if one is due. It takes back the changes of services
+// that a broken run may have left, or else spreads what the job has heaped up.
+std::optional<StageStatus> closing_stage(const Context& context, const Job& job);
+
+}  // namespace clusterctl::job

@@ -1,0 +1,108 @@
+// Takes a stepper from one batch to the next: it finishes one, and waits until the next may begin.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/pause.h"
+#include "job/backup_stages.h"
+#include "job/conditional.h"
+#include "job/locks.h"
+#include "job/next_batches.h"
+#include "job/rolling.h"
+#include "job/stepper.h"
+#include "job/verdict_gate.h"
+
+namespace clusterctl::job {
+namespace {
+
+// A batch of a patch may have nothing to do.
+bool has_work(const Job& job, int batch) {
+  return std::ranges::any_of(job.stages, [&](const StageStatus& s) {
+    const auto is_due = [&](const std::string& id) { return meets_condition(job, s.def, id); };
+    return s.def.batch == batch && !is_final(s.state) && std::ranges::any_of(s.def.nodes, is_due);
+  });
+}
+
+}  // namespace
+
+// Finishes ended batches. Returns nullopt if the next stage may begin.
+std::optional<Stepper::Next> Stepper::advance_batches(std::stop_token stop_token) {
+  auto done = finish_batches(job_, *c_.surroundings.fleet(), c_.catalog);
+  if (!done.empty() && !propose(std::move(done), "job.stage", outcome_counts(job_)))
+    return Next::kDetached;
+  const auto next =
+      std::ranges::find_if(job_.stages, [](const StageStatus& s) { return !is_final(s.state); });
+  if (next == job_.stages.end()) return std::nullopt;
+  if (auto stop = stop_before_backup(job_, *next); stop && !cancel_reaches(*next))
+    give_up(std::move(*stop));
+  if (is_final(next->state) || !next->run.empty()) return std::nullopt;
+  const bool opens = opens_batch(job_, *next);
+  if (!opens && (next->def.batch != 0 || next->undoes() || type_of(next->def).spreads))
+    return std::nullopt;
+  // A cancel or a pause comes first, so that the job does not fail at the gate instead.
+  if (cancel_reaches(*next) || (!next->undoes() && pause_wanted())) return std::nullopt;
+  return opens ? pass_batch_gate(*next, stop_token) : take_locks(0, stop_token);
+}
+
+std::optional<Stepper::Next> Stepper::pass_batch_gate(const StageStatus& first,
+                                                      std::stop_token stop_token) {
+  const int batch = first.def.batch;
+  if (!too_many_failures(job_)) {
+    if (ends_canaries(job_)) return pause(first, true);
+    if (!await_verdict(stop_token)) return Next::kDetached;
+    if (!job_.reason.empty()) return std::nullopt;
+    if (const auto waits = has_work(job_, batch) ? take_locks(batch, stop_token) : std::nullopt)
+      return waits;
+  }
+  const auto fleet = c_.surroundings.fleet();
+  if (auto stop = pass_gate(job_, first, *fleet, c_.catalog, c_.surroundings.waiting_drains())) {
+    const std::string other = stop->reason == "budget" && holds_only_batches(job_)
+                                  ? c_.surroundings.other_job_with_workers(job_.id)
+                                  : "";
+    if (!other.empty()) return wait_for("job " + other + " to bring its workers back", stop_token);
+    give_up(std::move(*stop));
+    return std::nullopt;
+  }
+  if (!has_work(job_, batch) || !drop_outdated_batches(job_, batch, *fleet, c_.catalog))
+    return std::nullopt;
+  return Next::kContinue;
+}
+
+// Returns nullopt once the job holds the nodes of the batch. Batch 0 needs all of its nodes.
+std::optional<Stepper::Next> Stepper::take_locks(int batch, std::stop_token stop) {
+  if (!holds_only_batches(job_) || job_.held_batch == batch) return std::nullopt;
+  Proposal held{job_, {}, "", ""};
+  held.job.held_batch = batch;
+  held.takes_locks = true;
+  const auto done = store(held);
+  if (!done) {
+    return done.error().reason == "busy" ? wait_for(done.error().message, stop) : Next::kDetached;
+  }
+  job_.held_batch = batch;
+  return std::nullopt;
+}
+
+// Says once what the job waits for, and lets a moment pass.
+Stepper::Next Stepper::wait_for(const std::string& what, std::stop_token stop) {
+  c_.surroundings.rest(job_.id);
+  if (std::exchange(awaited_, what) != what && !propose({}, "job.stage", "waiting for " + what))
+    return Next::kDetached;
+  return pause_for(std::chrono::milliseconds(250), stop) ? Next::kContinue : Next::kDetached;
+}
+
+// Waits for the cluster to be as well as it was, and gives up otherwise. Returns false on `stop`.
+bool Stepper::await_verdict(std::stop_token stop) {
+  constexpr std::chrono::milliseconds kRound(250);
+  for (auto left = c_.defaults.verdict_patience; job_.troubles_before; left -= kRound) {
+    const auto troubles = new_troubles(job_, c_.surroundings.troubles());
+    if (troubles.empty() || cancel_wanted()) break;
+    if (left < kRound) {
+      give_up(stop_for_troubles(job_, troubles));
+      break;
+    }
+    if (!pause_for(kRound, stop)) return false;
+  }
+  return true;
+}
+
+}  // namespace clusterctl::job
