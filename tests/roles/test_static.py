@@ -15,6 +15,8 @@ DOORS = ("check", "main", "upgrade", "verify", "cleanup", "forget")
 ROLES = sorted(path for path in (TOP / "roles").iterdir() if path.is_dir())
 PLAYBOOKS = sorted(path.stem for path in (TOP / "playbooks").glob("*.yml") if path.stem not in ("catalog", "hints"))
 FORBIDDEN = {"serial", "run_once", "throttle", "tags", "import_role", "ansible.builtin.import_role"}
+# The tasks of all drained hosts count towards the same limits, so one call has to move them all.
+RUNS_ONCE = TOP / "roles/swarm/tasks/move_once.yml"
 
 
 def read(path):
@@ -109,7 +111,7 @@ def test_plays_follow_the_contract(name):
 @pytest.mark.parametrize("path", task_files(), ids=lambda p: str(p.relative_to(TOP)))
 def test_forbidden_words(path):
     for mapping in mappings(read(path)):
-        assert not FORBIDDEN & set(map(str, mapping)), path
+        assert FORBIDDEN & set(map(str, mapping)) <= ({"run_once"} if path == RUNS_ONCE else set()), path
         # With an extension the arguments are not validated, and nobody says so.
         assert not str(mapping.get("tasks_from", "")).endswith((".yml", ".yaml"))
         for name in ("ansible.builtin.shell", "shell", "ansible.builtin.raw", "raw", "ansible.builtin.service", "service"):
@@ -127,12 +129,19 @@ def test_nothing_relies_on_the_https_of_ansible():
     assert not [path for folder in ("roles", "playbooks") for path in (TOP / folder).rglob("*.py") if "module_utils.urls" in path.read_text()]
 
 
-def always_names_a_host(task):
+def variables_beside(path):
+    """Returns the variables of the role that has this task file."""
+    own = path.parents[1] / "vars" / "main.yml"
+    return read(own) if own.exists() else {}
+
+
+def always_names_a_host(task, variables):
     """Newer releases of ansible-core fail on an empty delegate_to even when the task is skipped."""
     target = str(task["delegate_to"])
+    target = variables.get(target[3:-3], target)
     loop_variable = (task.get("loop_control") or {}).get("loop_var", "item")
     return ("{{" not in target or target.endswith(" or inventory_hostname }}")
-            or ("loop" in task and target == "{{ %s }}" % loop_variable))
+            or ("loop" in task and target in ("{{ %s }}" % loop_variable, "{{ %s.host }}" % loop_variable)))
 
 
 @pytest.mark.parametrize("task, fine", [
@@ -142,15 +151,18 @@ def always_names_a_host(task):
     ({"delegate_to": "{{ other }}", "loop": [], "loop_control": {"loop_var": "other"}}, True),
     ({"delegate_to": "{{ peer or inventory_hostname }}"}, True),
     ({"delegate_to": "localhost"}, True),
+    ({"delegate_to": "{{ item.host }}", "loop": []}, True),
+    ({"delegate_to": "{{ peer_or_self }}"}, True),
+    ({"delegate_to": "{{ only_peer }}"}, False),
 ])
 def test_an_empty_delegate_is_found(task, fine):
-    assert always_names_a_host(task) is fine
+    assert always_names_a_host(task, {"peer_or_self": "{{ peer or inventory_hostname }}", "only_peer": "{{ peer }}"}) is fine
 
 
 def test_every_delegate_is_a_host_name():
     delegated = [(path, task) for path in task_files() for task in mappings(read(path)) if "delegate_to" in task]
     assert delegated
-    assert [(str(path), task["name"]) for path, task in delegated if not always_names_a_host(task)] == []
+    assert [(str(path), task["name"]) for path, task in delegated if not always_names_a_host(task, variables_beside(path))] == []
 
 
 def test_every_variable_that_names_a_file_of_the_control_host_is_guarded():

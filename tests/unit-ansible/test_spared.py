@@ -160,14 +160,15 @@ def test_the_next_run_starts_the_containers_that_a_killed_run_has_stopped(runnin
     running.listed.clear()
     for _run in range(2):
         docker_restart.Containers().finish(restarted=False)
-    assert running.changed() == ["/containers/c1/start"]
+    assert running.changed() == ["/containers/c1/start", "/containers/c2/start"]
 
 
 @pytest.mark.parametrize("state, verbs", [("running", ["start"]), ("paused", ["start", "pause"]), ("exited", ["stop"])])
-def test_a_container_gets_its_state_back_after_a_restart(running, state, verbs):
+def test_each_container_of_no_service_gets_its_state_back_after_a_restart(running, state, verbs):
     running.listed[0]["State"] = state
+    running.listed.append({"Id": "c3", "Names": ["/web.1"], "Labels": {"com.docker.swarm.task.id": "t1"}})
     docker_restart.Containers().finish(restarted=True)
-    assert running.changed() == ["/containers/c1/" + verb for verb in verbs]
+    assert running.changed() == ["/containers/c1/" + verb for verb in verbs] + ["/containers/c2/start"]
 
 
 def test_a_commission_does_not_restart_an_engine_that_would_delete_a_container(running, monkeypatch):
