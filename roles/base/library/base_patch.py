@@ -13,6 +13,7 @@ options:
   family: {description: Family of the operating system., type: str, required: true, choices: [Debian, RedHat]}
   held: {description: Packages that stay as they are., type: list, elements: str, default: []}
   versioned: {description: The packages that give each service its version. They are held too., type: dict, default: {}}
+  chosen: {description: "The packages of those services, as C(NAME=VERSION) where the operator has chosen one.", type: list, elements: str, default: []}
   services: {description: Held packages whose fixes this patch installs during a reboot., type: list, elements: str, default: []}
   excluded: {description: Held packages that belong to no service., type: list, elements: str, default: []}
   refresh: {description: Read the package lists anew before C(verify)., type: bool, default: false}
@@ -34,24 +35,39 @@ from ansible.module_utils.base_unfinished import check_room_for_kernel
 from ansible.module_utils.base_updates import (NEEDS_REBOOT, AptUpdates, DnfUpdates, Update, ask_for_reboot, first_of, left_out_warnings, reboot_reason, summary,
                                                upstream_version, warnings)
 from ansible.module_utils.basic import AnsibleModule
+from ansible.module_utils.clusterctl_offered import version_matches
 from ansible.module_utils.clusterctl_problem import Problem, in_words
 
 Result = Dict[str, Any]
 
 
+def needs_upgrade(update: Update, installed: Dict[str, str], params: Result) -> bool:
+    """A new version of a service is left to its upgrade, which makes a backup and can go back. So is one that the operator's choice rules out."""
+    if not any(update.name in names for names in params["versioned"].values()):
+        return False
+    chosen = [version for name, _sign, version in (spec.partition("=") for spec in params["chosen"]) if version and name.rstrip("?") == update.name]
+    return upstream_version(update.version) != upstream_version(installed[update.name]) or not all(version_matches(update.version, one) for one in chosen)
+
+
 def fixes_of_services(manager: Any, params: Result) -> List[Update]:
-    """A new version of a service is left to its upgrade, which makes a backup and can go back."""
+    """Returns only those that can be installed while the other held packages stay as they are."""
     if not params["services"]:
         return []
-    versioned, installed = set().union(*params["versioned"].values()), manager.installed()
-    return [update for update in manager.everything() if update.name in params["services"] and update.name in installed
-            and (update.name not in versioned or upstream_version(update.version) == upstream_version(installed[update.name]))]
+    installed = manager.installed()
+    fixes = [update for update in manager.everything() if update.name in params["services"] and not needs_upgrade(update, installed, params)]
+    possible = {update.name for update in manager.pending([update.name for update in fixes])} if fixes else set()
+    return [update for update in fixes if update.name in possible]
 
 
 def left_out(manager: Any, params: Result, pending: List[Update], on_hold: List[str]) -> List[Dict[str, str]]:
-    left = [update for update in manager.everything() if update.name not in {one.name for one in pending} | set(on_hold) | set(params["excluded"])]
-    fixable = fixes_of_services(manager, dict(params, services=manager.held)) if any(update.name in manager.held for update in left) else []
-    return left_out_warnings(left, manager.held, fixable)
+    known = {update.name for update in pending} | set(on_hold) | set(params["excluded"])
+    left = [update for update in manager.everything() if update.security and update.name not in known]
+    fixes, upgrades = [], []
+    if any(update.name in manager.held for update in left):
+        installed, fixable = manager.installed(), fixes_of_services(manager, dict(params, services=manager.held - set(params["excluded"])))
+        fixes = [update.name for update in left if update in fixable]
+        upgrades = [update.name for update in left if needs_upgrade(update, installed, params)]
+    return left_out_warnings(fixes, upgrades, [update.name for update in left if update.name not in fixes + upgrades])
 
 
 def survey(manager: Any, params: Result) -> Result:
@@ -60,6 +76,10 @@ def survey(manager: Any, params: Result) -> Result:
         pending = manager.pending() + fixes
         remarks = ["the patch finishes the installation of %s." % first_of(unfinished)] if unfinished else []
         remarks += ["%s; %s." % (one["message"], one["hint"]) for one in left_out(manager, params, pending, on_hold)]
+    try:
+        check_room_for_kernel([update.name for update in pending])
+    except Problem as problem:
+        remarks.append("the patch will fail: %s." % problem)
     found = summary(pending)
     return {"updates": dict(found, needs_reboot=found["needs_reboot"] or bool(fixes), on_hold=on_hold[:500], fresh=fresh, remarks=remarks)}
 
@@ -92,7 +112,7 @@ def install(manager: Any, params: Result) -> Result:
     names = [update.name for update in manager.pending()]
     check_room_for_kernel(names)
     # This comes first, so that the reboot is not forgotten if the run breaks off.
-    ask_for_reboot([name for name in finished + names if NEEDS_REBOOT.fullmatch(name)])
+    ask_for_reboot([name for name in names if NEEDS_REBOOT.fullmatch(name)])
     manager.install()
     report = {"v": 1, "count": len(names), "needs_reboot": bool(reboot_reason() or fixes_of_services(manager, params))}
     return {"changed": bool(finished or names), "msg": "updated " + (", ".join(finished + names) or "nothing"), "report": report}
@@ -113,6 +133,7 @@ def main() -> None:
         "family": {"type": "str", "required": True, "choices": ["Debian", "RedHat"]},
         "held": {"type": "list", "elements": "str", "default": []},
         "versioned": {"type": "dict", "default": {}},
+        "chosen": {"type": "list", "elements": "str", "default": []},
         "services": {"type": "list", "elements": "str", "default": []},
         "excluded": {"type": "list", "elements": "str", "default": []},
         "refresh": {"type": "bool", "default": False},

@@ -76,7 +76,8 @@ def main():
         module.exit_json(changed=False, boot_id=now, ordered=False)
     program = await_package_manager(module.params["lock_wait"])
     if program:
-        module.fail_json(msg="the node was not rebooted: %s is still changing packages after %d s" % (program, module.params["lock_wait"]))
+        module.fail_json(msg="the node was not rebooted: %s is still changing packages after %d s; repeat the reboot when it has ended"
+                             % (program, module.params["lock_wait"]))
     refuse_loss_of_engine(module)
     try:
         write_note(NOTE, {"order": order, "boot_id": now}, durable=True)

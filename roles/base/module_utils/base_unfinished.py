@@ -15,6 +15,7 @@ from ansible.module_utils.clusterctl_problem import Problem
 
 LOCKS = ("/var/lib/dpkg/lock-frontend", "/var/lib/dpkg/lock", "/var/lib/rpm/.rpm.lock")
 KERNEL = re.compile(r"linux-image-\d.*|kernel(-core|-uek)?")
+JOURNAL = "/var/lib/dpkg/updates"
 BOOT = "/boot"
 FLOCK = "hhqqi"  # struct flock: type, whence, start, length and process
 
@@ -44,9 +45,13 @@ def await_package_manager(seconds: float) -> str:
 
 
 def unfinished_packages(module: Any) -> List[str]:
-    """Returns the packages that dpkg has only unpacked or half configured, unless it is still at work on them."""
+    """Returns the packages that dpkg has only unpacked or half configured, unless it is still at work on them.
+
+    If dpkg was killed between two packages, only its journal shows that. apt then refuses all work as well.
+    """
     out = module.run_command(["dpkg-query", "-W", "-f", "${Package}\t${db:Status-Abbrev}\n"])[1]
-    names = sorted(set(re.findall(r"^(\S+)\t(?:.[HUFWt]|..R)", out, re.M)))
+    journal = "\n".join(read_text(path) for path in glob.glob(JOURNAL + "/[0-9]*"))
+    names = sorted(set(re.findall(r"^(\S+)\t(?:.[HUFWt]|..R)", out, re.M) or re.findall(r"^Package: (\S+)", journal, re.M)))
     return [] if names and program_at_work() else names
 
 
@@ -58,6 +63,6 @@ def check_room_for_kernel(updates: Sequence[str]) -> None:
     sizes = [[os.path.getsize(path) for path in glob.glob("%s/*%s*" % (BOOT, glob.escape(release))) if os.path.isfile(path)] for release in releases]
     needed, free = max((sum(one) + max(one) for one in sizes if one), default=0), shutil.disk_usage(BOOT).free
     if free < needed:
-        old = ", ".join(sorted(set(releases) - {os.uname().release})) or "none"
-        raise Problem("%s has %d MB free, and the new kernel needs about %d MB; remove kernels that do not run (%s) with the package manager"
-                      % (BOOT, free >> 20, needed >> 20, old))
+        old = ", ".join(sorted(set(releases) - {os.uname().release}))
+        cure = "remove kernels that do not run (%s) with the package manager" % old if old else "make room there"
+        raise Problem("%s has %d MB free, and the new kernel needs about %d MB; %s" % (BOOT, free >> 20, needed >> 20, cure))

@@ -22,6 +22,8 @@ REBOOT_REQUIRED = "/run/reboot-required"
 # A running system goes on with the old version of these packages.
 NEEDS_REBOOT = re.compile(r"linux-image-.*|kernel(-core|-uek)?|libc6|glibc|dbus(-broker|-daemon)?|(intel|amd64)-microcode|microcode_ctl")
 OLD_LISTS_DAYS = 7
+UPGRADE = ("upgrade", "--with-new-pkgs")
+IGNORE_HOLDS = ("--ignore-hold", "--allow-change-held-packages")
 KEEP_SETTINGS = ("-o", "Dpkg::Options::=--force-confdef", "-o", "Dpkg::Options::=--force-confold")
 
 
@@ -73,14 +75,14 @@ class AptUpdates:
         self.all_updates: Optional[List[Update]] = None
 
     @contextlib.contextmanager
-    def upgrade_command(self, freed: Sequence[str] = ()) -> Iterator[List[str]]:
-        """Pins the held packages for this command alone, so that an interrupted run leaves no hold behind."""
+    def pinned(self, freed: Sequence[str] = ()) -> Iterator[List[str]]:
+        """Yields options that pin the held packages for one command, so that an interrupted run leaves no hold behind."""
         held = self.held - set(freed)
         pins = ["Package: %s\nPin: version %s\nPin-Priority: 1001\n\n" % pair for pair in sorted(self.installed().items()) if pair[0] in held]
         with tempfile.NamedTemporaryFile("w", prefix="clusterctl-pins-") as preferences:
             preferences.write("".join(pins) + read_text("/etc/apt/preferences"))
             preferences.flush()
-            yield ["upgrade", "--with-new-pkgs", "--no-install-recommends", "-o", "Dir::Etc::Preferences=" + preferences.name] + self.lists
+            yield ["--no-install-recommends", "-o", "Dir::Etc::Preferences=" + preferences.name] + self.lists
 
     def installed(self) -> Dict[str, str]:
         return dict(self.apt.installed(unfinished=True))
@@ -88,15 +90,15 @@ class AptUpdates:
     def unfinished(self) -> List[str]:
         return list(unfinished_packages(self.module))
 
-    def pending(self, *options: str) -> List[Update]:
-        with self.upgrade_command() as command:
-            return self.simulate(*command, *options)
+    def pending(self, freed: Sequence[str] = (), options: Sequence[str] = ()) -> List[Update]:
+        with self.pinned(freed) as pins:
+            return self.simulate(*UPGRADE, *pins, *options)
 
     def everything(self) -> List[Update]:
-        """Returns the updates of installed packages that apt would make if it could remove packages and nothing was pinned."""
+        """Returns the updates of installed packages that apt would make if it could remove packages and nothing was pinned or on hold."""
         if self.all_updates is None:
-            installed = self.installed()
-            self.all_updates = [update for update in self.simulate("dist-upgrade", "--no-install-recommends", *self.lists) if update.name in installed]
+            installed, found = self.installed(), self.simulate("dist-upgrade", "--no-install-recommends", *IGNORE_HOLDS, *self.lists)
+            self.all_updates = [update for update in found if update.name in installed]
         return self.all_updates
 
     def simulate(self, *command: str) -> List[Update]:
@@ -104,14 +106,14 @@ class AptUpdates:
         if code != 0 and self.unfinished():  # apt may refuse all work until those are finished.
             return []
         if code != 0:
-            raise Problem("apt-get upgrade: " + apt_errors(out + error))
+            raise Problem("apt-get %s: %s" % (command[0], apt_errors(out + error)))
         rows = re.findall(r"^Inst ([^\s:]+)\S* (?:\[\S*\] )?\((\S+) ([^)]*)\)", out, re.M)
         return sorted({Update(name, version, "security" in origin.lower()) for name, version, origin in rows})
 
     def on_hold(self) -> List[str]:
         """Returns the packages that would get an update if `apt-mark hold` did not keep them back."""
         marked = {name.partition(":")[0] for name in self.module.run_command(["apt-mark", "showhold"])[1].split()} - self.held
-        return sorted(marked & {update.name for update in self.pending("--ignore-hold", "--allow-change-held-packages")}) if marked else []
+        return sorted(marked & {update.name for update in self.pending(options=IGNORE_HOLDS)}) if marked else []
 
     @contextlib.contextmanager
     def newest_lists(self) -> Iterator[bool]:
@@ -137,28 +139,38 @@ class AptUpdates:
         return dict(all_versions(self.module, names, self.lists))
 
     def fetch(self, freed: Sequence[str] = ()) -> None:
-        with self.upgrade_command(freed) as command:
-            self.apt.apt(*command, "--download-only")
+        """After an interrupted installation apt refuses even a download. The installation then fetches what it needs."""
+        if not self.unfinished():
+            with self.pinned(freed) as pins:
+                self.apt.apt(*UPGRADE, *pins, "--download-only")
 
     def finish(self) -> List[str]:
         """Finishes what an interrupted or failed installation has left, and returns those packages."""
         self.apt.wait_until_free()
         names = self.unfinished()
-        if not names and not os.listdir("/var/lib/dpkg/updates"):
+        if not names:
             return []
+        # The node is not drained, so no service of the cluster may restart. The reboot starts its new program.
+        ours = self.held.intersection(names)
+        ask_for_reboot([name for name in names if name in ours or NEEDS_REBOOT.fullmatch(name)])
+        with self.apt.services_held_back() if ours else contextlib.suppress():
+            self.configure()
+        return names
+
+    def configure(self) -> None:
         command = ["sh", "-c", "dpkg --force-confdef --force-confold --configure --pending 2>&1"]
         code, out, _error = self.module.run_command(command, environ_update=self.apt.environment)
         # A newer version may mend a script that fails, and apt fetches what a half-installed package lacks.
         if code != 0 and set(self.unfinished()) - {update.name for update in self.pending()} and "dependency problems" not in out:
             raise Problem("dpkg cannot finish the installation of %s: %s" % (first_of(self.unfinished()), dpkg_errors(out)))
         if self.unfinished() and not self.pending():
-            self.apt.apt("install", "--fix-broken", "--no-remove", *KEEP_SETTINGS)
-        return names
+            with self.pinned() as pins:
+                self.apt.apt("install", "--fix-broken", "--no-remove", *pins, *KEEP_SETTINGS)
 
     def install(self, freed: Sequence[str] = ()) -> None:
         """The services of the `freed` packages are not restarted."""
-        with self.upgrade_command(freed) as command, (self.apt.services_held_back() if freed else contextlib.suppress()):
-            self.apt.apt(*command, *KEEP_SETTINGS)
+        with self.pinned(freed) as pins, (self.apt.services_held_back() if freed else contextlib.suppress()):
+            self.apt.apt(*UPGRADE, *pins, *KEEP_SETTINGS)
         if self.unfinished():
             raise Problem("the installation of %s is not finished; dpkg --audit on the node says more" % first_of(self.unfinished()))
 
@@ -181,8 +193,8 @@ class DnfUpdates:
 
     finish = unfinished
 
-    def pending(self) -> List[Update]:
-        return self.simulate(*self.command())
+    def pending(self, freed: Sequence[str] = ()) -> List[Update]:
+        return self.simulate(*self.command(freed))
 
     def everything(self) -> List[Update]:
         """Returns only the updates of held packages, because dnf keeps nothing else back."""
@@ -238,11 +250,8 @@ def first_of(names: Sequence[str]) -> str:
     return ", ".join(names[:5]) + (" and %d more" % (len(names) - 5) if len(names) > 5 else "")
 
 
-def left_out_warnings(left: List[Update], held: Set[str], fixable: List[Update]) -> List[Dict[str, str]]:
-    """`left` has the updates that a plain patch does not install. A patch with the services installs those in `fixable`."""
-    fixes = [update.name for update in left if update.security and update in fixable]
-    upgrades = [update.name for update in left if update.security and update.name in held and update not in fixable]
-    kept_back = [update.name for update in left if update.security and update.name not in held]
+def left_out_warnings(fixes: List[str], upgrades: List[str], kept_back: List[str]) -> List[Dict[str, str]]:
+    """Names the security updates that a plain patch does not install, by what would install them."""
     found = []
     if fixes or upgrades:
         hints = ["clusterctl node patch --with-services installs " + first_of(fixes)] if fixes else []
@@ -250,7 +259,8 @@ def left_out_warnings(left: List[Update], held: Set[str], fixable: List[Update])
         found.append({"code": "service_updates", "message": "there are security updates for " + first_of(fixes + upgrades), "hint": "; ".join(hints)})
     if kept_back:
         found.append({"code": "security_kept_back", "message": "apt keeps back the security updates of " + first_of(kept_back),
-                      "hint": "they need a removal or a newer version of a service; apt-get --simulate full-upgrade on the node says which"})
+                      "hint": "they need a removal, the end of a hold or a newer version of a service; "
+                              "apt-get --simulate --ignore-hold full-upgrade on the node says which"})
     return found
 
 

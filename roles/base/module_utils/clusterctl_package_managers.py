@@ -111,7 +111,7 @@ class Apt:
         command = ["apt-get", quiet, "-y", "-o", "Acquire::Retries=%d" % self.module.params["retries"], *arguments, *APT_OPTIONS]
         code, out, error = run_when_free(self.module, command, self.module.params["lock_wait"], environ_update=self.environment)
         if code != 0:
-            scripts = dpkg_errors(out) + "; " if "dpkg: error processing" in out else ""
+            scripts = dpkg_errors(out + error) + "; " if "dpkg: error processing" in out + error else ""
             raise Problem("apt-get %s: %s%s" % (arguments[0], scripts, apt_errors(out + error)))
 
     def wait_until_free(self) -> None:

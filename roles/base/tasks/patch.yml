@@ -5,6 +5,7 @@
     family: "{{ clusterctl_node.family }}"
     held: "{{ base_held_packages }}"
     versioned: "{{ base_versioned }}"
+    chosen: "{{ base_chosen_packages }}"
     services: "{{ base_patched_services }}"
     lock_wait: "{{ base_lock_wait }}"
   register: base_patched

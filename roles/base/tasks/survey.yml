@@ -34,6 +34,7 @@
     family: "{{ clusterctl_node.family }}"
     held: "{{ base_held_packages }}"
     versioned: "{{ base_versioned }}"
+    chosen: "{{ base_chosen_packages }}"
     excluded: "{{ base_patch_exclude }}"
     services: "{{ base_patched_services }}"
     lock_wait: "{{ base_lock_wait }}"

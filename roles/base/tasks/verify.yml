@@ -16,6 +16,7 @@
     family: "{{ clusterctl_node.family }}"
     held: "{{ base_held_packages }}"
     versioned: "{{ base_versioned }}"
+    chosen: "{{ base_chosen_packages }}"
     excluded: "{{ base_patch_exclude }}"
     lock_wait: "{{ base_lock_wait }}"
     refresh: "{{ base_refresh_package_lists | bool and not clusterctl_looking | default(false) }}"
