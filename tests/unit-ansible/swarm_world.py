@@ -1,0 +1,201 @@
+"""A small swarm in memory, with a clock of its own. It follows the rules of swarmkit that moving tasks relies on; the lab tries the real one."""
+
+import collections
+import copy
+import json
+import time
+
+from ansible.module_utils.clusterctl_engine import EngineError
+from ansible.module_utils.clusterctl_placement import at, satisfies
+from ansible.module_utils.swarm_service import idle_nodes, services_of
+
+START_SECONDS = 5
+
+
+def definition(name="web", replicas=2, labels=None, update=None, **template):
+    """Without `replicas` the service is global."""
+    spec = {"Name": name, "Labels": labels or {}, "Mode": {"Replicated": {"Replicas": replicas}} if replicas else {"Global": {}},
+            "TaskTemplate": {"ContainerSpec": {"Image": "v1"}, **template}}
+    return dict(spec, UpdateConfig=update) if update else spec
+
+
+class Killed(Exception):
+    """The run breaks off here."""
+
+
+class Clock:
+    """Stands for the module `time`. While a run sleeps, the swarm acts."""
+
+    strptime = staticmethod(time.strptime)
+
+    def __init__(self, swarm):
+        self.swarm, self.now, self.events = swarm, 1_800_000_000.0, []
+
+    def time(self):
+        return self.now
+
+    def stamp(self):
+        return time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(self.now)) + ".%dZ" % (self.now % 1 * 10)
+
+    def after(self, seconds, event):
+        self.events.append((self.now + seconds, event))
+
+    def sleep(self, seconds):
+        self.now += seconds
+        due, self.events = [event for when, event in self.events if when <= self.now], [pair for pair in self.events if pair[0] > self.now]
+        for event in due:
+            event()
+        self.swarm.act()
+
+
+class Swarm:
+    """`running` has the numbers of healthy tasks that each service has had, and `started` those of its tasks that were starting or healthy."""
+
+    def __init__(self, *nodes):
+        self.nodes = {name: {"ID": name, "Version": {"Index": 1}, "Description": {"Hostname": name}, "Status": {"State": "ready"},
+                             "Spec": {"Availability": "active", "Labels": {}}} for name in nodes}
+        self.services, self.tasks, self.clock = {}, [], Clock(self)
+        self.running, self.started = collections.defaultdict(set), collections.defaultdict(set)
+        self.posts_until_killed = None
+
+    # ---- what tests do and ask ----------------------------------------------------------------
+
+    def create(self, spec, places, previous=None):
+        """`places` names the node of each task. `previous` is the image of an earlier deploy."""
+        service = self.services[spec["Name"]] = {"ID": spec["Name"], "Version": {"Index": 1}, "Spec": copy.deepcopy(spec)}
+        if previous:
+            service["PreviousSpec"] = dict(spec, TaskTemplate=dict(spec["TaskTemplate"], ContainerSpec={"Image": previous}))
+        for slot, node in enumerate(places.split(), 1):
+            self.add_task(service, slot if "Replicated" in spec["Mode"] else 0, node, "running")
+        return self.workload(spec["Name"])
+
+    def deploy(self, spec):
+        service = self.services[spec["Name"]]
+        service.update(PreviousSpec=service["Spec"], Spec=copy.deepcopy(spec), Version={"Index": service["Version"]["Index"] + 1}, UpdateStatus={})
+
+    def stop(self, task_id, error="task: non-zero exit (143)"):
+        task, = (one for one in self.tasks if one["ID"] == task_id)
+        self.end(task, "failed", error)
+        self.add_task(self.services[task["ServiceID"]], task["Slot"])
+        self.count()
+
+    def workloads(self):
+        return services_of(self.get("/services"), self.get("/tasks"), idle_nodes(self.get("/nodes")))
+
+    def workload(self, name):
+        return next(one for one in self.workloads() if one.name == name)
+
+    def places(self, name):
+        return " ".join(sorted(task["NodeID"] for task in self.wanted(name) if task["Status"]["State"] == "running"))
+
+    def settle(self):
+        for _second in range(60):
+            self.clock.sleep(1)
+
+    # ---- the engine's API ---------------------------------------------------------------------
+
+    @staticmethod
+    def version():
+        return {"ApiVersion": "1.41"}
+
+    def get(self, path, query=None, **_options):
+        kind, _slash, key = path[1:].partition("/")
+        if key:
+            if key not in getattr(self, kind):
+                raise EngineError("not found", 404)
+            return copy.deepcopy(getattr(self, kind)[key])
+        values = {"id": lambda one: [one["ID"]], "node": lambda one: [one["NodeID"]], "service": lambda one: [one["ServiceID"]],
+                  "label": lambda one: one["Spec"]["Labels"]}
+        filters = json.loads((query or {}).get("filters", "{}"))
+        listed = self.tasks if kind == "tasks" else getattr(self, kind).values()
+        return json.loads(json.dumps([one for one in listed if all(set(values[name](one)) & set(wanted) for name, wanted in filters.items())]))
+
+    def post(self, path, body, query):
+        kind, key, _verb = path[1:].split("/")
+        if query["version"] != self.get(f"/{kind}/{key}")["Version"]["Index"]:
+            raise EngineError("update out of sequence", 500)
+        if kind == "services":
+            self.deploy(body)
+        else:
+            self.nodes[key]["Spec"] = body
+        self.act()
+        if self.posts_until_killed is not None:
+            self.posts_until_killed -= 1
+            if self.posts_until_killed == 0:
+                raise Killed()
+
+    # ---- orchestrator and scheduler -----------------------------------------------------------
+
+    def wanted(self, name):
+        return [task for task in self.tasks if task["ServiceID"] == name and task["DesiredState"] == "running"]
+
+    def add_task(self, service, slot, node="", state="pending"):
+        self.tasks.append({"ID": "t%03d" % len(self.tasks), "ServiceID": service["ID"], "Slot": slot, "NodeID": node, "DesiredState": "running",
+                           "Spec": copy.deepcopy(service["Spec"]["TaskTemplate"]), "Status": {"State": state},
+                           "CreatedAt": self.clock.stamp(), "UpdatedAt": self.clock.stamp()})
+
+    def end(self, task, state="shutdown", error="", desired="shutdown"):
+        task.update(DesiredState=desired, Status={"State": state, "Err": error}, UpdatedAt=self.clock.stamp())
+
+    def fits(self, template, node):
+        return all(satisfies(self.nodes[node], one) for one in at(template, "Placement.Constraints") or [])
+
+    def act(self):
+        for service in self.services.values():
+            for task in self.wanted(service["ID"]):
+                if task["NodeID"] and self.nodes[task["NodeID"]]["Spec"]["Availability"] == "drain":
+                    self.end(task)
+                    if task["Slot"]:
+                        self.add_task(service, task["Slot"])
+            if "Replicated" in service["Spec"]["Mode"]:
+                self.scale(service)
+                self.update(service)
+            for task in self.wanted(service["ID"]):
+                self.advance(task)
+        self.count()
+
+    def count(self):
+        for name in self.services:
+            self.running[name].add(len(self.places(name).split()))
+            self.started[name].add(len(self.wanted(name)))
+
+    def scale(self, service):
+        while True:
+            tasks = self.wanted(service["ID"])
+            slots, replicas = {task["Slot"] for task in tasks}, service["Spec"]["Mode"]["Replicated"]["Replicas"]
+            if len(slots) == replicas:
+                return
+            if len(slots) < replicas:
+                self.add_task(service, min(set(range(1, replicas + 1)) - slots))
+                continue
+            counts = collections.Counter(task["NodeID"] for task in tasks)
+            self.end(max(tasks, key=lambda task, counts=counts: (task["Status"]["State"] != "running", counts[task["NodeID"]])), desired="remove")
+
+    def update(self, service):
+        """A task whose node fits a new placement stays."""
+        template, config = service["Spec"]["TaskTemplate"], service["Spec"].get("UpdateConfig") or {"Parallelism": 1}
+        slots = collections.defaultdict(list)
+        for task in self.wanted(service["ID"]):
+            slots[task["Slot"]].append(task)
+        for tasks in (tasks for tasks in slots.values() if len(tasks) == 2 and tasks[1]["Status"]["State"] == "running"):
+            self.end(tasks.pop(0))
+        outdated = [task for task, *newer in slots.values() if not newer and task["Spec"] != template and
+                    (task["Spec"]["ContainerSpec"] != template["ContainerSpec"] or not task["NodeID"] or not self.fits(template, task["NodeID"]))]
+        busy = sum(tasks[-1]["Status"]["State"] != "running" and tasks[-1].get("ByUpdate") == service["Version"]["Index"] for tasks in slots.values())
+        for task in outdated[:(config["Parallelism"] or len(slots)) - busy]:
+            if config.get("Order") != "start-first" or task["Status"]["State"] != "running":
+                self.end(task)
+            self.add_task(service, task["Slot"])
+            self.tasks[-1]["ByUpdate"] = service["Version"]["Index"]
+        if outdated or busy or service.get("UpdateStatus"):
+            service["UpdateStatus"] = {"State": "updating" if outdated or busy else "completed"}
+
+    def advance(self, task):
+        if not task["NodeID"]:
+            own = collections.Counter(one["NodeID"] for one in self.wanted(task["ServiceID"]))
+            total = collections.Counter(one["NodeID"] for one in self.tasks if one["DesiredState"] == "running")
+            free = [name for name, node in self.nodes.items() if node["Spec"]["Availability"] == "active" and self.fits(task["Spec"], name)]
+            task.update(NodeID=min(free, key=lambda name: (own[name], total[name]), default=""), Due=self.clock.now + START_SECONDS,
+                        Status={"State": "starting"} if free else {"State": "pending", "Err": "no suitable node"})
+        elif task["Status"]["State"] == "starting" and self.clock.now >= task["Due"]:
+            task.update(Status={"State": "running"}, UpdatedAt=self.clock.stamp())
