@@ -21,7 +21,7 @@ def test_the_checksum_adds_every_carry(data, expected):
 def test_a_yielding_advert_differs_only_in_its_receiver_its_skew_and_its_checksum(options, padding):
     body = bytes([0x21, 9, 10, 7, 0, 1, 0x12, 0x34]) + bytes(range(100, 128))
     packet = struct.pack("!BBHIBBH", 0x45 + len(options) // 4, 0, 20 + len(options) + len(body), 0, 255, 112, 0) + bytes([192, 0, 2, 4, 224, 0, 0, 18])
-    head = bytes.fromhex("01005e000012" "00005e000109" "0800") + packet + options
+    head = bytes.fromhex("01005e000012 00005e000109 0800") + packet + options
     made = yielding(head + body + padding, "02:42:c0:00:02:05")
     new = made[len(head):]
     assert made[:len(head)] == bytes.fromhex("0242c0000205") + head[6:] and advert_in(made) == advert_in(head + body) is not None

@@ -1,0 +1,170 @@
+"""Drains and rebalances of a swarm in memory: how many tasks run meanwhile, and how each service is defined afterwards."""
+
+import json
+import re
+
+import pytest
+from swarm_world import Killed, Swarm, definition
+
+from ansible.module_utils import clusterctl_swarm, swarm_aftermath, swarm_changes, swarm_evacuation, swarm_mover, swarm_service
+from ansible.module_utils.swarm_aftermath import Aftermath
+from ansible.module_utils.swarm_evacuation import Evacuation
+from ansible.module_utils.swarm_rebalance import Rebalance
+
+START_FIRST = {"Parallelism": 1, "Order": "start-first"}
+# Without an earlier deploy a service is changed for a while. With one, its containers are stopped.
+BOTH_WAYS = pytest.mark.parametrize("previous", [None, "v0"], ids=["by a change", "by stops"])
+
+
+@pytest.fixture(name="swarm")
+def swarm_of_three_nodes(monkeypatch):
+    swarm = Swarm("a", "b", "c")
+    for module in (clusterctl_swarm, swarm_aftermath, swarm_changes, swarm_evacuation, swarm_mover, swarm_service):
+        monkeypatch.setattr(module, "time", swarm.clock)
+    return swarm
+
+
+def call(swarm, step, nodes, stops=True, **options):
+    """Calls a step as tasks/move.yml does, until it has no more containers to stop."""
+    params = {"members": [{"name": name, "ids": [name]} for name in nodes.split()], "state": {}, "wait": 600, "strict": False, "abrupt": False,
+              "change_services": False, "accept_downtime": False, "returns": False, "stranded": [], "services": [], "to": [], "host": "a",
+              "reported": None, **options}
+    mover = {"evacuate": Evacuation, "account": Aftermath}.get(step, Rebalance)
+    for _call in range(100):
+        result = json.loads(json.dumps(getattr(mover(swarm, params), step)()))
+        if "stop" not in result:
+            return result
+        for task in (task for one in result["stop"] for task in one["tasks"] if stops):
+            swarm.stop(task["id"])
+        params["state"] = result["state"]
+    raise AssertionError("the work does not end")
+
+
+def drain(swarm, nodes, **options):
+    result = call(swarm, "evacuate", nodes, **options)
+    assert not result.get("blocked") and all(swarm.nodes[name]["Spec"]["Availability"] == "drain" for name in nodes.split())
+    swarm.settle()
+    return result["state"]
+
+
+@BOTH_WAYS
+@pytest.mark.parametrize("places, nodes, parallelism, fewest", [
+    ("a a", "a", 1, 1), ("a a a a b c", "a", 1, 5), ("a a a a a a", "a", 2, 4), ("a a a", "a", 0, 1),
+    ("a b", "a b", 1, 1), ("a a b b c c", "a b", 1, 5), ("a a a b b b", "a b", 2, 4), ("a b", "a b", 5, 1)])
+def test_a_drain_leaves_a_service_short_of_no_more_than_its_limit(swarm, previous, places, nodes, parallelism, fewest):
+    spec = definition(replicas=len(places.split()), update={"Parallelism": parallelism})
+    swarm.create(spec, places, previous)
+    drain(swarm, nodes)
+    assert min(swarm.running["web"]) == fewest and max(swarm.started["web"]) == len(swarm.places("web").split()) == len(places.split())
+    assert swarm.services["web"]["Spec"] == spec
+    assert swarm.services["web"].get("PreviousSpec", spec)["TaskTemplate"] == {"ContainerSpec": {"Image": previous or "v1"}}
+
+
+def test_an_abrupt_drain_stops_all_tasks_at_once_and_the_result_says_for_how_long(swarm):
+    swarm.create(definition(), "a a")
+    warnings = call(swarm, "account", "a", state=drain(swarm, "a", abrupt=True))["hosts"]["a"]["warnings"]
+    assert min(swarm.running["web"]) == 0 and [one["message"] for one in warnings] == ["web had no running task for about 5 s"]
+
+
+def test_the_next_drain_waits_for_the_task_that_the_last_one_has_moved(swarm):
+    swarm.create(definition(), "a b")
+    call(swarm, "evacuate", "a")
+    drain(swarm, "b")
+    assert min(swarm.running["web"]) == 1 and swarm.places("web") == "c c"
+
+
+def test_a_single_task_that_says_start_first_is_never_missing(swarm):
+    spec = definition(replicas=1, update=START_FIRST)
+    swarm.create(spec, "a")
+    state = drain(swarm, "a")
+    assert min(swarm.running["web"]) == 1 and swarm.places("web") == "b" and swarm.services["web"]["Spec"] == spec
+    assert call(swarm, "account", "a", state=state)["hosts"]["a"] == {"warnings": [], "moved": ["web"], "awaits": {}}
+
+
+def test_a_drain_says_when_an_allowed_change_has_overwritten_the_target_of_a_rollback(swarm):
+    swarm.create(definition(), "a a", previous="v0")
+    assert [one["code"] for one in drain(swarm, "a", change_services=True)["warnings"]] == ["rollback_lost"]
+
+
+def test_a_service_that_was_ill_before_does_not_block_the_drain_and_keeps_a_task(swarm):
+    swarm.create(definition(replicas=3), "a a c", previous="v0")
+    swarm.tasks[2].update(Status={"State": "starting"}, Due=float("inf"))
+    drain(swarm, "a")
+    assert min(swarm.running["web"]) == 1 and len(swarm.places("web").split()) == 2
+
+
+def test_containers_that_cannot_be_stopped_are_left_to_the_drain(swarm):
+    swarm.create(definition(), "a a", previous="v0")
+    drain(swarm, "a", stops=False)
+    assert swarm.places("web") == "b c"
+
+
+@BOTH_WAYS
+def test_a_task_that_does_not_start_elsewhere_ends_the_drain_and_the_other_task_stays(swarm, monkeypatch, previous):
+    monkeypatch.setattr("swarm_world.START_SECONDS", float("inf"))
+    swarm.create(definition(), "a a", previous)
+    blocked = call(swarm, "evacuate", "a", wait=100)["blocked"]
+    assert re.match(r"not drained after 100 s: service web: task web.\d is starting;", blocked["a"])
+    assert swarm.places("web") == "a" and swarm.services["web"]["Spec"] == definition()
+
+
+def test_only_a_deadline_that_was_given_limits_the_whole_drain(swarm):
+    swarm.create(definition(replicas=8), "a " * 8)
+    assert "a" in call(swarm, "evacuate", "a", wait=12, strict=True)["blocked"]
+    drain(swarm, "a", wait=12)
+
+
+@pytest.mark.parametrize("then", ["evacuate", "undo"])
+@pytest.mark.parametrize("update", [None, START_FIRST], ids=["stop-first", "start-first"])
+@pytest.mark.parametrize("posts", [1, 2, 3, 4, 5])
+def test_what_a_killed_drain_has_changed_is_undone_by_the_next_run(swarm, posts, update, then):
+    spec = definition(replicas=3, update=update)
+    swarm.create(spec, "a a a")
+    swarm.posts_until_killed = posts
+    with pytest.raises(Killed):
+        call(swarm, "evacuate", "a")
+    assert not call(swarm, then, "a").get("blocked")
+    swarm.settle()
+    assert swarm.services["web"]["Spec"] == spec
+    assert min(swarm.running["web"]) >= (3 if update else 2) and len(swarm.places("web").split()) == 3
+
+
+@pytest.mark.parametrize("keeps_our_change", [False, True], ids=["stack deploy", "service update"])
+def test_a_deploy_in_the_middle_of_a_drain_wins(swarm, keeps_our_change):
+    def deploy():
+        spec = swarm.get("/services/web")["Spec"] if keeps_our_change else definition(replicas=4)
+        spec["TaskTemplate"]["ContainerSpec"]["Image"] = "v2"
+        swarm.deploy(spec)
+
+    swarm.create(definition(replicas=4), "a a a a")
+    swarm.clock.after(7, deploy)
+    drain(swarm, "a")
+    assert swarm.services["web"]["Spec"] == definition(replicas=4, ContainerSpec={"Image": "v2"})
+    assert [task["Spec"]["ContainerSpec"]["Image"] for task in swarm.wanted("web")] == ["v2"] * 4
+
+
+def test_a_service_that_is_removed_during_the_drain_does_not_block_it(swarm):
+    swarm.create(definition(replicas=4), "a a a a")
+    swarm.clock.after(7, swarm.services.clear)
+    assert "blocked" not in call(swarm, "evacuate", "a") and swarm.nodes["a"]["Spec"]["Availability"] == "drain"
+
+
+@pytest.mark.parametrize("previous, update, running", [(None, None, (5, 6)), ("v0", None, (5, 6)), (None, START_FIRST, (6, 7))],
+                         ids=["by scaling down", "by stops", "by scaling up"])
+def test_a_rebalance_spreads_a_heap_within_the_limit_and_moves_what_it_has_predicted(swarm, previous, update, running):
+    spec = definition(replicas=6, update=update)
+    swarm.create(spec, "a " * 6, previous)
+    assert [one["message"] for one in call(swarm, "predict", "a b c")["prediction"]["findings"]] == ["2 tasks of web from a to b", "2 tasks of web from a to c"]
+    assert [one["message"] for one in call(swarm, "rebalance", "a b c")["notices"]] == ["the rebalance has moved 4 tasks of web"]
+    assert swarm.places("web") == "a a b b c c" and (min(swarm.running["web"]), max(swarm.started["web"])) == running
+    assert swarm.services["web"]["Spec"] == spec and call(swarm, "rebalance", "a b c")["notices"] == []
+
+
+@pytest.mark.parametrize("posts", [1, 2, 3])
+def test_what_a_killed_rebalance_has_scaled_is_undone(swarm, posts):
+    swarm.create(definition(), "a a")
+    swarm.posts_until_killed = posts
+    with pytest.raises(Killed):
+        call(swarm, "rebalance", "a b c")
+    call(swarm, "undo", "a b c")
+    assert swarm.services["web"]["Spec"] == swarm.services["web"]["PreviousSpec"] == definition()
