@@ -12,6 +12,7 @@ from test_packages import Node as PackagesNode
 from ansible.module_utils import base_unfinished, base_updates, clusterctl_apt_lists, clusterctl_package_managers
 from ansible.module_utils.clusterctl_problem import Problem
 
+PRIVATE_DPKG = '#!/bin/sh\nexec /usr/bin/dpkg --root={0} --log={0}/dpkg.log --force-not-root,script-chrootless,unsafe-io "$@"\n'
 FAILS_UNTIL_MENDED = '[ -e "$DPKG_ROOT/mended" ] || { echo "the licence file is missing" >&2; exit 1; }'
 NOTES_A_RESTART = '[ -n "$CLUSTERCTL_INSTALLING" ] || touch "$DPKG_ROOT/restarted"'
 # dpkg is the parent of the script.
@@ -74,7 +75,7 @@ def private_root(plugin, tmp_path, monkeypatch):
     (tmp_path / "source/Packages").touch()
     (tmp_path / "apt.conf").write_text(APT_CONF.format(tmp_path))
     (tmp_path / "etc/apt/sources.list").write_text(f"deb [trusted=yes] copy:{tmp_path}/source ./\n")
-    (tmp_path / "bin/dpkg").write_text(f'#!/bin/sh\nexec /usr/bin/dpkg --root={tmp_path} --log={tmp_path}/dpkg.log --force-not-root,script-chrootless,unsafe-io "$@"\n')
+    (tmp_path / "bin/dpkg").write_text(PRIVATE_DPKG.format(tmp_path))
     (tmp_path / "bin/dpkg").chmod(0o755)
     monkeypatch.setenv("PATH", f"{tmp_path}/bin:{os.environ['PATH']}:/usr/sbin:/sbin")
     monkeypatch.setenv("APT_CONFIG", str(tmp_path / "apt.conf"))
@@ -215,3 +216,23 @@ def test_a_full_boot_is_named_by_the_plan_and_fails_the_patch_before_it_installs
     assert words in node.run("survey")["updates"]["remarks"][0] and node.packages() == ["linux-image-amd64_1:ii"]
     disk.free = 90 << 20
     assert node.patch()["needs_reboot"]
+
+
+def test_dnf_gets_the_fix_of_containerd_and_leaves_out_a_new_version_of_the_engine(plugin, monkeypatch):
+    newest, commands = {"docker-ce": ["3:28.0.1-1.el9"], "containerd.io": ["1.7.27-1.el9"]}, []
+
+    def run_command(words):
+        commands.append(words)
+        return 0, "docker-ce\t3:27.3.1-1.el9\ncontainerd.io\t1.7.22-1.el9\n", ""
+
+    def simulate(_module, *words):
+        return types.SimpleNamespace(error="", installs={name for name in newest if "--exclude=" + name not in words})
+
+    steps = plugin("modules", "base_patch")
+    monkeypatch.setattr(steps, "ask_for_reboot", lambda _names: None)
+    monkeypatch.setattr(base_updates, "simulate_dnf", simulate)
+    monkeypatch.setattr(base_updates, "all_dnf_versions", lambda _module, _names: (newest, ""))
+    params = {"versioned": {"docker": ["docker-ce"]}, "chosen": [], "services": list(newest), "lock_wait": 0}
+    manager = base_updates.DnfUpdates(types.SimpleNamespace(params=params, run_command=run_command), set(newest))
+    assert steps.install_services(manager, params)["msg"] == "updated containerd.io"
+    assert commands[-1][-2:] == ["upgrade", "--exclude=docker-ce"]

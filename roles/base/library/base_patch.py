@@ -32,8 +32,8 @@ report: {description: the fact clusterctl_report, type: dict, returned: by fetch
 from typing import Any, Dict, List
 
 from ansible.module_utils.base_unfinished import check_room_for_kernel
-from ansible.module_utils.base_updates import (NEEDS_REBOOT, AptUpdates, DnfUpdates, Update, ask_for_reboot, first_of, left_out_warnings, reboot_reason, summary,
-                                               upstream_version, warnings)
+from ansible.module_utils.base_updates import (NEEDS_REBOOT, AptUpdates, DnfUpdates, Update, ask_for_reboot, first_of, left_out_warnings, reboot_reason,
+                                               summary, upstream_version, warnings)
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_offered import version_matches
 from ansible.module_utils.clusterctl_problem import Problem, in_words

@@ -44,7 +44,7 @@ argument_specs:
       base_lock_wait:
         type: int
         default: 300
-        description: Seconds to wait while another program is changing packages or package lists on the node.
+        description: Seconds to wait while another program is changing packages or package lists on the node. A reboot waits as long.
       base_min_free_mb:
         type: int
         default: 2048
