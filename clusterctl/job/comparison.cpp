@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/digest.h"
 #include "base/strings.h"
 #include "plan/compared.h"
 #include "plan/drift.h"
@@ -12,6 +13,10 @@ namespace {
 // A job's record is written at every step, so its texts are limited.
 constexpr size_t kMaxBytesPerService = 400;
 constexpr size_t kMaxBytesPerJob = 128 << 10;
+
+std::string short_digest(const std::string& fingerprint) {
+  return sha256_hex(fingerprint).substr(0, 8);
+}
 
 bool is_updated(const Job& job, const std::string& service) {
   return job.request.services.empty() || contains(job.request.services, service);
@@ -106,6 +111,7 @@ void record_comparison(Job& job, const StageStatus& stage, const fleet::Snapshot
     Comparison found = read_differences(job, stage.def.services.at(seen.id), *fact, seen);
     found.disrupts = stops_workloads(found, seen, catalog);
     found.inactive = inactive_services(result, node->name, seen);
+    if (!found.differences.empty()) found.variables = short_digest(job.rendered[seen.id]);
     shorten(found, stored);
     std::erase_if(seen.services, [&](const auto& entry) {
       return !found.differences.empty() || !is_updated(job, entry.first);
@@ -149,9 +155,20 @@ std::vector<NodeChange> finish_up_to_date(Job& job, const fleet::Snapshot& fleet
   return out;
 }
 
+void doubt_old_comparison(NodeOutcome& n, const fleet::Snapshot& fleet,
+                          const catalog::Catalog& catalog) {
+  const fleet::Node* node = unfinished_node(n, fleet);
+  if (!node || !n.comparison || n.comparison->variables.empty()) return;
+  const std::string now =
+      plan::config_fingerprint(fleet, catalog, *node, node->status.applied->host_group);
+  if (short_digest(now) != n.comparison->variables)
+    n.comparison->differences.try_emplace("", "its variables have changed since the check");
+}
+
 bool plan_differing(Job& job, const fleet::Snapshot& fleet, const catalog::Catalog& catalog) {
   std::vector<const fleet::Node*> nodes;
-  for (const NodeOutcome& n : job.nodes) {
+  for (NodeOutcome& n : job.nodes) {
+    doubt_old_comparison(n, fleet, catalog);
     if (const fleet::Node* node = unfinished_node(n, fleet)) nodes.push_back(node);
   }
   job.stages.resize(check_index(job) + 1);

@@ -27,6 +27,11 @@ std::vector<NodeChange> finish_up_to_date(Job& job, const fleet::Snapshot& fleet
 // remain.
 bool plan_differing(Job& job, const fleet::Snapshot& fleet, const catalog::Catalog& catalog);
 
+// Marks the node's comparison as incomplete if its variables have changed since. The planner then
+// assumes that the engine may restart.
+void doubt_old_comparison(NodeOutcome& n, const fleet::Snapshot& fleet,
+                          const catalog::Catalog& catalog);
+
 // Returns the job's request with the findings that the planner needs.
 plan::Request request_after_comparison(const Job& job);
 

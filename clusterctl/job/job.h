@@ -70,6 +70,7 @@ struct Comparison {
   std::map<std::string, std::string> differences;  // service, or "" for the node -> one line
   bool disrupts = false;                           // Converging the node would stop its workloads.
   std::set<std::string> inactive = {};  // services that do not run there, or lack it as a member
+  std::string variables = {};           // a digest of those with which the node was compared
 };
 
 // The result of the job for one node.

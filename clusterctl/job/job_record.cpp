@@ -213,7 +213,8 @@ Json outcome_json(const NodeOutcome& n) {
   if (n.comparison)
     out["comparison"] = {{"differences", n.comparison->differences},
                          {"disrupts", n.comparison->disrupts},
-                         {"inactive", n.comparison->inactive}};
+                         {"inactive", n.comparison->inactive},
+                         {"variables", n.comparison->variables}};
   return out;
 }
 
@@ -236,7 +237,8 @@ NodeOutcome outcome_from(const Json& j) {
   n.code = j.value("code", "");  // absent in records of the first version
   if (const auto found = j.find("comparison"); found != j.end())
     n.comparison = Comparison{found->at("differences"), found->at("disrupts"),
-                              found->value("inactive", std::set<std::string>())};
+                              found->value("inactive", std::set<std::string>()),
+                              found->value("variables", "")};
   return n;
 }
 

@@ -27,10 +27,15 @@ Use use_of_target(const Job& job) {
   return kind.sets ? kSchedules : kChanges;
 }
 
-// Returns the stages whose nodes the job holds. No stage of batch 0 counts after the last batch.
+// Rolling work holds everything until its first batch, so that no later job gets ahead of it.
+bool holds_everything(const Job& job) {
+  return !holds_only_batches(job) || job.held_batch == 0;
+}
+
+// Returns the stages whose nodes the job holds. A batch that has ended holds none.
 std::vector<const StageStatus*> held_stages(const Job& job) {
   std::vector<const StageStatus*> out;
-  const bool all = !holds_only_batches(job);
+  const bool all = holds_everything(job);
   for (const StageStatus& stage : job.stages) {
     if (all || stage.def.batch == job.held_batch) out.push_back(&stage);
   }
@@ -121,6 +126,19 @@ std::optional<Conflict> earlier_rolling_work(const std::vector<const Job*>& jobs
   return std::nullopt;
 }
 
+// A drain of one of its nodes could use up the budget of running work, which would then fail.
+std::optional<Conflict> work_that_needs_budget(const std::vector<const Job*>& jobs,
+                                               const Job& queued) {
+  if (plan::kind_of(queued.kind).sets != fleet::Availability::kDrain) return std::nullopt;
+  for (const Job* other : jobs) {
+    if (other->state != State::kRunning || !holds_only_batches(*other)) continue;
+    for (const NodeOutcome& n : queued.nodes) {
+      if (other->outcome(n.node)) return Conflict{other->id, n.node, "node"};
+    }
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 bool read_only(const Job& job) {
@@ -150,12 +168,10 @@ bool still_needs(const Job& job, const std::string& node) {
 }
 
 std::vector<std::string> held_nodes(const Job& job) {
-  const auto stages =
-      holds_only_batches(job) ? held_stages(job) : std::vector<const StageStatus*>();
-  const bool all = !holds_only_batches(job) || (job.held_batch == 0 && !stages.empty());
+  const bool all = holds_everything(job);
   std::set<std::string_view> in_batch;
-  for (const StageStatus* stage : stages) {
-    if (all || counts_members(stage->def)) continue;
+  for (const StageStatus* stage : all ? std::vector<const StageStatus*>() : held_stages(job)) {
+    if (counts_members(stage->def)) continue;
     in_batch.insert(stage->def.nodes.begin(), stage->def.nodes.end());
     in_batch.insert(stage->def.about.begin(), stage->def.about.end());
   }
@@ -184,8 +200,13 @@ std::vector<std::optional<Conflict>> conflicts(const std::vector<const Job*>& jo
     out[i] = before != jobs.end() ? Conflict{(*before)->id, "", "plan"}
                                   : earlier_rolling_work(jobs, *jobs[i]);
     if (out[i]) continue;
-    const Claim claim(*jobs[i]);
-    out[i] = (urgent(*jobs[i]) ? begun : all).check(claim);
+    Claim claim(*jobs[i]);
+    out[i] = work_that_needs_budget(jobs, *jobs[i]);
+    if (out[i]) {
+      claim.helpers.clear();  // It keeps only its place among the jobs for its own nodes.
+    } else {
+      out[i] = (urgent(*jobs[i]) ? begun : all).check(claim);
+    }
     all.add(claim);
   }
   return out;

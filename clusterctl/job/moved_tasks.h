@@ -14,6 +14,11 @@ namespace clusterctl::job {
 // a service hold across jobs because only one such run goes on at a time.
 bool moves_tasks(const plan::Stage& stage);
 
+// Returns true for a closing_stage(). The manager that runs it is no target of the job for that.
+inline bool is_closing(const plan::Stage& stage) {
+  return stage.optional && type_of(stage).spreads;
+}
+
 // Keeps what an ended stage has reported about tasks, and adds its warnings to the job.
 void record_moves(Job& job, StageStatus& stage, const ansible::RunResult& result);
 

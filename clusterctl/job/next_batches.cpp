@@ -90,6 +90,7 @@ Status plan_next_batches(Job& job, const fleet::Snapshot& fleet, const catalog::
       leave_out(job, *n, *why);
     } else if (node != fleet.nodes.end()) {
       names.push_back(node->second.name);
+      if (n) doubt_old_comparison(*n, fleet, catalog);
     } else if (n) {
       fail_node(job, n->name, {"no_such_node", "it was removed meanwhile", "", n->name});
     }

@@ -8,6 +8,7 @@
 #include "job/bmc_runs.h"
 #include "job/causes.h"
 #include "job/gate.h"
+#include "job/moved_tasks.h"
 #include "job/rollback.h"
 #include "plan/kinds.h"
 #include "plan/power.h"
@@ -18,15 +19,22 @@ namespace {
 constexpr size_t kMostWarnings = 100;  // A job's record has a size limit.
 
 void warn_of_failures(Job& job, const StageStatus& stage, const StageOutcome& outcome) {
-  if (outcome.state != StageState::kFailed) return;
-  for (const Failure& failure : outcome.failures) {
+  const bool broke_off = outcome.state == StageState::kInterrupted && is_closing(stage.def);
+  if (outcome.state != StageState::kFailed && !broke_off) return;
+  std::vector<Failure> failures = outcome.failures;
+  if (broke_off || failures.empty()) {
+    failures.assign(1, Failure());
+    failures[0].message = outcome.error;
+  }
+  for (const Failure& failure : failures) {
     const NodeOutcome* n = type_of(stage.def).spreads ? nullptr : job.outcome(failure.node);
     if (job.warnings.size() >= kMostWarnings) return;
     job.warnings.push_back(
         {"stage_failed",
          fmt::format("the stage {}{} has failed, and the job went on: {}", stage.def.name,
                      n ? " on " + n->name : "", truncate_utf8(failure.message, 500)),
-         n ? "" : "`clusterctl workload rebalance` tries again", n ? n->name : ""});
+         is_closing(stage.def) ? "`clusterctl workload rebalance` tries again" : "",
+         n ? n->name : ""});
   }
 }
 
@@ -106,7 +114,9 @@ bool stops_job(Job& job, const StageStatus& stage, const StageOutcome& outcome) 
     job.error = std::move(error);
     return true;
   };
-  if (outcome.state == StageState::kInterrupted) return stop("interrupted", outcome.error);
+  // The nodes are done before a closing stage, so there would be nothing to resume.
+  if (outcome.state == StageState::kInterrupted)
+    return !is_closing(stage.def) && stop("interrupted", outcome.error);
   // A cancelled undo stage does not replace the reason for which the job has stopped.
   if (outcome.state == StageState::kCancelled && !stage.undoes())
     return stop("cancelled", "cancelled on request");

@@ -39,7 +39,9 @@ std::optional<StageStatus> observation_before(const Job& job, const StageStatus&
                                               const fleet::Snapshot& fleet,
                                               const catalog::Catalog& catalog,
                                               std::optional<Time> looked, Time now) {
-  if (stage.undoes() || is_read_only(stage.def) || type_of(stage.def).revives) return std::nullopt;
+  const plan::StageType& type = type_of(stage.def);
+  if (stage.undoes() || is_read_only(stage.def) || type.revives || type.spreads)
+    return std::nullopt;
   const StageStatus* last = nullptr;
   for (const StageStatus& s : job.stages) {
     if (&s == &stage) break;

@@ -85,7 +85,7 @@ void Stepper::insert_rollback() {
 
 // Narrows the job to the nodes that differ. Returns false if that could not be stored.
 bool Stepper::act_on_comparison() {
-  if (!has_just_compared(job_)) return true;
+  if (!has_just_compared(job_) || !awaited_.empty()) return true;
   const auto fleet = c_.surroundings.fleet();
   auto done = finish_up_to_date(job_, *fleet, c_.catalog);
   if (!plan_differing(job_, *fleet, c_.catalog)) {
@@ -217,8 +217,10 @@ Stepper::Next Stepper::prepare(StageStatus& stage) {
     if (NodeOutcome* n = job_.outcome(id); n && n->state == OutcomeState::kPending)
       n->state = OutcomeState::kRunning;
   };
-  for (const std::string& id : stage.nodes) run_on(id);
-  for (const std::string& id : stage.def.about) run_on(id);
+  if (!is_closing(stage.def)) {
+    for (const std::string& id : stage.nodes) run_on(id);
+    for (const std::string& id : stage.def.about) run_on(id);
+  }
   record_changes(job_, stage, *c_.surroundings.fleet());
   return propose({}) ? Next::kContinue : Next::kDetached;
 }
@@ -256,7 +258,8 @@ void Stepper::choose_targets(StageStatus& stage) const {
     const NodeOutcome* n = job_.outcome(id);
     const bool out = n && has_failed(*n) &&
                      !(all && plan::stage_type(n->stage).effect == plan::Effect::kUpgrades);
-    if ((!out || stage.added_to_undo) && meets_condition(job_, stage.def, id))
+    if ((!out || stage.added_to_undo || is_closing(stage.def)) &&
+        meets_condition(job_, stage.def, id))
       stage.nodes.push_back(id);
   }
 }

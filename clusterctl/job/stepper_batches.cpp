@@ -76,10 +76,12 @@ std::optional<Stepper::Next> Stepper::take_locks(int batch, std::stop_token stop
   held.takes_locks = true;
   const auto done = store(held);
   if (!done) {
+    looked_.reset();  // The other job may change the managers meanwhile.
     return done.error().reason == "busy" ? wait_for(done.error().message, stop) : Next::kDetached;
   }
   job_.held_batch = batch;
-  return std::nullopt;
+  // After a wait, all that was decided before the locks is decided again.
+  return std::exchange(awaited_, "").empty() ? std::nullopt : std::optional(Next::kContinue);
 }
 
 // Says once what the job waits for, and lets a moment pass.

@@ -28,7 +28,8 @@ HolderChanges holder_changes(const Context& context, const Plan& plan, const std
       const bool has_it = contains(context.services_of(context.snapshot().nodes.at(id)), service);
       if (cleans(stage)) out.removed.insert(id);
       const auto& only = stage.vars.only_services;
-      if (stage.in_service == false && (only.empty() || contains(only, service)))
+      // Work that goes on without a handover is not held up for lack of a successor.
+      if (stage.in_service == false && !stage.optional && (only.empty() || contains(only, service)))
         out.stopped.insert(id);
       out.added = out.added || (converges(stage) && !has_it);
     }

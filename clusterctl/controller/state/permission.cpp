@@ -9,6 +9,7 @@
 #include "base/strings.h"
 #include "fleet/found.h"
 #include "fleet/name_index.h"
+#include "plan/kinds.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -145,7 +146,8 @@ Status Permission::check_fields(const plan::Request& request) const {
 // Peers, and nodes that a stage only reads, may lie outside: a drain works through a manager.
 Status Permission::check_reach(const plan::Plan& plan) const {
   if (!is_scoped()) return {};
-  if (plan.targets.empty()) return refuse_scoped("reach a job that is about the whole cluster");
+  if (plan.targets.empty() || plan::kind_of(plan.kind).only_moves_tasks)
+    return refuse_scoped("reach a job that is about the whole cluster");
   std::set<std::string> reached(plan.targets.begin(), plan.targets.end());
   for (const plan::Stage& stage : plan.stages) {
     if (plan::is_read_only(stage) || plan::type_of(stage).spreads) continue;

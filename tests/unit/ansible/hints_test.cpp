@@ -529,6 +529,17 @@ TEST(Hints, EveryCauseIsKnownByItsRealWords) {
   }
 }
 
+TEST(Hints, AWarningOfAnsibleIsNeverTheCause) {
+  const Evidence evidence = output_evidence(
+      "[WARNING]: Failed to create the directory '/root/.ansible': [Errno 30] Read-\n"
+      "only file system: b'/root/.ansible'\n"
+      "TASK [Reboot] ****\n",
+      0, 15);
+  const auto why = Hints::built_in().value().explain(evidence, "node-1", "");
+  for (const char* word : {"Errno", "file system", "disk"})
+    EXPECT_EQ((why.line + why.hint).find(word), std::string::npos) << why.line << "; " << why.hint;
+}
+
 TEST(Hints, EveryEntryHasARow) {
   std::set<std::string> shown;
   for (const Row& row : rows()) shown.insert(row.code);

@@ -274,15 +274,16 @@ TEST_F(RollingTest, AnUpdateRollsAndEveryNodeComesBack) {
   const auto job = run(update({"m1", "w1", "w2"}));
   EXPECT_EQ(job.state, job::State::kSucceeded) << job.error;
   EXPECT_THAT(runs_.stages(),
-              ElementsAre("check", "observe", "drain", "site", "verify", "restore", "drain", "site",
-                          "verify", "restore", "drain", "site", "verify", "restore"));
+              ElementsAre("check", "observe", "drain", "handover", "observe", "site", "verify",
+                          "takeback", "restore", "drain", "site", "verify", "restore", "drain",
+                          "site", "verify", "restore"));
   for (const std::string name : {"m1", "w1", "w2"}) {
     EXPECT_EQ(lifecycle(name), "Allocated") << name;
     EXPECT_EQ(runs_.scheduler[name], "active") << name;
     EXPECT_EQ(applied(name), "active") << name;
   }
-  EXPECT_THAT(ledger(job), ElementsAre("m1 active→drain undone", "w1 active→drain undone",
-                                       "w2 active→drain undone"));
+  EXPECT_THAT(ledger(job), ElementsAre("m1 active→drain undone", "m1 in service→aside undone",
+                                       "w1 active→drain undone", "w2 active→drain undone"));
   // Converging and verifying know that the node is drained: else they would put it back to work.
   for (const run::RunSpec& spec : runs_.prepared) {
     if (spec.stage != "site" && spec.stage != "verify") continue;
@@ -396,10 +397,7 @@ TEST_F(RollingTest, AFindingOfTheCheckStopsBeforeTheFirstChange) {
 }
 
 TEST_F(RollingTest, MajoritiesAreLookedAtBeforeEachManager) {
-  int observed = 0;
-  runs_.scripts["observe"].before = [&] {
-    if (++observed == 1) runs_.scripts["observe"].unreachable.insert("m3");
-  };
+  runs_.scripts["restore"].before = [&] { runs_.scripts["observe"].unreachable.insert("m3"); };
   const auto job = run(update({"m1", "m2"}));
   EXPECT_EQ(job.reason, "quorum_lost");
   EXPECT_EQ(state_of(job, "m1"), "succeeded");

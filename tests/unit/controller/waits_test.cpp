@@ -88,7 +88,8 @@ TEST_F(WaitsTest, ThatAllIsWellIsSeenAgainToo) {
   pause(job->id);
   ASSERT_TRUE(resume(job->id));
   EXPECT_EQ(wait(job->id).state, job::State::kSucceeded);
-  EXPECT_THAT(runs_.stages(), ElementsAre("observe", "observe", "drain", "cleanup", "observe"));
+  EXPECT_THAT(runs_.stages(),
+              ElementsAre("observe", "observe", "drain", "handover", "cleanup", "observe"));
 }
 
 // An observation that an earlier daemon began is as old as that daemon.
@@ -133,8 +134,8 @@ TEST_F(WaitsTest, AfterALongStageTheMajorityIsLookedAtAgain) {
   const Json update{{"kind", "update"}, {"nodes", {"m3"}}, {"vars", {{"docker_version", "24"}}}};
   runs_.scripts["drain"].before = [&] { clock_.advance(std::chrono::minutes(5)); };
   EXPECT_EQ(run(update).state, job::State::kSucceeded);
-  EXPECT_THAT(runs_.stages(),
-              ElementsAre("check", "observe", "drain", "observe", "site", "verify", "restore"));
+  EXPECT_THAT(runs_.stages(), ElementsAre("check", "observe", "drain", "observe", "handover",
+                                          "observe", "site", "verify", "takeback", "restore"));
   lose_m2_after_the_first_look();
   const auto lost = run(update);
   EXPECT_EQ(lost.reason, "quorum_lost") << lost.error;

@@ -62,7 +62,9 @@ class HealthTest : public testing::Test {
   // Assesses the fleet, follows the incidents, and returns "verdict: summary".
   std::string verdict(bool starting = false) {
     views_ = plan::observe_members(fleet_.snapshot(), catalog_);
-    const Facts facts{fleet_.snapshot(), catalog_, views_, looked_, fleet::at(now_), busy_, busy_};
+    const Facts facts{
+        fleet_.snapshot(), catalog_, views_, looked_, fleet::at(now_), busy_, busy_, own_, "",
+        last_work_};
     report_ = assess(facts, memory_);
     for (const News& one : advance(memory_, report_, facts, starting))
       news_.push_back(std::string(one.type) + " " + one.message);
@@ -92,6 +94,8 @@ class HealthTest : public testing::Test {
   fleet::FleetBuilder fleet_;
   fleet::Looked looked_;
   std::set<std::string> busy_;
+  std::vector<Problem> own_;
+  std::optional<Time> last_work_;
   int64_t now_ = 0;
   std::vector<fleet::View> views_;
   Memory memory_;

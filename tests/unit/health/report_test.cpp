@@ -108,5 +108,48 @@ TEST_F(HealthTest, ManyScatteredNodesAreCountedInTheSummary) {
   EXPECT_EQ(verdict(), "warning: 25 nodes: out of the swarm");
 }
 
+TEST_F(HealthTest, WhatAPatchLeavesBehindGetsARowOfItsOwn) {
+  fleet_["w1"].status.warnings = {{"base", "service_updates", "runc", "", "verify"}};
+  fleet_["w2"].status.warnings = {{"base", "security_kept_back", "libssl3", "", "verify"}};
+  fleet_["w3"].status.warnings = {{"base", "packages_unfinished", "postfix", "", "verify"}};
+  EXPECT_THAT(rows(), ElementsAre("ServiceUpdates", "UpdatesKeptBack", "PackagesUnfinished"));
+}
+
+TEST_F(HealthTest, ReplicasOnOneNodeAreAWarningUnlessWorkIsUnderWay) {
+  fleet::Workloads workloads{.observed = fleet::at(now_), .services = {}, .tasks = {}};
+  workloads.services.push_back(
+      {"web", "replicated", "nginx", 2, 2, false, "", false, service("w7", "swarm").member_id});
+  looked_.workloads = std::make_shared<fleet::Workloads>(workloads);
+  EXPECT_THAT(rows(), ElementsAre("ReplicasOnOneNode"));
+  busy_ = {fleet_["w1"].id};
+  EXPECT_THAT(rows(), IsEmpty());
+  busy_.clear();
+  last_work_ = fleet::at(now_);
+  EXPECT_THAT(rows(), IsEmpty()) << "no look has seen what the job has left";
+}
+
+TEST_F(HealthTest, AShortageThatEndedWithOurOwnWorkRaisesNoAlarm) {
+  fleet::Workloads workloads{.observed = fleet::at(now_), .services = {}, .tasks = {}};
+  workloads.services.push_back({"db", "replicated", "postgres", 1, 1, false, ""});
+  looked_.workloads = std::make_shared<fleet::Workloads>(workloads);
+  looked_.shortages["db"] = {
+      fleet::at(now_ - 90), fleet::at(now_ - 10), true, true, "exit 1", true};
+  EXPECT_THAT(rows(), ElementsAre("ReplicasMissing"));
+  last_work_ = fleet::at(now_ - 5);
+  EXPECT_THAT(rows(), IsEmpty());
+}
+
+TEST_F(HealthTest, ADeadMachineAndItsControllerShareOneRow) {
+  silence("m1");
+  fleet_["m1"].status.presence = fleet::Presence::kDisappeared;
+  own_ = {{"standby_missing", "c1 does not answer", "start it", "m1"}};
+  verdict();
+  ASSERT_THAT(report_.rows, testing::SizeIs(1));
+  EXPECT_THAT(rows()[0], testing::AllOf(testing::StartsWith("Disappeared("),
+                                        testing::HasSubstr("StandbyMissing")));
+  EXPECT_THAT(report_.rows[0].findings[0].advice,
+              testing::HasSubstr("clusterctl controller rm c1"));
+}
+
 }  // namespace
 }  // namespace clusterctl::health

@@ -138,5 +138,81 @@ TEST(Locks, ALongQueueIsOneWalk) {
   EXPECT_FALSE(found[499]);
 }
 
+// A running patch of m1, w1 and w2 in three batches, which holds the second.
+Job rolling() {
+  Job job = make("a", "patch", {"m1", "w1", "w2"}, {}, fleet::Role::kWorker, State::kRunning);
+  job.work.roles["m1"] = fleet::Role::kManager;
+  job.work.basis["managers"] = "digest";
+  job.stages.clear();
+  for (const NodeOutcome& n : job.nodes) {
+    StageStatus& stage = job.stages.emplace_back();
+    stage.def.name = "patch";
+    stage.def.nodes = {n.node};
+    stage.def.peers = {"m2"};
+    stage.def.batch = static_cast<int>(job.stages.size());
+  }
+  job.stages[0].state = StageState::kSucceeded;
+  job.nodes[0].settled = true;
+  job.held_batch = 2;
+  return job;
+}
+
+TEST(Locks, RollingWorkHoldsOnlyItsBatchAndTheManagerThatItUses) {
+  const auto waits = [](const char* node) {
+    return conflict(rolling(), make("b", "maintenance-enter", {node})).has_value();
+  };
+  EXPECT_FALSE(waits("m1"));
+  EXPECT_TRUE(waits("w1"));
+  EXPECT_FALSE(waits("w2"));
+  EXPECT_TRUE(waits("m2"));
+}
+
+TEST(Locks, PausedRollingWorkHoldsOnlyTheNodesOnWhichItHasFailed) {
+  Job job = rolling();
+  job.state = State::kPaused;
+  job.held_batch.reset();
+  EXPECT_TRUE(held_nodes(job).empty());
+  job.nodes[1].state = OutcomeState::kFailed;
+  EXPECT_EQ(held_nodes(job), std::vector<std::string>{"w1"});
+}
+
+TEST(Locks, RollingWorkOfAnEarlierReleaseHoldsAllOfItsNodes) {
+  Job job = rolling();
+  job.work.basis.clear();
+  job.nodes[0].settled = false;
+  EXPECT_EQ(held_nodes(job), (std::vector<std::string>{"m1", "w1", "w2"}));
+}
+
+TEST(Locks, TheNextBatchWaitsForAJobThatRunsOrCouldStart) {
+  const Job stored = rolling();
+  Job wanting = stored;
+  wanting.held_batch = 3;
+  Job other = make("b", "decommission", {"w2"});
+  EXPECT_TRUE(conflict_of_batch({&stored, &other}, wanting, true));
+  EXPECT_FALSE(conflict_of_batch({&stored, &other}, wanting, false)) << "no slot is free for it";
+  other.state = State::kRunning;
+  EXPECT_TRUE(conflict_of_batch({&stored, &other}, wanting, false));
+}
+
+TEST(Locks, RollingWorkHoldsAllOfItsNodesUntilItsFirstBatch) {
+  Job job = rolling();
+  job.held_batch = 0;
+  EXPECT_TRUE(conflict(job, make("b", "verify", {"w2"})));
+}
+
+TEST(Locks, ADrainWaitsForRunningWorkOnItsNodeAndKeepsItsPlace) {
+  Job work = rolling();
+  const Job drain = make("b", "drain", {"w2"}, {"m3"});
+  const Job activate = make("c", "activate", {"w2"});
+  const Job other = make("d", "decommission", {"m3"});
+  const auto found = conflicts({&work, &drain, &activate, &other});
+  EXPECT_EQ(found[1].value_or(Conflict()).job, "a");
+  EXPECT_EQ(found[2].value_or(Conflict()).job, "b");
+  EXPECT_FALSE(found[3]);
+  work.state = State::kPaused;
+  work.held_batch.reset();
+  EXPECT_FALSE(conflicts({&work, &drain})[1]);
+}
+
 }  // namespace
 }  // namespace clusterctl::job

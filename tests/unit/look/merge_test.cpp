@@ -5,6 +5,7 @@
 #include "fakes/fleet_builder.h"
 #include "fleet/conditions.h"
 #include "fleet/operation.h"
+#include "look/shortages.h"
 
 namespace clusterctl::look {
 namespace {
@@ -141,6 +142,20 @@ TEST(LookAnswer, BadAnswersAreRefusedAndTextsStayOneLine) {
   EXPECT_EQ(decode_answer(R"({"v":1,"time":1800000000,"services":{}})", at(20), at(35))
                 ->clock_skew.count(),
             0);
+}
+
+TEST(Shortages, OneIsOverAtOnceUnlessATaskHasFailed) {
+  for (const bool failing : {false, true}) {
+    fleet::Looked looked;
+    for (const int running : {0, 1}) {
+      auto workloads = std::make_shared<fleet::Workloads>();
+      workloads->observed = at(100 + 10 * running);
+      workloads->services.push_back(
+          {"db", "replicated", "postgres", running, 1, false, running ? "" : "a reason", failing});
+      take_workloads(looked, workloads);
+    }
+    EXPECT_EQ(looked.shortages.contains("db"), failing);
+  }
 }
 
 }  // namespace

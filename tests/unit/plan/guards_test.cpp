@@ -53,12 +53,14 @@ class GuardsTest : public PlanTest {
     return {};
   }
   // Plans the rest of an update whose check has found these services stopped on these nodes.
-  Plan after_comparison(const Names& nodes, const std::set<std::string>& inactive) {
+  Plan after_comparison(const Names& nodes, const std::set<std::string>& inactive,
+                        std::set<std::string> differing = {}) {
+    differing.insert(inactive.begin(), inactive.end());
     Request update = request(work("update", nodes));
     std::map<std::string, Compared> compared;
     std::vector<const fleet::Node*> targets;
     for (const std::string& name : nodes) {
-      compared[fleet_[name].id] = {inactive, inactive};
+      compared[fleet_[name].id] = {differing, inactive};
       fleet::set_condition(fleet_[name].status, fleet::condition::kNeedsVerification, "", "", {});
     }
     for (const std::string& name : nodes) targets.push_back(fleet_.snapshot().by_name(name));
@@ -133,8 +135,14 @@ TEST_F(GuardsTest, MembersStartTogetherIfOneIsNoMajority) {
 }
 
 TEST_F(GuardsTest, ANodeThatIsNoMemberIsNotDrained) {
-  EXPECT_NE(stage(after_comparison({"w1"}, {}), "drain"), nullptr);
+  EXPECT_NE(stage(after_comparison({"w1"}, {}, {"swarm"}), "drain"), nullptr);
   EXPECT_EQ(stage(after_comparison({"w1"}, {"swarm"}), "drain"), nullptr);
+}
+
+TEST_F(GuardsTest, ANodeWhoseEngineDoesNotDifferIsNotDrained) {
+  EXPECT_EQ(stage(after_comparison({"w1"}, {}, {"base"}), "drain"), nullptr);
+  EXPECT_NE(stage(after_comparison({"w1"}, {}, {"base", ""}), "drain"), nullptr)
+      << "the comparison may be incomplete";
 }
 
 TEST_F(GuardsTest, AnUpgradeOnlyVerifiesNodesThatHaveItsVersion) {
