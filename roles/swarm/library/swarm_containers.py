@@ -44,6 +44,7 @@ HOLD = ["INPUT", "!", "-i", "lo", "-p", "tcp", "--syn", "-j", "DROP"]
 LISTENING = "0A"
 OPEN = ("01", "03", "04", "08", "09")  # Data may still be on its way in these states of TCP.
 MOST_CONTAINERS = 200
+NETWORK_PATIENCE = 60  # seconds
 
 
 def in_network_of(module: Any, pid: int, *arguments: str) -> bool:
@@ -93,7 +94,7 @@ def leave_routing_mesh(engine: Engine, container: Item) -> None:
 def stop(module: Any, engine: Engine) -> Item:
     signal.signal(signal.SIGHUP, signal.SIG_IGN)  # A container that takes no connections has to be stopped, even if the controller is gone.
     with concurrent.futures.ThreadPoolExecutor(16) as pool:
-        changes = sum(pool.map(lambda task: stop_task(module, engine, task), module.params["tasks"]), [])
+        changes: List[str] = sum(pool.map(lambda task: stop_task(module, engine, task), module.params["tasks"]), [])
     return {"changed": bool(changes), "changes": changes}
 
 
@@ -102,7 +103,19 @@ def list_containers(_module: Any, engine: Engine) -> Item:
     return {"containers": [{"id": one["Id"][:12], "name": one["Names"][0].lstrip("/")} for one in plain[:MOST_CONTAINERS]]}
 
 
-def why_not_running(engine: Engine, container: Item, attended: bool, changes: List[str]) -> str:
+def start(engine: Engine, container_id: str, until: float) -> str:
+    """Returns the error, or "". An overlay network is not found while the engine's own attempt from the boot still waits for it."""
+    while True:
+        try:
+            engine.post("/containers/%s/start" % container_id, timeout=90)
+            return ""
+        except EngineError as error:
+            if "network" not in str(error) or time.monotonic() >= until:
+                return str(error)
+        time.sleep(2)
+
+
+def why_not_running(engine: Engine, container: Item, attended: bool, until: float, changes: List[str]) -> str:
     """The engine cannot start a container on an overlay network while its node is drained, and does not try again."""
     try:
         found = engine.get("/containers/%s/json" % container["name"])
@@ -115,17 +128,15 @@ def why_not_running(engine: Engine, container: Item, attended: bool, changes: Li
         return "its restart policy does not start it"
     if attended and not at(found, "State.Error"):
         return "it was stopped"
-    try:
-        engine.post("/containers/%s/start" % found["Id"], timeout=90)
-    except EngineError as error:
-        return str(error)
-    changes.append("started the container " + container["name"])
-    return ""
+    problem = start(engine, found["Id"], until)
+    changes += [] if problem else ["started the container " + container["name"]]
+    return problem
 
 
 def resume(module: Any, engine: Engine) -> Item:
     changes: List[str] = []
-    reasons = [(one["name"], why_not_running(engine, one, module.params["attended"], changes)) for one in module.params["containers"]]
+    until = time.monotonic() + NETWORK_PATIENCE
+    reasons = [(one["name"], why_not_running(engine, one, module.params["attended"], until, changes)) for one in module.params["containers"]]
     stopped = ["%s (%s)" % pair for pair in reasons if pair[1]]
     finding = {"code": "containers_stopped", "message": "containers that ran before the work do not run: " + listing(stopped),
                "hint": "start those that you need with docker start on the node"}

@@ -11,6 +11,7 @@ from ansible.module_utils.clusterctl_engine import EngineError, segment
 from ansible.module_utils.clusterctl_network import with_port
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import Swarm
+from ansible.module_utils.swarm_changes import Changes
 
 
 def entries_of(wanted: dict, members: list) -> list:
@@ -66,6 +67,8 @@ class Manager(Swarm):
         for old in self.members():
             if old["id"] in p["older"] and old["id"] != own["id"] and old["state"] != "ready":
                 self.drop(old)
+        if own["availability"] == "pause" and p["availability"] == "active" and not self.check:
+            Changes(self.engine, self.changes).undo_all(own["id"])  # Swarm would stop the tasks that a broken-off drain keeps off this node.
         if own["availability"] != p["availability"] or (own["role"] != "worker") != (p["role"] == "manager"):
             self.set_spec(own["id"], Role=p["role"], Availability=p["availability"])
         if self.check:

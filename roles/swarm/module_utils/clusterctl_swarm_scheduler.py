@@ -84,10 +84,11 @@ class Scheduler(Manager):
             return {"listed": False, "availability": self.params["availability"], "slots": []}
         entry = self.wait_for("the list of members", self.listed)
         slots = held_slots(self.tasks(node=[entry["id"]]), entry["id"])
+        # A drain that broke off may have left constraints against this node. Once it is active, swarm stops all tasks that break them.
+        if not self.check:
+            Changes(self.engine, self.changes).undo_all(entry["id"])
         if entry["availability"] != self.params["availability"]:
             self.set_spec(entry["id"], Availability=self.params["availability"])
-        if not self.check:  # A drain that broke off may have left constraints against this node.
-            Changes(self.engine, self.changes).undo_all(entry["id"])
         now = entry if self.check else self.listed()
         return {"before": entry["availability"], "availability": now["availability"], "slots": slots}
 

@@ -104,8 +104,18 @@ class Changes:
         tasks = self.engine.get("/tasks", {"filters": json.dumps({"service": [one["ID"] for one in listed]})}, timeout=60) if listed else []
         return services_of(listed, tasks, set())
 
+    def finish_undos(self) -> None:
+        """A run may have broken off between the two updates of an undo."""
+        for service in self.engine.get("/services", timeout=60):
+            previous = service.get("PreviousSpec") or {}
+            if record_of(previous) and owners_spec(previous) == service["Spec"]:
+                self.use_newest_api()
+                self.undo(service["ID"])
+
     def undo_all(self, node_id: str = "") -> None:
         """Undoes the changes that keep tasks off this node, or else all."""
+        if not node_id:
+            self.finish_undos()
         until = time.time() + START_PATIENCE
         while True:
             found = [service for service in self.changed_services() if not node_id or node_id in service.record.get("nodes", [])]

@@ -121,4 +121,8 @@ def lines_about_missing(service: Service, slots: Dict[str, List[Item]], node_id:
     def name_of(task: Item) -> str:
         return "%s.%s" % (service.name, task["Slot"]) if task.get("Slot") else service.name
 
-    return ["service %s: task %s %s" % (service.name, name_of(slot[-1]), progress_of(slot[-1], slot, node_id)) for slot in slots.values()]
+    def progress(slot: List[Item]) -> str:
+        """Swarm lists a task that was stopped on purpose as failed."""
+        return str(progress_of(slot[-1], [task for task in slot if task["ID"] not in service.away], node_id))
+
+    return ["service %s: task %s %s" % (service.name, name_of(slot[-1]), progress(slot)) for slot in slots.values()]

@@ -1,6 +1,7 @@
 """Spreads the replicas of a swarm in rounds. In each, a service moves at most as many tasks as its limit allows."""
 
 import collections
+import itertools
 
 from typing import Dict, List, Optional, Set, Tuple
 
@@ -85,7 +86,7 @@ class Rebalance(Mover):
 
     def begin(self, moves: List[Move], hosts: Dict[str, str]) -> None:
         service, way = moves[0].service, moves[0].way
-        moves = [move for move in moves if move.way == way][:service.limit if service.starts_first else room_of(service, 0)]
+        moves = list(itertools.takewhile(lambda move: move.way == way, moves))[:service.limit if service.starts_first else room_of(service, 0)]
         if way == CHANGE:
             begun = self.changer.apply(service, kept_off(service, sorted({move.task["NodeID"] for move in moves}), len(moves)))
         elif way == SCALE:

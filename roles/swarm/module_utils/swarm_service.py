@@ -65,7 +65,8 @@ def owners_spec(spec: Item) -> Item:
 
 
 def without_placement(template: Item) -> Item:
-    return {key: value for key, value in template.items() if key != "Placement"}
+    """The engine lists the runtime of a service, but not that of its tasks."""
+    return {key: value for key, value in template.items() if key not in ("Placement", "Runtime")}
 
 
 def has_failed(task: Item) -> bool:
@@ -77,7 +78,7 @@ class Service:
     """`away` has the ids of nodes and tasks that serve no more, although swarm may still list those tasks as running."""
 
     def __init__(self, service: Item, tasks: List[Item], away: Set[str]) -> None:
-        self.raw = service
+        self.raw, self.away = service, away
         self.spec = owners_spec(service["Spec"])
         self.tasks = sorted(tasks, key=lambda task: (task.get("CreatedAt", ""), task["ID"]))
         self.current = [task for task in self.tasks if task.get("DesiredState") in WANTED]

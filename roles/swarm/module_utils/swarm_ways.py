@@ -2,7 +2,7 @@
 
 from typing import Dict, List, NamedTuple, Set, Tuple
 
-from ansible.module_utils.clusterctl_placement import listing
+from ansible.module_utils.clusterctl_placement import host_ports, listing
 from ansible.module_utils.swarm_service import ALLOW_CHANGE, CHANGE_LABEL, LIMIT_LABEL, Item, Service
 
 DRAIN = "drain"  # The node has no more tasks than may be missing, so swarm's own drain takes them.
@@ -73,6 +73,8 @@ def remarks_on(service: Service, node: str, nodes: Set[str], allowed: bool, abru
     loses_all = len(here) == len(service.healthy) and (way.name in (DRAIN, AT_ONCE) or len(here) == 1)
     if loses_all and not (way.name == CHANGE and service.starts_first):
         return found + [interruption(service, nodes, way, abrupt)]
+    if loses_all and host_ports(service.raw):
+        found.append(Remark("will_interrupt", "its port is published in host mode and moves with its only task", "add a replica, or use ingress mode"))
     if any(service.attempts_left(task) == 0 for task in here) and way.name != CHANGE and service.replicated:
         found.append(Remark("not_gentle", "its restart attempts may be used up, and swarm then replaces no task", setting_for(service, way)))
     elif way.name == AT_ONCE:
