@@ -81,6 +81,8 @@ def test_unhealthy_findings_do_not_block_the_repair(workers):
 
 def test_the_budget_still_holds(workers):
     job = update(workers, "differs:w1:base:x", "unreachable:w2", max_failures=2, state="failed")
+    assert targets(job, "site") == [["w1"]], "one dead worker holds up no work on the whole fleet"
+    job = update(workers, "differs:w1:base:x", "unreachable:w3", max_failures=2, state="failed")
     assert job["reason"] == "budget" and not targets(job, "site")
 
 

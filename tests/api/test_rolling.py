@@ -183,12 +183,12 @@ def test_update_rolls_over_everything(workers):
     batch = [("availability", ["w1", "w2"]), ("site", ["w1", "w2"]), ("verify", ["w1", "w2"]), ("availability", ["w1", "w2"])]
     begin = seen.index(batch[0])
     assert seen[begin:begin + 4] == batch
-    # Before each manager the majorities are looked at.
-    assert [name for name, _ in seen].count("observe") == 3
+    # The managers are observed before each of them, and again after its handover.
+    assert [name for name, _ in seen].count("observe") == 6
     for name in ("m1", "m2", "m3", "w1", "w2", "w3", "w4"):
         assert workers.lifecycle(name) == "Allocated" and availability(workers, name) == "active"
     job = workers.job("last")
-    assert {entry[3] for entry in ledger(job)} == {"undone"} and len(job["undo"]) == 7
+    assert {entry[3] for entry in ledger(job)} == {"undone"} and len(job["undo"]) == 7 + 3, "seven drains and three handovers"
     for name in ("m1", "w3"):
         assert [s for s in settings(workers) if s[0] == name] == [(name, "active", "drain"), (name, "drain", "active")]
 
@@ -317,7 +317,7 @@ def test_the_plan_shows_the_batches(workers):
     done = workers.cli("node", "update", "m1", "w1", "w2", "--plan", "--verbose", "--var", "docker_version=24")
     assert done.returncode == 0
     lines = [line.strip() for line in done.stdout.splitlines()]
-    assert "3. drain (1 node), batch 1" in lines and "11. drain (1 node), batch 3" in lines
+    assert "3. drain (1 node), batch 1" in lines and "14. drain (1 node), batch 3" in lines
     assert len(workers.double.calls()) == before
 
 

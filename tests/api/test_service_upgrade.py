@@ -34,7 +34,7 @@ def test_one_service_gets_another_version_everywhere(cluster):
     done = upgrade(cluster, "docker", "--version", "24.0.7")
     assert done.returncode == 0, done.stdout + done.stderr
     assert versions(cluster, "docker") == {"24.0.7": 4}
-    changed = [entry for entry in ledger(cluster)[begun:] if entry["door"] not in ("check", "fetch", "verify", "backup")]
+    changed = [entry for entry in ledger(cluster)[begun:] if entry["door"] not in ("check", "fetch", "verify", "backup", "handover")]
     assert {(entry["service"], entry["door"]) for entry in changed} == {("docker", "upgrade")}, "the others are left alone"
     assert [entry["host"] for entry in changed] == ["m1", "m2", "m3", "w1"], "managers one by one, then workers"
     calls = cluster.double.calls()[since:]

@@ -73,7 +73,7 @@ def test_a_list_is_redrawn_when_something_happens_until_ctrl_c(daemon, shown):
     watching = shown("node", "ls", "--watch")
     watching.wait_for(lambda said: "watching; Ctrl-C ends it" in said, "the first picture")
     daemon.add("n2")
-    watching.wait_for(lambda said: "n2" in screen(said) and "watching" in screen(said), "the second picture")
+    watching.wait_for(lambda said: " n2 " in screen(said) and "watching" in screen(said), "the second picture")
     assert len(screen(watching.said).strip().splitlines()) == 4  # header, two nodes, footer
     pictures = watching.said.count("\x1b[H")
     watching.read(2.5)

@@ -3,7 +3,7 @@
 import json
 import pathlib
 
-CHANGING = ("main", "upgrade", "cleanup")
+CHANGING = ("main", "upgrade", "cleanup", "patch", "reboot")
 BUSY = ("Provisioning",)
 
 

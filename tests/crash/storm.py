@@ -27,11 +27,13 @@ WORKERS = ["w%d" % n for n in range(1, 9)]
 KINDS = {
     "Unallocated": ["commission", "commission", "check"],
     "Decommissioned": ["commission", "commission", "check"],
-    "Allocated": ["decommission", "update", "drain", "activate", "verify", "promote", "demote", "pause", "maintenance-enter", "reboot"],
+    "Allocated": ["decommission", "update", "drain", "activate", "verify", "promote", "demote", "pause", "maintenance-enter", "reboot", "patch"],
     "Maintenance": ["update", "decommission", "promote", "demote", "maintenance-exit", "maintenance-exit", "reboot"],
     "Cancelled": ["decommission"],
 }
 GROUPS = {"m": "service-master", "w": "service-worker"}
+# Every worker has tasks to move and an update, so that jobs end with a rebalance and a patch has batches.
+UPKEEP = [order % name for name in WORKERS for order in ("runs:%s:web", "updates:%s:linux-image")]
 TROUBLE = (OSError, http.client.HTTPException)
 
 
@@ -109,7 +111,7 @@ class Storm:
             self.daemon.add(name, GROUPS[name[0]])
         self.daemon.send("PATCH", "/v1/globals", {"vars": {"service_vip": "192.0.2.100"}}).ok()
         self.daemon.commission(*MANAGERS)
-        self.daemon.double.orders(**{"*": "slow:0.4"})
+        self.daemon.double.orders(**{"*": ["slow:0.4", *UPKEEP]})
         for operator in self.operators:
             operator.start()
 

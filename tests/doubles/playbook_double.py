@@ -200,6 +200,7 @@ class Playbook(AdoptionMixin):
         fact["warnings"] = [warning for warning in self.warnings("warning", host) if warning["service"] == service]
         if service == "base" and self.orders.has("offered"):
             fact["offered"] = {words[0]: words[1:] for words in self.orders.all("offered")}
+            fact["installed"] = dict(self.orders.all("installed"))
         self.events.fact(host, "clusterctl_service_" + service, fact)
         return fact
 
@@ -304,6 +305,8 @@ class Playbook(AdoptionMixin):
                 self.events.result(host, "failed", module=False, msg=host + " would come back locked, and swarm_unlock_key is not set")
                 self.failed.add(host)
         self.service_task(hosts, "base", "reboot", lambda host: self.cluster.reboot(host, order))
+        for words in [words for words in self.orders.all("boots") if words[0] in hosts]:
+            self.wait_at_gate(words[1])
         gone = self.orders.about("no-return")
         for host in self.alive(self.targets):
             if (host, "") in gone:

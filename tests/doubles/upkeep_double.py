@@ -65,8 +65,9 @@ def rebalance(playbook):
     hosts = playbook.begin(playbook.targets)
     playbook.service_task(hosts, "swarm", "rebalance", lambda host: bool(heaped_services(playbook)))
     moved = ", ".join("1 task of " + words[0] for words in heaped_services(playbook))
+    warnings = [{"code": "rebalanced", "message": "the rebalance has moved " + moved}] if moved else []
     for host in playbook.alive(hosts):
-        playbook.events.fact(host, "clusterctl_report", {"v": 1, "warnings": [{"code": "rebalanced", "message": "the rebalance has moved " + moved}] if moved else []})
+        playbook.events.fact(host, "clusterctl_report", {"v": 1, "warnings": warnings})
 
 
 def fetch(playbook):

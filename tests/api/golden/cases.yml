@@ -103,9 +103,9 @@ node patch:
   refuse: ["node patch", "node patch w1 --all", "node patch n1 --plan", "node patch --all --canary 0 --plan"]
   complete: ["node patch w"]
 node reboot:
-  show: ["node reboot w1 --plan"]
+  show: ["node reboot w1 --plan", "node reboot --all --plan"]
   json: ["node reboot w1 --plan"]
-  refuse: ["node reboot", "node reboot n1"]
+  refuse: ["node reboot", "node reboot w1 --all", "node reboot n1"]
   complete: ["node reboot w"]
 node unlock:
   show: ["node unlock --var swarm_unlock_key=SWMKEY-1-x --plan"]
@@ -312,6 +312,11 @@ workload ps:
   json: ["workload ps"]
   refuse: ["workload ps wbe", "workload ps --node nobody"]
   complete: ["workload ps "]
+workload rebalance:
+  show: ["workload rebalance --plan", "workload rebalance web --plan"]
+  json: ["workload rebalance --plan"]
+  refuse: ["workload rebalance web/1 --plan", "workload rebalance --abrupt"]
+  complete: ["workload rebalance --ch"]
 health:
   show: ["health", "health -q"]
   json: ["health"]

@@ -29,7 +29,12 @@ export const job = {
 export const patchWithServices = {
   preview: (_, values) => job.preview("patch", { ...values, with_services: true }),
   start: (_, values, form) =>
-    send("POST", "jobs", jobRequest("patch", { ...values, with_services: true }), form.idempotencyKey),
+    send(
+      "POST",
+      "jobs",
+      jobRequest("patch", { ...values, with_services: true }),
+      form.idempotencyKey,
+    ),
 };
 
 /** @type {Method} */
