@@ -111,8 +111,9 @@ class Apt:
         command = ["apt-get", quiet, "-y", "-o", "Acquire::Retries=%d" % self.module.params["retries"], *arguments, *APT_OPTIONS]
         code, out, error = run_when_free(self.module, command, self.module.params["lock_wait"], environ_update=self.environment)
         if code != 0:
-            scripts = dpkg_errors(out + error) + "; " if "dpkg: error processing" in out + error else ""
-            raise Problem("apt-get %s: %s%s" % (arguments[0], scripts, apt_errors(out + error)))
+            of_dpkg = dpkg_errors(out + error) + "; " if "dpkg: error processing" in out + error else ""
+            of_apt = apt_errors(re.sub(r"(?m)^dpkg: error processing.*", "", out + error))
+            raise Problem("apt-get %s: %s%s" % (arguments[0], of_dpkg, of_apt))
 
     def wait_until_free(self) -> None:
         run_when_free(self.module, ["apt-get", "-q", "check"], self.module.params["lock_wait"])
