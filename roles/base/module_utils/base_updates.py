@@ -169,7 +169,7 @@ class AptUpdates:
 
     def install(self, freed: Sequence[str] = ()) -> None:
         """The services of the `freed` packages are not restarted."""
-        with self.pinned(freed) as pins, self.apt.services_held_back() if freed else contextlib.suppress():
+        with self.apt.services_held_back() if freed else contextlib.suppress(), self.pinned(freed) as pins:
             self.apt.apt(*UPGRADE, *pins, *KEEP_SETTINGS)
         if self.unfinished():
             raise Problem("the installation of %s is not finished; dpkg --audit on the node says more" % first_of(self.unfinished()))
