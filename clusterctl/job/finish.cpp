@@ -58,7 +58,7 @@ class Finish {
       bad += n.state != OutcomeState::kSucceeded && !was_not_needed(n) && !is_left_out(n);
       if (!fleet_.nodes.count(n.node)) continue;
       changes.push_back(change_of(n));
-      mark_failed_undo(n, changes.back());
+      mark_failed_undo(job_, n, now_, changes.back());
       note_what_stayed(before, n, changes.back());
     }
     conclude(bad);
@@ -268,7 +268,7 @@ class Finish {
     if (wanted == job_.work.changes.end()) return change;
     const bool kept = n.cleanup == "kept";  // The change stays, in the spec too.
     if (n.state == OutcomeState::kSucceeded || kept)
-      change.applied_availability = reached_availability(n.node, wanted->second.availability);
+      change.applied_availability = reached_availability(job_, n.node, wanted->second.availability);
     if (n.state != OutcomeState::kSucceeded) {
       change.undo_spec = !kept;
       return change;
@@ -278,33 +278,6 @@ class Finish {
     if (unsure && unsure->reason.starts_with(kUnsureAvailability))
       change.clear_conditions.emplace_back(unsure->type);
     return change;
-  }
-
-  fleet::Availability reached_availability(const std::string& id,
-                                           fleet::Availability wanted) const {
-    for (const UndoEntry& e : job_.undo_steps) {
-      const auto to = fleet::from_word<fleet::Availability>(e.to);
-      if (e.node == id && to) return *to;
-    }
-    return wanted;
-  }
-
-  void mark_failed_undo(const NodeOutcome& n, NodeChange& change) const {
-    for (const UndoEntry& e : job_.undo_steps) {
-      if (e.node != n.node || e.state != UndoState::kFailed) continue;
-      const std::string way =
-          is_maintenance(job_)
-              ? fmt::format("`clusterctl node maintenance enter {0}` and `exit` set it", n.name)
-              : fmt::format("`clusterctl node {} {}` sets it",
-                            e.from == "active" ? "activate" : e.from, n.name);
-      change.set_condition(
-          fleet::condition::kNeedsVerification,
-          fmt::format("{}{} and could not be restored to {}: {}",
-                      e.what == "availability" ? std::string(kUnsureAvailability)
-                                               : fmt::format("its {} may be ", e.what),
-                      e.to, e.from, way),
-          job_.id, now_);
-    }
   }
 
   // Records an availability as applied if it was set and could not be undone.

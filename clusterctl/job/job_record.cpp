@@ -326,11 +326,8 @@ Job decode(const Json& j) {
   job.work.parts = j.value("parts", std::map<std::string, std::string>());
   job.work.later = j.value("later", std::vector<std::string>());
   job.work.basis = j.value("basis", std::map<std::string, std::string>());
-  if (const Json held = j.value("held_batch", Json(0)); held.is_null()) {
-    job.held_batch.reset();
-  } else {
-    job.held_batch = held.get<int>();
-  }
+  const Json held = j.value("held_batch", Json(0));
+  job.held_batch = held.is_null() ? std::nullopt : std::optional(held.get<int>());
   job.moved = j.value("moved", std::set<std::string>());
   if (j.contains("troubles")) job.troubles_before = j.at("troubles").get<std::set<std::string>>();
   job.problems = problems_from(j.at("problems"));

@@ -1,5 +1,6 @@
-// Follows the tasks that a job's drains have moved: it tells the way back what ran on a node, and
-// spreads the services again at the end. Pure; any thread.
+// Follows the tasks that a job's drains have moved.
+// It tells the way back what ran on a node, and spreads the services again at the end.
+// Pure; any thread.
 #pragma once
 
 #include <optional>

@@ -1,8 +1,11 @@
 #include "job/undo.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <set>
 
+#include "fleet/conditions.h"
 #include "fleet/words.h"
 #include "job/gate.h"
 #include "job/maintenance.h"
@@ -135,6 +138,33 @@ void settle_changes(Job& job, const StageStatus& stage, const StageOutcome& outc
 void note_pause_instead(Job& job, const std::string& node) {
   if (UndoEntry* e = open_entry(job, node, kAvailability))
     e->to = fleet::word(fleet::Availability::kPause);
+}
+
+fleet::Availability reached_availability(const Job& job, const std::string& id,
+                                         fleet::Availability wanted) {
+  for (const UndoEntry& e : job.undo_steps) {
+    const auto to = fleet::from_word<fleet::Availability>(e.to);
+    if (e.node == id && to) return *to;
+  }
+  return wanted;
+}
+
+void mark_failed_undo(const Job& job, const NodeOutcome& n, Time now, NodeChange& change) {
+  for (const UndoEntry& e : job.undo_steps) {
+    if (e.node != n.node || e.state != UndoState::kFailed) continue;
+    const std::string way =
+        is_maintenance(job)
+            ? fmt::format("`clusterctl node maintenance enter {0}` and `exit` set it", n.name)
+            : fmt::format("`clusterctl node {} {}` sets it",
+                          e.from == "active" ? "activate" : e.from, n.name);
+    change.set_condition(
+        fleet::condition::kNeedsVerification,
+        fmt::format("{}{} and could not be restored to {}: {}",
+                    e.what == "availability" ? std::string(fleet::kUnsureAvailability)
+                                             : fmt::format("its {} may be ", e.what),
+                    e.to, e.from, way),
+        job.id, now);
+  }
 }
 
 std::optional<StageStatus> undo_stage(const Job& job, const fleet::Snapshot& fleet,

@@ -20,6 +20,12 @@ void settle_changes(Job& job, const StageStatus& stage, const StageOutcome& outc
 
 // Records that a drain of the node has only paused it.
 void note_pause_instead(Job& job, const std::string& node);
+// Returns the availability that the job has recorded for the node, or else `wanted`.
+fleet::Availability reached_availability(const Job& job, const std::string& id,
+                                         fleet::Availability wanted);
+
+// Sets NeedsVerification if a change of the node could not be undone.
+void mark_failed_undo(const Job& job, const NodeOutcome& n, Time now, NodeChange& change);
 
 // Returns the stage that undoes the open entries of nodes that did not succeed. There is none if
 // nothing is open, keep_on_failure is set, or no manager is left to ask. An interrupted attempt is

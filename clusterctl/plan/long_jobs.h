@@ -1,5 +1,6 @@
-// What rolling work needs to last for days: it leaves out dead nodes, estimates its time, and
-// notices when other jobs have changed what its batches were planned on. Pure; any thread.
+// Lets rolling work last for days.
+// Such work leaves out dead nodes, estimates its time, and notices when other jobs have changed
+// what its batches were planned on. Pure; any thread.
 #pragma once
 
 #include <set>

@@ -1,5 +1,6 @@
-// Warns of versions of the engine that are known not to work together, or on whose private swarm
-// files the role `swarm` has not been tested. Pure; any thread.
+// Warns of versions of the engine that may cause trouble.
+// Some are known not to work together, and the role `swarm` has not been tested on the private
+// swarm files of others. Pure; any thread.
 #pragma once
 
 #include "fleet/backups.h"

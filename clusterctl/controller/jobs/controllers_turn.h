@@ -1,6 +1,6 @@
-// Keeps a group of controllers working while a job reboots their machines: the leader steps down
-// first, and the next machine waits until the controller on the previous one is back.
-// It may ask the group, so the caller holds no Edit.
+// Keeps a group of controllers working while a job reboots their machines.
+// The leader steps down first, and the next machine waits until the controller on the previous one
+// is back. It may ask the group, so the caller holds no Edit.
 #pragma once
 
 #include <chrono>
