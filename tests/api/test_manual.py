@@ -174,6 +174,8 @@ SCENES = {
     ("docs/operations.md", "Add nodes"): Scene("add_cluster 6", after="nodes_are Allocated node7"),
     ("docs/operations.md", "Maintenance and reboot"): Scene(after="""
         nodes_are Allocated 'node[1-6]'; jq -e '[.reboot_log[][0]] == ["node1", "node4"]' double/cluster.json"""),
+    ("docs/maintenance.md", "See what will be interrupted"): Scene(after="jq -e 'has(\"reboot_log\") | not' double/cluster.json"),
+    ("docs/maintenance.md", "Spread the replicas again"): Scene(after="answers jobs/last '[.kind, .state] == [\"rebalance\", \"succeeded\"]'"),
     ("docs/operations.md", "Drain a node"): Scene(after="""
         jq -e '.availability_log[-2:] == [["node4", "active", "drain"], ["node4", "drain", "active"]]' double/cluster.json"""),
     ("docs/operations.md", "Remove a node, and bring it back"): Scene(after="nodes_are Allocated node4 '.spec.labels.rack == \"r3\"'"),
