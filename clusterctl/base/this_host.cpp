@@ -7,6 +7,7 @@
 #include <array>
 
 #include "base/files.h"
+#include "base/process.h"
 #include "base/strings.h"
 
 namespace clusterctl {
@@ -41,9 +42,9 @@ std::vector<std::string> this_host_names() {
   return out;
 }
 
+// A system container boots without its kernel, so the start of its first process counts too.
 std::string this_boot_id() {
-  const auto text = read_file("/proc/sys/kernel/random/boot_id", 4096);
-  return text ? trim(*text) : std::string();
+  return boot_id() + " " + std::to_string(process_start_time(1).value_or(0));
 }
 
 std::string this_machine_id() {

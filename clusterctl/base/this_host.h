@@ -11,7 +11,7 @@ namespace clusterctl {
 std::vector<std::string> this_host_names();
 // Returns the content of /etc/machine-id, or "" if there is none.
 std::string this_machine_id();
-// Returns a text that changes with each boot, or "" if the kernel does not tell.
+// Returns a text that changes with each boot.
 std::string this_boot_id();
 
 }  // namespace clusterctl

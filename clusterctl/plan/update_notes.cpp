@@ -21,7 +21,7 @@ std::string updates_in_words(const Updates& updates) {
   return fmt::format(
       "{} {} ({} for security), {}: {}{}.{}", updates.count,
       updates.count == 1 ? "update" : "updates", updates.security,
-      updates.reboot ? "with a reboot" : "with a reboot only if one of them asks for it",
+      updates.reboot ? "with a reboot" : "with a reboot only if one of them needs it",
       join(updates.packages, ", "), unnamed > 0 ? fmt::format(" and {} more", unnamed) : "", stale);
 }
 
