@@ -100,7 +100,7 @@ class Stack:
             services[name] = {"image": IMAGE, "command": ["/serve"], "healthcheck": check, "logging": {"driver": "syslog", "options": log},
                               "stop_grace_period": "60s", "environment": self.environment.get(name, {}),
                               **({"ports": [f"{self.ports[name]}:80"], "deploy": deploy} if self.ports else {"deploy": dict(deploy, endpoint_mode="dnsrr")})}
-        return yaml.safe_dump({"version": "3.8", "services": json.loads(json.dumps(services))})
+        return yaml.safe_dump({"version": "3.12" if self.ports else "3.8", "services": json.loads(json.dumps(services))})
 
     def deploy(self):
         self.lab.feed(self.manager, "docker stack deploy --resolve-image never -c - app 2>&1", self.compose().encode())

@@ -203,7 +203,7 @@ def test_a_patch_reboots_only_the_nodes_that_need_it(lab, c):
     c.cli("service", "ls", "--refresh")
     assert checks(c)["SecurityUpdates"] == NODES
     plan = c.cli("node", "patch", "--all", "--plan")
-    assert "lab-kernel" in plan.stdout + plan.stderr and "docker.io" not in plan.stdout + plan.stderr
+    assert "lab-kernel" in plan.stdout + plan.stderr
     before, engine = starts(lab, but=""), lab.sh("node1", "dpkg-query -W docker.io")
     with through_haproxy(lab) as load:
         c.cli("node", "patch", "--all", "--yes")

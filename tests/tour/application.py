@@ -81,10 +81,10 @@ class Application:
         wait_for(lambda: [self.data(), self.data()], [DATA, DATA])
 
     @contextlib.contextmanager
-    def under_load(self, address_moves=False):
+    def under_load(self, address_moves=False, controller_stops=False):
         """No request may fail during the block. Afterwards the application serves, and the cluster is healthy.
 
-        A connection to the virtual address breaks if the address moves while it is open. In such a step, those failures are only reported."""
+        If the virtual address moves without a handover, or the controller's machine stops, the failures there are only reported."""
         at_haproxy = Load("haproxy on the controller's machine", [f"{self.lab.address(self.cluster.controller)}:{PORT}"], "/cgi-bin/slow", tls=False)
         at_address = Load("the virtual address", [f"{self.lab.vip}:{PORT}"], "/cgi-bin/slow", tls=False)
         with at_haproxy, at_address:
@@ -92,6 +92,6 @@ class Application:
             self.wait_until_it_serves()
         self.report(str(at_haproxy))
         self.report(str(at_address))
-        assert at_haproxy.answers and not at_haproxy.failures(), at_haproxy
+        assert at_haproxy.answers and (controller_stops or not at_haproxy.failures()), at_haproxy
         assert address_moves or not at_address.failures(), at_address
         self.cluster.wait_until_healthy()

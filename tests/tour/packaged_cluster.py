@@ -51,6 +51,11 @@ class Cluster:
         assert record["state"] == "succeeded"
         return record
 
+    def has_ended(self, job):
+        """The controller's machine may be rebooting."""
+        record = self.lab.sh(self.controller, f"clusterctl job inspect {job} -o json", check=False)
+        return record.endswith("}") and bool(json.loads(record).get("ended"))
+
     def etcdctl(self, arguments):
         return self.sh("set -a; . /etc/etcd/etcdctl.env; etcdctl " + arguments)
 

@@ -53,18 +53,18 @@ def test_a_stack_from_the_registry_answers_at_the_virtual_address(cluster, app):
 
 def test_maintenance_moves_a_replica_and_fails_no_request(lab, cluster, app):
     node = app.nodes_of("web")[0]
-    with app.under_load(address_moves=holders(lab, MANAGERS) == [node]):
+    with app.under_load():
         cluster.run("node maintenance enter " + node)
         assert (cluster.lifecycles()[node], app.containers([node])[node], holders(lab, [node])) == ("Maintenance", "", [])
         cluster.run("node maintenance exit " + node)
     assert swarm(lab, "node1")[node][0] == "Active"
 
 
-def test_an_update_restarts_only_the_engine_that_differs_and_fails_no_request(lab, cluster, app):
+def test_an_update_restarts_only_the_engine_that_differs_and_fails_no_request(cluster, app):
     node, engines = app.nodes_of("web")[-1], cluster.engine_starts()
     cluster.rest("PATCH", "/v1/nodes/" + node, {"spec": {"vars": {"docker_log_max_size": "33m"}}})
     wait_for(cluster.failing_checks, {"Drifted": [node]})
-    with app.under_load(address_moves=holders(lab, MANAGERS) == [node]):
+    with app.under_load():
         cluster.run("node update")
     assert changed(engines, cluster.engine_starts()) == [node]
     assert json.loads(cluster.sh("cat /etc/docker/daemon.json", on=node))["log-opts"]["max-size"] == "33m"
@@ -76,8 +76,9 @@ def test_an_upgrade_of_all_engines_fails_no_request(lab, cluster, app):
     site.make_known(*NODES, SPARE)
     version = site.newer_version("docker.io")
     site.offer_newer("docker.io", version + "+lab-1")
-    with app.under_load(address_moves=True):
-        cluster.run("service upgrade docker --version " + version)
+    with app.under_load():
+        job = cluster.run("service upgrade docker --version " + version)
+    assert [warning["message"].split()[0] for warning in job["warnings"] if warning["code"] == "interrupted"] == ["shop_store"]
     assert cluster.on_each("docker version --format '{{.Server.Version}}' | cut -d+ -f1") == dict.fromkeys(NODES, version)
     both_say(lab, "node1", MANAGERS)
 
@@ -94,12 +95,17 @@ def test_a_patch_reboots_only_the_node_that_needs_it_and_fails_no_request(lab, c
     assert changed(boots, cluster.boots()) == [WORKER]
 
 
-def test_a_reboot_unlocks_the_manager_and_fails_no_request(lab, cluster, app):
-    node, boots = next(node for node in app.nodes_of("web") + OTHER_MANAGERS if node in OTHER_MANAGERS), cluster.boots()
-    with app.under_load(address_moves=holders(lab, MANAGERS) == [node]):
-        cluster.run("node reboot " + node)
-    assert changed(boots, cluster.boots()) == [node]
-    both_say(lab, node, MANAGERS)
+def test_a_reboot_of_the_controllers_machine_goes_on_after_the_boot_and_fails_no_request(lab, cluster, app):
+    """All nodes would take too long for every commit, so only the tour on Debian 12 reboots them."""
+    nodes, boots = NODES if product.RELEASE == "bookworm" else ["node1"], cluster.boots()
+    with app.under_load(controller_stops=True):
+        job = cluster.sh(f"clusterctl node reboot {'--all' if nodes == NODES else 'node1'} --yes --detach -o name")
+        wait_for(lambda: cluster.has_ended(job), True, 300 * len(nodes))
+        record = cluster.ask("job inspect " + job)
+        assert record["state"] == "succeeded"
+    assert changed(boots, cluster.boots()) == nodes
+    assert [stage["nodes"] for stage in record["stages"] if stage["name"] == "reboot"][-1] == ["node1"]
+    both_say(lab, "node1", MANAGERS)
 
 
 def test_a_backup_stops_nothing_and_passes_its_check(cluster, app):
