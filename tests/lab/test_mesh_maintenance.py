@@ -87,6 +87,7 @@ def measured(stack, what, nodes=len(NODES)):
     try:
         with contextlib.ExitStack() as running:
             for load in loads.values():
+                load.pause = 1  # More requests would leave these nodes no time for their work.
                 running.enter_context(load)
             yield loads
             stack.wait_until_whole(nodes, 600)

@@ -67,7 +67,8 @@ def interruption(service: Service, nodes: Set[str], way: Way, abrupt: bool) -> R
 
 
 def remarks_on(service: Service, node: str, nodes: Set[str], allowed: bool, abrupt: bool) -> List[Remark]:
-    found = [Remark("bad_label", name, "%s takes a number or a percentage, and %s true or false" % (LIMIT_LABEL, CHANGE_LABEL)) for name in service.bad_labels()]
+    valid = "%s takes a number or a percentage, and %s true or false" % (LIMIT_LABEL, CHANGE_LABEL)
+    found = [Remark("bad_label", name, valid) for name in service.bad_labels()]
     way = Way(DRAIN) if abrupt or not service.replicated else way_of(service, nodes, service.missing(), allowed)
     here = service.on(nodes if abrupt or not service.replicated else {node})
     loses_all = len(here) == len(service.healthy) and (way.name in (DRAIN, AT_ONCE) or len(here) == 1)
