@@ -98,7 +98,9 @@ def test_every_code_of_the_sources_is_on_the_page():
 def test_every_code_on_the_page_is_in_the_sources():
     sources = codes_of_sources()
     text = "\n".join(path.read_text() for path in sorted((TOP / "clusterctl").rglob("*.[ch]*")))
-    for word in PAGE:
+    # A job passes on the warnings of the role that moves tasks.
+    of_role = re.findall(r'(?:"code": |Remark\()"(\w+)"', "\n".join(path.read_text() for path in (TOP / "roles/swarm").rglob("*.py")))
+    for word in set(PAGE) - set(of_role):
         if word in ELSEWHERE:
             assert ELSEWHERE[word][1] in text, word
         else:
