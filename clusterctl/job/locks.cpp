@@ -44,7 +44,7 @@ std::vector<const StageStatus*> held_stages(const Job& job) {
   return out;
 }
 
-// What one job needs at this moment.
+// A claim lists the nodes that one job needs at this moment.
 struct Claim {
   explicit Claim(const Job& of) : job(of), use(use_of_target(of)), targets(held_nodes(of)) {
     for (const StageStatus* stage : held_stages(job)) {

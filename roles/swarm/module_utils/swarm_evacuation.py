@@ -33,7 +33,7 @@ class Evacuation(Mover):
             self.state["count"] = sum(len(service.on(leaving)) for service in services)
             self.note_progress()
         paused = {node["ID"] for node in nodes if at(node, "Spec.Availability") != "active"}
-        # What leaves one node must not come to rest on another one that is about to be drained.
+        # All nodes are paused first, so that no task moves to one that is drained next.
         if not self.params["abrupt"] and leaving - paused and (len(leaving) > 1 or not self.is_empty_at_once(services, leaving)):
             for node in sorted(leaving - paused):
                 self.set_spec(node, Availability="pause")
