@@ -22,7 +22,9 @@ std::string awaited_of_controllers(const Settings& settings, const fleet::Snapsh
   if ((own || of_standby) && standbys.spare < 1 && standbys.missing > 0)
     return "the other controllers to be back";
   // The label, or a machine id that clones share, would make every new leader step down in turn.
-  const bool leads_there = !of_standby && has_machine_of({{fleet.own_host}});
+  fleet::Standbys leader;
+  leader.hosts.push_back(fleet.own_host);
+  const bool leads_there = !of_standby && has_machine_of(leader);
   return leads_there && settings.step_down && settings.step_down()
              ? "another controller to take the lead"
              : "";
