@@ -60,12 +60,14 @@ std::vector<Stage> stages_of(const Context& context, const WayOut& way) {
     out.push_back(turn_of_balancers(context, "withdraw", taken.withdrawn, false));
     out.back().optional = !way.needs_nodes;
   }
+  // The address goes before the tasks, since a port in host mode closes with its task.
+  if (!taken.handing.empty()) {
+    out.push_back(handover_stage(context.snapshot(), context.catalog(), "handover",
+                                 ids_of(taken.handing), false));
+    out.back().optional = !way.needs_successor;
+  }
   if (!way.drained.empty()) out.push_back(drain_stage(context, way));
-  if (taken.handing.empty()) return out;
-  out.push_back(handover_stage(context.snapshot(), context.catalog(), "handover",
-                               ids_of(taken.handing), false));
-  out.back().optional = !way.needs_successor;
-  if (way.observes) out.push_back(observe_managers(context));
+  if (!taken.handing.empty() && way.observes) out.push_back(observe_managers(context));
   return out;
 }
 

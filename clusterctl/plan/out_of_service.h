@@ -1,5 +1,5 @@
 // The one way out of service and back, for every kind that drains, restarts an engine or reboots.
-// Out: [withdraw] → [drain] → [handover → observe]. Back: [takeback] → [restore].
+// Out: [withdraw] → [handover] → [drain] → [observe]. Back: [takeback] → [restore].
 // Internal to this room; used only during the planning call.
 #pragma once
 

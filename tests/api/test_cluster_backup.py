@@ -134,7 +134,7 @@ def test_bad_requests_change_nothing(cluster):
 def test_a_failed_backup_leaves_nothing_and_can_be_resumed(cluster):
     with_modes(cluster, swarm="stops_member", etcd="live")
     plan = planned(cluster)
-    assert stages(plan) == ["backup", "observe", "drain", "handover", "observe", "offline-backup", "verify", "takeback", "restore"]
+    assert stages(plan) == ["backup", "observe", "handover", "drain", "observe", "offline-backup", "verify", "takeback", "restore"]
     assert "The engine on m2 stops" in plan["notes"][0]
     for order in ("lost-file", "nofacts", "fail-host:m2:swarm:no space left"):
         cluster.double.orders(backup=order)

@@ -203,7 +203,7 @@ def test_nobody_takes_the_address(cluster):
     assert done.returncode == 1 and "was not handed over within 30 s" in done.stdout and "hint:" in done.stderr
     in_service(cluster, "m1")
     entries = cluster.job("last")["undo"]
-    assert [(e["what"], e["state"]) for e in entries] == [("availability", "undone"), ("handover", "undone")]
+    assert [(e["what"], e["state"]) for e in entries] == [("handover", "undone")]
 
 
 @pytest.mark.full

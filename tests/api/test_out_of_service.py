@@ -19,7 +19,7 @@ VARIABLES = {"haproxy_on": "managers", "registry_provider": "distribution", "reg
 PARTS = {"haproxy_agent": "balancer", "registry_vip": "registry's address", "ucarp": "managers' address"}
 DISRUPTIONS = ("reboot", "site", "upgrade", "cleanup", "boot")
 # A manager, a node of the registry and a plain worker leave and return by these steps.
-OUT = {"m2": ["balancer out", "drain", "managers' address out"], "r1": ["registry's address out", "balancer out", "drain"], "w1": ["balancer out", "drain"]}
+OUT = {"m2": ["balancer out", "managers' address out", "drain"], "r1": ["registry's address out", "balancer out", "drain"], "w1": ["balancer out", "drain"]}
 BACK = {"m2": ["managers' address in", "balancer in", "active"], "r1": ["registry's address in", "balancer in", "active"], "w1": ["balancer in", "active"]}
 
 
@@ -112,7 +112,7 @@ def test_a_power_cycle_takes_the_same_way(site):
 def test_a_backup_that_stops_an_engine_takes_the_same_way(site):
     job = do(with_modes(site, swarm="stops_member", etcd="live"), "backup")
     assert steps(site, "m2", [job]) == OUT["m2"] + BACK["m2"]
-    assert stages_run(job)[-7:] == ["withdraw", "drain", "handover", "offline-backup", "verify", "takeback", "restore"]
+    assert stages_run(job)[-7:] == ["withdraw", "handover", "drain", "offline-backup", "verify", "takeback", "restore"]
 
 
 def test_a_drained_worker_stays_out_of_the_load_balancers_until_it_is_activated(site):

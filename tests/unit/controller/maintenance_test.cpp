@@ -167,14 +167,13 @@ TEST_F(MaintenanceTest, AnOrderToRebootKeepsItsNameOverAResume) {
   EXPECT_EQ(truth("w1"), "Allocated active active");
 }
 
-TEST_F(MaintenanceTest, AHandoverThatFailsIsPutBackWithTheDrain) {
+TEST_F(MaintenanceTest, AHandoverThatFailsIsPutBackAndNothingIsDrained) {
   runs_.scripts["handover"].failing["m1"] = "ucarp: nobody took it";
   const auto job = run(body("maintenance-enter", "m1"));
   EXPECT_EQ(job.state, job::State::kFailed);
   EXPECT_EQ(truth("m1"), "Allocated active active");
   EXPECT_TRUE(has("m1", "Failed"));
-  EXPECT_THAT(runs_.stages(),
-              ElementsAre("observe", "drain", "handover", "observe", "undo", "undo"));
+  EXPECT_THAT(runs_.stages(), ElementsAre("observe", "handover", "observe", "undo"));
 }
 
 }  // namespace

@@ -89,7 +89,7 @@ TEST_F(WaitsTest, ThatAllIsWellIsSeenAgainToo) {
   ASSERT_TRUE(resume(job->id));
   EXPECT_EQ(wait(job->id).state, job::State::kSucceeded);
   EXPECT_THAT(runs_.stages(),
-              ElementsAre("observe", "observe", "drain", "handover", "cleanup", "observe"));
+              ElementsAre("observe", "observe", "handover", "drain", "cleanup", "observe"));
 }
 
 // An observation that an earlier daemon began is as old as that daemon.
@@ -132,9 +132,9 @@ TEST_F(WaitsTest, EveryKindThatStopsManagersLooksAgainAfterARestart) {
 
 TEST_F(WaitsTest, AfterALongStageTheMajorityIsLookedAtAgain) {
   const Json update{{"kind", "update"}, {"nodes", {"m3"}}, {"vars", {{"docker_version", "24"}}}};
-  runs_.scripts["drain"].before = [&] { clock_.advance(std::chrono::minutes(5)); };
+  runs_.scripts["handover"].before = [&] { clock_.advance(std::chrono::minutes(5)); };
   EXPECT_EQ(run(update).state, job::State::kSucceeded);
-  EXPECT_THAT(runs_.stages(), ElementsAre("check", "observe", "drain", "observe", "handover",
+  EXPECT_THAT(runs_.stages(), ElementsAre("check", "observe", "handover", "observe", "drain",
                                           "observe", "site", "verify", "takeback", "restore"));
   lose_m2_after_the_first_look();
   const auto lost = run(update);

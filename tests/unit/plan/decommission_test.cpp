@@ -51,8 +51,8 @@ TEST_F(PlanTest, ABrokenOrDrainedWorkerLeavesWithoutADrain) {
 TEST_F(PlanTest, AManagerLeaves) {
   three_managers_one_worker();
   const Plan p = accepted(decommission({"m1"}));
-  EXPECT_EQ(stages(p), "observe m1,m2,m3; drain m1; handover m1; cleanup m1; observe m2,m3");
-  EXPECT_TRUE(p.stages[2].optional) << "a handover that fails must not block the removal";
+  EXPECT_EQ(stages(p), "observe m1,m2,m3; handover m1; drain m1; cleanup m1; observe m2,m3");
+  EXPECT_TRUE(p.stages[1].optional) << "a handover that fails must not block the removal";
   EXPECT_EQ(p.stages[3].vars.peer, "m2");
   EXPECT_EQ(p.stages[3].vars.managers, (Names{"m2", "m3"}));
   EXPECT_EQ(names(p.stages[3].peers), (Names{"m2", "m3"}));
@@ -67,8 +67,8 @@ TEST_F(PlanTest, WorkersGoBeforeManagersAndManagersOneByOne) {
   const Plan p = accepted(decommission({"m2", "w1", "m1"}));
   EXPECT_EQ(
       stages(p),
-      "observe m1,m2,m3,m4,m5; drain m1,m2,w1; handover m1,m2; cleanup w1,m2,m1; observe m3,m4,m5");
-  EXPECT_EQ(p.stages[1].vars.peer, "m3") << "a manager that stays";
+      "observe m1,m2,m3,m4,m5; handover m1,m2; drain m1,m2,w1; cleanup w1,m2,m1; observe m3,m4,m5");
+  EXPECT_EQ(p.stages[2].vars.peer, "m3") << "a manager that stays";
   EXPECT_TRUE(p.stages[3].one_by_one);
   EXPECT_EQ(p.quorum.at("etcd").total_after, 3);
 }

@@ -34,9 +34,9 @@ class MaintenanceTest : public PlanTest {
   }
 };
 
-TEST_F(MaintenanceTest, AManagerHandsOverAfterItWasDrained) {
+TEST_F(MaintenanceTest, AManagerHandsOverBeforeItIsDrained) {
   const Plan p = accepted(enter({"m2"}));
-  EXPECT_EQ(stages(p), "observe m1,m2,m3; drain m2; handover m2; observe m1,m2,m3");
+  EXPECT_EQ(stages(p), "observe m1,m2,m3; handover m2; drain m2; observe m1,m2,m3");
   EXPECT_EQ(stage(p, "handover")->in_service, false);
   EXPECT_NE(stage(p, "handover")->vars.peer, "m2");
   EXPECT_THAT(p.work.changes, IsEmpty()) << "what is wanted stays";
@@ -160,7 +160,7 @@ TEST_F(MaintenanceTest, RebootGoesThroughMaintenance) {
   const Plan p =
       accepted({{"kind", "reboot"}, {"nodes", {"w1", "m1", "w2"}}, {"max_unavailable", 2}});
   EXPECT_EQ(stages(p),
-            "observe m1,m2,m3; drain m1; handover m1; observe m1,m2,m3; reboot m1; verify m1; "
+            "observe m1,m2,m3; handover m1; drain m1; observe m1,m2,m3; reboot m1; verify m1; "
             "takeback m1; restore m1; drain w1,w2; reboot w1,w2; verify w1,w2; restore w1,w2");
 }
 

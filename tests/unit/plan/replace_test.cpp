@@ -42,7 +42,7 @@ TEST_F(ReplaceTest, ALiveManagerLeavesWhenTheNewOneIsVerified) {
   EXPECT_EQ(p.title, "replace m2 with new");
   EXPECT_EQ(steps(p),
             "0 check new; 1 observe m1 m2 m3; 1 site new; 1 verify new; "
-            "2 observe m1 m2 m3 new; 2 drain m2; 2 handover m2; 2 cleanup m2; 2 observe m1 m3 new");
+            "2 observe m1 m2 m3 new; 2 handover m2; 2 drain m2; 2 cleanup m2; 2 observe m1 m3 new");
   EXPECT_EQ(names(p.targets), (Names{"new", "m2"}));
   EXPECT_EQ(p.work.parts.at(fleet_["new"].id), "commission");
   EXPECT_EQ(p.work.parts.at(fleet_["m2"].id), "decommission");
@@ -101,8 +101,8 @@ TEST_F(ReplaceTest, AWorkerAndTheOnlyManager) {
   EXPECT_EQ(steps(accepted(replace("w1", "new"))),
             "0 check new; 1 site new; 1 verify new; 2 drain w1; 2 cleanup w1");
   EXPECT_EQ(steps(accepted(replace("m1", "new"))),
-            "0 check new; 1 observe m1; 1 site new; 1 verify new; 2 observe m1 new; 2 drain m1; "
-            "2 handover m1; 2 cleanup m1; 2 observe new");
+            "0 check new; 1 observe m1; 1 site new; 1 verify new; 2 observe m1 new; "
+            "2 handover m1; 2 drain m1; 2 cleanup m1; 2 observe new");
   dies("m1");
   EXPECT_EQ(refused(replace("m1", "new", true)), (Codes{"no_survivor"}));
 }
