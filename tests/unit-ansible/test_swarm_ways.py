@@ -134,6 +134,13 @@ def test_the_plan_names_a_service_that_will_suffer_and_the_setting_that_avoids_i
     assert found["message"].startswith("a drain of a " + message) and found["hint"] == hint
 
 
+def test_a_port_in_host_mode_is_named_although_the_new_task_starts_first(swarm):
+    port = {"PublishMode": "host", "PublishedPort": 80}
+    service = swarm.create(dict(definition(replicas=1, update=START_FIRST), EndpointSpec={"Ports": [port]}), "a", None)
+    found, = forecast([service], {"id": "a", "name": "a"}, {"a"}, False, False)
+    assert (found["code"], found["message"]) == ("not_gentle", "a drain of a affects web (its port is published in host mode and moves with its only task)")
+
+
 @pytest.mark.parametrize("places, settings", [("a b", {}), ("a a", {}), ("b", {}), ("a", {"update": START_FIRST}), ("a b", {"replicas": None})])
 def test_the_plan_says_nothing_of_a_service_whose_clients_notice_nothing(swarm, places, settings):
     assert forecast([create(swarm, places, **settings)], {"id": "a", "name": "a"}, {"a"}, False, False) == []

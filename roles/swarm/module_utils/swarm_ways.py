@@ -75,7 +75,7 @@ def remarks_on(service: Service, node: str, nodes: Set[str], allowed: bool, abru
     if loses_all and not (way.name == CHANGE and service.starts_first):
         return found + [interruption(service, nodes, way, abrupt)]
     if loses_all and host_ports(service.raw):
-        found.append(Remark("will_interrupt", "its port is published in host mode and moves with its only task", "add a replica, or use ingress mode"))
+        found.append(Remark("not_gentle", "its port is published in host mode and moves with its only task", "add a replica, or use ingress mode"))
     if any(service.attempts_left(task) == 0 for task in here) and way.name != CHANGE and service.replicated:
         found.append(Remark("not_gentle", "its restart attempts may be used up, and swarm then replaces no task", setting_for(service, way)))
     elif way.name == AT_ONCE:
