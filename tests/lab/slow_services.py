@@ -28,16 +28,21 @@ wait $server
 FILES = {"serve": SERVE, "www/index.html": "hello\n", "www/cgi-bin/slow": "#!/busybox sh\n/busybox sleep 0.1\nprintf 'Content-Type: text/plain\\r\\n\\r\\n'\n"}
 
 
-def give_image(lab, *nodes):
+def busybox_with(files):
+    """Returns an archive for `docker import`. `files` has the text of each path."""
     archive = io.BytesIO()
     with tarfile.open(fileobj=archive, mode="w", dereference=True) as tar:
         tar.add("/bin/busybox", "busybox")
-        for name, text in FILES.items():
+        for name, text in files.items():
             entry = tarfile.TarInfo(name)
             entry.size, entry.mode = len(text), 0o755
             tar.addfile(entry, io.BytesIO(text.encode()))
+    return archive.getvalue()
+
+
+def give_image(lab, *nodes):
     for node in nodes:
-        lab.feed(node, "docker import - " + IMAGE, archive.getvalue())
+        lab.feed(node, "docker import - " + IMAGE, busybox_with(FILES))
 
 
 class Tasks(Onlooker):
@@ -88,7 +93,7 @@ class Stack:
     def __init__(self, lab, tasks, services, first_port=0):
         self.lab, self.tasks, self.services, self.manager = lab, tasks, services, "node1"
         self.ports = {name: first_port + number for number, name in enumerate(services)} if first_port else {}
-        self.environment = {}
+        self.environment, self.host_ports = {}, {}
 
     def compose(self):
         check = {"test": ["CMD", "/busybox", "wget", "-qO-", "http://127.0.0.1/"], "interval": "2s", "timeout": "60s", "retries": 30}
@@ -100,6 +105,8 @@ class Stack:
             services[name] = {"image": IMAGE, "command": ["/serve"], "healthcheck": check, "logging": {"driver": "syslog", "options": log},
                               "stop_grace_period": "60s", "environment": self.environment.get(name, {}),
                               **({"ports": [f"{self.ports[name]}:80"], "deploy": deploy} if self.ports else {"deploy": dict(deploy, endpoint_mode="dnsrr")})}
+        for name, port in self.host_ports.items():
+            services[name]["ports"] = [{"mode": "host", "published": port, "target": 80}]
         return yaml.safe_dump({"version": "3.12" if self.ports else "3.8", "services": json.loads(json.dumps(services))})
 
     def deploy(self):

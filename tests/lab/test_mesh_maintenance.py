@@ -18,13 +18,12 @@ pytestmark = pytest.mark.full
 NODES = ["node1", "node2", "node3"]
 SERVICES = {
     "pair": {"replicas": 2},
-    "six": {"replicas": 6, "update_config": {"parallelism": 2}},
-    "lived": {"replicas": 4},  # It has been updated, so it must keep the target of its rollback.
+    "six": {"replicas": 6},  # It gets a target for a rollback, so its containers are stopped one by one.
     "first": {"replicas": 1, "update_config": {"order": "start-first"}},
     "global": {"mode": "global"},
     "pinned": {"replicas": 1, "placement": {"constraints": ["node.hostname == node2"]}},
 }
-FEWEST = {"pair": 1, "six": 4, "lived": 3, "first": 1, "global": 2}
+FEWEST = {"pair": 1, "six": 5, "first": 1, "global": 2}
 SECONDS = 2400
 # With the usual timers, three of these nodes would do little else than heartbeats and probes, and would miss some.
 SLOW_TIMERS = ["etcd_heartbeat_ms=2000", "etcd_election_ms=20000", "ucarp_interval=20", "ucarp_check_interval=120", "ucarp_check_timeout=60",
@@ -72,7 +71,7 @@ def slow_services(lab, c):
     with Tasks(lab) as tasks:
         stack = Stack(lab, tasks, SERVICES, first_port=8081)
         stack.deploy()
-        lab.sh("node1", "docker service update --detach --label-add release=2 app_lived")
+        lab.sh("node1", "docker service update --detach --label-add release=2 app_six")
         stack.wait_until_whole(len(NODES), 600)
         for port in stack.ports.values():
             c.until(lambda port=port: not any(Load("", [f"{lab.vip}:{port}"], "/", tls=False).ask() for _ in range(6)), 120, f"the port {port} answers")
@@ -81,8 +80,8 @@ def slow_services(lab, c):
 
 @contextlib.contextmanager
 def measured(stack, what, nodes=len(NODES)):
-    """Yields the loads by service. The requests to `lived` take a tenth of a second, so some are always in flight."""
-    loads = {name: Load(name, [f"{stack.lab.vip}:{port}"], "/cgi-bin/slow" if name == "lived" else "/", tls=False) for name, port in stack.ports.items()}
+    """Yields the loads by service. The requests to `six` take a tenth of a second, so some are always in flight."""
+    loads = {name: Load(name, [f"{stack.lab.vip}:{port}"], "/cgi-bin/slow" if name == "six" else "/", tls=False) for name, port in stack.ports.items()}
     stack.tasks.count_anew()
     try:
         with contextlib.ExitStack() as running:
@@ -102,7 +101,7 @@ def unnoticed(stack, what, nodes=len(NODES)):
         yield
     assert [str(loads[name]) for name in FEWEST if loads[name].failures()] == []
     assert {name: min(stack.tasks.fewest[name], number) for name, number in FEWEST.items()} == FEWEST
-    assert [stack.tasks.most[name] for name in ("pair", "six", "lived")] == [2, 6, 4]
+    assert [stack.tasks.most[name] for name in ("pair", "six")] == [2, 6]
     assert stack.definitions() == definitions
 
 

@@ -2,13 +2,12 @@
 
 import contextlib
 import http.client
-import io
 import json
 import pathlib
-import tarfile
 
 from onlookers import Load
 from packaged_cluster import WORKER, wait_for
+from slow_services import busybox_with
 
 PORT = 8080
 HEAD = "printf 'Content-Type: text/plain\\r\\n\\r\\n'\n"
@@ -20,18 +19,6 @@ PAGES = {
 DATA = "hello\nsesame\nthree teapots\n"
 
 
-def image_files():
-    archive = io.BytesIO()
-    with tarfile.open(fileobj=archive, mode="w", dereference=True) as tar:
-        tar.add("/bin/busybox", "busybox")
-        for name, commands in PAGES.items():
-            script = "#!/busybox sh\n" + commands
-            entry = tarfile.TarInfo("www/cgi-bin/" + name)
-            entry.size, entry.mode = len(script), 0o755
-            tar.addfile(entry, io.BytesIO(script.encode()))
-    return archive.getvalue()
-
-
 class Application:
     def __init__(self, cluster, report):
         self.cluster, self.lab, self.report = cluster, cluster.lab, report
@@ -39,7 +26,8 @@ class Application:
     def deploy(self):
         """The image is pushed on one node. The others pull it from the cluster's registry."""
         cluster, image = self.cluster, self.cluster.registry + "/shop:1"
-        self.lab.feed(cluster.controller, f"docker import - {image} && docker push -q {image}", image_files())
+        files = {"www/cgi-bin/" + name: "#!/busybox sh\n" + commands for name, commands in PAGES.items()}
+        self.lab.feed(cluster.controller, f"docker import - {image} && docker push -q {image}", busybox_with(files))
         self.lab.feed(cluster.controller, "cat >/root/stack.yml", pathlib.Path(__file__).with_name("stack.yml").read_bytes())
         cluster.sh("echo sesame | docker secret create word -; echo hello | docker config create greeting -; "
                    f"REGISTRY={cluster.registry} docker stack deploy --with-registry-auth -c stack.yml shop")
