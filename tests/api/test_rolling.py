@@ -317,7 +317,7 @@ def test_the_plan_shows_the_batches(workers):
     done = workers.cli("node", "update", "m1", "w1", "w2", "--plan", "--verbose", "--var", "docker_version=24")
     assert done.returncode == 0
     lines = [line.strip() for line in done.stdout.splitlines()]
-    assert "3. drain (1 node), batch 1" in lines and "14. drain (1 node), batch 3" in lines
+    assert "4. drain (1 node), batch 1" in lines and "14. drain (1 node), batch 3" in lines
     assert len(workers.double.calls()) == before
 
 
