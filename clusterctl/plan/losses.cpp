@@ -221,15 +221,17 @@ class Foresight {
       if (found.code != kCannotMove || accepted) {
         warn(drain_warning(found));
       } else if (compares || (more_room && !found.firm)) {
-        warn({found.code, found.message,
-              "the job fails before it stops them, unless you pass --accept-downtime", found.node});
+        const std::string hint =
+            "the job fails before it stops them, unless you pass --accept-downtime";
+        warn({found.code, found.message, found.hint.empty() ? hint : found.hint + "; " + hint,
+              found.node});
       } else {
-        problems_.add(Code::kConflict,
-                      Problem{found.code,
-                              found.message,
-                              "let them run on another node, or pass --accept-downtime",
-                              found.node,
-                              {"accept_downtime"}});
+        const std::string remedy = found.hint.empty() ? "let them run on another node" : found.hint;
+        problems_.add(Code::kConflict, Problem{found.code,
+                                               found.message,
+                                               remedy + ", or pass --accept-downtime",
+                                               found.node,
+                                               {"accept_downtime"}});
       }
     }
   }
@@ -320,7 +322,8 @@ Status foresee(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
 
 Problem drain_warning(const DrainFinding& finding) {
   std::string hint = finding.hint;
-  if (finding.code == kCannotMove) hint = "they stay down until a node can run them again";
+  if (finding.code == kCannotMove && hint.empty())
+    hint = "they stay down until a node can run them again";
   if (finding.code == "data_stays")
     hint = "if they need this data, pin them to the node or move it to shared storage";
   return {finding.code, finding.message, std::move(hint), finding.node};

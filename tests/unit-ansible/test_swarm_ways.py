@@ -38,7 +38,7 @@ def test_the_limit_is_the_label_or_the_parallelism_and_one_task_always_stays(swa
                          ids=lambda text: ascii(text[:12]))
 def test_the_plan_names_a_label_that_cannot_be_read(swarm, label, value):
     found, = forecast([create(swarm, "a b", labels={label: value})], {"id": "a", "name": "a"}, {"a"}, False, False)
-    assert found["message"] == f"the drain of a ignores a label that it cannot read: web ({label})"
+    assert found["message"] == f"the drain of a ignores a label that it cannot read: web ({label}={ascii(value[:20])[1:-1]})"
 
 
 @pytest.mark.parametrize("text, seconds", [("1970-01-01T00:01:00Z", 60), ("1970-01-01T00:01:00.250000000Z", 60.25)])
@@ -54,6 +54,16 @@ def test_a_slot_keeps_failing_after_two_crashes_and_not_after_two_stops(swarm, e
         swarm.stop(swarm.tasks[-1]["ID"], error)
     service = swarm.workload("web")
     assert service.keeps_failing(service.tasks) is fails
+
+
+def test_a_slot_is_well_again_once_its_task_has_outlived_the_failed_ones(swarm):
+    swarm.clock.now = time.time() - 60
+    create(swarm, "a")
+    for _restart in range(2):
+        swarm.stop(swarm.tasks[-1]["ID"], "Pool overlaps with other one on this address space")
+    swarm.tasks[-1].update(Status={"State": "running", "Timestamp": swarm.clock.stamp()})
+    service = swarm.workload("web")
+    assert not service.keeps_failing(service.tasks)
 
 
 # ---- temporary changes ------------------------------------------------------------------------
@@ -123,15 +133,22 @@ def test_a_service_whose_update_is_not_finished_is_not_changed(swarm):
     ("a", {"replicas": 2}, False, "interrupts web (its other replicas do not run)", "repair it first"),
     ("a", {"replicas": None}, False, "interrupts web (it is global and runs nowhere else)", "let its constraints allow a second node"),
     ("a a", {}, True, "interrupts web (all its tasks are there)", "leave out --abrupt"),
-    ("a", {"update": START_FIRST, "previous": "v0"}, False, f"interrupts web (starting first needs a change of it, but {NO_ROLLBACK})", ALLOW_CHANGE),
-    ("a b", {"update": START_FIRST, "labels": {CHANGE_LABEL: "false"}}, False, "affects web (its tasks stop first;", "remove the label " + CHANGE_LABEL),
+    ("a", {"update": START_FIRST, "previous": "v0"}, False,
+     f"interrupts web (its new task can only start first if its definition is changed, but {NO_ROLLBACK})", ALLOW_CHANGE),
+    ("a b", {"update": START_FIRST, "labels": {CHANGE_LABEL: "false"}}, False, "affects web (its tasks stop first;", f"set its label {CHANGE_LABEL} to true"),
     ("a a", {"previous": "v0"}, False, "affects web (its containers are stopped one by one,", ALLOW_CHANGE),
     ("a a b", {"previous": "v0", "RestartPolicy": ON_FAILURE}, False, "affects web (it lacks 2 tasks at once, since its restart condition", ALLOW_CHANGE),
-    ("a a", {"previous": "v0", "RestartPolicy": ON_FAILURE}, False, "stops tasks that cannot move: web (all its replicas are there", ""),
+    ("a a", {"previous": "v0", "RestartPolicy": ON_FAILURE}, False, "stops tasks that cannot move: web (all its replicas are there", ALLOW_CHANGE),
 ])
 def test_the_plan_names_a_service_that_will_suffer_and_the_setting_that_avoids_it(swarm, places, settings, abrupt, message, hint):
     found, = forecast([create(swarm, places, **settings)], {"id": "a", "name": "a"}, {"a"}, False, abrupt)
     assert found["message"].startswith("a drain of a " + message) and found["hint"] == hint
+
+
+@pytest.mark.parametrize("labels, codes", [({}, ["loses_rollback"]), ({CHANGE_LABEL: "true"}, [])])
+def test_the_plan_names_a_service_that_the_option_costs_its_rollback(swarm, labels, codes):
+    found = forecast([create(swarm, "a a", previous="v0", labels=labels)], {"id": "a", "name": "a"}, {"a"}, True, False)
+    assert [one["code"] for one in found] == codes
 
 
 def test_a_port_in_host_mode_is_named_although_the_new_task_starts_first(swarm):

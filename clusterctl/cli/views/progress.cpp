@@ -130,7 +130,7 @@ Lines Progress::feed_waiting(const std::string& name, Node& node, const Json& ev
   for (const std::string& sentence : now) {
     if (!contains(node.remaining, sentence)) news.push_back(sentence);
   }
-  if (total != node.remaining_count && (news.empty() || total > now.size()))
+  if (total > 0 && total != node.remaining_count && (news.empty() || total > now.size()))
     news.push_back("still waiting for " + count(total, "task"));
   node.remaining = std::move(now);
   node.remaining_count = total;

@@ -75,9 +75,9 @@ class Scheduler(Manager):
         findings = [found for found in foreseen["findings"] if found["node"] == name]
         for found in findings:
             if found["code"] == "cannot_move" and not p["accept_downtime"] and not (found["alone"] and p["accept_no_place"]):
-                raise Problem(found["message"])
+                raise Problem("; ".join(filter(None, [found["message"], found.get("hint")])))
         # The result of the drain says what has become of the other findings.
-        return {"findings": [found for found in findings if found["code"] != "will_interrupt"], "stranded": foreseen["stranded"]}
+        return {"findings": [found for found in findings if found["code"] not in ("will_interrupt", "loses_rollback")], "stranded": foreseen["stranded"]}
 
     def schedule(self):
         if self.params.get("if_listed") and self.is_no_member():

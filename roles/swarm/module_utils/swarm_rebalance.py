@@ -46,6 +46,10 @@ class Rebalance(Mover):
         names = {node["ID"]: at(node, "Description.Hostname") for node in nodes}
         counts = collections.Counter((move.service.name, names[move.task["NodeID"]], names[move.to]) for move in moves)
         told = [{"code": "move", "message": "%s of %s from %s to %s" % (counted(number), *key)} for key, number in sorted(counts.items())]
+        losing = sorted({move.service.name for move in moves if move.way in (CHANGE, SCALE) and move.service.loses_rollback_unasked()})
+        if losing:
+            told.append({"code": "loses_rollback", "message": "the rebalance overwrites the target of docker service rollback for " + listing(losing),
+                         "hint": "to keep that target, leave out --change-services"})
         return {"prediction": {"v": 1, "findings": told + findings}}
 
     def plan(self, nodes: List[Item], reachable: Set[str]) -> Tuple[List[Move], List[Item]]:

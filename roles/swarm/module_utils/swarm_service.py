@@ -20,12 +20,18 @@ CHANGE_LABEL = "clusterctl.change-definition"
 RECORD_LABEL = "clusterctl.temporary-change"
 ALLOW_CHANGE = "pass --change-services, or give the service the label %s=true" % CHANGE_LABEL
 RECENT_SECONDS = 300
+PROOF_SECONDS = 10  # A task has to run at least so long before earlier failures of its slot are forgotten.
 KEPT_TASKS = 5  # By default, swarm keeps so many tasks of a slot.
 
 
 def seconds_of(timestamp: str) -> float:
     """Reads one of the engine's times, which are in UTC."""
     return calendar.timegm(time.strptime(timestamp[:19], "%Y-%m-%dT%H:%M:%S")) + float("0" + re.sub(r"[^.\d].*", "", timestamp[19:]))
+
+
+def changed_at(task: Item) -> float:
+    """Returns when the task reached its state. A new leader renews UpdatedAt of all tasks."""
+    return seconds_of(at(task, "Status.Timestamp") or task["UpdatedAt"])
 
 
 def digest_of(spec: Item) -> str:
@@ -162,9 +168,12 @@ class Service:
         return {slot: tasks for slot, tasks in self.slots().items() if slot in wanted}
 
     def keeps_failing(self, slot: List[Item]) -> bool:
-        """The two tasks before the present one have failed, and the last of them only minutes ago."""
+        """The two tasks before the present one have failed only minutes ago, and the present one has not clearly outlived them."""
         ended = [task for task in slot if not is_live(task) and state_of(task) not in ("new", "pending")][-2:]
-        return len(ended) == 2 and all(map(has_failed, ended)) and time.time() - seconds_of(ended[-1]["UpdatedAt"]) < RECENT_SECONDS
+        if len(ended) < 2 or not all(map(has_failed, ended)) or time.time() - changed_at(ended[-1]) >= RECENT_SECONDS:
+            return False
+        longest = max(changed_at(task) - seconds_of(task["CreatedAt"]) for task in ended)
+        return state_of(slot[-1]) != "running" or time.time() - changed_at(slot[-1]) < 2 * longest + PROOF_SECONDS
 
     def is_hopeless(self, slot: List[Item]) -> bool:
         return has_no_node(slot[-1]) or self.keeps_failing(slot)
@@ -181,10 +190,17 @@ class Service:
         template = without_placement(self.spec["TaskTemplate"])
         if not self.record and (self.update_state.endswith("paused") or any(without_placement(task["Spec"]) != template for task in self.current)):
             return "its last update is not finished"
-        previous = self.raw.get("PreviousSpec")
-        if previous and owners_spec(previous) != self.spec and not self.may_lose_history(allowed):
+        if self.has_rollback_target() and not self.may_lose_history(allowed):
             return "that would overwrite the target of docker service rollback"
         return ""
+
+    def has_rollback_target(self) -> bool:
+        previous = self.raw.get("PreviousSpec")
+        return previous is not None and owners_spec(previous) != self.spec
+
+    def loses_rollback_unasked(self) -> bool:
+        """Returns True if a temporary change would cost something to which the service's own label has not agreed."""
+        return self.has_rollback_target() and not self.may_lose_history(False)
 
     def may_lose_history(self, allowed: bool) -> bool:
         return allowed or self.label(CHANGE_LABEL) == "true"

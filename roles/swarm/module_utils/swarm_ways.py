@@ -41,7 +41,7 @@ def way_of(service: Service, nodes: Set[str], excused: int, allowed: bool, close
 def setting_for(service: Service, way: Way) -> str:
     if "not finished" in way.not_changed:
         return "finish or roll back the service's update first"
-    return "remove the label " + CHANGE_LABEL if service.label(CHANGE_LABEL) == "false" else ALLOW_CHANGE
+    return "set its label %s to true" % CHANGE_LABEL if service.label(CHANGE_LABEL) == "false" else ALLOW_CHANGE
 
 
 class Remark(NamedTuple):
@@ -57,10 +57,10 @@ def interruption(service: Service, nodes: Set[str], way: Way, abrupt: bool) -> R
     if abrupt and (service.starts_first or len(service.on(nodes)) > 1):
         return Remark("will_interrupt", "all its tasks are there", "leave out --abrupt")
     if way.name == AT_ONCE:
-        reason = "all its replicas are there and cannot leave one by one: %s, and it is not changed because %s; %s"
-        return Remark("cannot_move", reason % (way.not_stopped, way.not_changed, setting_for(service, way)), "")
+        reason = "all its replicas are there and cannot leave one by one: %s, and it is not changed because %s"
+        return Remark("cannot_move", reason % (way.not_stopped, way.not_changed), setting_for(service, way))
     if service.starts_first:
-        return Remark("will_interrupt", "starting first needs a change of it, but " + way.not_changed, setting_for(service, way))
+        return Remark("will_interrupt", "its new task can only start first if its definition is changed, but " + way.not_changed, setting_for(service, way))
     if service.wanted > 1:
         return Remark("will_interrupt", "its other replicas do not run", "repair it first")
     return Remark("will_interrupt", "it has one replica", "give it a second replica, or the update order start-first")
@@ -68,8 +68,10 @@ def interruption(service: Service, nodes: Set[str], way: Way, abrupt: bool) -> R
 
 def remarks_on(service: Service, node: str, nodes: Set[str], allowed: bool, abrupt: bool) -> List[Remark]:
     valid = "%s takes a number or a percentage, and %s true or false" % (LIMIT_LABEL, CHANGE_LABEL)
-    found = [Remark("bad_label", name, valid) for name in service.bad_labels()]
+    found = [Remark("bad_label", "%s=%s" % (name, ascii(service.label(name)[:20])[1:-1]), valid) for name in service.bad_labels()]
     way = Way(DRAIN) if abrupt or not service.replicated else way_of(service, nodes, service.missing(), allowed)
+    if way.name == CHANGE and service.loses_rollback_unasked():
+        found.append(Remark("loses_rollback", "its definition is changed for a while", "to keep that target, leave out --change-services"))
     here = service.on(nodes if abrupt or not service.replicated else {node})
     loses_all = len(here) == len(service.healthy) and (way.name in (DRAIN, AT_ONCE) or len(here) == 1)
     if loses_all and not (way.name == CHANGE and service.starts_first):
@@ -90,6 +92,7 @@ def remarks_on(service: Service, node: str, nodes: Set[str], allowed: bool, abru
 
 
 HEADS = {"will_interrupt": "a drain of %s interrupts %s", "not_gentle": "a drain of %s affects %s",
+         "loses_rollback": "a drain of %s overwrites the target of docker service rollback for %s",
          "cannot_move": "a drain of %s stops tasks that cannot move: %s", "bad_label": "the drain of %s ignores a label that it cannot read: %s"}
 
 
