@@ -80,6 +80,13 @@ def test_a_member_that_the_controller_does_not_know_keeps_the_ca_unfinished(plug
         rotation_on(plugin, swarm, nodes, members=["a"]).confirm_ca()
 
 
+def test_a_stale_entry_is_named_by_its_id_before_the_ca_is_rotated(plugin):
+    nodes = [{"ID": node_id, "Description": {"Hostname": "node4"}, "Status": {"State": state}} for node_id, state in (("new", "ready"), ("old", "down"))]
+    with pytest.raises(Problem, match="nothing was changed.*node4.*`docker node rm old`"):
+        rotation_on(plugin, {"Spec": {}}, nodes, members=["new"]).read_ca()
+    assert rotation_on(plugin, {"Spec": {}}, nodes, members=["new", "old"]).read_ca()["report"]["replaces"], "a known node may be off"
+
+
 def test_a_manager_that_missed_the_rotation_is_unlocked_with_a_former_key():
     tried = []
 

@@ -25,7 +25,7 @@ options:
     type: str
     default: ""
   members:
-    description: The ids of the members for which the controller keeps the rotation open (confirm-ca).
+    description: The ids of the members that the controller knows (read-ca), or for which it keeps the rotation open (confirm-ca).
     type: list
     elements: str
     default: []
@@ -101,6 +101,13 @@ def opens(folder: str, unlock_key: str) -> bool:
     return True
 
 
+def way_past(strangers: List[Dict[str, Any]]) -> str:
+    """A machine that has joined twice has two entries with its name, so the command names the ids."""
+    shown = sorted(strangers, key=lambda one: (one["name"], one["id"]))[:10]
+    return "the swarm trusts the old CA until %s has a new certificate too; start that member, or if the entry is stale, run `docker node rm %s`" % (
+        ", ".join(one["name"] or one["id"] for one in shown), " ".join(one["id"] for one in shown))
+
+
 class Rotation(Manager):
     def swarm(self) -> Dict[str, Any]:
         return self.wait_for("a leader of the swarm", lambda: self.engine.get("/swarm", timeout=20))
@@ -129,7 +136,12 @@ class Rotation(Manager):
     def read_ca(self) -> Dict[str, Any]:
         """A rotation that somebody has begun by hand is finished, and not begun again."""
         swarm = self.swarm_with_own_ca()
-        return {"report": {"replaces": "" if swarm.get("RootRotationInProgress") else issuer(swarm)}}
+        if swarm.get("RootRotationInProgress"):
+            return {"report": {"replaces": ""}}
+        strangers = [one for one in self.members() if one["state"] == "down" and one["id"] not in self.params["members"]] if self.params["members"] else []
+        if strangers:
+            raise Problem("nothing was changed, because the rotation would never end: " + way_past(strangers))
+        return {"report": {"replaces": issuer(swarm)}}
 
     def renew_ca(self) -> Dict[str, Any]:
         swarm = self.swarm_with_own_ca()
@@ -161,10 +173,9 @@ class Rotation(Manager):
         """The controller takes the rotation for finished once its own nodes are, so any other obstacle has to fail them."""
         if not behind:
             raise Problem("all members have a new certificate, but the swarm has not finished the rotation: see the leader's log")
-        strangers = sorted(one["name"] or one["id"] for one in behind if one["id"] not in self.params["members"])
+        strangers = [one for one in behind if one["id"] not in self.params["members"]]
         if strangers:
-            raise Problem("the swarm trusts the old CA until %s has a new certificate too: start that member, or remove it with `docker node rm`"
-                          % ", ".join(strangers[:10]))
+            raise Problem("the rotation is not finished: " + way_past(strangers))
 
     def current_key(self) -> str:
         return self.wait_for("the unlock key", lambda: self.engine.get("/swarm/unlockkey")["UnlockKey"])

@@ -17,11 +17,13 @@
     replaces: "{{ clusterctl_rotation_from | default('') }}"
     key_file: "{{ clusterctl_rotation_file | default('') }}"
     unlock_key: "{{ swarm_unlock_key if clusterctl_rotation_step == 'confirm-unlock-key' else '' }}"
-    members: "{{ clusterctl_rotation_members | default([]) }}"
+    members: "{{ swarm_known if clusterctl_rotation_step == 'read-ca' else clusterctl_rotation_members | default([]) }}"
     awaited: "{{ ansible_play_hosts | map('extract', hostvars, 'clusterctl_recorded') | map(attribute='swarm', default='') | list }}"
     wait: "{{ swarm_wait }}"
   delegate_to: "{{ (clusterctl_role != 'manager' and clusterctl_peer | default('')) or inventory_hostname }}"
   when: inventory_hostname == swarm_rotator
+  vars:
+    swarm_known: "{{ clusterctl_members | default('') | regex_findall('(?m)^swarm ([^ ]+) ') }}"
   register: swarm_rotated
   no_log: true
   failed_when: false
