@@ -7,7 +7,7 @@ from unittest import mock
 
 import pytest
 from ansible.module_utils import clusterctl_transfer, swarm_reconnect, swarm_restore, swarm_save, swarm_secretbox, swarm_wal
-from ansible.module_utils.clusterctl_problem import Problem
+from ansible.module_utils.clusterctl_problem import Problem, in_words
 from ansible.module_utils.etcd_data import protobuf
 from ansible.module_utils.swarm_wal import ENTRY, METADATA, STATE, crc32c, framed, message
 from cryptography.hazmat.primitives import serialization
@@ -173,6 +173,13 @@ def test_a_worker_leaves_only_if_it_cannot_connect(folder, manager, calls, peers
     assert why in left and engine.posted == (["/swarm/leave"] if why else [])
     assert redirects.mock_calls[-1] == mock.call.remove()
     assert (mock.call.add(["192.0.2.1"], [2377, 7946], "192.0.2.9") in redirects.mock_calls) == (not manager)
+
+
+def test_a_full_disk_is_named_by_its_folder(tmp_path, monkeypatch):
+    monkeypatch.setattr(clusterctl_transfer, "FOLDER", str(tmp_path))
+    with pytest.raises(OSError) as failure, clusterctl_transfer.outgoing("swarm.tar.gz"), open("/dev/full", "wb", buffering=0) as full:
+        full.write(b"x")
+    assert in_words(failure.value) == f"{tmp_path}: No space left on device"
 
 
 def test_the_report_names_only_services_with_files(plugin):

@@ -1,6 +1,7 @@
 """Keeps the files that travel between a node and the control host. They hold secrets, so only root can read them, and none stays."""
 
 import contextlib
+import errno
 import os
 import tempfile
 import time
@@ -37,6 +38,8 @@ def outgoing(name: str) -> Iterator[str]:
     path = new_file(name)
     try:
         yield path
-    except BaseException:
+    except BaseException as error:
+        if isinstance(error, OSError) and error.errno in (errno.ENOSPC, errno.EDQUOT):
+            error.filename = error.filename or FOLDER  # A failed write does not name its file.
         discard(path)
         raise
