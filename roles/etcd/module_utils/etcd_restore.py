@@ -17,6 +17,7 @@ from ansible.module_utils.etcd_service import stop
 # The note lies in the member's folder, so it arrives and goes together with the data.
 NOTE = "clusterctl-restored.json"
 PAGE = 512
+REVISION_BUMP = 10**9  # This covers a week of 1,500 writes a second.
 
 
 def minor(version: str) -> List[int]:
@@ -36,6 +37,9 @@ def restore_command(node: Any, snapshot: str, folder: str) -> List[str]:
     command = [tool if tool and os.path.exists(tool) else own or "etcdctl", "snapshot", "restore", snapshot, "--data-dir", folder, "--name", node.s["name"],
                "--initial-cluster", "%s=%s" % (node.s["name"], node.peer_url), "--initial-advertise-peer-urls", node.peer_url,
                "--initial-cluster-token", "restored-" + os.urandom(8).hex()]
+    # Clients that watch keys would otherwise wait for revisions that they have seen already, and miss the changes up to there.
+    if "--bump-revision" in node.module.run_command(command[:3] + ["--help"], environ_update={"ETCDCTL_API": "3"})[1]:
+        command += ["--bump-revision", str(REVISION_BUMP), "--mark-compacted"]
     return command + ([] if os.path.getsize(snapshot) % PAGE == hashlib.sha256().digest_size else ["--skip-hash-check"])
 
 
