@@ -70,7 +70,6 @@ def test_a_backup_restarts_nothing(lab, c):
 
 def test_a_recovery_from_a_locked_manager_keeps_the_data(lab, c):
     store(lab, "second")
-    lab.sh("node1", "docker node update --label-add survives=yes node1")  # A restarted survivor drops the swarm's very last change.
     for name in MANAGERS[1:]:
         lab.run("kill", name)
     lab.sh("node1", "systemctl restart docker")

@@ -1,5 +1,6 @@
 """Reads the engine's folder `swarm`, which tells about a node even while its engine hangs, is stopped or is locked."""
 
+import glob
 import json
 import os
 
@@ -18,6 +19,9 @@ class SwarmFolder:
         # An engine that finds no such file at its start stays out of the swarm, and leaves the rest of the folder alone.
         self.start_file = os.path.join(self.path, "docker-state.json")
         self.hidden_start_file = self.start_file + ".clusterctl"
+
+    def newest_segment(self) -> str:
+        return max(glob.glob(os.path.join(glob.escape(self.log_folder), "*.wal")))
 
     def start_settings(self) -> Dict[str, Any]:
         return dict(read_note(self.start_file) or read_note(self.hidden_start_file))

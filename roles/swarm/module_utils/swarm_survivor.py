@@ -15,6 +15,7 @@ from ansible.module_utils.clusterctl_systemd import show
 from ansible.module_utils.etcd_wal import accepting, position
 from ansible.module_utils.swarm_node_key import without_lock
 from ansible.module_utils.swarm_redirect import Redirects
+from ansible.module_utils.swarm_wal import commit_all, tail_of
 
 UNIT = "docker.service"
 ASK_SECONDS = 4  # A manager that still believes in its dead leader answers nothing for 20 s, not even /info.
@@ -27,6 +28,14 @@ KEEP_SETTINGS = "keep-the-settings"
 UNMERGEABLE = {"CAConfig": {"ExternalCAs": [{"Protocol": KEEP_SETTINGS}]}}
 
 Voters = List[Dict[str, str]]
+
+
+def force_with_same_settings(engine: Any, addresses: Dict[str, str], seconds: int) -> None:
+    try:
+        engine.post("/swarm/init", dict(addresses, ForceNewCluster=True, Spec=UNMERGEABLE), timeout=seconds)
+    except EngineError as error:
+        if KEEP_SETTINGS not in str(error):
+            raise
 
 
 class Survivor:
@@ -85,8 +94,25 @@ class Survivor:
         self.folder.show_start_file()
         state, listed = self.ask()
         if not self.has_majority(listed, self.running([voter["addr"] for voter in listed])):
-            self.force_new_cluster(self.addresses(), restart=state != "running")
+            self.force_new_cluster(self.addresses(), restart=state != "running" or self.would_drop_a_change())
         return {}
+
+    def has_uncommitted_entries(self) -> bool:
+        """The engine reports a log that cannot be read here."""
+        try:
+            with open(self.folder.newest_segment(), "rb") as handle:
+                return bool(tail_of(handle.fileno()).ending)
+        except (Problem, ValueError):
+            return False
+
+    def would_drop_a_change(self) -> bool:
+        """A manager that has lost power no longer knows that its last entry was committed. It has been pending ever since its start."""
+        if not self.has_uncommitted_entries():
+            return False
+        try:
+            return bool(self.engine.get("/info", timeout=STOP_SECONDS)["Swarm"]["LocalNodeState"] != "active")
+        except EngineError:
+            return True
 
     def force_new_cluster(self, addresses: Dict[str, str], restart: bool) -> None:
         """Makes a swarm with one manager from the folder. Without `restart`, the engine is only restarted if it does not get there otherwise."""
@@ -99,6 +125,9 @@ class Survivor:
             wrong = "the engine is restarted first" if restart else self.initialise(addresses)
             if wrong:
                 self.restart_outside_swarm()
+                if self.has_uncommitted_entries():
+                    commit_all(self.folder.newest_segment())
+                    self.changes.append("committed the last entries of the log")
                 wrong = self.initialise(addresses)
             if wrong:
                 raise Problem("the engine does not make a new swarm, even after a restart (%s): see `journalctl -u docker`" % wrong)
@@ -110,10 +139,9 @@ class Survivor:
     def initialise(self, addresses: Dict[str, str]) -> str:
         """Returns why that has failed, or ""."""
         try:
-            self.engine.post("/swarm/init", dict(addresses, ForceNewCluster=True, Spec=UNMERGEABLE), timeout=FORCE_SECONDS)
+            force_with_same_settings(self.engine, addresses, FORCE_SECONDS)
         except EngineError as error:
-            if KEEP_SETTINGS not in str(error):
-                return str(error)
+            return str(error)
         self.changes.append("forced a new cluster")
         return str(still_wrong(lambda: "" if self.ask()[1] else "it has elected no leader", self.params["wait"], 0.2))
 

@@ -84,6 +84,17 @@ def tail_of(descriptor: int) -> Tail:
     return Tail(frames[-1].end, framed(STATE, record_of(descriptor, frames[-1]).get(CHECKSUM, 0), data), index)
 
 
+def commit_all(path: str) -> None:
+    """Appends the ending to a segment that nobody else writes."""
+    with open(path, "r+b") as handle:
+        tail = tail_of(handle.fileno())
+        handle.truncate(tail.size)
+        handle.seek(tail.size)
+        handle.write(tail.ending)
+        handle.flush()
+        os.fsync(handle.fileno())
+
+
 def own_member(descriptor: int) -> Tuple[int, bytes]:
     """Returns the raft id and the node id of the manager whose log this is."""
     for frame in frames_of(descriptor)[:3]:
