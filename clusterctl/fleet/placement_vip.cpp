@@ -34,16 +34,14 @@ void refuse_taken(const Candidate& c, const std::string& vip, const Node& owner,
   out.refuse("vip_taken", c, c.node->name + ": " + taken(vip, owner), kSetFree);
 }
 
-// An adoption may have found several managers without an address, and it does not demand one.
+// An adoption may have found several managers without an address, and it does not demand one. The
+// workers still show that after a restore has replaced all managers.
 bool runs_without_address(const Placement& p, const Candidate& c) {
-  const auto in_service = std::ranges::count_if(p.candidates, [](const Candidate& one) {
-    return one.role == Role::kManager && one.node->status.applied && !one.becomes_manager;
-  });
-  if (var_text(c.vars, "vip_provider") == "none" && std::ssize(p.managers) + in_service > 1)
-    return true;
-  return c.node->status.adopted || std::ranges::any_of(p.managers, [](const Node* node) {
-           return node->status.adopted.has_value();
-         });
+  if (var_text(c.vars, "vip_provider") == "none" || c.node->status.adopted) return true;
+  for (const auto& [id, node] : p.snapshot->nodes) {
+    if (node.status.adopted) return true;
+  }
+  return false;
 }
 
 // Checks that the address is an IP address inside the control subnet that no node uses.

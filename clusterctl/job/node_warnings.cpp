@@ -69,11 +69,10 @@ fleet::WarningReport check_warnings(const Json* listed, const std::string& servi
 }
 
 void add_notices(Job& job, const StageStatus& stage, const ansible::RunResult& result) {
-  if (!is_check(stage.def)) return;
-  const std::set<std::string> checked(stage.nodes.begin(), stage.nodes.end());
+  const std::set<std::string> targets(stage.nodes.begin(), stage.nodes.end());
   for (const NodeOutcome& node : job.nodes) {
     const Json* listed = result.fact(node.name, "clusterctl_warnings");
-    if (!listed || !listed->is_array() || !checked.contains(node.node)) continue;
+    if (!listed || !listed->is_array() || !targets.contains(node.node)) continue;
     for (const Json& entry : *listed) {
       if (!is_notice(entry) || job.warnings.size() >= kMaxNotices) continue;
       const Problem notice{warning_text(entry, "code"), warning_text(entry, "message"),

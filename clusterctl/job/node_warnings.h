@@ -18,7 +18,7 @@ fleet::WarningReport verify_warnings(const Json& fact, const Json* listed,
 // Reads all entries of one service from `listed`.
 fleet::WarningReport check_warnings(const Json* listed, const std::string& service);
 
-// Adds the check's warnings that are marked `once` to the job. They say what this job does with a
+// Adds a stage's warnings that are marked `once` to the job. They say what this job does with a
 // node, so the node does not keep them.
 void add_notices(Job& job, const StageStatus& stage, const ansible::RunResult& result);
 

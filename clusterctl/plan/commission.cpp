@@ -311,6 +311,11 @@ void Commission::add_stages(const RunVars& vars) {
     RunVars leaving = context_.run_vars(staying_, peer_, Json::object());
     leaving.endpoint = vars.endpoint;
     leaving.leaving = names_of(unclean_);
+    const auto returns = [](const Node* node) {
+      return has_condition(node->status, fleet::condition::kNotCleaned);
+    };
+    if (request_.keep_existing && std::ranges::any_of(unclean_, returns))
+      leaving.cleanup_level = "membership";
     Stage cleanup =
         context_.stage(stage_name::kCleanup, unclean_, std::move(leaving), ids_of(targets_));
     for (const Node* node : unclean_)

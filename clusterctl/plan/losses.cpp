@@ -141,7 +141,8 @@ class Foresight {
     const std::string hint =
         kind_of(plan_.kind).takes.has(Field::kLevel)
             ? "`--level membership` takes the node out of the cluster and keeps them"
-            : "an earlier job left the node uncleaned; first copy the data that you need";
+            : "an earlier job left the node uncleaned; first copy the data that you need, or pass "
+              "--keep-existing if the node was removed as dead";
     std::optional<Contents>& contents = plan_.cleanup->nodes[node];
     if (survey_ && survey_->contents.count(node)) contents = survey_->contents.at(node);
     if (!contents && (survey_ || request_.dry_run)) {

@@ -139,6 +139,7 @@ class RestorePlanner {
     for (Stage stage : in_.stages) {
       if (cleans(stage) && !needs_cleanup()) continue;
       if (!cleans(stage)) leave_out_hosted(stage);
+      if (cleans(stage)) stage.vars.own = saved_facts();  // It may end an old membership.
       if (installs(stage)) site = stage;
       if (installs(stage) && parties_.restores()) add_restore(stage);
       add(std::move(stage), site ? 2 : 0);
@@ -188,6 +189,7 @@ class RestorePlanner {
     for (const auto& [name, service] : parties_.backup->services) {
       saved[name] = service.facts;
       saved[name]["version"] = service.version;
+      saved[name]["node"] = service.node;
     }
     return {{"clusterctl_saved", std::move(saved)}};
   }

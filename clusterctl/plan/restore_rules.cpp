@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/data_loss.h"
+#include "base/name_lists.h"
 #include "base/names.h"
 #include "base/strings.h"
 #include "fleet/conditions.h"
@@ -44,6 +45,16 @@ bool misses_new_managers(const Node& worker, const std::string& scheduler) {
          has_condition(worker.status, fleet::condition::kNeedsVerification);
 }
 
+// Without a majority, the managers can only be removed together.
+std::string nodes_to_remove(const Context& context, const Node& node) {
+  if (role_of(context.catalog(), node) != fleet::Role::kManager) return node.name;
+  NodeList managers = context.commissioned({});
+  std::erase_if(managers, [&](const Node* one) {
+    return role_of(context.catalog(), *one) != fleet::Role::kManager;
+  });
+  return name_arguments(names_of(managers));
+}
+
 void sort_named_for_restore(const Context& context, RestoreParties& out,
                             fleet::Problems& problems) {
   for (const Node* node : context.named(problems)) {
@@ -62,7 +73,7 @@ void sort_named_for_restore(const Context& context, RestoreParties& out,
                   with_forced_removal_loss(fmt::format(
                       "name a free machine; to reuse this one, run `clusterctl node decommission "
                       "{} --force --i-have-powered-it-off` first",
-                      node->name)),
+                      nodes_to_remove(context, *node))),
                   node->name});
     }
   }
@@ -167,8 +178,8 @@ void note_restored_data(const Context& context, const RestoreParties& parties, P
       "managers and the data of any service that the backup does not hold.",
       fleet::describe_backup(backup)));
   plan.notes.push_back(fmt::format(
-      "{} takes the place and the node labels of {}. The other old managers are removed with their "
-      "labels, and the join tokens are replaced.",
+      "{} takes the place of {}, and the join tokens are replaced. Each old manager gets its node "
+      "labels back when it joins again, and services that need them wait until then.",
       context.snapshot().nodes.at(plan.targets[0]).name,
       saved == backup.services.end() ? "the manager that was saved" : saved->second.node));
   if (saved != backup.services.end() && get_bool(saved->second.facts, "autolock").value_or(false)) {

@@ -83,7 +83,7 @@ PARTS = [
          "lab/test_shared_cluster.py lab/test_drain_progress.py lab/test_losses.py lab/test_autolock.py", covers="*losses *unlock *cleanup roles/swarm/"),
     Part("lab-drains", "lab", "lab", 15, "tasks move a few at a time, also after a crash", "lab/test_gentle_drain.py",
          covers="roles/swarm/ *moved_tasks *rebalance *out_of_service"),
-    Part("lab-restore", "lab", "lab", 12, "all managers are lost, and a backup is restored", "lab/test_restore.py",
+    Part("lab-restore", "lab", "lab", 20, "all managers are lost, and a backup is restored", "lab/test_restore.py lab/test_restore_lived.py",
          covers="*backup *restore roles/swarm/ roles/etcd/"),
     Part("lab-terms", "lab", "lab", 5, "a restored controller beside the live one", "lab/test_terms.py",
          covers="clusterctl/lead/ clusterctl/backup/ playbooks/plugins/"),

@@ -74,7 +74,8 @@ def test_a_backup_stops_nothing(lab, c, seen):
 
 def test_the_cluster_changes_and_is_lost(lab, c, seen):
     c.do("commission", ["node4"])
-    lab.sh("node4", "docker volume create precious")
+    for name in ("node1", "node4"):
+        lab.sh(name, "docker volume create precious")
     lab.sh("node1", "docker swarm unlock-key --rotate; echo late | docker config create late -; " + ETCDCTL + "put /app/colour red")
     refusal = c.rest("POST", "/v1/jobs", {"kind": "restore", "nodes": NEW, "from_backup": seen["backup"], "powered_off": True}, status=409)
     assert refusal["code"] == "majority_answers"
@@ -112,3 +113,10 @@ def test_a_new_task_gets_the_secret_and_finds_the_old_one(lab, c):
     assert read_inside(lab, c, "node5", "later") == "sesame\nhello"
     ask = "docker exec $(docker ps -q -f name=later) /busybox nslookup -type=a kept"
     c.until(lambda: "10.77.0." in lab.sh("node5", ask, check=False), 120, "the name of the old worker's task")
+
+
+def test_an_old_manager_that_is_locked_returns_with_its_volumes(lab, c):
+    lab.run("start", "node1")
+    c.do("commission", ["node1"], keep_existing=True)
+    both_say(lab, "node1", ["node1"] + NEW)
+    assert lab.sh("node1", "docker volume ls -q") == "precious"

@@ -102,7 +102,11 @@ class Machine(Namespaces):
         self.sh("systemctl restart docker")
         until(lambda: self.sh("cat /run/docker.pid", check=False) not in ("", before) and self.state(), f"the engine answers; see {self.folder}")
 
-    def module(self, name, check=True, **arguments):
+    def crash_engine(self):
+        """What the engine has not written to its files is lost, as in a power cut."""
+        self.sh("systemctl kill docker")
+
+    def module(self, name, /, check=True, **arguments):
         """Runs a module of the role swarm, and returns its result."""
         data = json.dumps({"ANSIBLE_MODULE_ARGS": {"wait": 90, **arguments}})
         return json.loads(self.run(sys.executable, "-B", "-c", RUN_MODULE, TOP, name, check=check, data=data))

@@ -1,4 +1,4 @@
-"""The modules that read and write a swarm's private files run against each of Debian's Docker engines. Every swarm has autolock."""
+"""The modules that read and write a swarm's private files run against each of Debian's Docker engines. Most swarms have autolock."""
 
 import contextlib
 import functools
@@ -6,6 +6,7 @@ import hashlib
 import itertools
 import json
 import shutil
+import time
 
 import pytest
 
@@ -103,7 +104,8 @@ def save(manager, **arguments):
 def restore(machine, archive, **arguments):
     path = machine.folder / "swarm.tar.gz"
     path.write_bytes(archive)
-    return machine.module("swarm_data", op="restore", archive=str(path), sha256=hashlib.sha256(archive).hexdigest(), address=machine.address, **arguments)
+    return machine.module("swarm_data", op="restore", archive=str(path), sha256=hashlib.sha256(archive).hexdigest(), address=machine.address,
+                          name=machine.folder.name, **arguments)
 
 
 @pytest.mark.parametrize("saved_by, restored_by", [*zip(VERSIONS, VERSIONS), *itertools.pairwise(VERSIONS)])
@@ -121,6 +123,52 @@ def test_a_restore_at_another_address_keeps_everything_and_takes_a_new_manager(s
     second = start(restored_by)
     join(second, new)
     assert content(second) == before
+
+
+def labels(manager):
+    return {node["Description"]["Hostname"]: node["Spec"]["Labels"] for node in get(manager, "/nodes")}
+
+
+def admit(machine, manager):
+    """Joins as the role does, by the machine's name."""
+    machine.sh(f"docker swarm join --token {manager.sh('docker swarm join-token -q worker')} {manager.address}:2377")
+    manager.module("clusterctl_swarm", op="admit", node_id=machine.sh("docker info -f '{{.Swarm.NodeID}}'"), names=[machine.folder.name])
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+def test_a_restore_gives_the_saved_managers_labels_and_pinned_services_to_no_other_machine(start, version):
+    old, new = start(version), start(version)
+    found(old)
+    service = "docker service create --detach --no-resolve-image --restart-delay 0s --name %s --constraint %s localhost/box:1; "
+    old.sh("docker node update --label-add disk=one node1; " + service % ("db", "node.labels.disk==one") +
+           service % ("mail", "node.id==$(docker info -f '{{.Swarm.NodeID}}')"))
+    settings, archive = get(old, "/swarm")["Spec"], save(old)
+    old.sh("docker swarm leave --force")
+    assert [notice["code"] for notice in restore(new, archive)["notices"]] == ["labels_wait", "pinned_by_name"]
+    assert labels(new) == {"node2": {}}
+    assert get(new, "/services/mail")["Spec"]["TaskTemplate"]["Placement"]["Constraints"] == ["node.hostname == node1"]
+    admit(old, new)
+    assert labels(new) == {"node1": {"disk": "one"}, "node2": {}} and get(new, "/swarm")["Spec"] == settings
+
+
+def test_a_restore_on_the_saved_machine_keeps_its_labels(start):
+    manager = start(VERSIONS[1])
+    found(manager)
+    manager.sh("docker node update --label-add disk=one node1")
+    archive = save(manager)
+    manager.sh("docker swarm leave --force")
+    assert restore(manager, archive)["notices"] == [] and labels(manager) == {"node1": {"disk": "one"}}
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+def test_a_node_joins_a_restored_swarm_whose_lost_manager_was_its_external_ca(start, version):
+    old, new = start(version), start(version)
+    found(old)
+    old.sh(f"docker swarm update --external-ca protocol=cfssl,url=https://{old.address}:12381/api/v1/cfssl/sign")
+    archive = save(old)
+    old.switch_off()
+    restore(new, archive)
+    join(start(version), new)
 
 
 def test_an_older_engine_refuses_a_restore_and_stays_empty(start):
@@ -153,9 +201,25 @@ def test_a_forced_recovery_keeps_everything_and_the_lock(start, version, state):
 
 
 @pytest.mark.parametrize("version", VERSIONS)
+def test_a_survivor_that_lost_power_too_keeps_the_last_acknowledged_change(start, version):
+    lost, survivor = start(version), start(version)
+    lost.sh("docker swarm init --advertise-addr eth0")
+    join(survivor, lost)
+    time.sleep(8)  # The swarm's own changes after a join come first.
+    lost.sh("for name in one two three; do echo $name | docker secret create $name -; done")
+    survivor.crash_engine()
+    lost.switch_off()
+    survivor.restart_engine()
+    survivor.module("swarm_recovery", op="force", address=survivor.address)
+    assert sorted(secret["Spec"]["Name"] for secret in get(survivor, "/secrets")) == ["one", "three", "two"]
+
+
+@pytest.mark.parametrize("version", VERSIONS)
 def test_the_files_of_a_locked_manager_are_restored_only_with_its_key(start, version):
     old, new = start(version), start(version)
-    key, before = found(old), content(old)
+    key = found(old)
+    rotate_ca(old)  # The save of a locked manager cannot tell how often that was done.
+    before = content(old)
     old.restart_engine()
     archive = save(old, cold=True)
     old.switch_off()

@@ -86,6 +86,19 @@ options:
     description: Its host name.
     type: str
     default: ""
+  names:
+    description: Names under which a recovery may have kept the node's labels (ask, admit, label).
+    type: list
+    elements: str
+    default: []
+  keep_labels:
+    description: The members get their labels back if their machines join again (remove).
+    type: bool
+    default: false
+  lives_on:
+    description: The id of a swarm that goes on without this node, which then leaves it even as its last manager (leave).
+    type: str
+    default: ""
   members:
     description: Members to demote, remove, schedule or vacate, as C({name, addr, ids}); C(ids) is a list. Only ids remove a member.
     type: list
@@ -192,6 +205,7 @@ autolock: {description: whether the swarm has autolock on, type: bool, returned:
 demoted: {description: ids of the given members that are listed and have no vote now, type: list, elements: str, returned: by demote}
 stays: {description: true, type: bool, returned: by leave if the node stays in the operator's swarm}
 operators: {description: whether the swarm was there before the cluster, type: bool, returned: by ask}
+labels_wait: {description: whether a recovery has kept labels for the node, type: bool, returned: by ask}
 known: {description: whether the cluster knows the node, type: bool, returned: by ask}
 slots: {description: places of services that the member holds, type: list, elements: str, returned: by schedule}
 findings: {description: tasks of the member that cannot move or that leave data behind, type: list, elements: dict, returned: by before_drain}
@@ -230,7 +244,7 @@ def main():
         argument_spec=dict(
             op=dict(type="str", default="status", choices=list(STEPS)),
             wait=dict(type="int", default=0),
-            address=text, data_address=text, node_id=text, recorded=text, name=text,
+            address=text, data_address=text, node_id=text, recorded=text, name=text, lives_on=text,
             port=dict(type="int", default=2377),
             data_port=dict(type="int", default=4789),
             pools=dict(type="list", elements="str", default=[]),
@@ -240,6 +254,8 @@ def main():
             token=dict(type="str", no_log=True),
             managers=dict(type="list", elements="str", default=[]),
             older=dict(type="list", elements="str", default=[]),
+            names=dict(type="list", elements="str", default=[]),
+            keep_labels=dict(type="bool", default=False),
             members=dict(type="list", elements="dict", default=[]),
             renew_tokens=dict(type="bool", default=False),
             slots=dict(type="list", elements="str", default=[]),

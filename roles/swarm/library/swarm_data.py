@@ -6,7 +6,7 @@ module: swarm_data
 short_description: Save or restore the data of a swarm
 description:
   - C(save) copies the data of this manager into an archive on the node, and returns its C(path) and a C(report) without secrets.
-  - C(restore) starts a swarm of one manager from O(archive), and removes that file.
+  - C(restore) starts a swarm of one manager from O(archive), and removes that file. It returns warnings as C(notices).
   - C(redirect) sends a worker's calls to its old managers to O(address) for a while.
   - C(roll) runs on a restored manager and returns C(manager), which C(reconnect) needs on the worker O(node_id).
   - C(reconnect) waits until the worker works with the new managers. Otherwise the worker leaves, and C(left) says why.
@@ -26,6 +26,9 @@ options:
   managers: {type: list, elements: str, default: [], description: The addresses of all new managers.}
   members: {type: list, elements: dict, default: [], description: "The lost managers, as C({name, addr, ids})."}
   shunned: {type: list, elements: str, default: [], description: Ids of members that must not be redirected.}
+  name: {type: str, default: "", description: "This node's name in the inventory (restore), or the worker's host name (roll)."}
+  saved_by: {type: str, default: "", description: The name of the node that was saved (restore).}
+  new_managers: {type: list, elements: str, default: [], description: The names of all new managers (restore).}
   node_id: {type: str, default: "", description: The worker's id (roll).}
   recorded: {type: str, default: "", description: The id that the controller has for the worker (reconnect).}
   manager: {type: dict, default: {}, description: The result of C(roll).}
@@ -52,10 +55,10 @@ def main() -> None:
         "op": {"type": "str", "required": True, "choices": ["save", "restore", "redirect", "roll", "reconnect"]},
         "wait": {"type": "int", "default": 0},
         "cold": flag, "force": flag, "unlock_key": dict(text, no_log=True),
-        "archive": text, "sha256": text, "address": text, "data_address": text, "node_id": text, "recorded": text,
+        "archive": text, "sha256": text, "address": text, "data_address": text, "node_id": text, "recorded": text, "name": text, "saved_by": text,
         "port": {"type": "int", "default": 2377},
         "gossip_port": {"type": "int", "default": 7946},
-        "begun": texts, "managers": texts, "shunned": texts,
+        "begun": texts, "managers": texts, "shunned": texts, "new_managers": texts,
         "members": {"type": "list", "elements": "dict", "default": []},
         "manager": {"type": "dict", "default": {}},
         "socket": {"type": "path", "default": "/var/run/docker.sock"},

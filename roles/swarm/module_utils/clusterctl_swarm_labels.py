@@ -56,8 +56,8 @@ class Labeller(Manager):
             if not entries:
                 raise Problem("the swarm does not list %s" % request["name"])
             node_id = sorted(entries, key=lambda entry: entry["state"] != "ready")[0]["id"]
-            if self.params["older"]:
-                self.inherit_labels(node_id)
+            if self.params["older"] or self.params.get("names"):
+                self.inherit_labels(node_id, request["wanted"])
             node = self.engine.get("/nodes/" + segment(node_id))
             present = node["Spec"].get("Labels") or {}
             result = merged(present, request["wanted"], request["given"])

@@ -12,6 +12,7 @@ from ansible.module_utils.clusterctl_network import with_port
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import Swarm
 from ansible.module_utils.swarm_changes import Changes
+from ansible.module_utils.swarm_kept_labels import keep_labels, kept_labels
 
 
 def entries_of(wanted: dict, members: list) -> list:
@@ -46,6 +47,7 @@ class Manager(Swarm):
             "known": own is not None,
             "settled": own is not None and self.as_wanted(own),
             "older": [m["id"] for m in self.older_entries(members)],
+            "labels_wait": bool(kept_labels(swarm, self.params.get("names", []))),
             "cluster_id": swarm["ID"],
             "operators": Before().has_operators_swarm(),
             "managers": [with_port(m["addr"], self.params["port"]) for m in managers],
@@ -62,7 +64,7 @@ class Manager(Swarm):
             return own if own and own["state"] == "ready" else None
 
         own = self.wait_for("%s (%s) to be ready" % (p["name"], p["node_id"]), ready)
-        if p["older"]:
+        if p["older"] or p.get("names"):
             self.inherit_labels(own["id"])
         for old in self.members():
             if old["id"] in p["older"] and old["id"] != own["id"] and old["state"] != "ready":
@@ -94,14 +96,27 @@ class Manager(Swarm):
 
         self.wait_for("the swarm to take changes with its new manager", written)
 
-    def inherit_labels(self, node_id):
-        """Gives a new entry the labels of the node's older ones, before those are removed. Its own labels win."""
+    def inherit_labels(self, node_id, recorded=()):
+        """Gives a new entry the labels of the node's older ones, before those are removed. Its own labels win.
+
+        It also gets those that a recovery has kept for it, unless its record has a label of that name.
+        """
+        names = self.params.get("names", [])
+        kept = kept_labels(self.engine.get("/swarm"), names) if names else {}
         labels = dict((node["ID"], node["Spec"].get("Labels") or {}) for node in self.nodes())
-        merged = {}
+        merged = {key: value for key, value in kept.items() if key not in recorded}
         for entry in self.params["older"] + [node_id]:
             merged.update(labels.get(entry, {}))
         if merged != labels.get(node_id, {}):
             self.set_spec(node_id, Labels=merged)
+        if kept and not self.check:
+            keep_labels(self.engine, dict.fromkeys(names))
+
+    def keep_labels_of(self, name: str, ids: list) -> None:
+        """Keeps the labels of these entries for the machine's return. The newest entry counts."""
+        nodes = sorted((node for node in self.nodes() if node["ID"] in ids), key=lambda node: node["CreatedAt"])
+        if nodes and not self.check:
+            keep_labels(self.engine, {name: nodes[-1]["Spec"].get("Labels")})
 
     def admit_all(self) -> dict:
         """Promotes a manager only when the previous one is reachable: of two quick promotions one may stay unreachable (swarmkit #2196).
@@ -187,6 +202,8 @@ class Manager(Swarm):
             ids = [m["id"] for m in entries if m["id"] in (wanted.get("ids") or [])]
             if ids and self.params["renew_tokens"] and "made new join tokens" not in self.changes:
                 self.renew_tokens()  # first: a run that breaks off here is repeated as long as the member is listed
+            if ids and self.params.get("keep_labels"):
+                self.keep_labels_of(wanted["name"], ids)
             alike += [m["id"] for m in entries if not ids]
             # By force: it has left, or will never answer. The cluster would take a quarter of a minute to see that by itself.
             for entry in [m for m in entries if m["id"] in ids]:

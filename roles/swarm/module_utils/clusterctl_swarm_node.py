@@ -4,12 +4,15 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import os
+
 from ansible.module_utils.clusterctl_before import Before, spared
 from ansible.module_utils.clusterctl_dockerd import configured_root
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_network import host_of, with_port
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import Swarm
+from ansible.module_utils.swarm_identity import swarm_id_in
 
 KEPT = "the swarm was there before the commission, so this node stays its last manager and keeps its engine, containers and volumes"
 
@@ -91,6 +94,8 @@ class Node(Swarm):
         """Returns whether the operator's swarm would end if this node left it."""
         if self.params.get("demoted"):
             return False  # For a few seconds the engine still calls itself a manager, and lists no other one.
+        if self.params.get("lives_on") and self.params["lives_on"] == swarm_id_in(os.path.join(configured_root(), "swarm")):
+            return False  # A recovery or a restore has moved the swarm to other managers.
         if now["node_id"] and now["node_id"] == before.engine.get("swarm") and self.is_last_manager(now):
             return True
         if not before.has_operators_swarm() or (now["answers"] and now["state"] == "inactive"):

@@ -5,11 +5,21 @@ import binascii
 import os
 import re
 import ssl
+import subprocess
 
+from ansible.module_utils.clusterctl_certificate import X509
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_transfer import discard, new_file
 
 KEY, CERTIFICATE, AUTHORITY = ("certificates/swarm-" + name for name in ("node.key", "node.crt", "root-ca.crt"))
+
+
+def swarm_id_in(folder: str) -> str:
+    """Returns the id of the swarm that has issued the node's certificate, or "". A manager without a majority does not tell it."""
+    command = X509 + ["-in", os.path.join(folder, CERTIFICATE), "-noout", "-subject"]
+    done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, check=False)
+    found = re.search(r"\bO ?= ?(\w+)", done.stdout.decode(errors="replace"))
+    return found.group(1) if found else ""
 
 
 def passphrase_of(unlock_key: str) -> bytes:

@@ -6,17 +6,17 @@ The worker keeps calling its old managers. For a while, rules of iptables send t
 import contextlib
 import os
 
-from typing import Any, Dict
+from typing import Any, Dict, List
 
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_machine import read_text
 from ansible.module_utils.clusterctl_network import host_of
 from ansible.module_utils.clusterctl_problem import Problem
-from ansible.module_utils.clusterctl_swarm import Swarm
+from ansible.module_utils.clusterctl_swarm_manager import Manager
 from ansible.module_utils.swarm_identity import AUTHORITY
 
 
-class Reconnector(Swarm):
+class Reconnector(Manager):
     def __init__(self, engine: Any, params: Dict[str, Any], redirects: Any) -> None:
         super().__init__(engine, params)
         self.redirects = redirects
@@ -25,9 +25,17 @@ class Reconnector(Swarm):
         """Runs on the manager, and returns what a worker has to know about it."""
         now = self.status_now()
         members = self.wait_for("a leader of the swarm", self.members)
+        knows = any(member["id"] == self.params["node_id"] and member["role"] == "worker" for member in members)
+        if not knows:
+            self.drop_former_entries([one for one in members if one["name"] == self.params["name"] and one["role"] == "worker" and one["state"] != "ready"])
         return {"manager": {"addr": now["addr"], "authority": self.engine.get("/swarm")["TLSInfo"]["TrustRoot"],
-                            "all": [member["addr"] for member in members if member["voter"]],
-                            "knows": any(member["id"] == self.params["node_id"] and member["role"] == "worker" for member in members)}}
+                            "all": [member["addr"] for member in members if member["voter"]], "knows": knows}}
+
+    def drop_former_entries(self, entries: List[Dict[str, Any]]) -> None:
+        """The worker has joined anew since the backup. It gets the labels of its former entry when it joins again."""
+        self.keep_labels_of(self.params["name"], [entry["id"] for entry in entries])
+        for entry in entries:
+            self.drop(entry)
 
     def redirect(self) -> Dict[str, Any]:
         """Gossip is redirected as well. Without it, the old workers and the new managers would form two overlay networks."""

@@ -33,6 +33,8 @@ from ansible.module_utils.swarm_identity import CERTIFICATE, KEY
 from ansible.module_utils.swarm_node_key import SECRETBOX, is_locked, without_lock
 from ansible.module_utils.swarm_save import ABOUT, SEGMENTS
 from ansible.module_utils.swarm_secretbox import seal
+from ansible.module_utils.swarm_succession import Succession
+from ansible.module_utils.swarm_survivor import force_with_same_settings
 from ansible.module_utils.swarm_wal import append_change, message, own_member
 
 # The note lies in the swarm's folder, so it goes when the node leaves the swarm.
@@ -82,8 +84,8 @@ def unpack(path: str, folder: str, key: str) -> None:
     write_private(os.path.join(folder, KEY), key.encode())
 
 
-def move_member(folder: str, key: str, address: str) -> None:
-    """A forced cluster keeps the manager's old address and sends all nodes there. Only an entry that adds the member again changes it."""
+def move_member(folder: str, key: str, address: str) -> str:
+    """Returns the manager's id. A forced cluster keeps its old address and sends all nodes there, unless an entry adds the member again."""
     header, segments = re.search(r"(?m)^raft-dek: (.*)$", key), glob.glob(os.path.join(glob.escape(folder), SEGMENTS))
     if not header or not segments:
         raise Problem("the archive of the swarm lacks the log or its key")
@@ -92,6 +94,7 @@ def move_member(folder: str, key: str, address: str) -> None:
         change = message({1: 0, 2: 0, 3: raft_id, 4: message({1: raft_id, 2: node_id, 3: address.encode()})})  # id, "add", member, its record
         nonce = os.urandom(24)
         append_change(handle, message({1: SECRETBOX, 2: seal(protobuf(base64.b64decode(header.group(1)))[2], nonce, change), 3: nonce}))
+    return str(node_id.decode())
 
 
 def has_expired(certificate: str) -> bool:
@@ -118,7 +121,7 @@ class Restorer(Manager):
         note = read_note(os.path.join(folder, NOTE))
         if note.get("done") and note.get("sha256") == self.params["sha256"]:
             self.changes.extend(self.unlocked(about))
-            return {}
+            return {"notices": note.get("notices", [])}
         if note.get("done") or (not note and (self.status_now()["state"] != "inactive" or os.path.exists(os.path.join(folder, "raft")))):
             raise Problem("this machine holds another swarm; `docker swarm leave --force` on it deletes that")
         self.refuse_rivals(about)
@@ -127,15 +130,14 @@ class Restorer(Manager):
         write_note(os.path.join(folder, NOTE), {"sha256": self.params["sha256"]}, durable=True)
         try:
             unpack(archive, folder, key)
-            move_member(folder, key, with_port(self.params["address"], self.params["port"]))
-            self.force_new_cluster(about, folder)
-            self.drop_old_managers()
+            own_id = move_member(folder, key, with_port(self.params["address"], self.params["port"]))
+            notices = self.force_new_cluster(about, folder, own_id)
         except BaseException:
             with contextlib.suppress(Problem, EngineError, OSError):
                 self.start_over(folder)
             raise
-        write_note(os.path.join(folder, NOTE), {"sha256": self.params["sha256"], "done": True}, durable=True)
-        return {}
+        write_note(os.path.join(folder, NOTE), {"sha256": self.params["sha256"], "done": True, "notices": notices}, durable=True)
+        return {"notices": notices}
 
     def unlocked(self, about: Dict[str, Any]) -> List[str]:
         lock = Lock(self.engine, dict(self.params, unlock_key=about.get("unlock_key") or self.params["unlock_key"]))
@@ -160,22 +162,19 @@ class Restorer(Manager):
         if os.path.isdir(folder):
             empty(folder)
 
-    def force_new_cluster(self, about: Dict[str, Any], folder: str) -> None:
-        # The engine takes these two settings from the request even if it omits them: autolock would end, and the authority would be replaced.
-        spec = {"EncryptionConfig": {"AutoLockManagers": bool(about["autolock"])}, "CAConfig": {"ForceRotate": about.get("ca_rotations", 0)}}
+    def force_new_cluster(self, about: Dict[str, Any], folder: str, own_id: str) -> List[Dict[str, Any]]:
+        """Returns warnings."""
+        succession = Succession(self.engine, self.params, about, own_id)
+        succession.changes = self.changes
         self.changes.append("started the swarm from the backup")
-        self.engine.post("/swarm/init", dict(Node(self.engine, self.params).addresses(), ForceNewCluster=True, Spec=spec), timeout=self.params["wait"] + 60)
-        own = self.status_now()["node_id"]
+        force_with_same_settings(self.engine, Node(self.engine, self.params).addresses(), self.params["wait"] + 60)
+        succession.disown()
         self.wait_for("this manager to lead at its own address", lambda: any(
-            member["id"] == own and member["leader"] and member["reachable"] and member["addr"] == self.params["address"] for member in self.members()))
+            member["id"] == own_id and member["leader"] and member["reachable"] and member["addr"] == self.params["address"] for member in self.members()))
+        succession.drop_dead_authorities()
         self.wait_for("the manager to renew its certificate", lambda: not has_expired(os.path.join(folder, CERTIFICATE)))
         if about["autolock"]:
             self.wait_for("the manager to lock its key again", lambda: is_locked(read_text(os.path.join(folder, KEY))))
-
-    def drop_old_managers(self) -> None:
-        """The tokens of the backup may have been replaced since for a reason, and the lost machines know them."""
-        self.renew_tokens()
-        own, lost = self.status_now()["node_id"], [one for member in self.params["members"] for one in member["ids"]]
-        for entry in self.members():
-            if entry["id"] != own and (entry["role"] != "worker" or entry["id"] in lost):
-                self.drop(entry)
+        succession.drop_old_managers()
+        succession.pin_by_name()
+        return [dict(notice, service="swarm", once=True) for notice in succession.notices]

@@ -9,6 +9,7 @@ import glob
 import io
 import json
 import os
+import socket
 import tarfile
 import time
 
@@ -20,7 +21,7 @@ from ansible.module_utils.clusterctl_machine import read_bytes
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import Swarm
 from ansible.module_utils.clusterctl_transfer import outgoing
-from ansible.module_utils.swarm_identity import KEY, check_key
+from ansible.module_utils.swarm_identity import KEY, check_key, swarm_id_in
 from ansible.module_utils.swarm_node_key import is_locked
 from ansible.module_utils.swarm_wal import Tail, tail_of
 
@@ -106,7 +107,7 @@ class Saver(Swarm):
         return next((folder for folder in folders if glob.glob(os.path.join(glob.escape(folder), SEGMENTS))), None)
 
     def attempt(self, folder: str, path: str) -> Dict[str, Any]:
-        about = self.ask_disk() if self.params["cold"] else self.ask_swarm()
+        about = self.ask_disk(folder) if self.params["cold"] else self.ask_swarm()
         key = read_bytes(os.path.join(folder, KEY))
         about["autolock"] = about.get("autolock") or is_locked(key.decode())
         try:
@@ -121,8 +122,8 @@ class Saver(Swarm):
         public = {name: about[name] for name in ("version", "cluster_id", "node_id", "addr", "autolock") if name in about}
         return dict(public, files=["swarm.tar.gz"])
 
-    def ask_disk(self) -> Dict[str, Any]:
-        about = {"v": 1, "version": "", "unlock_key": self.params["unlock_key"].strip()}
+    def ask_disk(self, folder: str) -> Dict[str, Any]:
+        about = {"v": 1, "version": "", "cluster_id": swarm_id_in(folder), "name": socket.gethostname(), "unlock_key": self.params["unlock_key"].strip()}
         with contextlib.suppress(EngineError):
             about["version"] = self.engine.request("GET", "/version", timeout=3)["Version"]
         return about
@@ -131,8 +132,9 @@ class Saver(Swarm):
         """The leader answers these questions, so `index` is a change that the copy must contain."""
         now, swarm = self.status_now(), self.engine.get("/swarm")
         objects = [swarm] + [one for kind in ("/nodes", "/services", "/secrets", "/configs") for one in self.engine.get(kind) or []]
-        return {"v": 1, "version": now["version"], "cluster_id": swarm["ID"], "node_id": now["node_id"], "addr": now["addr"],
+        return {"v": 1, "version": now["version"], "cluster_id": swarm["ID"], "node_id": now["node_id"], "addr": now["addr"], "name": now["name"],
                 "autolock": now["autolock"], "unlock_key": self.engine.get("/swarm/unlockkey")["UnlockKey"] if now["autolock"] else "",
+                # Only an earlier release of clusterctl reads this.
                 "ca_rotations": (swarm["Spec"].get("CAConfig") or {}).get("ForceRotate", 0),
                 "managers": [member["addr"] for member in now["members"] if member["voter"]],
                 "index": max(one["Version"]["Index"] for one in objects)}

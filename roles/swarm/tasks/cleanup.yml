@@ -18,10 +18,17 @@
   # A copy of a manager has no part of its own: that is the original's.
   when: clusterctl_role == 'manager' and swarm_peer != '' and swarm_here.control and hostvars | swarm_copy_of(inventory_hostname, swarm_here) == ''
 
+- name: Ask which swarm the cluster has now
+  clusterctl_swarm:
+  delegate_to: "{{ clusterctl_peer | default('') or inventory_hostname }}"
+  register: swarm_now
+  when: clusterctl_returning | default(false) and clusterctl_peer | default('') not in ['', inventory_hostname] and not clusterctl_undo | default(false)
+
 - name: Leave
   clusterctl_swarm:
     op: leave
     demoted: "{{ swarm_here.node_id in swarm_demotion.demoted | default([]) }}"
+    lives_on: "{{ swarm_now.cluster_id | default(clusterctl_saved.swarm.cluster_id | default('')) }}"
     last: "{{ clusterctl_role == 'manager' and hostvars | clusterctl_peer_for(inventory_hostname, anyone=true) == '' }}"
     wait: "{{ swarm_wait }}"
   register: swarm_left

@@ -3,6 +3,7 @@
   clusterctl_swarm:
     op: remove
     members: "{{ clusterctl_lost | swarm_lost }}"
+    keep_labels: "{{ swarm_may_return | default(false) }}"
     renew_tokens: true
     wait: "{{ swarm_wait }}"
   register: swarm_removed

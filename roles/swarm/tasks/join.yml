@@ -18,6 +18,7 @@
     recorded: "{{ clusterctl_recorded.swarm | default('') }}"
     # Without a name, entries from before an adoption are not taken for stale ones.
     name: "{{ '' if clusterctl_node.adoption.by_hand | default(false) else swarm_here.name }}"
+    names: ["{{ inventory_hostname }}", "{{ swarm_here.name }}"]
     address: "{{ clusterctl_node.address }}"
     role: "{{ clusterctl_role }}"
     availability: "{{ clusterctl_availability }}"
@@ -58,9 +59,10 @@
   when: swarm_anew
 
 - name: Take the place in the cluster
-  when: not swarm_asked.settled or swarm_older | length > 0 or clusterctl_scheduler_labels.new | default(false)
+  when: not swarm_asked.settled or swarm_older | length > 0 or swarm_asked.labels_wait or clusterctl_scheduler_labels.new | default(false)
   vars:
-    swarm_has_labels: "{{ clusterctl_scheduler_labels is defined or swarm_older | length > 0 }}"
+    swarm_has_labels: "{{ clusterctl_scheduler_labels is defined or swarm_older | length > 0 or swarm_asked.labels_wait }}"
+    swarm_names: "{{ [inventory_hostname, swarm_here.name] if swarm_asked.labels_wait else [] }}"
     swarm_replaced: "{{ [swarm_here.node_id] if swarm_anew else [] }}"
     swarm_older: "{{ (swarm_asked.older + swarm_replaced) | unique | swarm_own(hostvars, inventory_hostname) }}"
   block:
@@ -90,6 +92,7 @@
         op: admit
         node_id: "{{ swarm_here.node_id if swarm_asked.known else swarm_joined.node_id }}"
         older: "{{ swarm_older }}"
+        names: "{{ swarm_names }}"
         name: "{{ swarm_here.name }}"
         address: "{{ clusterctl_node.address }}"
         role: "{{ clusterctl_role }}"

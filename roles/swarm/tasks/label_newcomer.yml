@@ -5,6 +5,7 @@
     op: label
     members: "{{ [clusterctl_scheduler_labels | combine({'name': inventory_hostname, 'ids': [swarm_new_id]})] }}"
     older: "{{ swarm_older | default([]) }}"
+    names: "{{ swarm_names | default([]) }}"
     wait: "{{ swarm_wait }}"
   delegate_to: "{{ swarm_peer | default('') or inventory_hostname }}"
   register: swarm_labelled

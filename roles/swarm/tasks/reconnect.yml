@@ -7,6 +7,7 @@
   swarm_data:
     op: roll
     node_id: "{{ swarm_here.node_id }}"
+    name: "{{ swarm_here.name }}"
     wait: "{{ swarm_wait }}"
   delegate_to: "{{ clusterctl_peer or inventory_hostname }}"
   register: swarm_rolled

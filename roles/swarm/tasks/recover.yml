@@ -11,6 +11,8 @@
 # The scheduler replaces the tasks of a member as soon as it is removed.
 - name: Remove the lost members
   ansible.builtin.import_tasks: forget.yml
+  vars:
+    swarm_may_return: true
 
 - name: Remove dead managers that were never adopted
   clusterctl_swarm:

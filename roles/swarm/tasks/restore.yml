@@ -19,9 +19,17 @@
     unlock_key: "{{ swarm_unlock_key }}"
     force: "{{ clusterctl_restore_forced | default(false) }}"
     begun: "{{ swarm_elsewhere.results | rejectattr('state', 'eq', 'inactive') | map(attribute='item') | list }}"
+    name: "{{ inventory_hostname }}"
+    saved_by: "{{ clusterctl_saved.swarm.node | default('') }}"
+    new_managers: "{{ clusterctl_managers }}"
     address: "{{ clusterctl_node.address }}"
     data_address: "{{ swarm_data_address }}"
     port: "{{ swarm_port }}"
     managers: "{{ hostvars | swarm_addresses(clusterctl_managers) }}"
     members: "{{ clusterctl_lost | default([]) | swarm_lost }}"
     wait: "{{ swarm_wait }}"
+  register: swarm_restored
+
+- name: Report what waits for the lost managers
+  ansible.builtin.set_fact:
+    clusterctl_warnings: "{{ clusterctl_warnings | default([]) + swarm_restored.notices }}"

@@ -212,6 +212,28 @@ TEST_F(PlanTest, TombstonesAreCleanedFirst) {
   EXPECT_EQ(stages(p), "observe m1,m2,m3; cleanup n; check n; site n; verify n");
 }
 
+TEST_F(PlanTest, AnAdoptedWorkerShowsThatTheManagersNeedNoAddress) {
+  three_managers_one_worker();
+  fleet_.add("n", "service-master");
+  fleet_.snapshot().globals.erase("service_vip");
+  EXPECT_EQ(refused(commission({"n"})), Codes{"vip_required"});
+  fleet_["w1"].status.adopted = fleet::at(1);
+  EXPECT_EQ(refused(commission({"n"})), Codes{});
+}
+
+TEST_F(PlanTest, ANodeThatReturnsWithKeepExistingOnlyEndsItsMemberships) {
+  three_managers_one_worker();
+  fleet::Node& n = fleet_.add("n", "service-master");
+  n.status.lifecycle = Lifecycle::kDecommissioned;
+  set_condition(n.status, fleet::condition::kNotCleaned, "was off", "j", fleet::at(1));
+  Json body = commission({"n"});
+  const Plan wiping = accepted(body);
+  body["keep_existing"] = true;
+  const Plan keeping = accepted(body);
+  EXPECT_EQ(stage(wiping, "cleanup")->vars.cleanup_level, "state");
+  EXPECT_EQ(stage(keeping, "cleanup")->vars.cleanup_level, "membership");
+}
+
 TEST_F(PlanTest, AFirstManagerWhoseCleanupFailedBeginsAgain) {
   fleet::Node& n = fleet_.add("n", "service-master");
   set_condition(n.status, fleet::condition::kDirty, "left", "j", fleet::at(1));

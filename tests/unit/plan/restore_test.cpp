@@ -72,7 +72,7 @@ TEST_F(RestoreTest, NewManagersTakeOverAndTheWorkersFollow) {
     EXPECT_EQ(s.vars.lost.size(), 3U) << s.name;
     EXPECT_THAT(names(s.peers), testing::IsSubsetOf(Names{"n1", "n2"})) << s.name;
   }
-  EXPECT_THAT(p.notes, Contains(HasSubstr("n1 takes the place and the node labels of m2")));
+  EXPECT_THAT(p.notes, Contains(HasSubstr("n1 takes the place of m2")));
   EXPECT_THAT(p.notes, Contains(HasSubstr("swarm_unlock_key")));
   for (const Problem& w : p.warnings) EXPECT_NE(w.code, "no_majority");
   EXPECT_EQ(pinned(request(restore()), p, fleet_.snapshot()).nodes, (Names{"n1", "n2"}));
@@ -95,6 +95,7 @@ TEST_F(RestoreTest, BadRequestsAreRefused) {
   EXPECT_EQ(refused({{"kind", "restore"}, {"from_backup", "latest"}}), Codes{"restore_form"});
   EXPECT_EQ(refused(restore({"n1"}, {{"from_backup", "other"}})), Codes{"no_such_backup"});
   EXPECT_EQ(refused(restore({"w1", "m1"})), (Codes{"in_use", "in_use"}));
+  EXPECT_THAT(dump(plan(restore({"m1"}))), HasSubstr("decommission m1 m2 m3 --force"));
   EXPECT_THAT(refused(restore({"n1"}, {{"host_group", "service-worker"}})), testing::SizeIs(1));
   backup_.services.erase("swarm");
   store();

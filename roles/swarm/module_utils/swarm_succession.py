@@ -1,0 +1,108 @@
+"""Removes the old managers from a restored swarm, and takes from the new manager what belongs to the machine that was saved.
+
+The new manager has the member id of the saved one. With that machine's labels, it would start pinned services on its own volumes.
+"""
+
+import re
+
+from typing import Any, Dict, List
+from urllib.parse import urlsplit
+
+from ansible.module_utils.clusterctl_engine import EngineError, segment
+from ansible.module_utils.clusterctl_placement import at, listing
+from ansible.module_utils.clusterctl_problem import Problem
+from ansible.module_utils.clusterctl_swarm import member
+from ansible.module_utils.clusterctl_swarm_manager import Manager
+from ansible.module_utils.swarm_changes import Changes
+from ansible.module_utils.swarm_kept_labels import Labels, keep_labels
+
+Item = Dict[str, Any]
+
+
+class Succession(Manager):
+    """`about` is the description in the archive."""
+
+    def __init__(self, engine: Any, params: Item, about: Item, own_id: str) -> None:
+        super().__init__(engine, params)
+        self.about, self.own_id = about, own_id
+        self.own_names = {params["name"], engine.info()["Name"]}
+        self.saved_name = params["saved_by"] or self.recorded_name(own_id) or about.get("name", "")
+        self.kept: Dict[str, Labels] = {}
+        self.notices: List[Item] = []
+
+    def recorded_name(self, node_id: str) -> str:
+        return next((str(lost["name"]) for lost in self.params["members"] if node_id in lost["ids"]), "")
+
+    def is_saved_machine(self) -> bool:
+        return bool(self.saved_name in self.own_names if self.saved_name else self.about.get("addr") == self.params["address"])
+
+    def disown(self) -> None:
+        """This has to come first, because swarm replaces the saved manager's tasks within seconds. A later stage ends the drain."""
+        if self.is_saved_machine():
+            return
+        path = "/nodes/" + segment(self.own_id)
+
+        def emptied() -> bool:
+            node = self.engine.get(path)
+            self.kept.setdefault(self.saved_name or self.about.get("addr") or self.own_id, node["Spec"].get("Labels") or {})
+            self.engine.post(path + "/update", dict(node["Spec"], Labels={}, Availability="drain"), {"version": node["Version"]["Index"]})
+            return True
+
+        self.wait_for("the swarm to take the saved manager's labels back", emptied)
+
+    def drop_dead_authorities(self) -> None:
+        """UCP makes each manager an external CA. While the swarm lists one, it signs no certificate itself, and no node can join."""
+        old = {self.about.get("addr"), *self.about.get("managers", []), *(lost["addr"] for lost in self.params["members"])}
+        old |= {entry["addr"] for entry in self.members() if entry["role"] != "worker" and entry["id"] != self.own_id}
+        settings = self.engine.get("/swarm")["Spec"].get("CAConfig") or {}
+        dead = [one for one in settings.get("ExternalCAs") or [] if urlsplit(one["URL"]).hostname in old]
+        if not dead:
+            return
+        addresses = listing([one["URL"] for one in dead])
+        try:
+            self.update("/swarm", {"CAConfig": dict(settings, ExternalCAs=[one for one in settings["ExternalCAs"] if one not in dead])})
+        except EngineError as error:
+            if "external CA" not in str(error):
+                raise
+            raise Problem("only the external CA on the lost managers (%s) has the key of this swarm's CA, so no node could join; "
+                          "restore that CA at another address, or make a new cluster" % addresses) from error
+        self.changes.append("removed the external CA " + addresses)
+
+    def drop_old_managers(self) -> None:
+        """The tokens of the backup may have been replaced since for a reason, and the lost machines know them."""
+        self.renew_tokens()
+        old = [node for node in self.nodes() if node["ID"] != self.own_id and (member(node)["role"] != "worker" or self.recorded_name(node["ID"]))]
+        for node in sorted(old, key=lambda node: str(node["CreatedAt"])):
+            self.kept[self.recorded_name(node["ID"]) or member(node)["name"]] = node["Spec"].get("Labels") or {}
+        keep_labels(self.engine, dict(self.kept))
+        for node in old:
+            self.drop(member(node))
+        waiting = sorted(name for name, labels in self.kept.items() if labels and name not in self.own_names | set(self.params["new_managers"]))
+        if waiting:
+            shown = ["%s (%s)" % (name, ", ".join("%s=%s" % label for label in sorted(self.kept[name].items()))) for name in waiting]
+            self.notices.append({"code": "labels_wait", "message": "services that need the labels of these lost managers wait for them: " + listing(shown),
+                                 "hint": "commission the machine again with --keep-existing, or copy its volumes to another node and give that one the labels"})
+
+    def pin_by_name(self) -> None:
+        """A constraint on the member id would now choose this machine."""
+        if self.is_saved_machine():
+            return
+        by_id = re.compile(r"\s*node\.id\s*==\s*%s\s*" % re.escape(self.own_id), re.IGNORECASE)
+        by_name = "node.hostname == " + (self.about.get("name") or self.saved_name or self.own_id)
+        changer = Changes(self.engine, self.changes)
+        changer.use_newest_api()
+        for service in self.engine.get("/services", timeout=60):
+            constraints = at(service, "Spec.TaskTemplate.Placement.Constraints") or []
+            if not any(map(by_id.fullmatch, constraints)):
+                continue
+
+            def written(path: str = "/services/" + segment(service["ID"])) -> bool:
+                now = self.engine.get(path)
+                placement = now["Spec"]["TaskTemplate"]["Placement"]
+                placement["Constraints"] = [by_name if by_id.fullmatch(one) else one for one in placement["Constraints"]]
+                return bool(changer.write(now, now["Spec"]))
+
+            self.wait_for("the swarm to change the service " + service["Spec"]["Name"], written)
+            self.notices.append({"code": "pinned_by_name", "hint": "change its stack file too, or the next deploy starts it on the wrong machine",
+                                 "message": "%s was pinned to the member id that %s has taken over, and now has the constraint %s"
+                                            % (service["Spec"]["Name"], self.params["name"], by_name)})
