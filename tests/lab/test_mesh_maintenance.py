@@ -48,6 +48,8 @@ def commission(lab, c):
         c.cli("node", "add", node, "--addr", lab.address(node), "--host-group", "service-master")
     c.do("commission", NODES, seconds=SECONDS)
     lab.sh("node1", "docker swarm update --dispatcher-heartbeat 60s")  # A slow node misses the usual one while it starts containers.
+    for node in NODES:  # On a node's one slow processor, Ansible would delay the engine until the others call it failed.
+        lab.sh(node, "systemctl set-property ssh.service CPUWeight=10")
     give_image(lab, *NODES)
     site = Site(lab, "node4")
     site.serve_packages()
@@ -105,11 +107,12 @@ def unnoticed(stack, what, nodes=len(NODES)):
     assert stack.definitions() == definitions
 
 
-def roll(c, kind, nodes, **fields):
+def roll(c, kind, **fields):
     """The plan names the pinned service as the only one that is interrupted, and so does the result."""
-    request = dict(fields, accept_downtime=True)
-    plan = c.rest("POST", "/v1/jobs", dict(request, kind=kind, nodes=nodes, dry_run=True, look=True), status=200)["plan"]
-    job = c.do(kind, nodes, seconds=SECONDS, **request)
+    request = dict(fields, kind=kind, accept_downtime=True)
+    plan = c.rest("POST", "/v1/jobs", dict(request, dry_run=True, look=True), status=200)["plan"]
+    job = c.wait(c.rest("POST", "/v1/jobs", request, status=202)["id"], SECONDS)
+    assert job["state"] == "succeeded", c.explain(job)
     for record, codes in ((plan, ("will_interrupt", "cannot_move")), (job, ("interrupted", "not_back"))):
         said = " ".join(one["message"] for one in record["warnings"] if one["code"] in codes)
         assert [name for name in SERVICES if "app_" + name in said] == ["pinned"], record["warnings"]
@@ -125,7 +128,7 @@ def test_a_maintenance_of_each_node_fails_no_request(c, stack):
 def test_an_update_of_all_engines_fails_no_request(c, stack):
     c.cli("global", "set", "docker_log_max_size=33m")
     with unnoticed(stack, "update"):
-        roll(c, "update", NODES)
+        roll(c, "update", nodes=NODES)
     assert len(set(stack.places()["pair"])) == 2 and stack.places()["six"] == sorted(NODES * 2)
 
 
@@ -134,7 +137,7 @@ def test_an_upgrade_of_all_engines_fails_no_request(lab, c, stack):
     version = site.newer_version("docker.io")
     site.offer_newer("docker.io", version + "+lab-1")
     with unnoticed(stack, "service upgrade docker"):
-        roll(c, "service-upgrade", [], services=["docker"], version=version)
+        roll(c, "service-upgrade", services=["docker"], version=version)
     assert {lab.sh(node, "docker version --format '{{.Server.Version}}' | cut -d+ -f1") for node in NODES} == {version}
 
 
@@ -156,7 +159,7 @@ def test_a_patch_that_reboots_all_nodes_fails_no_request(lab, c, stack):
 def test_a_reboot_of_all_nodes_fails_no_request(lab, c, stack):
     before = boots(lab)
     with unnoticed(stack, "reboot"):
-        roll(c, "reboot", [], all=True)
+        roll(c, "reboot", all=True)
     assert not before & boots(lab)
 
 

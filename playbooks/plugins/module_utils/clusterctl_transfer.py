@@ -38,8 +38,11 @@ def outgoing(name: str) -> Iterator[str]:
     path = new_file(name)
     try:
         yield path
-    except BaseException as error:
-        if isinstance(error, OSError) and error.errno in (errno.ENOSPC, errno.EDQUOT):
+    except OSError as error:
+        if error.errno in (errno.ENOSPC, errno.EDQUOT):
             error.filename = error.filename or FOLDER  # A failed write does not name its file.
+        discard(path)
+        raise
+    except BaseException:
         discard(path)
         raise

@@ -282,7 +282,7 @@ TEST_F(RollingTest, AnUpdateRollsAndEveryNodeComesBack) {
     EXPECT_EQ(runs_.scheduler[name], "active") << name;
     EXPECT_EQ(applied(name), "active") << name;
   }
-  EXPECT_THAT(ledger(job), ElementsAre("m1 active→drain undone", "m1 in service→aside undone",
+  EXPECT_THAT(ledger(job), ElementsAre("m1 in service→aside undone", "m1 active→drain undone",
                                        "w1 active→drain undone", "w2 active→drain undone"));
   // Converging and verifying know that the node is drained: else they would put it back to work.
   for (const run::RunSpec& spec : runs_.prepared) {
