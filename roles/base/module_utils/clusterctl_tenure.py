@@ -96,7 +96,11 @@ class Tenure:
             return {"level": "membership", "spared": everything if swarm else [], "etcd_is_new": not last.get("etcd"), "had_swarm": had_swarm,
                     "stays_in_swarm": bool(swarm)}
         stays = bool(swarm) and (swarm != self.params["recorded"] if self.before.last.get("visit") else self.takes_back_commission())
-        return {"level": level, "spared": SWARM_SERVICES if stays else [], "had_swarm": had_swarm, "stays_in_swarm": stays}
+        return {"level": level, "spared": SWARM_SERVICES if stays else [], "had_swarm": had_swarm, "stays_in_swarm": stays, **self.stale_stores()}
+
+    def stale_stores(self) -> Dict[str, bool]:
+        """A node that returns with its volumes cannot use its stores again, because a restore may have replaced their cluster."""
+        return {"stores_are_stale": True} if self.params["existing"] == "keep" and self.params["returning"] and not self.params["undo"] else {}
 
     def ends_adoption(self) -> bool:
         """The undo of a commission, and the cleanup with which one begins, follow their own rules unless they wipe or end a decommission."""
@@ -116,7 +120,8 @@ class Tenure:
         if "docker" in self.params["services"]:
             self.before.note(engine_stays=not wiping, wiping=wiping and not self.before.last.get("taken_over"))
         had_swarm = bool(self.before.engine.get("swarm")) or self.before.has_operators_swarm()
-        return {"level": self.params["level"], "spared": [], "had_swarm": had_swarm, "stays_in_swarm": False, "engine_stays": not wiping}
+        return {"level": self.params["level"], "spared": [], "had_swarm": had_swarm, "stays_in_swarm": False, "engine_stays": not wiping,
+                **self.stale_stores()}
 
     def takes_back_commission(self) -> bool:
         """A commission that is repeated cleans up first, which is a late undo. On a returning node that cleanup ends a decommission instead."""

@@ -39,7 +39,9 @@ etcd_other_managers: "{{ hostvars | etcd_peers(inventory_hostname, clusterctl_ma
 etcd_first: "{{ clusterctl_initiator | default('') == inventory_hostname and not clusterctl_peer | default('') }}"
 etcd_comes_later: "{{ 'etcd' in clusterctl_new_services | default([]) }}"
 # An undo removes the data that its job has made, even if it leaves the rest of the node at the level membership.
-etcd_level: "{{ 'state' if clusterctl_cleanup.etcd_is_new | default(false) else clusterctl_cleanup_level | default('state') }}"
+etcd_level: >-
+  {{ 'state' if clusterctl_cleanup.etcd_is_new | default(false) or clusterctl_cleanup.stores_are_stale | default(false)
+  else clusterctl_cleanup_level | default('state') }}
 # When all managers lose their data, the member list need not be kept right. After an unfinished founding it may lack the majority for that.
 etcd_dissolving: >-
   {{ not clusterctl_peer | default('') and etcd_level != 'membership'
