@@ -151,7 +151,7 @@ Json variables_of_moves(const Surroundings& surroundings, const Job& job,
       const auto node = fleet->nodes.find(id);
       if (node != fleet->nodes.end() && !job.request.cut_power &&
           node->second.status.presence != fleet::Presence::kDisappeared)
-        out["clusterctl_returning"].push_back(node->second.name);
+        out["clusterctl_coming_back"].push_back(node->second.name);
     }
   } else if (Json left = departures(surroundings, job, stage); !left.empty()) {
     out["clusterctl_departures"] = std::move(left);

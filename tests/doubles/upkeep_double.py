@@ -49,7 +49,7 @@ def survey_upkeep(playbook, host):
 
 def report_of_drain(playbook, host):
     """The orders are runs:HOST:SERVICE and container:HOST:NAME."""
-    asked = host in playbook.given.vars.get("clusterctl_returning", [])
+    asked = host in playbook.given.vars.get("clusterctl_coming_back", [])
     return {"v": 1, "moved": [words[0] for words in words_of(playbook, "runs", host)], "awaits": {},
             "containers": [{"id": "0", "name": words[0]} for words in words_of(playbook, "container", host) if asked]}
 

@@ -21,7 +21,7 @@
   register: swarm_plain
   failed_when: false
   ignore_unreachable: true
-  when: inventory_hostname in clusterctl_returning | default([])
+  when: inventory_hostname in clusterctl_coming_back | default([])
 
 - name: Move the tasks
   ansible.builtin.include_tasks: evacuate.yml
