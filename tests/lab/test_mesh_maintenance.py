@@ -164,12 +164,13 @@ def test_a_reboot_of_all_nodes_fails_no_request(lab, c, stack):
 
 
 def test_the_same_drains_by_hand_take_more_than_the_limits_allow(lab, c, stack):
-    """This is the baseline. Each node is active again as soon as it is empty."""
+    """This is the baseline. Each node is active again as soon as it is empty, and the next one waits until all services are whole."""
     with measured(stack, "docker node update --availability drain"):
         for node in NODES:
             lab.sh("node1", "docker node update --availability drain " + node)
             c.until(lambda node=node: not lab.sh(node, "docker ps -q"), 300, "the node is empty")
             lab.sh("node1", "docker node update --availability active " + node)
+            stack.wait_until_whole(len(NODES), 600)
     assert stack.tasks.fewest["first"] == 0 and stack.tasks.fewest["six"] < FEWEST["six"]
 
 
