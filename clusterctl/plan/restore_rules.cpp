@@ -45,14 +45,17 @@ bool misses_new_managers(const Node& worker, const std::string& scheduler) {
          has_condition(worker.status, fleet::condition::kNeedsVerification);
 }
 
-// Without a majority, the managers can only be removed together.
+// Without a majority, the managers can only be removed together. One that answers is never added.
 std::string nodes_to_remove(const Context& context, const Node& node) {
   if (role_of(context.catalog(), node) != fleet::Role::kManager) return node.name;
   NodeList managers = context.commissioned({});
   std::erase_if(managers, [&](const Node* one) {
     return role_of(context.catalog(), *one) != fleet::Role::kManager;
   });
-  return name_arguments(names_of(managers));
+  const bool another_answers = std::ranges::any_of(managers, [&](const Node* one) {
+    return one->id != node.id && one->status.presence != fleet::Presence::kDisappeared;
+  });
+  return another_answers ? node.name : name_arguments(names_of(managers));
 }
 
 void sort_named_for_restore(const Context& context, RestoreParties& out,
