@@ -10,7 +10,7 @@
 namespace clusterctl::job {
 
 void tolerate_unhealthy_members(const Job& job, const StageStatus& stage, StageOutcome& outcome) {
-  if (!plan::kind_of(job.kind).adopts || outcome.state != StageState::kFailed ||
+  if (!plan::kind_of(job.kind).tolerates_unhealthy || outcome.state != StageState::kFailed ||
       !outcome.error.empty())
     return;
   std::set<std::string> reported;

@@ -1,5 +1,7 @@
 #include "job/backup_stages.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "job/causes.h"
@@ -34,11 +36,9 @@ std::optional<Stop> stop_before_backup(const Job& job, const StageStatus& next) 
 void explain_failed_backup(Job& job) {
   const plan::Kind& kind = plan::kind_of(job.kind);
   if (!kind.takes.has(plan::Field::kSkipBackup) || !backup_has_failed(job)) return;
-  job.error = std::string("the backup failed, so nothing was ") +
-              (kind.recovers ? "rebuilt: " : "upgraded: ") + job.error;
+  job.error = fmt::format("the backup failed, so nothing was {}: {}", kind.done, job.error);
   job.hint += job.hint.empty() ? "" : "; ";
-  job.hint += kind.recovers ? "--skip-backup recovers without a backup"
-                            : "--skip-backup upgrades without a backup";
+  job.hint += fmt::format("--skip-backup {} without a backup", kind.does);
 }
 
 }  // namespace clusterctl::job

@@ -212,7 +212,6 @@ void warn_of_cut_machines(Job& job) {
 
 std::optional<Problem> refuse_orders(Job& job, const StageStatus& stage,
                                      const fleet::Snapshot& fleet) {
-  if (!asks_bmcs(stage.def)) return std::nullopt;
   const fleet::MachineIndex machines(fleet);
   for (const std::string& id : stage.nodes) {
     const auto node = fleet.nodes.find(id);
@@ -232,8 +231,13 @@ std::optional<Problem> refuse_orders(Job& job, const StageStatus& stage,
   return std::nullopt;
 }
 
-Status add_bmcs(const Surroundings& surroundings, const StageStatus& stage, ansible::RunInput& in) {
+Result<ansible::RunInput> make_bmc_input(const Context& context, const Job&,
+                                         const StageStatus& stage, const std::string& run_id) {
+  const Surroundings& surroundings = context.surroundings;
   const auto fleet = surroundings.fleet();
+  ansible::RunInput in;
+  in.run_id = run_id;
+  in.cluster_name = fleet->cluster.name;
   std::map<std::string, Json> asked;  // the machines of each BMC
   for (const std::string bmc : stage.def.vars.own.value(plan::kScannedBmcs, Json::array()))
     asked[bmc] = Json::array();
@@ -273,15 +277,15 @@ Status add_bmcs(const Surroundings& surroundings, const StageStatus& stage, ansi
     in.secret_values.push_back(plain_text(password->vars));
   }
   in.stage_vars = {{"clusterctl_bmc_action", type_of(stage.def).bmc_action}};
-  return {};
+  return in;
 }
 
-void read_bmc_answers(const StageStatus& stage, const fleet::Snapshot& fleet,
-                      const ansible::RunResult& result, Time now, StageOutcome& outcome) {
-  BmcAnswers(stage, fleet, result, now, outcome).read();
+void read_bmc_answers(const EndedRun& run, StageOutcome& outcome) {
+  BmcAnswers(run.stage, run.fleet, run.result, run.now, outcome).read();
 }
 
-std::vector<std::string> nodes_in_cycle(const Job& job, const StageStatus& stage) {
+std::vector<std::string> nodes_in_cycle(const Job& job, const EndedRun& run) {
+  const StageStatus& stage = run.stage;
   std::vector<std::string> out;
   if (!is_cycle(job)) return out;
   for (const std::string& id : stage.nodes) {

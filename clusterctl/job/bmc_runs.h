@@ -25,16 +25,15 @@ inline bool is_scan(const plan::Stage& stage) {
 std::optional<Problem> refuse_orders(Job& job, const StageStatus& stage,
                                      const fleet::Snapshot& fleet);
 
-// Adds the BMCs of the stage to the run, with their passwords.
-Status add_bmcs(const Surroundings& surroundings, const StageStatus& stage, ansible::RunInput& in);
+// Returns the input of a run on the stage's BMCs, with their passwords.
+Result<ansible::RunInput> make_bmc_input(const Context& context, const Job& job,
+                                         const StageStatus& stage, const std::string& run_id);
 
-// Adds the answers of the BMCs to `outcome`, which says so far how the run as a whole has ended.
-void read_bmc_answers(const StageStatus& stage, const fleet::Snapshot& fleet,
-                      const ansible::RunResult& result, Time now, StageOutcome& outcome);
+void read_bmc_answers(const EndedRun& run, StageOutcome& outcome);
 
 // Returns the nodes that a cycle may have switched off, which must stay in maintenance. In any
 // other job power touches no node, because nothing on it would have to be cleaned.
-std::vector<std::string> nodes_in_cycle(const Job& job, const StageStatus& stage);
+std::vector<std::string> nodes_in_cycle(const Job& job, const EndedRun& run);
 
 // Returns the stages that a resume leaves out because a cycle has proven the node to be off.
 std::set<std::string> stages_before_power_on(const Job& job, const NodeOutcome& node);

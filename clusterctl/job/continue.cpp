@@ -90,7 +90,7 @@ std::vector<const NodeOutcome*> nodes_to_continue(const Job& job, const Selectio
 
 std::set<std::string> passed_stages(const Job& job, const NodeOutcome& node) {
   if (!node.cleanup.empty() && node.cleanup != "kept") return {};
-  if (plan::kind_of(job.kind).recovers) return {};
+  if (plan::kind_of(job.kind).repeats_all_stages) return {};
   if (auto cut = stages_before_power_on(job, node); !cut.empty()) return cut;
   // An unfinished node of rolling work starts from the beginning: its availability was restored
   // when the job stopped, and converging twice does no harm.

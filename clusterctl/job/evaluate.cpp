@@ -9,9 +9,9 @@
 #include "base/name_lists.h"
 #include "base/strings.h"
 #include "fleet/words.h"
-#include "job/bmc_runs.h"
 #include "job/causes.h"
 #include "job/node_warnings.h"
+#include "job/run_hosts.h"
 
 namespace clusterctl::job {
 namespace {
@@ -39,11 +39,15 @@ std::string with_place(const std::string& message, std::string_view code,
 
 class Evaluation {
  public:
-  Evaluation(const StageStatus& stage, const fleet::Snapshot& fleet,
-             const ansible::RunResult& result, Time now, const ansible::Hints* hints)
-      : stage_(stage), fleet_(fleet), result_(result), now_(now), hints_(hints) {}
+  Evaluation(const EndedRun& run, StageOutcome& outcome)
+      : stage_(run.stage),
+        fleet_(run.fleet),
+        result_(run.result),
+        now_(run.now),
+        hints_(run.hints),
+        out_(outcome) {}
 
-  StageOutcome run(const run::RunState& run, const std::string& output) {
+  void judge_whole_run(const run::RunState& run, const std::string& output) {
     if (run.exit && run.exit->events_lost && !result_.complete()) {
       out_.state = StageState::kFailed;
       out_.error =
@@ -62,15 +66,14 @@ class Evaluation {
       out_.state = StageState::kFailed;
       broke_off(run, output, "ansible-playbook ended {} before its final statistics");
     }
-    if (asks_bmcs(stage_.def)) {
-      read_bmc_answers(stage_, fleet_, result_, now_, out_);
-      return std::move(out_);
-    }
+  }
+
+  void read_nodes(const run::RunState& run, const std::string& output) {
     for (const std::string& id : stage_.nodes) target(id);
     for (const std::string& id : stage_.def.peers) peer(id);
     if (type_of(stage_.def).any_target && out_.state == StageState::kSucceeded) {
       spare_needless_targets();
-      if (!out_.reports.empty()) return std::move(out_);
+      if (!out_.reports.empty()) return;
     }
     if (out_.state == StageState::kSucceeded && !out_.failures.empty())
       out_.state = StageState::kFailed;
@@ -79,7 +82,6 @@ class Evaluation {
       out_.state = StageState::kFailed;
       broke_off(run, output, "ansible-playbook ended {} although no target failed");
     }
-    return std::move(out_);
   }
 
  private:
@@ -344,15 +346,20 @@ class Evaluation {
   const ansible::RunResult& result_;
   Time now_;
   const ansible::Hints* hints_;
-  StageOutcome out_;
+  StageOutcome& out_;
 };
 
 }  // namespace
 
-StageOutcome evaluate(const StageStatus& stage, const fleet::Snapshot& fleet,
-                      const ansible::RunResult& result, const run::RunState& run,
-                      const std::string& output, Time now, const ansible::Hints* hints) {
-  return Evaluation(stage, fleet, result, now, hints).run(run, output);
+StageOutcome evaluate(const EndedRun& run) {
+  StageOutcome outcome;
+  Evaluation(run, outcome).judge_whole_run(run.state, run.output);
+  hosts_of(run.stage.def).read_answers(run, outcome);
+  return outcome;
+}
+
+void read_node_answers(const EndedRun& run, StageOutcome& outcome) {
+  Evaluation(run, outcome).read_nodes(run.state, run.output);
 }
 
 }  // namespace clusterctl::job

@@ -34,9 +34,19 @@ struct StageOutcome {
   std::string code, hint;  // These belong to `error`.
 };
 
-// `output` is the end of the run's output, which explains a run that crashed. `hints` may be null.
-StageOutcome evaluate(const StageStatus& stage, const fleet::Snapshot& fleet,
-                      const ansible::RunResult& result, const run::RunState& run,
-                      const std::string& output, Time now, const ansible::Hints* hints = nullptr);
+struct EndedRun {
+  const StageStatus& stage;
+  const fleet::Snapshot& fleet;
+  const ansible::RunResult& result;
+  const run::RunState& state;
+  std::string output;  // The end of the run's output explains a run that crashed.
+  Time now;
+  const ansible::Hints* hints = nullptr;
+};
+
+StageOutcome evaluate(const EndedRun& run);
+
+// This is the part of `evaluate` for a run whose hosts are nodes (job/run_hosts.h).
+void read_node_answers(const EndedRun& run, StageOutcome& outcome);
 
 }  // namespace clusterctl::job

@@ -3,8 +3,8 @@
 #include <set>
 #include <string_view>
 
-#include "job/bmc_runs.h"
 #include "job/causes.h"
+#include "job/run_hosts.h"
 
 namespace clusterctl::job {
 namespace {
@@ -40,7 +40,7 @@ std::vector<std::string> fence_runs(const Context& context, const Job& job,
 }
 
 void note_fences(const StageStatus& stage, bool complete, StageOutcome& outcome) {
-  if (asks_bmcs(stage.def)) return;  // It has started nothing on the nodes.
+  if (!hosts_of(stage.def).contacts_nodes) return;
   const bool broke_off = !complete || outcome.state == StageState::kInterrupted ||
                          outcome.state == StageState::kCancelled;
   const std::set<std::string_view> targets(stage.nodes.begin(), stage.nodes.end());

@@ -189,11 +189,11 @@ class Finish {
       change.maintenance = std::optional<fleet::Maintenance>();
       change.reach(fleet::Milestone::kMaintenanceEnded);
       // The node was removed without being reached, so it must not be trusted if it returns.
-      const bool recovers = plan::kind_of(job_.kind).gives_up_managers;
-      if ((job_.request.force || recovers) && !cleaned_itself(n.node)) {
+      const bool given_up = plan::kind_of(job_.kind).gives_up_managers;
+      if ((job_.request.force || given_up) && !cleaned_itself(n.node)) {
         std::erase(change.clear_conditions, fleet::condition::kNotCleaned);
         change.set_condition(fleet::condition::kNotCleaned,
-                             recovers ? "removed by cluster recover without reaching it"
+                             given_up ? "removed by cluster recover without reaching it"
                                       : "removed by --force without reaching it",
                              job_.id, now_);
       }
@@ -223,14 +223,14 @@ class Finish {
     NodeChange change = unchanged(n);
     if (!is_rolling(job_) || n.begun)
       change.event = n.touched ? kind.events->failure : kind.events->untouched;
-    const bool clean = !n.touched || n.cleanup == "cleaned" || kind.adopts;
+    const bool clean = !n.touched || n.cleanup == "cleaned" || kind.only_records;
     // A node has not failed if the job never got to it, or cleaned it after a cancel.
     if ((n.state == OutcomeState::kFailed && !was_refused(n)) || !clean)
       change.set_condition(fleet::condition::kFailed, n.message, job_.id, now_);
     if (!clean) change.set_condition(kind.events->mark, mark_reason(n), job_.id, now_);
     if (job_.reason == "interrupted" && (!is_rolling(job_) || n.begun))
       change.set_condition(fleet::condition::kInterrupted, job_.error, job_.id, now_);
-    if (clean && n.touched && !kind.adopts) change.reach(fleet::Milestone::kCleanedUp);
+    if (clean && n.touched && !kind.only_records) change.reach(fleet::Milestone::kCleanedUp);
     if (kind.joins) {
       change.clear_services = clean;
       change.undo_spec = true;

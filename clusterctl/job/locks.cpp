@@ -155,7 +155,7 @@ bool disrupts_managers(const Job& job) {
 
 bool urgent(const Job& job) {
   const plan::Kind& kind = plan::kind_of(job.kind);
-  return kind.recovers || (kind.leaves && job.request.force && job.request.leaves_off());
+  return kind.skips_queue || (kind.leaves && job.request.force && job.request.leaves_off());
 }
 
 bool holds_only_batches(const Job& job) {

@@ -3,8 +3,16 @@
 #include <array>
 
 #include "job/adopted_health.h"
+#include "job/comparison.h"
+#include "job/fence.h"
 #include "job/hardware_fit.h"
+#include "job/host_names.h"
+#include "job/moved_tasks.h"
+#include "job/node_warnings.h"
+#include "job/outcome.h"
 #include "job/own_host.h"
+#include "job/run_hosts.h"
+#include "job/undo.h"
 #include "job/version_check.h"
 
 namespace clusterctl::job {
@@ -35,12 +43,54 @@ constexpr std::array kResultChecks{
                 [](const Checked& c) { tolerate_unhealthy_members(c.job, c.stage, c.outcome); }},
 };
 
+struct ResultStep {
+  Moment moment;
+  void (*apply)(const TakenResult&);
+};
+
+constexpr std::array kResultSteps{
+    ResultStep{Moment::kBeforeVerdict,
+               [](const TakenResult& r) { fail_for_faults(r.job, r.outcome); }},
+    ResultStep{Moment::kBeforeVerdict,
+               [](const TakenResult& r) { add_notices(r.job, r.stage, r.run.result); }},
+
+    ResultStep{Moment::kBeforeCommit,
+               [](const TakenResult& r) {
+                 record_outcome(r.job, r.stage, r.outcome,
+                                hosts_of(r.stage.def).touched(r.job, r.run));
+               }},
+    ResultStep{Moment::kBeforeCommit,
+               [](const TakenResult& r) {
+                 record_comparison(r.job, r.stage, r.fleet, r.catalog, r.run.result, r.outcome);
+               }},
+    ResultStep{Moment::kBeforeCommit,
+               [](const TakenResult& r) { record_moves(r.job, r.stage, r.run.result); }},
+    ResultStep{
+        Moment::kBeforeCommit,
+        [](const TakenResult& r) { note_fences(r.stage, r.run.result.complete(), r.outcome); }},
+    ResultStep{Moment::kBeforeCommit,
+               [](const TakenResult& r) { settle_changes(r.job, r.stage, r.outcome); }},
+
+    ResultStep{
+        Moment::kAfterCommit,
+        [](const TakenResult& r) { renew_rename_warning(r.job, r.stage, r.fleet, r.catalog); }},
+    ResultStep{
+        Moment::kAfterCommit,
+        [](const TakenResult& r) { renew_chassis_warning(r.job, r.stage, r.fleet, r.catalog); }},
+};
+
 }  // namespace
 
 void check_result(const Job& job, const StageStatus& stage, const fleet::Snapshot& fleet,
                   const catalog::Catalog& catalog, StageOutcome& outcome) {
   for (const ResultCheck& check : kResultChecks) {
     if (check.proof == type_of(stage.def).proof) check.apply({job, stage, fleet, catalog, outcome});
+  }
+}
+
+void take_result(Moment moment, const TakenResult& result) {
+  for (const ResultStep& step : kResultSteps) {
+    if (step.moment == moment) step.apply(result);
   }
 }
 

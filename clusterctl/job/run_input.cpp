@@ -7,10 +7,10 @@
 
 #include "base/strings.h"
 #include "fleet/backups.h"
-#include "job/bmc_runs.h"
 #include "job/early_verify.h"
 #include "job/gate.h"
 #include "job/moved_tasks.h"
+#include "job/run_hosts.h"
 #include "job/undo.h"
 #include "plan/added_services.h"
 #include "plan/adopted.h"
@@ -68,7 +68,7 @@ bool is_newcomer(const fleet::Node& node, const Job& job) {
 // Returns true if the stage's nodes may count as having its variables afterwards.
 bool applies_variables(const Job& job, const plan::Stage& stage) {
   return plan::converges(stage) || stage.vars.compare ||
-         (plan::kind_of(job.kind).adopts && !is_read_only(stage));
+         (plan::kind_of(job.kind).only_records && !is_read_only(stage));
 }
 
 bool was_decommissioned(const fleet::NodeStatus& status) {
@@ -96,7 +96,7 @@ Json earlier_reports(const Job& job, const StageStatus& reader, const fleet::Sna
   for (const StageStatus& stage : job.stages) {
     for (const auto& [id, report] : stage.reports) {
       const plan::StageType& type = type_of(stage.def);
-      if (asks_bmcs(stage.def) || type.drains) continue;
+      if (!hosts_of(stage.def).contacts_nodes || type.drains) continue;
       if ((type.downloads || type.patches) && !contains(reader.nodes, id)) continue;
       const auto node = fleet.nodes.find(id);
       if (node != fleet.nodes.end()) out[stage.def.name][node->second.name] = report;
@@ -263,12 +263,12 @@ void note_rendered(Job& job, const StageStatus& stage, const fleet::Snapshot& fl
 
 Result<ansible::RunInput> make_run_input(const Context& context, const Job& job,
                                          const StageStatus& stage, const std::string& run_id) {
-  if (!asks_bmcs(stage.def)) return InputBuilder(context, job, stage).build(run_id);
-  ansible::RunInput in;
-  in.run_id = run_id;
-  in.cluster_name = context.surroundings.fleet()->cluster.name;
-  if (auto added = add_bmcs(context.surroundings, stage, in); !added) return fail(added.error());
-  return in;
+  return hosts_of(stage.def).input(context, job, stage, run_id);
+}
+
+Result<ansible::RunInput> make_node_input(const Context& context, const Job& job,
+                                          const StageStatus& stage, const std::string& run_id) {
+  return InputBuilder(context, job, stage).build(run_id);
 }
 
 }  // namespace clusterctl::job

@@ -12,6 +12,10 @@ namespace clusterctl::job {
 Result<ansible::RunInput> make_run_input(const Context& context, const Job& job,
                                          const StageStatus& stage, const std::string& run_id);
 
+// This is the same for a run whose hosts are nodes (job/run_hosts.h).
+Result<ansible::RunInput> make_node_input(const Context& context, const Job& job,
+                                          const StageStatus& stage, const std::string& run_id);
+
 // Records in the job the variables with which a converging stage is about to run.
 void note_rendered(Job& job, const StageStatus& stage, const fleet::Snapshot& fleet,
                    const catalog::Catalog& catalog);

@@ -21,6 +21,7 @@
 #include "job/quorum_guard.h"
 #include "job/rollback.h"
 #include "job/rolling.h"
+#include "job/run_hosts.h"
 #include "job/run_input.h"
 #include "job/undo.h"
 #include "plan/kinds.h"
@@ -151,11 +152,12 @@ Stepper::Next Stepper::step(StageStatus& stage, std::stop_token stop) {
 bool Stepper::choose_work(StageStatus& stage) {
   const auto fleet = c_.surroundings.fleet();
   std::optional<Problem> stop;
-  if (!asks_bmcs(stage.def)) stop = leave_out_doubtful(job_, stage, *fleet);
+  const RunHosts& hosts = hosts_of(stage.def);
+  if (hosts.check_candidates) stop = hosts.check_candidates(job_, stage, *fleet);
   if (!stop) {
     plan::refresh_stage(stage.def, *fleet, c_.catalog, job_.request, own_nodes());
     choose_targets(stage);
-    stop = refuse_orders(job_, stage, *fleet);
+    if (hosts.check_targets) stop = hosts.check_targets(job_, stage, *fleet);
   }
   if (stop) {
     give_up(stop->code, stop->message);

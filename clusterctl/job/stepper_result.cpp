@@ -2,54 +2,17 @@
 #include <fmt/format.h>
 
 #include "base/log.h"
-#include "job/bmc_runs.h"
-#include "job/comparison.h"
 #include "job/early_verify.h"
 #include "job/evaluate.h"
-#include "job/fence.h"
 #include "job/gate.h"
-#include "job/hardware_fit.h"
-#include "job/host_names.h"
-#include "job/moved_tasks.h"
-#include "job/node_warnings.h"
 #include "job/outcome.h"
 #include "job/own_reboot.h"
 #include "job/quorum_guard.h"
 #include "job/result_checks.h"
 #include "job/stepper.h"
-#include "job/undo.h"
 #include "run/output_log.h"
 
 namespace clusterctl::job {
-namespace {
-
-// Returns true if tasks ran but their events are missing, so that any node may have changed.
-bool lacks_events(const ansible::RunResult& result, const run::RunState& state) {
-  if (result.complete() || !state.exit) return false;
-  if (state.exit->events_lost) return true;
-  constexpr int kFailedHosts = 2, kFailedPlay = 8, kBits = 16;  // bits of the exit code
-  const int code = state.exit->code;
-  const bool ran = state.exit->signal == 0 && code < kBits &&
-                   (code == 0 || (code & (kFailedHosts | kFailedPlay)) != 0);
-  return ran && result.hosts().empty();
-}
-
-std::vector<std::string> touched_nodes(const StageStatus& stage, const fleet::Snapshot& fleet,
-                                       const ansible::RunResult& result,
-                                       const run::RunState& state) {
-  std::vector<std::string> touched;
-  if (leaves_nodes_alone(stage.def) || type_of(stage.def).copies_data) return touched;
-  const bool unknown = stage.state == StageState::kInterrupted || result.bad_lines() > 0 ||
-                       lacks_events(result, state);
-  for (const std::string& id : stage.nodes) {
-    const auto node = fleet.nodes.find(id);
-    if (unknown || (node != fleet.nodes.end() && result.touched(node->second.name)))
-      touched.push_back(id);
-  }
-  return touched;
-}
-
-}  // namespace
 
 Stepper::Next Stepper::follow(StageStatus& stage, std::stop_token stop) {
   ansible::RunResult result;
@@ -96,9 +59,10 @@ bool Stepper::conclude_early_verify(const StageStatus& site, const run::RunState
   const Time now = c_.clock.now();
   StageStatus verify = job_.stages[*index];
   verify.nodes = site.nodes;
+  const auto fleet = c_.surroundings.fleet();
   StageOutcome outcome =
-      evaluate(verify, *c_.surroundings.fleet(), result, state, "", now, c_.defaults.hints.get());
-  check_result(job_, verify, *c_.surroundings.fleet(), c_.catalog, outcome);
+      evaluate({verify, *fleet, result, state, "", now, c_.defaults.hints.get()});
+  check_result(job_, verify, *fleet, c_.catalog, outcome);
   if (outcome.state != StageState::kSucceeded) return true;
   verify.state = outcome.state;
   verify.started = verify.ended = now;
@@ -112,23 +76,21 @@ bool Stepper::conclude(StageStatus& stage, const run::RunState& state,
                        const ansible::RunResult& result) {
   const Time now = c_.clock.now();
   const auto fleet = c_.surroundings.fleet();
-  StageOutcome outcome =
-      evaluate(stage, *fleet, result, state, run::output_tail(c_.runs.dir(stage.run)), now,
-               c_.defaults.hints.get());
+  const EndedRun run{stage,
+                     *fleet,
+                     result,
+                     state,
+                     run::output_tail(c_.runs.dir(stage.run)),
+                     now,
+                     c_.defaults.hints.get()};
+  StageOutcome outcome = evaluate(run);
   check_result(job_, stage, *fleet, c_.catalog, outcome);
-  fail_for_faults(job_, outcome);
-  add_notices(job_, stage, result);
+  take_result(Moment::kBeforeVerdict, {job_, stage, *fleet, c_.catalog, run, outcome});
   stage.state = outcome.state;
   stage.ended = now;
   stage.reports = std::move(outcome.reports);
 
-  record_outcome(job_, stage, outcome,
-                 asks_bmcs(stage.def) ? nodes_in_cycle(job_, stage)
-                                      : touched_nodes(stage, *fleet, result, state));
-  record_comparison(job_, stage, *fleet, c_.catalog, result, outcome);
-  record_moves(job_, stage, result);
-  note_fences(stage, result.complete(), outcome);
-  settle_changes(job_, stage, outcome);
+  take_result(Moment::kBeforeCommit, {job_, stage, *fleet, c_.catalog, run, outcome});
   if (auto known_hosts = c_.runs.read_known_hosts(stage.run)) {
     const auto keys = ansible::learnt_host_keys(*known_hosts);
     for (NodeChange& change : outcome.observations) {
@@ -155,8 +117,8 @@ bool Stepper::conclude(StageStatus& stage, const run::RunState& state,
                  fmt::format("{} {}", stage.def.name, to_word(stage.state))};
   ended.scans = std::move(outcome.scans);
   if (!store(ended)) return false;
-  renew_rename_warning(job_, stage, *c_.surroundings.fleet(), c_.catalog);
-  renew_chassis_warning(job_, stage, *c_.surroundings.fleet(), c_.catalog);
+  take_result(Moment::kAfterCommit,
+              {job_, stage, *c_.surroundings.fleet(), c_.catalog, run, outcome});
   if (auto scrubbed = c_.runs.scrub(stage.run); !scrubbed) log::warn("{}", scrubbed.error().line());
   if (job_.reason.empty()) check_quorum(stage);
   if (job_.reason.empty()) check_returned(stage);

@@ -34,7 +34,7 @@ Status check_excluded_values(std::string_view selector) {
 Status check_choice_of_job(const Json& body, const Request& request) {
   if (!request.nodes.empty() || !request.from.empty()) return {};
   const Kind& kind = kind_of(request.kind);
-  const bool chooses_nodes = kind.targets == Targets::kNodes && !kind.adopts;
+  const bool chooses_nodes = kind.targets == Targets::kNodes && !kind.takes.has(Field::kAdoption);
   const struct {
     const char *key, *code;
     bool chooses;

@@ -35,7 +35,7 @@ std::vector<Problem> check_identity(const Context& context,
   const Kind& kind = kind_of(request.kind);
   if (kind.read_only || (request.force && request.leaves_off())) return out;
   // The planner of a recovery has checked the survivors, and the dead are never reached.
-  if (kind.recovers && (request.leaves_off() || request.dry_run)) return out;
+  if (kind.asks_managers_first && (request.leaves_off() || request.dry_run)) return out;
   for (const std::string& id : targets) {
     auto block = fleet::identity_block(context.snapshot().nodes.at(id), kind.leaves);
     if (block && kind.leaves) block->lifted_by = {"force", "powered_off"};

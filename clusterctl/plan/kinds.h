@@ -16,6 +16,7 @@
 #include <string_view>
 #include <vector>
 
+#include "fleet/backups.h"
 #include "fleet/lifecycle.h"
 #include "plan/plan.h"
 
@@ -148,7 +149,8 @@ enum class Weight {
   kUpkeep       // It sets no variable and deletes no data, so operators may run it.
 };
 
-// One row of the table. A row must list its columns in this order.
+// One row of the table. A row must list its columns in this order. A column is named after the one
+// behaviour that it selects, and never after a kind.
 struct Kind {
   // The `kind` of requests and job records. It is stored, so it must never change.
   std::string_view name = {};
@@ -189,9 +191,11 @@ struct Kind {
   // The job adds its nodes to the cluster. Their machines are checked against the placement rules
   // again after the `check` stage, and their desired availability is applied.
   bool joins = false;
-  // The job records nodes that are members already, on the findings of Request::adoption. It takes
-  // unhealthy ones too, and a failure leaves nothing to clean.
-  bool adopts = false;
+  // The job only records what is on its nodes. They count as having their variables afterwards, and
+  // a failure leaves nothing to clean.
+  bool only_records = false;
+  // A service that is not healthy fails no node of the job (job/adopted_health.h).
+  bool tolerates_unhealthy = false;
   // The job removes its nodes from the cluster, and success clears their applied state. Short id
   // prefixes are refused as names, and replaced hardware need not be confirmed first.
   bool leaves = false;
@@ -218,12 +222,24 @@ struct Kind {
   bool gives_up_managers = false;
   // The job keeps such a manager from the virtual address.
   bool releases_address = false;
-  // The job rebuilds the cluster from the survivor in Request::from (plan/recovery.h). Its `nodes`
-  // are the dead managers, `powered_off` needs no `force`, and a resume repeats all stages.
-  bool recovers = false;
+  // `powered_off` and `cut_power` need no `force`, because removing dead nodes is the job's aim.
+  bool needs_no_force = false;
+  // The controller asks the managers before it plans (controller/jobs/request_hooks.h), so there is
+  // no survey. The answers show who the managers are, and that the controller is not cut off.
+  bool asks_managers_first = false;
+  // The request keeps its `nodes` as they were given when the job is queued or resumed.
+  bool keeps_named_nodes = false;
+  // The job starts ahead of the queue, and beyond the limit of parallel runs.
+  bool skips_queue = false;
+  // A resume begins with the first stage again.
+  bool repeats_all_stages = false;
   // The past participle in the refusal "nothing is drained". The shared planners
   // (plan_one_playbook, plan_availability, plan_reassign, plan_rolling) need it.
   std::string_view done = {};
+  // The verb in the hint "--skip-backup upgrades without a backup".
+  std::string_view does = {};
+  // The cause that the list of backups gives for one that this job makes by itself.
+  fleet::BackupCause backup_cause = fleet::BackupCause::kUpgrade;
   // The job's `reason` code when nodes have failed and no more specific reason is known.
   std::string_view failure_reason = "node_failed";
   // The job only saves the cluster's data. It keeps no failed job from being resumed, and it takes

@@ -84,7 +84,7 @@ std::optional<Problem> check_switch(const fleet::Snapshot& snapshot, const Reque
                    node.name};
   }
   // The survivor and the BMC of a recovery answer, which shows that the controller is not cut off.
-  if (!snapshot.isolated_since || kind_of(request.kind).recovers) return std::nullopt;
+  if (!snapshot.isolated_since || kind_of(request.kind).asks_managers_first) return std::nullopt;
   return Problem{
       "isolated",
       fmt::format("most nodes stopped answering at once, so {} may well be running", node.name),

@@ -335,7 +335,7 @@ Request pinned(const Request& request, const Plan& plan, const fleet::Snapshot& 
     const auto backup = fleet::find_backup(fleet::backups_of(snapshot), out.from_backup);
     if (backup) out.from_backup = (*backup)->id;
   }
-  if (kind.targets == Targets::kManagers || kind.recovers) return out;
+  if (kind.targets == Targets::kManagers || kind.keeps_named_nodes) return out;
   if (kind.targets == Targets::kHeirs) {
     out.nodes.clear();
     fleet::Problems none;

@@ -131,7 +131,7 @@ void check_power(fleet::Problems& problems, const Request& r) {
         Code::kInvalid,
         Problem{"cut_and_powered_off", "\"cut_power\" and \"powered_off\" cannot be combined",
                 "either let the BMC prove that the machine is off, or vouch for it", ""});
-  } else if (!r.force && !kind.recovers) {
+  } else if (!r.force && !kind.needs_no_force) {
     problems.add(Code::kInvalid, Problem{"needs_force",
                                          "\"cut_power\" needs \"force\" as well",
                                          "the machine leaves without a cleanup; add --force",
@@ -172,8 +172,7 @@ void check_request_fields(fleet::Problems& problems, const Request& r) {
   check_combinations(problems, r);
   check_rolling(problems, r);
   check_maintenance_fields(problems, r);
-  if (r.powered_off && !r.force && kind_of(r.kind).targets != Targets::kHeirs &&
-      !kind_of(r.kind).recovers) {
+  if (r.powered_off && !r.force && !kind_of(r.kind).needs_no_force) {
     problems.add(Code::kInvalid,
                  Problem{"needs_force",
                          "\"powered_off\" needs \"force\" as well",

@@ -39,11 +39,8 @@ Status make_empty_folder(const fs::path& folder) {
 }
 
 fleet::BackupCause cause_of_backup(const job::Job& job) {
-  const plan::Kind& kind = plan::kind_of(job.kind);
-  if (kind.recovers) return fleet::BackupCause::kRecovery;
-  if (!kind.only_saves) return fleet::BackupCause::kUpgrade;
   return job.initiator == kBackupScheduleInitiator ? fleet::BackupCause::kSchedule
-                                                   : fleet::BackupCause::kManual;
+                                                   : plan::kind_of(job.kind).backup_cause;
 }
 
 Json members_with_data(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog) {

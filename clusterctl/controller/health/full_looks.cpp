@@ -37,7 +37,7 @@ std::map<std::string, look::FullLook> full_looks_in(const ansible::RunResult& re
                                                     const job::StageStatus& stage,
                                                     const fleet::Snapshot& fleet, Time began) {
   std::map<std::string, look::FullLook> out;
-  for (job::NodeChange& seen : job::evaluate(stage, fleet, result, {}, "", began).observations) {
+  for (job::NodeChange& seen : job::evaluate({stage, fleet, result, {}, "", began}).observations) {
     const Json* unseen = result.fact(fleet.nodes.at(seen.id).name, "clusterctl_unseen");
     const auto codes = get_strings(Json{{"codes", unseen ? *unseen : Json()}}, "codes");
     if (!unseen || !codes || seen.services.empty()) continue;

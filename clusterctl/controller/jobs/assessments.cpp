@@ -39,8 +39,7 @@ Result<ansible::RunResult> run_assessment(Core& core, const State& now,
 }  // namespace
 
 Result<std::optional<plan::Standings>> assess_for(Core& core, const plan::Request& request) {
-  if (!plan::kind_of(request.kind).recovers || (request.dry_run && !request.look))
-    return std::nullopt;
+  if (request.dry_run && !request.look) return std::nullopt;
   const auto now = core.state();
   const plan::Context context(*now->fleet, core.catalog(), request);
   const plan::NodeList managers = plan::managers_in_cluster(context);

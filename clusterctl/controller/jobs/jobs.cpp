@@ -4,11 +4,8 @@
 
 #include "base/strings.h"
 #include "base/time.h"
-#include "controller/backups/backup_folder.h"
-#include "controller/jobs/adoptions.h"
-#include "controller/jobs/assessments.h"
 #include "controller/jobs/job_queue.h"
-#include "controller/jobs/surveys.h"
+#include "controller/jobs/request_hooks.h"
 #include "controller/state/by_prefix.h"
 #include "controller/state/core.h"
 #include "controller/state/edit.h"
@@ -61,11 +58,10 @@ Result<Accepted> Jobs::create(const Json& body, const Caller& caller, const std:
   if (auto ok = check_may_request(core_, caller, *request); !ok) return fail(ok.error());
   if (auto ok = check_request_values(core_, *request); !ok) return fail(ok.error());
 
-  if (!request->from_backup.empty()) scan_backups(core_);  // It may just have been copied here.
+  const auto hooks = request_hooks_of(request->kind, core_, adoptions_);
+  if (auto ok = hooks->gather(*request); !ok) return fail(ok.error());
   const std::string digest = request_digest("POST /v1/jobs", body);
-  const auto survey = survey_for(core_, *request);
-  const auto standings = assess_for(core_, *request);
-  if (!standings) return fail(standings.error());
+  const Origin origin{caller.name(), key, digest};
   Edit edit(core_, caller);
   const auto made = edit.find_key(key, digest);
   if (!made) return fail(made.error());
@@ -77,25 +73,20 @@ Result<Accepted> Jobs::create(const Json& body, const Caller& caller, const std:
   }
   const auto now = edit.state();
   if (auto ok = check_named_version(*now->fleet, *request, if_match); !ok) return fail(ok.error());
-  if (plan::kind_of(request->kind).adopts)
-    return adoptions_.accept(edit, *request, {caller.name(), key, digest});
-  const bool recovers = plan::kind_of(request->kind).recovers;
-  if (recovers)
-    request = plan::settle_recovery({*now->fleet, core_.catalog(), *request}, *standings);
+  if (auto answer = hooks->accept(edit, *request, origin)) return std::move(*answer);
+  request = hooks->settle(*now, *request);
   if (!request) return fail(request.error());
   if (!request->dry_run) {
     if (auto ok = check_busy(*now, *request); !ok) return fail(ok.error());
   }
-  auto plan = plan_request(core_, *now, *request, survey ? &*survey : nullptr);
+  auto plan = hooks->make_plan(*now, *request);
   if (!plan) return fail(plan.error());
-  if (recovers)
-    plan::describe_recovery({*now->fleet, core_.catalog(), *request}, *standings, *plan);
   if (request->dry_run) return Accepted{std::nullopt, plan::to_json(*plan, *now->fleet), {}, false};
   // The job keeps the nodes that are selected now, even if it starts later.
   *request = plan::pinned(*request, *plan, *now->fleet);
   // Checked twice: above to report a duplicate first, here for nodes that the planner selected.
   if (auto ok = check_busy(*now, *request); !ok) return fail(ok.error());
-  auto job = commit_new_job(edit, *request, *plan, {caller.name(), key, digest});
+  auto job = commit_new_job(edit, *request, *plan, origin);
   if (!job) return fail(job.error());
   return Accepted{std::move(*job), {}, {}, false};
 }

@@ -117,7 +117,7 @@ plan::Survey take_survey(Core& core, const plan::Questions& questions, const Jso
 }  // namespace
 
 std::optional<plan::Survey> survey_for(Core& core, const plan::Request& request) {
-  if (!request.look || plan::kind_of(request.kind).recovers) return std::nullopt;
+  if (!request.look || plan::kind_of(request.kind).asks_managers_first) return std::nullopt;
   const auto fleet = core.fleet();
   const auto plan = plan::make_plan(*fleet, core.catalog(), request);
   if (!plan) return std::nullopt;

@@ -360,7 +360,7 @@ TEST_F(DomainTest, NothingReportedSetsALabel) {
             {"ignored", 0}}}}}});
   run::RunState state;
   state.phase = run::Phase::kFinished;
-  const auto outcome = job::evaluate(stage, *c().core().fleet(), result, state, "", clock_.now());
+  const auto outcome = job::evaluate({stage, *c().core().fleet(), result, state, "", clock_.now()});
   ASSERT_EQ(outcome.observations.size(), 1u);
   fleet::Node after = before;
   ASSERT_TRUE(apply(after, outcome.observations[0], clock_.now()));

@@ -23,7 +23,7 @@ Failure failure_of_w1(const std::string& message, const std::string& delegate = 
                               {"status", status},
                               {"delegate", delegate},
                               {"msg", message}}));
-  return evaluate(stage, fleet.snapshot(), result, {}, "", {}, &kHints).failures.at(0);
+  return evaluate({stage, fleet.snapshot(), result, {}, "", {}, &kHints}).failures.at(0);
 }
 
 TEST(FailureLine, AnsiblesPreamblesAreDropped) {

@@ -1,0 +1,102 @@
+#include "controller/jobs/request_hooks.h"
+
+#include <algorithm>
+#include <array>
+
+#include "controller/backups/backup_folder.h"
+#include "controller/jobs/adoptions.h"
+#include "controller/jobs/assessments.h"
+#include "controller/jobs/surveys.h"
+#include "controller/state/core.h"
+
+namespace clusterctl::controller {
+namespace {
+
+class AdoptionHooks : public RequestHooks {
+ public:
+  using RequestHooks::RequestHooks;
+
+  std::optional<Result<Accepted>> accept(Edit& edit, const plan::Request& request,
+                                         const Origin& origin) override {
+    return adoptions().accept(edit, request, origin);
+  }
+};
+
+class RecoveryHooks : public RequestHooks {
+ public:
+  using RequestHooks::RequestHooks;
+
+  Status gather(const plan::Request& request) override {
+    auto standings = assess_for(core(), request);
+    if (!standings) return fail(standings.error());
+    standings_ = std::move(*standings);
+    return {};
+  }
+
+  Result<plan::Request> settle(const State& now, const plan::Request& request) override {
+    return plan::settle_recovery({*now.fleet, core().catalog(), request}, standings_);
+  }
+
+  Result<plan::Plan> make_plan(const State& now, const plan::Request& request) override {
+    auto plan = RequestHooks::make_plan(now, request);
+    if (plan) plan::describe_recovery({*now.fleet, core().catalog(), request}, standings_, *plan);
+    return plan;
+  }
+
+ private:
+  std::optional<plan::Standings> standings_;
+};
+
+class RestoreHooks : public RequestHooks {
+ public:
+  using RequestHooks::RequestHooks;
+
+  Status gather(const plan::Request& request) override {
+    scan_backups(core());  // The backup may just have been copied here.
+    return RequestHooks::gather(request);
+  }
+};
+
+template <typename Hooks>
+std::unique_ptr<RequestHooks> make_request_hooks(Core& core, Adoptions& adoptions) {
+  return std::make_unique<Hooks>(core, adoptions);
+}
+
+struct HooksOfKind {
+  std::string_view kind;
+  std::unique_ptr<RequestHooks> (*make)(Core&, Adoptions&);
+};
+
+constexpr std::array kRequestHooks{
+    HooksOfKind{"adopt", make_request_hooks<AdoptionHooks>},
+    HooksOfKind{"recover", make_request_hooks<RecoveryHooks>},
+    HooksOfKind{"restore", make_request_hooks<RestoreHooks>},
+};
+
+}  // namespace
+
+Status RequestHooks::gather(const plan::Request& request) {
+  survey_ = survey_for(core_, request);
+  return {};
+}
+
+std::optional<Result<Accepted>> RequestHooks::accept(Edit&, const plan::Request&, const Origin&) {
+  return std::nullopt;
+}
+
+Result<plan::Request> RequestHooks::settle(const State&, const plan::Request& request) {
+  return request;
+}
+
+Result<plan::Plan> RequestHooks::make_plan(const State& now, const plan::Request& request) {
+  return plan_request(core_, now, request, survey_ ? &*survey_ : nullptr);
+}
+
+std::unique_ptr<RequestHooks> request_hooks_of(std::string_view kind, Core& core,
+                                               Adoptions& adoptions) {
+  const auto row = std::ranges::find(kRequestHooks, kind, &HooksOfKind::kind);
+  return row == kRequestHooks.end() ? make_request_hooks<RequestHooks>(core, adoptions)
+                                    : row->make(core, adoptions);
+}
+
+}  // namespace clusterctl::controller
