@@ -184,12 +184,13 @@ class Finish {
     } else {
       change.applied = std::optional<fleet::Applied>();
       change.clear_services = true;
-      // A drain ends with the membership: the node should get work after its next commission.
-      change.wants_active = true;
+      const bool given_up = plan::kind_of(job_.kind).gives_up_managers;
+      // A drain ends with the membership: the node should get work after its next commission. A
+      // manager that is lost with the majority returns as it was.
+      change.wants_active = !given_up && !loses_all_managers();
       change.maintenance = std::optional<fleet::Maintenance>();
       change.reach(fleet::Milestone::kMaintenanceEnded);
       // The node was removed without being reached, so it must not be trusted if it returns.
-      const bool given_up = plan::kind_of(job_.kind).gives_up_managers;
       if ((job_.request.force || given_up) && !cleaned_itself(n.node)) {
         std::erase(change.clear_conditions, fleet::condition::kNotCleaned);
         change.set_condition(fleet::condition::kNotCleaned,
@@ -210,6 +211,14 @@ class Finish {
       return;
     applied.vars_fingerprint.clear();
     applied.vars.clear();
+  }
+
+  bool loses_all_managers() const {
+    return job_.request.leaves_off() && std::ranges::none_of(fleet_.nodes, [&](const auto& entry) {
+             const fleet::Node& node = entry.second;
+             return node.status.applied && !job_.outcome(node.id) &&
+                    plan::role_of(catalog_, node) == fleet::Role::kManager;
+           });
   }
 
   bool cleaned_itself(const std::string& id) const {

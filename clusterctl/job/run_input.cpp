@@ -20,6 +20,7 @@
 #include "plan/kinds.h"
 #include "plan/labels.h"
 #include "plan/losses.h"
+#include "plan/node_records.h"
 #include "plan/plan.h"
 #include "plan/rebalance.h"
 
@@ -125,6 +126,8 @@ class InputBuilder {
       in.stage_vars["clusterctl_carriers"] = std::move(known);
     if (plan::kind_of(job_.kind).asks_for_updates && verifies(stage_.def))
       in.stage_vars["clusterctl_asks_for_updates"] = true;
+    if (type_of(stage_.def).gets_records)
+      in.stage_vars["clusterctl_records"] = plan::records_variable(*fleet_, context_.catalog);
     if (job_.request.no_reboot) in.stage_vars["clusterctl_no_reboot"] = true;
     if (job_.request.with_services) in.stage_vars["clusterctl_with_services"] = true;
     in.run_id = run_id;

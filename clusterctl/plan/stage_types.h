@@ -89,6 +89,8 @@ struct StageType {
   bool revives = false;
   // The run works on the tasks of all nodes, so its inventory has them all (job/moved_tasks.h).
   bool spreads = false;
+  // The run gets what the controller has recorded about all nodes (plan/node_records.h).
+  bool gets_records = false;
   // The usual duration on servers, for the estimate of a plan. Most of a reboot is their self-test.
   int seconds = 5;
 };

@@ -85,6 +85,8 @@ PARTS = [
          covers="roles/swarm/ *moved_tasks *rebalance *out_of_service"),
     Part("lab-restore", "lab", "lab", 20, "all managers are lost, and a backup is restored", "lab/test_restore.py lab/test_restore_lived.py",
          covers="*backup *restore roles/swarm/ roles/etcd/"),
+    Part("lab-chain", "lab", "lab", 8, "a seeded life of a cluster, a loss, the recovery", "lab/test_restore_chain.py",
+         covers="*backup *restore *recover *adopt *labels *node_records roles/swarm/ roles/etcd/"),
     Part("lab-terms", "lab", "lab", 5, "a restored controller beside the live one", "lab/test_terms.py",
          covers="clusterctl/lead/ clusterctl/backup/ playbooks/plugins/"),
     Part("lab-rotate", "lab", "lab", 6, "rotations of keys while a manager is off", "lab/test_rotate.py", covers="*rotat"),

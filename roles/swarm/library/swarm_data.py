@@ -19,7 +19,7 @@ options:
   sha256: {type: str, default: "", description: "Its digest, by which a second run knows the restored swarm (restore)."}
   force: {type: bool, default: false, description: "An older engine, or a manager at an address that only the backup names, is accepted (restore)."}
   begun: {type: list, elements: str, default: [], description: Names of other new managers that are in a swarm (restore).}
-  address: {type: str, default: "", description: The address of the first new manager.}
+  address: {type: str, default: "", description: "The address of the first new manager, or of the worker (roll)."}
   data_address: {type: str, default: "", description: "Its address for the traffic between containers, if that is another one (restore)."}
   port: {type: int, default: 2377, description: The port of the managers.}
   gossip_port: {type: int, default: 7946, description: The port for traffic between engines.}
@@ -32,6 +32,7 @@ options:
   node_id: {type: str, default: "", description: The worker's id (roll).}
   recorded: {type: str, default: "", description: The id that the controller has for the worker (reconnect).}
   manager: {type: dict, default: {}, description: The result of C(roll).}
+  records: {type: dict, default: {}, description: "The variable C(clusterctl_records) (save, restore)."}
   socket: {type: path, default: /var/run/docker.sock, description: The engine's socket.}
 author: [clusterctl]
 """
@@ -61,6 +62,7 @@ def main() -> None:
         "begun": texts, "managers": texts, "shunned": texts, "new_managers": texts,
         "members": {"type": "list", "elements": "dict", "default": []},
         "manager": {"type": "dict", "default": {}},
+        "records": {"type": "dict", "default": {}},
         "socket": {"type": "path", "default": "/var/run/docker.sock"},
     })
     reconnector = partial(Reconnector, redirects=Redirects(module))

@@ -27,7 +27,8 @@ class Reconnector(Manager):
         members = self.wait_for("a leader of the swarm", self.members)
         knows = any(member["id"] == self.params["node_id"] and member["role"] == "worker" for member in members)
         if not knows and self.params["name"]:  # An engine that does not answer tells no name, and nameless entries are not its own.
-            self.drop_former_entries([one for one in members if one["name"] == self.params["name"] and one["role"] == "worker" and one["state"] != "ready"])
+            own = [one for one in members if one["name"] == self.params["name"] and one["addr"] in (self.params["address"], "", "0.0.0.0")]
+            self.drop_former_entries([one for one in own if one["role"] == "worker" and one["state"] != "ready"])
         return {"manager": {"addr": now["addr"], "authority": self.engine.get("/swarm")["TLSInfo"]["TrustRoot"],
                             "all": [member["addr"] for member in members if member["voter"]], "knows": knows}}
 

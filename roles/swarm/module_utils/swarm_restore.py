@@ -169,6 +169,7 @@ class Restorer(Manager):
         self.changes.append("started the swarm from the backup")
         force_with_same_settings(self.engine, Node(self.engine, self.params).addresses(), self.params["wait"] + 60)
         succession.disown()
+        succession.renew_workers()
         self.wait_for("this manager to lead at its own address", lambda: any(
             member["id"] == own_id and member["leader"] and member["reachable"] and member["addr"] == self.params["address"] for member in self.members()))
         succession.drop_dead_authorities()
@@ -176,5 +177,7 @@ class Restorer(Manager):
         if about["autolock"]:
             self.wait_for("the manager to lock its key again", lambda: is_locked(read_text(os.path.join(folder, KEY))))
         succession.drop_old_managers()
+        succession.drop_former_workers()
+        succession.name_doubtful_workers()
         succession.pin_by_name()
         return [dict(notice, service="swarm", once=True) for notice in succession.notices]

@@ -23,6 +23,7 @@ from ansible.module_utils.clusterctl_swarm import Swarm
 from ansible.module_utils.clusterctl_transfer import outgoing
 from ansible.module_utils.swarm_identity import KEY, check_key, swarm_id_in
 from ansible.module_utils.swarm_node_key import is_locked
+from ansible.module_utils.swarm_records import saved_records
 from ansible.module_utils.swarm_wal import Tail, tail_of
 
 ABOUT = "clusterctl-backup.json"
@@ -108,6 +109,7 @@ class Saver(Swarm):
 
     def attempt(self, folder: str, path: str) -> Dict[str, Any]:
         about = self.ask_disk(folder) if self.params["cold"] else self.ask_swarm()
+        about["records"] = saved_records(self.params.get("records", {}))
         key = read_bytes(os.path.join(folder, KEY))
         about["autolock"] = about.get("autolock") or is_locked(key.decode())
         try:

@@ -15,6 +15,7 @@ from ansible.module_utils.clusterctl_swarm import member
 from ansible.module_utils.clusterctl_swarm_manager import Manager
 from ansible.module_utils.swarm_changes import Changes
 from ansible.module_utils.swarm_kept_labels import Labels, keep_labels
+from ansible.module_utils.swarm_records import Records
 
 Item = Dict[str, Any]
 
@@ -27,6 +28,7 @@ class Succession(Manager):
         self.about, self.own_id = about, own_id
         self.own_names = {params["name"], engine.info()["Name"]}
         self.saved_name = params["saved_by"] or self.recorded_name(own_id) or about.get("name", "")
+        self.records = Records(about.get("records", {}), params["records"])
         self.kept: Dict[str, Labels] = {}
         self.notices: List[Item] = []
 
@@ -38,17 +40,55 @@ class Succession(Manager):
 
     def disown(self) -> None:
         """This has to come first, because swarm replaces the saved manager's tasks within seconds. A later stage ends the drain."""
-        if self.is_saved_machine():
-            return
         path = "/nodes/" + segment(self.own_id)
 
-        def emptied() -> bool:
+        def changed() -> bool:
             node = self.engine.get(path)
-            self.kept.setdefault(self.saved_name or self.about.get("addr") or self.own_id, node["Spec"].get("Labels") or {})
+            if self.is_saved_machine():
+                return self.renew(node)
+            self.kept.setdefault(self.saved_name or self.about.get("addr") or self.own_id, self.records.labels_of(node))
             self.engine.post(path + "/update", dict(node["Spec"], Labels={}, Availability="drain"), {"version": node["Version"]["Index"]})
             return True
 
-        self.wait_for("the swarm to take the saved manager's labels back", emptied)
+        self.wait_for("the swarm to take the saved manager's labels back", changed)
+
+    def renew(self, node: Item, **values: str) -> bool:
+        values_now = dict(values, Labels=self.records.labels_of(node))
+        if any((node["Spec"].get(name) or {}) != value for name, value in values_now.items()):
+            self.set_spec(node["ID"], **values_now)
+        return True
+
+    def workers(self) -> List[Item]:
+        return [node for node in self.nodes() if node["ID"] != self.own_id and member(node)["role"] == "worker" and not self.recorded_name(node["ID"])]
+
+    def renew_workers(self) -> None:
+        """This has to follow at once, because a worker that connects gets the tasks of the backup."""
+        for node in self.workers():
+            record = self.records.by_id.get(node["ID"])
+            if record:
+                self.renew(node, Availability=record["availability"])
+
+    def drop_former_workers(self) -> None:
+        """A machine that has joined anew since the backup gets the labels of its former entry when it joins again."""
+        stale = sorted((node for node in self.workers() if self.records.is_stale(node)), key=lambda node: str(node["CreatedAt"]))
+        returning = [(self.records.record_of(node), self.records.labels_of(node)) for node in stale]
+        keep_labels(self.engine, {record["name"]: labels for record, labels in returning
+                                  if record and (record["member"] or record["name"] in self.params["new_managers"])})
+        for node in stale:
+            self.drop(member(node))
+
+    def name_doubtful_workers(self) -> None:
+        if not self.records.nodes:
+            return
+        workers = self.workers()
+        unknown = ["%s (%s)" % (member(node)["name"], node["ID"]) for node in workers if not self.records.record_of(node)]
+        if unknown:
+            self.notices.append({"code": "unknown_workers", "message": "the backup lists workers of which this controller has no record: " + listing(unknown),
+                                 "hint": "remove those that are gone with docker node rm ID; add the others, and commission them with --keep-existing"})
+        revived = ["%s (%s=%s)" % (member(node)["name"], *label) for node in workers for label in sorted(self.records.revived_labels(node).items())]
+        if revived:
+            self.notices.append({"code": "labels_revived", "message": "these labels come from the backup, and the records lack them: " + listing(revived),
+                                 "hint": "if the data of a service has moved since, remove its old label with docker node update --label-rm"})
 
     def drop_dead_authorities(self) -> None:
         """UCP makes each manager an external CA. While the swarm lists one, it signs no certificate itself, and no node can join."""
@@ -73,11 +113,13 @@ class Succession(Manager):
         self.renew_tokens()
         old = [node for node in self.nodes() if node["ID"] != self.own_id and (member(node)["role"] != "worker" or self.recorded_name(node["ID"]))]
         for node in sorted(old, key=lambda node: str(node["CreatedAt"])):
-            self.kept[self.recorded_name(node["ID"]) or member(node)["name"]] = node["Spec"].get("Labels") or {}
+            self.kept[self.recorded_name(node["ID"]) or member(node)["name"]] = self.records.labels_of(node)
         keep_labels(self.engine, dict(self.kept))
         for node in old:
             self.drop(member(node))
-        waiting = sorted(name for name, labels in self.kept.items() if labels and name not in self.own_names | set(self.params["new_managers"]))
+        lost = {one["name"] for one in self.params["members"]}
+        present = {*self.own_names, *self.params["new_managers"], *({record["name"] for record in self.records.by_id.values()} - lost)}
+        waiting = sorted(name for name, labels in self.kept.items() if labels and name not in present)
         if waiting:
             shown = ["%s (%s)" % (name, ", ".join("%s=%s" % label for label in sorted(self.kept[name].items()))) for name in waiting]
             self.notices.append({"code": "labels_wait", "message": "services that need the labels of these lost managers wait for them: " + listing(shown),

@@ -4,6 +4,7 @@
     op: save
     cold: "{{ clusterctl_backup_cold | default(false) }}"
     unlock_key: "{{ swarm_unlock_key }}"
+    records: "{{ clusterctl_records | default({}) }}"
     wait: "{{ swarm_wait }}"
   register: swarm_saved
 

@@ -8,6 +8,7 @@
     op: roll
     node_id: "{{ swarm_here.node_id }}"
     name: "{{ swarm_here.name }}"
+    address: "{{ clusterctl_node.address }}"
     wait: "{{ swarm_wait }}"
   delegate_to: "{{ clusterctl_peer or inventory_hostname }}"
   register: swarm_rolled
