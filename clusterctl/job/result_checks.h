@@ -1,5 +1,5 @@
-// Two tables say what happens with a stage's result: the checks that it must pass beyond its own
-// facts, and the steps that enter it into the job. Pure.
+// Two tables say what happens with the result of a stage.
+// One has the checks that it must pass, and one the steps that enter it into the job. Pure.
 #pragma once
 
 #include "job/evaluate.h"

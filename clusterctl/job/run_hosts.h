@@ -1,5 +1,5 @@
-// The hosts of a run are nodes or BMCs. This table holds all that the stepper does differently for
-// the two. Pure; any thread.
+// This table holds what the stepper does differently for runs on nodes and runs on BMCs.
+// Pure; any thread.
 #pragma once
 
 #include <optional>

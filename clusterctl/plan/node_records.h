@@ -1,5 +1,5 @@
-// Tells a backup and a restore what the controller has recorded about each node. The difference
-// between the two is what has changed since the backup. Pure; any thread.
+// Tells a backup and a restore what the controller has recorded about each node.
+// The difference between the two is what has changed since the backup. Pure; any thread.
 #pragma once
 
 #include "base/json.h"
