@@ -221,6 +221,11 @@ class AdoptionProposal {
     if (rules_.trust_notes) add_labels(spec, reported_map(report.note, "labels"), node.name);
     add_labels(spec, member.labels, node.name);
     if (node.name != node.status.hardware->host_name) spec.vars["base_set_host_name"] = false;
+    // The swarm's labels become the record's, so a later update changes or removes them there too.
+    fleet::SentLabels& sent =
+        node.status.labels.emplace(fleet::SentLabels{spec.labels, member.labels});
+    std::erase_if(sent.given,
+                  [&](const auto& label) { return !spec.labels.contains(label.first); });
     fleet::set_spec(node, std::move(spec));
     // The job confirms this id on the machine, also when a restarted daemon plans it again.
     fleet::ServiceStatus membership;

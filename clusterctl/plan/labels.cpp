@@ -44,7 +44,12 @@ Json labels_variable(const Node& node, bool sends) {
   const auto given = node.status.labels.value_or(fleet::SentLabels{}).given;
   const auto& wanted = sends ? node.spec.labels : given;
   if (wanted.empty() && given.empty() && !(sends && labels_drift(node))) return {};
-  return {{"wanted", wanted}, {"given", given}, {"new", sends}};
+  Json out{{"wanted", wanted}, {"given", given}, {"new", sends}};
+  if (!sends || !node.status.labels) return out;
+  for (const auto& [key, value] : node.status.labels->asked) {
+    if (!wanted.contains(key) && !given.contains(key)) out["dropped"].push_back(key);
+  }
+  return out;
 }
 
 }  // namespace clusterctl::plan

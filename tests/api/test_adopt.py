@@ -218,3 +218,11 @@ def test_the_answers_are_as_described(cluster):
     contract = Contract(cluster.get("/openapi.json").json)
     for address in ("m1", "w1"):
         assert contract.check({"$ref": "#/components/schemas/Adoption"}, look(cluster, address), "") == []
+
+
+def test_an_adopted_label_that_is_removed_from_the_record_leaves_the_swarm(daemon):
+    adopt(by_hand(daemon, w1={"labels": {"zone": "a", "no label!": "x"}}))
+    assert conditions(daemon, "w1") == []
+    run(daemon, "node", "label", "w1", "zone-")
+    daemon.wait(daemon.submit("update", nodes=["w1"])["id"], "succeeded")
+    assert daemon.double.variables("labels")["w1"]["clusterctl_scheduler_labels"] == {"wanted": {}, "given": {"zone": "a"}, "new": True}

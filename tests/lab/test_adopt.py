@@ -78,9 +78,9 @@ def test_the_other_is_adopted_later(lab, c):
     assert not [path for path in c.state.rglob("*") if path.is_file() and by_hand.PASSWORD.encode() in path.read_bytes()]
 
 
-def test_an_update_only_compares_the_labels(lab, c):
+def test_an_update_only_compares(lab, c):
     with undisturbed(lab):
-        assert stages(c.do("update", MEMBERS)) == ["labels", "check"]
+        assert stages(c.do("update", MEMBERS)) == ["check"]
     assert all(service["healthy"] for node in MEMBERS for service in c.node(node)["status"]["services"].values())
 
 

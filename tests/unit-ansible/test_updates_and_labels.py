@@ -6,7 +6,7 @@ import types
 import pytest
 
 from ansible.module_utils import base_updates
-from ansible.module_utils.clusterctl_swarm_labels import displaced, merged
+from ansible.module_utils.clusterctl_swarm_labels import displaced, merged, taken_findings
 
 
 @pytest.mark.parametrize("present, wanted, given, labels, ours, kept_out", [
@@ -72,3 +72,9 @@ def test_behind_an_unknown_load_balancer_the_endpoint_has_all_managers(plugin):
     hostvars = {name: dict(common, ansible_host=address) for name, address in (("m1", "10.0.0.1"), ("m2", "10.0.0.2"), ("w1", "10.0.0.3"))}
     lines = plugin("filter", "clusterctl_base").base_hosts(hostvars, "w1", "endpoint")
     assert [line for line in lines if line.endswith(" endpoint")] == ["10.0.0.1 endpoint", "10.0.0.2 endpoint"]
+
+
+def test_a_label_of_somebody_else_that_leaves_the_record_is_named():
+    request = {"name": "w1", "wanted": {}, "dropped": ["gone", "tier"]}
+    finding, = taken_findings(request, merged({"tier": "web"}, {}, {}))
+    assert finding["code"] == "label_taken" and "tier=web" in finding["message"]

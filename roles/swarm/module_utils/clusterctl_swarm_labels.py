@@ -27,10 +27,15 @@ def merged(present: Labels, wanted: Labels, given: Labels) -> Merged:
     return Merged({**theirs, **ours}, ours, {key: theirs[key] for key in wanted if theirs.get(key, wanted[key]) != wanted[key]})
 
 
-def taken_findings(name: str, result: Merged, wanted: Labels) -> List[Item]:
-    return [{"node": name, "code": "label_taken",
-             "message": "%s keeps the label %s=%s, which somebody else has set in the swarm, instead of %s=%s" % (name, key, value, key, wanted[key]),
-             "hint": "to use yours, remove that one with docker node update --label-rm, and update the node"} for key, value in sorted(result.kept_out.items())]
+def taken_findings(request: Item, result: Merged) -> List[Item]:
+    """Names the labels of somebody else that the record would change or, if they are `dropped` from it, remove."""
+    name, wanted = request["name"], request["wanted"]
+    changed = [{"message": "%s keeps the label %s=%s, which somebody else has set in the swarm, instead of %s=%s" % (name, key, value, key, wanted[key]),
+                "hint": "to use yours, remove that one with docker node update --label-rm, and update the node"}
+               for key, value in sorted(result.kept_out.items())]
+    removed = [{"message": "%s keeps the label %s=%s, which somebody else has set in the swarm" % (name, key, result.labels[key]),
+                "hint": "remove it there with docker node update --label-rm"} for key in request.get("dropped", []) if key in result.labels]
+    return [dict(finding, node=name, code="label_taken") for finding in changed + removed]
 
 
 def displaced(node: Item, labels: Labels, services: Dict[str, Item], tasks: List[Item]) -> List[str]:
@@ -65,7 +70,7 @@ class Labeller(Manager):
                 if not self.check:
                     self.engine.post("/nodes/%s/update" % segment(node_id), dict(node["Spec"], Labels=result.labels), {"version": node["Version"]["Index"]})
                 self.changes.append("set the labels of " + request["name"])
-            return {"v": 1, "asked": request["wanted"], "given": result.given, "warnings": taken_findings(request["name"], result, request["wanted"])}
+            return {"v": 1, "asked": request["wanted"], "given": result.given, "warnings": taken_findings(request, result)}
 
         return {"labelled": self.wait_for("the swarm to take the labels", attempt)}
 
@@ -80,7 +85,7 @@ class Labeller(Manager):
         for request in self.params["members"]:
             for node in (nodes[entry["id"]] for entry in entries_of(request, members)):
                 result = merged(node["Spec"].get("Labels") or {}, request["wanted"], request["given"])
-                findings += taken_findings(request["name"], result, request["wanted"])
+                findings += taken_findings(request, result)
                 stopped = displaced(node, result.labels, services, tasks)
                 if stopped:
                     findings.append({"node": request["name"], "code": "displaced",
