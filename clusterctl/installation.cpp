@@ -132,7 +132,7 @@ bool ansible_looks_for_python(const DaemonConfig& config) {
 }
 
 fs::path backups_dir(const DaemonConfig& config) {
-  return config.state_dir / "cluster-backups";
+  return backup::cluster_backups_dir(config.state_dir);
 }
 
 store::SealingPlace sealing_place(const DaemonConfig& config) {

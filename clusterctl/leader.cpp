@@ -130,6 +130,7 @@ void Leader::stop() {
   if (listeners_) listeners_->stop();
   prober_thread_.reset();
   if (log_keeper_) log_keeper_->stop();
+  if (backup_keeper_) backup_keeper_->stop();
   if (controller_) controller_->stop();
   // The notifier stops last: no more events are appended, so nothing calls its wake function.
   if (notify_events_ != 0) controller_->core().events().unsubscribe(notify_events_);
@@ -240,6 +241,12 @@ Status Leader::start_controller() {
       controller::LogLimits{static_cast<size_t>(config_.log_keep_jobs), config_.log_keep_days,
                             static_cast<uint64_t>(config_.log_max_bytes)});
   log_keeper_->start();
+  std::error_code ec;
+  backup_keeper_ = std::make_unique<controller::BackupKeeper>(
+      controller_->core(),
+      controller::ControllerPaths{self_path(), fs::absolute(config_.file, ec).lexically_normal(),
+                                  fs::absolute(config_.state_dir, ec).lexically_normal()});
+  backup_keeper_->start();
   return {};
 }
 

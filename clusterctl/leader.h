@@ -1,4 +1,4 @@
-// The parts that only a leading controller has: controller, prober, notifier, log keeper and API.
+// The parts that only a leading controller has: controller, prober, notifier, keepers and API.
 // They are built by start() and destroyed as a whole, on the daemon's main thread. A single
 // controller leads for as long as it runs.
 #pragma once
@@ -8,6 +8,7 @@
 
 #include "api/meters.h"
 #include "api/resources.h"
+#include "controller/backups/backup_keeper.h"
 #include "controller/controller.h"
 #include "controller/jobs/log_keeper.h"
 #include "controller/state/settings.h"
@@ -64,6 +65,7 @@ class Leader {
   std::unique_ptr<run::Runs> runs_;
   std::unique_ptr<controller::Controller> controller_;
   std::unique_ptr<controller::LogKeeper> log_keeper_;
+  std::unique_ptr<controller::BackupKeeper> backup_keeper_;
   std::unique_ptr<monitor::Dialer> dialer_;
   std::unique_ptr<monitor::Prober> prober_;
   std::unique_ptr<monitor::ProberThread> prober_thread_;

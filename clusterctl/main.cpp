@@ -1,5 +1,5 @@
-// Picks a subcommand: the daemon, the supervisor of one playbook run, the controllers' etcd, or,
-// for everything else, the command line.
+// Picks a subcommand: the daemon, the supervisor of one playbook run, the controllers' etcd, the
+// daemon's own backup, or, for everything else, the command line.
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <string_view>
 
+#include "backup/save_process.h"
 #include "cli/app.h"
 #include "lead/etcd_process.h"
 #include "run/runs.h"
@@ -42,6 +43,11 @@ int run_etcd(int argc, char** argv) {
   return clusterctl::exit_code(error.code);
 }
 
+// An internal command that the daemon starts to back up its state.
+int run_backup(int, char**) {
+  return clusterctl::backup::run_backup_child();
+}
+
 // Opens /dev/null on each closed standard stream. Otherwise the next file opened would get that
 // descriptor and receive our messages. Returns true if standard output was closed.
 bool fill_closed_streams() {
@@ -58,6 +64,7 @@ constexpr Subcommand kSubcommands[] = {
     {"serve", clusterctl::serve},
     {"run-shim", run_shim},
     {"run-etcd", run_etcd},
+    {"run-backup", run_backup},
 };
 
 }  // namespace

@@ -48,6 +48,8 @@ enum class Right {
   kChangeCluster,
   kAdopt,
   kManageBackups,
+  kListBackups,
+  kFetchEncryptedBackups,
   kFetchBackups,
   kManageControllers,
   kCopyState,
@@ -88,7 +90,9 @@ struct RightRule {
   bool standbys = false;  // only standbys have the right, and they have no right without this
 };
 
-inline constexpr Roles kEveryRole{Role::kViewer, Role::kAuditor, Role::kOperator, Role::kEnroller};
+inline constexpr Roles kReaders{Role::kViewer, Role::kAuditor, Role::kOperator, Role::kEnroller};
+inline constexpr Roles kEveryRole{Role::kViewer, Role::kAuditor, Role::kOperator, Role::kEnroller,
+                                  Role::kBackup};
 inline constexpr Roles kAdminOnly{}, kAuditors{Role::kAuditor}, kOperators{Role::kOperator},
     kEnrollers{Role::kEnroller};
 
@@ -106,11 +110,11 @@ inline constexpr std::array kRights{
     RightRule{Right::kOwnSession, "own-session", "see its own name and sign out", kEveryRole,
               Scoped::kYes, ReadOnly::kAllowed},
     // A session must not be able to outlive itself.
-    RightRule{Right::kMakeSignInCodes, "sign-in", "make sign-in codes", kEveryRole, Scoped::kYes,
+    RightRule{Right::kMakeSignInCodes, "sign-in", "make sign-in codes", kReaders, Scoped::kYes,
               ReadOnly::kAllowed, NamedTokens::kAll, "run clusterctl ui"},
-    RightRule{Right::kRead, "read", "read the cluster, nodes, jobs, plans and events", kEveryRole,
+    RightRule{Right::kRead, "read", "read the cluster, nodes, jobs, plans and events", kReaders,
               Scoped::kYes, ReadOnly::kAllowed},
-    RightRule{Right::kReadMetrics, "read-metrics", "read metrics", kEveryRole, Scoped::kYes,
+    RightRule{Right::kReadMetrics, "read-metrics", "read metrics", kReaders, Scoped::kYes,
               ReadOnly::kAllowed},
     RightRule{Right::kReadLogs, "read-logs", "read the output of jobs",
               Roles{Role::kAuditor, Role::kOperator}, Scoped::kYes, ReadOnly::kAllowed},
@@ -172,8 +176,12 @@ inline constexpr std::array kRights{
     RightRule{Right::kAdopt, "adopt", "make the daemon look at a swarm that it could adopt"},
     RightRule{Right::kManageBackups, "manage-backups",
               "check, expire or remove backups, or change their policy"},
+    RightRule{Right::kListBackups, "list-backups", "list backups", kEveryRole, Scoped::kYes,
+              ReadOnly::kAllowed},
+    RightRule{Right::kFetchEncryptedBackups, "fetch-encrypted-backups",
+              "download encrypted backups", Roles{Role::kBackup}},
     // An archive holds all secrets of the cluster, so reading it takes full access.
-    RightRule{Right::kFetchBackups, "fetch-backups", "download backups"},
+    RightRule{Right::kFetchBackups, "fetch-backups", "download backups that are not encrypted"},
     // A controller that joins gets every secret, and keeps them when a token is revoked.
     RightRule{.right = Right::kManageControllers,
               .name = "manage-controllers",
@@ -184,7 +192,7 @@ inline constexpr std::array kRights{
               .name = "copy-state",
               .allows = "copy the leader's state",
               .standbys = true},
-    RightRule{Right::kReadMachines, "read-machines", "list BMCs and their machines", kEveryRole,
+    RightRule{Right::kReadMachines, "read-machines", "list BMCs and their machines", kReaders,
               Scoped::kYes, ReadOnly::kAllowed},
     RightRule{Right::kManageBmcs, "manage-bmcs", "add, change or remove BMCs"},
 };

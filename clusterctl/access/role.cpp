@@ -9,8 +9,8 @@
 namespace clusterctl::access {
 
 const std::vector<std::string>& role_words() {
-  static const std::vector<std::string> kWords{"viewer", "auditor", "operator", "enroller",
-                                               "admin"};
+  static const std::vector<std::string> kWords{"viewer",   "auditor", "operator",
+                                               "enroller", "backup",  "admin"};
   return kWords;
 }
 

@@ -13,7 +13,7 @@
 
 namespace clusterctl::access {
 
-enum class Role : uint8_t { kViewer, kAuditor, kOperator, kEnroller, kAdmin };
+enum class Role : uint8_t { kViewer, kAuditor, kOperator, kEnroller, kBackup, kAdmin };
 
 // Returns the roles' words in the order of the enum.
 const std::vector<std::string>& role_words();

@@ -1,5 +1,5 @@
-// These routes list, check, fetch, expire and remove the backups of the cluster's data, and keep
-// their policy. A job of the kind `backup` makes one.
+// These routes list, check, fetch, copy, expire and remove the backups of the cluster's data, and
+// keep their policy. A job of the kind `backup` makes one.
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <unistd.h>
@@ -9,9 +9,12 @@
 #include "api/fields.h"
 #include "api/resources.h"
 #include "base/log.h"
+#include "base/time.h"
 #include "controller/audit.h"
+#include "controller/backups/backup_copies.h"
 #include "controller/backups/backup_folder.h"
 #include "controller/backups/backup_upkeep.h"
+#include "controller/backups/policy_change.h"
 #include "fleet/backup_policy.h"
 #include "http/body.h"
 #include "http/paging.h"
@@ -53,19 +56,70 @@ Result<Response> show_backup(controller::Core& core, const Request& r) {
   return Response::json(fleet::backup_view(**backup));
 }
 
+Result<Response> send_archive(controller::Controller& c, const Request& r, const std::string& id,
+                              const fs::path& path) {
+  Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!file.valid()) return fail(errno_error("open", path));
+  log::info("{} fetches backup {}", r.identity.name, id);
+  if (r.method == "GET") c.audit().note(caller_of(r), "download backup " + id);
+  return Response::streamed("application/octet-stream",
+                            std::make_unique<ArchiveStream>(std::move(file)))
+      .with("Content-Disposition",
+            fmt::format("attachment; filename=\"{}\"", path.filename().string()));
+}
+
 Result<Response> send_backup(controller::Controller& c, const Request& r) {
   controller::Core& core = c.core();
   const auto snapshot = controller::scan_backups(core);
   const auto backup = fleet::find_usable_backup(*snapshot, r.param("b"));
   if (!backup) return fail(backup.error());
-  const fs::path path = controller::backup_path(core, **backup);
-  Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!file.valid()) return fail(errno_error("open", path));
-  log::info("{} fetches backup {}", r.identity.name, (*backup)->id);
-  if (r.method == "GET") c.audit().note(caller_of(r), "download backup " + (*backup)->id);
-  return Response::streamed("application/octet-stream",
-                            std::make_unique<ArchiveStream>(std::move(file)))
-      .with("Content-Disposition", fmt::format("attachment; filename=\"{}\"", (*backup)->file));
+  if (!(*backup)->encrypted) {
+    if (auto ok = caller_of(r).need(Right::kFetchBackups); !ok) return fail(ok.error());
+  }
+  return send_archive(c, r, (*backup)->id, controller::backup_path(core, **backup));
+}
+
+Result<fleet::CopyProgress> find_controller_backup(const controller::Core& core) {
+  const fleet::BackupPolicy policy = fleet::backups_of(*core.fleet()).policy;
+  std::error_code ec;
+  if (fs::exists(controller::controller_backup_path(core, policy.copy.newest.id), ec))
+    return policy.copy;
+  return fail(Code::kNotFound, "no_such_backup", "the daemon has no backup of the controller",
+              policy.controller
+                  ? "try again soon; `clusterctl cluster backup-policy` shows a failure"
+                  : "run `clusterctl cluster backup-policy --with-controller`");
+}
+
+Result<Response> show_controller_backup(controller::Core& core, const Request&) {
+  const auto copy = find_controller_backup(core);
+  if (!copy) return fail(copy.error());
+  const std::string& id = copy->newest.id;
+  return Response::json({{"id", id},
+                         {"time", format_time(copy->made)},
+                         {"file", controller::controller_backup_path(core, id).filename().string()},
+                         {"bytes", copy->bytes},
+                         {"sha256", copy->sha256},
+                         {"encrypted", true},
+                         {"cluster_backups", copy->newest.cluster_backups}});
+}
+
+Result<Response> send_controller_backup(controller::Controller& c, const Request& r) {
+  const auto copy = find_controller_backup(c.core());
+  if (!copy) return fail(copy.error());
+  return send_archive(c, r, copy->newest.id + " of the controller",
+                      controller::controller_backup_path(c.core(), copy->newest.id));
+}
+
+Status check_empty_object(const Request& r) {
+  return http::json_body(r, true).and_then(
+      [](const Json& body) { return check_keys(body, {}, "the request"); });
+}
+
+Result<Response> answer_backup_retrieval(controller::Core& core, const Request& r) {
+  if (auto ok = check_empty_object(r); !ok) return fail(ok.error());
+  const auto backup = controller::retrieve_backup(core, r.param("b"), caller_of(r));
+  if (!backup) return fail(backup.error());
+  return Response::json(fleet::backup_view(*backup));
 }
 
 Result<Response> answer_backup_check(controller::Core& core, const Request& r) {
@@ -117,6 +171,12 @@ Result<Response> show_backup_policy(controller::Core& core, const Request&) {
       fleet::backup_policy_view(fleet::backups_of(*snapshot).policy, snapshot->globals));
 }
 
+Result<Response> answer_copy_request(controller::Core& core, const Request& r) {
+  if (auto ok = check_empty_object(r); !ok) return fail(ok.error());
+  if (auto ok = controller::ask_for_copy(core, caller_of(r)); !ok) return fail(ok.error());
+  return show_backup_policy(core, r);
+}
+
 Result<Response> answer_policy_change(controller::Core& core, const Request& r) {
   const auto body = http::json_body(r);
   if (!body) return fail(body.error());
@@ -133,16 +193,22 @@ void add_backup_routes(Router& router, controller::Controller& c) {
   const auto with_core = [&c](Result<Response> (*handle)(controller::Core&, const Request&)) {
     return [&c, handle](const Request& r) { return handle(c.core(), r); };
   };
-  router.get("/v1/backups", Right::kRead, with_core(list_backups), http::paged());
+  router.get("/v1/backups", Right::kListBackups, with_core(list_backups), http::paged());
   router.get("/v1/backups/policy", Right::kRead, with_core(show_backup_policy));
   router.patch("/v1/backups/policy", Right::kManageBackups, with_core(answer_policy_change),
                {"dry_run"});
   router.post("/v1/backups/expire", Right::kManageBackups, with_core(answer_backup_expiry));
-  router.get("/v1/backups/{b}", Right::kRead, with_core(show_backup));
+  router.post("/v1/backups/copy", Right::kManageBackups, with_core(answer_copy_request));
+  router.get("/v1/backups/controller", Right::kListBackups, with_core(show_controller_backup));
+  router.get("/v1/backups/controller/archive", Right::kFetchEncryptedBackups,
+             [&c](const Request& r) { return send_controller_backup(c, r); });
+  router.get("/v1/backups/{b}", Right::kListBackups, with_core(show_backup));
   router.del("/v1/backups/{b}", Right::kManageBackups, with_core(answer_backup_removal));
-  router.get("/v1/backups/{b}/archive", Right::kFetchBackups,
+  router.get("/v1/backups/{b}/archive", Right::kFetchEncryptedBackups,
              [&c](const Request& r) { return send_backup(c, r); });
   router.post("/v1/backups/{b}/check", Right::kManageBackups, with_core(answer_backup_check));
+  router.post("/v1/backups/{b}/retrieve", Right::kManageBackups,
+              with_core(answer_backup_retrieval));
 }
 
 }  // namespace clusterctl::api

@@ -104,8 +104,14 @@ tl::unexpected<Error> damaged_archive(const fs::path& file, std::string_view why
 }
 
 Result<ArchiveWriter> ArchiveWriter::create(const fs::path& file, Time now, const AgeLock& lock) {
+  return create(Fd(::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)), file, now,
+                lock);
+}
+
+Result<ArchiveWriter> ArchiveWriter::create(Fd fd, const fs::path& file, Time now,
+                                            const AgeLock& lock) {
   ArchiveWriter out;
-  out.fd_.reset(::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  out.fd_ = std::move(fd);
   if (!out.fd_.valid()) return fail(errno_error("create", file));
   out.file_ = file;
   out.seconds_ = std::chrono::duration_cast<std::chrono::seconds>(now.time_since_epoch()).count();
@@ -153,7 +159,8 @@ Status ArchiveWriter::finish() {
   Status done = add(kSums, std::string(sums_));
   if (done) done = write(std::string(2 * kBlock, '\0'));
   if (done && encrypted_) done = encrypted_->finish();
-  if (done && ::fsync(fd_.get()) != 0) return fail(errno_error("write", file_));
+  // A pipe cannot be synced.
+  if (done && ::fsync(fd_.get()) != 0 && errno != EINVAL) return fail(errno_error("write", file_));
   return done;
 }
 

@@ -23,6 +23,8 @@ inline constexpr size_t kMaxMemberBytes = (size_t{1} << 33) - 1;
 class ArchiveWriter {
  public:
   static Result<ArchiveWriter> create(const fs::path& file, Time now, const AgeLock& lock = {});
+  // Writes to an open file or a pipe. Errors name `file`.
+  static Result<ArchiveWriter> create(Fd fd, const fs::path& file, Time now, const AgeLock& lock);
   Status add(const std::string& name, std::string_view content);
   // Works like add(), and copies the file piece by piece.
   Status add_file(const std::string& name, const fs::path& file);

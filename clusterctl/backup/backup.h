@@ -2,8 +2,10 @@
 // Both work on local files with the caller's rights and never talk to a daemon. One thread.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "backup/age.h"
 #include "base/clock.h"
@@ -12,15 +14,28 @@
 
 namespace clusterctl::backup {
 
+// A backup of the cluster's data that belongs to a backup of the controller, whose store has its
+// record. The manifest lists these, so that a restore can fetch them.
+struct ClusterArchive {
+  std::string file, sha256;
+  int64_t modified = 0;  // The record has this time of the file, in nanoseconds. It may be 0.
+  std::vector<std::string> services = {};
+};
+Json cluster_archives_json(const std::vector<ClusterArchive>& archives);
+// Leaves out any entry whose file could lie outside a folder.
+std::vector<ClusterArchive> cluster_archives_from(const Json& list);
+
 // All paths of a request are absolute and normal, without a slash at the end.
 struct SaveRequest {
-  fs::path archive;
+  fs::path archive;    // empty: standard output
   fs::path config;     // empty: the daemon runs without a configuration
   fs::path state_dir;  // empty: the one that the configuration names, or the default
   bool logs = true;
   std::string version;
   Time now;
-  AgeLock lock = {};  // empty: the archive is not encrypted
+  AgeLock lock = {};       // empty: the archive is not encrypted
+  fs::path work_dir = {};  // for the store's copy, if not the state directory
+  std::vector<ClusterArchive> cluster_archives = {};
 };
 
 struct Saved {
@@ -37,11 +52,14 @@ struct RestoreRequest {
   bool trial = false;
   std::function<std::string(const Json&)> to_yaml;  // for a configuration whose paths change
   AgeKeys keys = {};                                // for an encrypted archive
+  // It writes the cluster's archive of this name to a new file. Without it, none is fetched.
+  std::function<Status(const std::string&, const fs::path&)> fetch = nullptr;
 };
 
 struct Restored {
   std::string created;  // the time of the backup, RFC 3339
   bool paths_changed = false;
+  std::vector<ClusterArchive> fetched = {};
 };
 
 // Writes only into the state directory and beside the configuration, and replaces no file. After an

@@ -12,6 +12,10 @@ inline constexpr const char* kGuardedDir = "/var/backups/clusterctl";
 
 using store::sealing_file_beside;
 
+inline fs::path cluster_backups_dir(const fs::path& state_dir) {
+  return state_dir / "cluster-backups";
+}
+
 // The daemon that finds this file pauses all unfinished jobs and then removes it.
 inline fs::path restored_marker(const fs::path& state_dir) {
   return state_dir / "restored";

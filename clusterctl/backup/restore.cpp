@@ -1,5 +1,6 @@
 // Restores a backup. It is unpacked and checked in a scratch folder before anything is moved to its
 // place. The scratch folder lies inside the state directory, which may be a mount point.
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/stat.h>
 
@@ -8,6 +9,7 @@
 
 #include "backup/archive.h"
 #include "backup/backup.h"
+#include "backup/cluster_archive.h"
 #include "backup/contents.h"
 #include "backup/new_paths.h"
 #include "backup/places.h"
@@ -21,6 +23,7 @@ namespace {
 struct Manifest {
   std::string created;
   fs::path config, state_dir;
+  std::vector<ClusterArchive> cluster_archives;
 };
 
 fs::path daemon_lock(const fs::path& state_dir) {
@@ -47,7 +50,8 @@ Result<Manifest> read_manifest(ArchiveReader& in, const fs::path& archive) {
   if (format < 1) return damaged_archive(archive, "its manifest cannot be read");
   if (format > kFormat) return too_new(archive);
   const auto text = [&](std::string_view key) { return get_string(*json, key).value_or(""); };
-  return Manifest{truncate_utf8(one_line(text("created")), 80), text("config"), text("state_dir")};
+  return Manifest{truncate_utf8(one_line(text("created")), 80), text("config"), text("state_dir"),
+                  cluster_archives_from(json->value("cluster_archives", Json()))};
 }
 
 Status check_no_daemon(const fs::path& state_dir) {
@@ -93,6 +97,7 @@ class Restorer {
     done = unpack(in);
     if (done) done = check_store();
     if (done) done = read_sealing_keys();
+    if (done) done = fetch_cluster_archives();
     if (done) done = place_state();
     // The configuration comes last, because the service cannot start without it.
     if (done) done = place_config();
@@ -101,7 +106,7 @@ class Restorer {
     if (::chmod(to_.state_dir.c_str(), 0700) != 0)
       return fail(errno_error("protect", to_.state_dir));
     created_.keep();
-    return Restored{from_.created, paths_changed_};
+    return Restored{from_.created, paths_changed_, fetched_};
   }
 
  private:
@@ -147,6 +152,35 @@ class Restorer {
     if (!ring || !store::check_sealing_keys(*needed, store::SealingKeys({}, *ring)))
       return damaged_archive(to_.archive, "it lacks the key that seals its store");
     ring_ = std::move(*ring);
+    return {};
+  }
+
+  Status fetch_cluster_archives() {
+    if (!to_.fetch || from_.cluster_archives.empty()) return {};
+    const fs::path folder = cluster_backups_dir(scratch_);
+    if (auto ok = make_dirs(folder, 0700); !ok) return ok;
+    for (const ClusterArchive& archive : from_.cluster_archives) {
+      if (auto ok = fetch_cluster_archive(archive, folder / archive.file); !ok) {
+        ok.error().hint =
+            "try again, choose another backup with --backup, or add --controller-only";
+        return ok;
+      }
+    }
+    fetched_ = from_.cluster_archives;
+    if (auto ok = sync_dir(folder); !ok) return ok;
+    return created_.move(folder, cluster_backups_dir(to_.state_dir));
+  }
+
+  Status fetch_cluster_archive(const ClusterArchive& archive, const fs::path& file) const {
+    if (auto ok = to_.fetch(archive.file, file); !ok) return ok;
+    const auto digest = sha256_of_file(file);
+    if (!digest) return fail(digest.error());
+    if (*digest != archive.sha256)
+      return damaged_archive(archive.file, "it differs from the file that was written");
+    // With the time of its record, the daemon knows that the file needs no check.
+    const timespec time{archive.modified / 1'000'000'000, archive.modified % 1'000'000'000};
+    const timespec times[] = {time, time};
+    if (archive.modified > 0) ::utimensat(AT_FDCWD, file.c_str(), times, 0);
     return {};
   }
 
@@ -234,6 +268,7 @@ class Restorer {
   NewPaths created_;
   fs::path scratch_;
   store::Ring ring_;  // empty in the backups of earlier releases
+  std::vector<ClusterArchive> fetched_;
   bool paths_changed_ = false;
 };
 

@@ -1,5 +1,6 @@
 // Writes a backup. The store is copied first: keys and logs exist before a record relies on them,
 // so the files that are read afterwards hold all that the copy needs.
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -180,6 +181,53 @@ Status check_save(const fs::path& archive, const fs::path& state_dir) {
   return {};
 }
 
+struct SaveSource {
+  fs::path state_dir;
+  std::string config_text;
+  Json config;
+};
+
+Status write_members(ArchiveWriter& out, const SaveRequest& request, const SaveSource& source,
+                     const fs::path& work_dir) {
+  Json manifest{{"format", kFormat},
+                {"version", request.version},
+                {"created", format_time(request.now)},
+                {"config", request.config.string()},
+                {"state_dir", source.state_dir.string()}};
+  if (!request.cluster_archives.empty())
+    manifest["cluster_archives"] = cluster_archives_json(request.cluster_archives);
+  Status done = out.add(kManifest, dump_json(manifest, 2) + "\n");
+  if (done) done = out.add(kConfigMember, source.config_text);
+  if (done) {
+    done = add_state_and_keys(out, request, source.config, source.state_dir,
+                              request.work_dir.empty() ? work_dir : request.work_dir);
+  }
+  if (done && request.logs) done = add_logs(out, source.state_dir);
+  return done ? out.finish() : done;
+}
+
+Status save_to_output(const SaveRequest& request, const SaveSource& source) {
+  auto out = ArchiveWriter::create(Fd(::fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0)),
+                                   "standard output", request.now, request.lock);
+  if (!out) return fail(out.error());
+  return write_members(*out, request, source, source.state_dir);
+}
+
+Status save_to_file(const SaveRequest& request, const SaveSource& source) {
+  NewPaths created;
+  if (auto ok = created.folder(request.archive.parent_path(), 0700); !ok) return ok;
+  const auto scratch = created.scratch(request.archive.parent_path());
+  if (!scratch) return fail(scratch.error());
+  const fs::path partial = *scratch / "backup.tar";
+  auto out = ArchiveWriter::create(partial, request.now, request.lock);
+  if (!out) return fail(out.error());
+  Status done =
+      write_members(*out, request, source, request.lock.empty() ? *scratch : source.state_dir);
+  if (done) done = created.move(partial, request.archive);
+  if (done) created.keep();
+  return done;
+}
+
 }  // namespace
 
 Result<Saved> save(const SaveRequest& request) {
@@ -192,27 +240,10 @@ Result<Saved> save(const SaveRequest& request) {
   const fs::path state_dir = request.state_dir.empty() ? fs::path(*configured) : request.state_dir;
   if (auto ok = check_save(request.archive, state_dir); !ok) return fail(ok.error());
 
-  NewPaths created;
-  if (auto ok = created.folder(request.archive.parent_path(), 0700); !ok) return fail(ok.error());
-  const auto scratch = created.scratch(request.archive.parent_path());
-  if (!scratch) return fail(scratch.error());
-  const fs::path partial = *scratch / "backup.tar";
-  auto out = ArchiveWriter::create(partial, request.now, request.lock);
-  if (!out) return fail(out.error());
-  const Json manifest{{"format", kFormat},
-                      {"version", request.version},
-                      {"created", format_time(request.now)},
-                      {"config", request.config.string()},
-                      {"state_dir", state_dir.string()}};
-  Status done = out->add(kManifest, dump_json(manifest, 2) + "\n");
-  if (done) done = out->add(kConfigMember, *text);
-  const fs::path work_dir = request.lock.empty() ? *scratch : state_dir;
-  if (done) done = add_state_and_keys(*out, request, *config, state_dir, work_dir);
-  if (done && request.logs) done = add_logs(*out, state_dir);
-  if (done) done = out->finish();
-  if (done) done = created.move(partial, request.archive);
+  const SaveSource source{state_dir, *text, *config};
+  const Status done =
+      request.archive.empty() ? save_to_output(request, source) : save_to_file(request, source);
   if (!done) return fail(done.error());
-  created.keep();
   return Saved{state_dir, config->contains(Json::json_pointer("/ssh/private_key"))};
 }
 

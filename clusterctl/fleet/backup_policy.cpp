@@ -8,6 +8,7 @@
 
 #include "base/time.h"
 #include "base/time_json.h"
+#include "fleet/backup_sets.h"
 #include "fleet/input_checks.h"
 #include "fleet/problems.h"
 
@@ -45,15 +46,46 @@ Result<std::optional<std::chrono::minutes>> read_time_of_day(const Json& value) 
                     "give hours and minutes in UTC, such as 02:30");
 }
 
-Result<int> read_kept_backups(const Json& patch) {
-  if (patch["keep"] == "all") return 0;
-  const auto keep = get_int(patch, "keep");
+Result<int> read_kept_backups(const Json& patch, const char* key) {
+  if (patch[key] == "all") return 0;
+  const auto keep = get_int(patch, key);
   if (keep && *keep >= 0 && *keep <= kMostKeptBackups) return static_cast<int>(*keep);
-  return bad_policy(fmt::format("\"keep\" is {}", shown(plain_text(patch["keep"]))),
+  return bad_policy(fmt::format("\"{}\" is {}", key, shown(plain_text(patch[key]))),
                     fmt::format("give a number from 1 to {}, or all", kMostKeptBackups));
 }
 
+// Another URL inherits no setting, so that no key is sent to a server that it was not meant for.
+BackupDestination patched_destination(BackupDestination to, const Json& patch, Problems& problems) {
+  if (patch.contains("to")) {
+    std::string url = turns_off(patch["to"]) ? "" : problems.take(get_string(patch, "to"));
+    if (patch["to"] == "")
+      problems.add(bad_policy("\"to\" is empty", "off ends the copies").value());
+    while (url.size() > 1 && url.ends_with('/')) url.pop_back();
+    if (url != to.url) to = {};
+    to.url = std::move(url);
+  }
+  to.region = problems.take(get_string(patch, "region", to.region));
+  to.access_key = problems.take(get_string(patch, "access_key", to.access_key));
+  to.ca = problems.take(get_string(patch, "ca", to.ca));
+  to.allow_same_disk = problems.take(get_bool(patch, "allow_same_disk", to.allow_same_disk));
+  if (to.url.empty() && (to != BackupDestination() || patch.contains("secret_key")))
+    problems.add(bad_policy("the policy has no destination", "name one with --to").value());
+  return to;
+}
+
+void patch_copies(BackupPolicy& policy, const Json& patch, Problems& problems) {
+  policy.to = patched_destination(policy.to, patch, problems);
+  policy.controller =
+      problems.take(get_bool(patch, "controller", policy.controller || !policy.to.url.empty()));
+  if (!patch.contains("keep_copies")) return;
+  policy.keep_copies.reset();
+  if (!turns_off(patch["keep_copies"]))
+    policy.keep_copies = problems.take(read_kept_backups(patch, "keep_copies"));
+}
+
 Status check_whole_policy(const BackupPolicy& policy) {
+  if (!policy.to.url.empty() && !policy.controller)
+    return bad_policy("a destination always gets the controller's backup too", "add --to off");
   if (policy.at && (!policy.every || (*policy.every % std::chrono::days(1)).count() != 0))
     return bad_policy("a time of day needs an interval of whole days",
                       "set the interval to 1d, or the time of day to off");
@@ -73,19 +105,23 @@ Time last_time_of_day(Time time, std::chrono::minutes at) {
 Result<BackupPolicy> patch_backup_policy(BackupPolicy policy, const Json& patch, Time now) {
   const BackupPolicy before = policy;
   Problems problems;
-  problems.take(check_keys(patch, {"every", "at", "keep", "allow_outage", "recipients"},
-                           "the policy for backups"));
+  problems.take(
+      check_keys(patch,
+                 {"every", "at", "keep", "allow_outage", "recipients", "controller", "to", "region",
+                  "access_key", "secret_key", "ca", "allow_same_disk", "keep_copies"},
+                 "the policy for backups"));
   if (patch.contains("every")) policy.every = problems.take(read_backup_interval(patch["every"]));
   if (!policy.every) policy.at.reset();
   if (patch.contains("at")) policy.at = problems.take(read_time_of_day(patch["at"]));
   if (patch.contains("keep")) {
-    policy.keep = problems.take(read_kept_backups(patch));
+    policy.keep = problems.take(read_kept_backups(patch, "keep"));
   } else if (policy.every && !before.every && policy.keep == 0) {
     policy.keep = kKeptByASchedule;  // Otherwise a new schedule would fill the disk.
   }
   policy.allow_outage = problems.take(get_bool(patch, "allow_outage", policy.allow_outage));
   if (patch.contains("recipients"))
     policy.recipients = problems.take(get_strings(patch, "recipients"));
+  patch_copies(policy, patch, problems);
   if (problems.empty()) problems.take(check_whole_policy(policy));
   if (!problems.empty()) return problems.refuse("the policy is not changed");
   if (policy.every && !before.every) policy.since = now;
@@ -158,7 +194,15 @@ Json backup_policy_view(const BackupPolicy& policy, const Json& globals) {
           {"recipients", policy.recipients},
           {"encryption", policy.recipients.empty() ? without_recipients : "recipients"},
           {"next", time_or_null(next_backup_time(policy))},
-          {"trouble", policy.trouble}};
+          {"trouble", policy.trouble},
+          {"controller", policy.controller},
+          {"to", policy.to.url},
+          {"region", policy.to.region},
+          {"access_key", policy.to.access_key},
+          {"private_ca", !policy.to.ca.empty()},
+          {"allow_same_disk", policy.to.allow_same_disk},
+          {"keep_copies", policy.keep_copies.value_or(policy.keep)},
+          {"copy", copy_progress_view(policy)}};
 }
 
 }  // namespace clusterctl::fleet

@@ -15,7 +15,8 @@ namespace clusterctl::fleet {
 // own.
 inline constexpr std::chrono::days kRecoverySaveKept{30};
 
-// Applies the body of PATCH /v1/backups/policy. The caller checks the form of the recipients.
+// Applies the body of PATCH /v1/backups/policy. The caller checks the form of the recipients and
+// of the destination, and keeps the secret key.
 Result<BackupPolicy> patch_backup_policy(BackupPolicy policy, const Json& patch, Time now);
 
 // Returns when the schedule starts its next job, or nullopt without a schedule. After a failure it

@@ -66,19 +66,58 @@ struct Backup {
   bool operator==(const Backup&) const = default;
 };
 
-// The operator sets the first five members, and the schedule keeps the others.
+// The folder or S3 bucket that gets copies. Its secret key is the secret kDestinationSecret.
+struct BackupDestination {
+  std::string url;  // empty: there is none
+  std::string region, access_key, ca;
+  bool allow_same_disk = false;
+  std::string folder;  // Only this cluster writes into this folder there.
+  bool operator==(const BackupDestination&) const = default;
+};
+inline constexpr const char* kDestinationSecret = "backup.secret-key";
+
+// A backup of the controller, and the backups of the cluster's data that belong to it.
+struct BackupSet {
+  std::string id;
+  std::vector<std::string> cluster_backups;  // their ids, the newest first
+  bool copied = false;                       // All its files have been seen at the destination.
+  bool operator==(const BackupSet&) const = default;
+};
+
+// The daemon keeps here how far it is with the controller's backup and the copies.
+struct CopyProgress {
+  BackupSet newest;  // The controller's backup of this set is on its disk, unless the id is empty.
+  Time made{};
+  uint64_t bytes = 0;
+  std::string sha256;
+
+  // A set is listed before its first file is written, and nothing else is ever deleted at the
+  // destination. The oldest comes first.
+  std::vector<BackupSet> written;
+  Time since{};                     // when the destination or the controller's backup was asked for
+  std::optional<Time> copied;       // when the last set that has reached the destination was made
+  int64_t asked = 0, answered = 0;  // These count the requests for a new set.
+  std::string trouble;
+  bool operator==(const CopyProgress&) const = default;
+};
+
+// The operator sets the members up to `keep_copies`, and the daemon keeps the others.
 struct BackupPolicy {
   std::optional<std::chrono::seconds> every;  // no value: there is no schedule
   std::optional<std::chrono::minutes> at;     // the time of day in UTC
   int keep = 0;                               // 0 keeps all
   bool allow_outage = false;
   std::vector<std::string> recipients;  // age's public keys
+  bool controller = false;              // The controller is backed up too.
+  BackupDestination to;
+  std::optional<int> keep_copies;  // no value: as many as `keep`
 
   Time since{};                   // when the schedule was set
   std::optional<Time> tried;      // when it last started a job
   std::optional<Time> succeeded;  // when it last started a job that made a backup
   int tries = 0;                  // the jobs that it has started since
   std::string trouble;            // why its last backup failed, or left something out
+  CopyProgress copy;
   bool operator==(const BackupPolicy&) const = default;
 };
 

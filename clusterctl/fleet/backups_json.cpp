@@ -41,6 +41,66 @@ SavedService saved_service_from(const Json& entry) {
   return out;
 }
 
+Json backup_set_record(const BackupSet& set) {
+  return {{"id", set.id}, {"cluster_backups", set.cluster_backups}, {"copied", set.copied}};
+}
+
+BackupSet backup_set_from(const Json& record) {
+  return {backup_text(record, "id"),
+          get_strings(record, "cluster_backups").value_or(std::vector<std::string>()),
+          get_bool(record, "copied").value_or(false)};
+}
+
+Json copy_progress_record(const CopyProgress& copy) {
+  Json written = Json::array();
+  for (const BackupSet& set : copy.written) written.push_back(backup_set_record(set));
+  return {{"newest", backup_set_record(copy.newest)},
+          {"made", format_time(copy.made)},
+          {"bytes", copy.bytes},
+          {"sha256", copy.sha256},
+          {"written", std::move(written)},
+          {"since", format_time(copy.since)},
+          {"copied", time_or_null(copy.copied)},
+          {"asked", copy.asked},
+          {"answered", copy.answered},
+          {"trouble", copy.trouble}};
+}
+
+CopyProgress copy_progress_from(const Json& record) {
+  CopyProgress out;
+  out.newest = backup_set_from(get_object(record, "newest").value_or(Json::object()));
+  out.made = backup_time(record, "made").value_or(Time{});
+  out.bytes = static_cast<uint64_t>(get_int(record, "bytes").value_or(0));
+  out.sha256 = backup_text(record, "sha256");
+  if (record.contains("written")) {
+    for (const Json& set : record["written"]) out.written.push_back(backup_set_from(set));
+  }
+  out.since = backup_time(record, "since").value_or(Time{});
+  out.copied = backup_time(record, "copied");
+  out.asked = get_int(record, "asked").value_or(0);
+  out.answered = get_int(record, "answered").value_or(0);
+  out.trouble = get_string(record, "trouble").value_or("");
+  return out;
+}
+
+Json destination_record(const BackupDestination& to) {
+  return {{"url", to.url},
+          {"region", to.region},
+          {"access_key", to.access_key},
+          {"authority", to.ca},
+          {"allow_same_disk", to.allow_same_disk},
+          {"folder", to.folder}};
+}
+
+BackupDestination destination_from(const Json& record) {
+  return {backup_text(record, "url"),
+          backup_text(record, "region"),
+          backup_text(record, "access_key"),
+          get_string(record, "authority").value_or(""),
+          get_bool(record, "allow_same_disk").value_or(false),
+          backup_text(record, "folder")};
+}
+
 tl::unexpected<Error> bad_manifest(std::string why) {
   return fail(Code::kConflict, "backup_damaged", std::move(why));
 }
@@ -142,7 +202,11 @@ Json backup_policy_record(const BackupPolicy& policy) {
           {"tried", time_or_null(policy.tried)},
           {"succeeded", time_or_null(policy.succeeded)},
           {"tries", policy.tries},
-          {"trouble", policy.trouble}};
+          {"trouble", policy.trouble},
+          {"controller", policy.controller},
+          {"to", destination_record(policy.to)},
+          {"keep_copies", policy.keep_copies ? Json(*policy.keep_copies) : Json()},
+          {"copy", copy_progress_record(policy.copy)}};
 }
 
 BackupPolicy backup_policy_from(const Json& record) {
@@ -158,6 +222,11 @@ BackupPolicy backup_policy_from(const Json& record) {
   out.tried = backup_time(record, "tried");
   out.succeeded = backup_time(record, "succeeded");
   out.tries = static_cast<int>(get_int(record, "tries").value_or(0));
+  out.controller = get_bool(record, "controller").value_or(false);
+  out.to = destination_from(get_object(record, "to").value_or(Json::object()));
+  if (const int64_t keep = get_int(record, "keep_copies", -1).value_or(-1); keep >= 0)
+    out.keep_copies = static_cast<int>(keep);
+  out.copy = copy_progress_from(get_object(record, "copy").value_or(Json::object()));
   out.trouble = get_string(record, "trouble").value_or("");
   return out;
 }

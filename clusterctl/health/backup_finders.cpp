@@ -1,5 +1,7 @@
-// This file finds the services whose newest backup is older than the schedule promises.
+// This file finds the backups and copies that are older than the schedule promises.
 #include <fmt/format.h>
+
+#include <algorithm>
 
 #include "base/time.h"
 #include "fleet/backup_policy.h"
@@ -7,9 +9,47 @@
 #include "plan/backup.h"
 
 namespace clusterctl::health {
+namespace {
+
+std::string minute_of_backup(Time time) {
+  return format_time(time).substr(0, 16) + "Z";
+}
+
+// A backup from before the encryption was set is never copied.
+void find_clear_backups(const Facts& facts, Findings& out) {
+  const plan::Request none;
+  for (const std::string& service :
+       plan::services_with_data(plan::Context(facts.fleet, facts.catalog, none))) {
+    const fleet::Backup* newest = fleet::newest_backup_of(facts.fleet, service);
+    if (!newest || newest->encrypted) continue;
+    out.push_back(
+        {code::kBackupTooOld, nullptr,
+         fmt::format("the newest backup of {} is not encrypted, so it is not copied", service), "",
+         service});
+    out.back().advice = "make a new one";
+  }
+}
+
+}  // namespace
+
+void find_failed_copy(const Facts& facts, Findings& out) {
+  const fleet::BackupPolicy& policy = fleet::backups_of(facts.fleet).policy;
+  const fleet::CopyProgress& copy = policy.copy;
+  if (!policy.controller) return;
+  if (!copy.trouble.empty()) return out.push_back({code::kBackupNotCopied, nullptr, copy.trouble});
+  const bool leaves = !policy.to.url.empty();
+  const Time last = std::max(leaves ? copy.copied.value_or(Time{}) : copy.made, copy.since);
+  if (!policy.every || facts.now - last <= fleet::allowed_backup_age(policy)) return;
+  out.push_back({code::kBackupNotCopied, nullptr,
+                 fmt::format("{} since {}",
+                             leaves ? "no new backup has reached " + policy.to.url
+                                    : "the controller has not been backed up",
+                             minute_of_backup(last))});
+}
 
 void find_old_backups(const Facts& facts, Findings& out) {
   const fleet::BackupPolicy& policy = fleet::backups_of(facts.fleet).policy;
+  if (!policy.to.url.empty()) find_clear_backups(facts, out);
   if (!policy.every) return;
   const std::chrono::seconds allowed = fleet::allowed_backup_age(policy);
   // A new schedule gets the time for its first backup, unless that has already gone wrong.
@@ -20,7 +60,7 @@ void find_old_backups(const Facts& facts, Findings& out) {
     const fleet::Backup* newest = fleet::newest_backup_of(facts.fleet, service);
     if (newest && facts.now - newest->time <= allowed) continue;
     std::string message = newest ? fmt::format("the newest backup of {} is from {}", service,
-                                               format_time(newest->time).substr(0, 16) + "Z")
+                                               minute_of_backup(newest->time))
                                  : fmt::format("{} has no backup", service);
     Finding finding{code::kBackupTooOld, nullptr, std::move(message), "", service};
     if (!policy.trouble.empty()) finding.advice = "remove the cause first: " + policy.trouble;

@@ -83,6 +83,7 @@ struct Check {
 namespace code {
 inline constexpr std::string_view kAddressHeldTwice = "AddressHeldTwice";
 inline constexpr std::string_view kAddressLost = "AddressLost";
+inline constexpr std::string_view kBackupNotCopied = "BackupNotCopied";
 inline constexpr std::string_view kBackupTooOld = "BackupTooOld";
 inline constexpr std::string_view kCertificateEnds = "CertificateEnds";
 inline constexpr std::string_view kClockOff = "ClockOff";

@@ -20,6 +20,7 @@ void find_heaps(const Facts& facts, Findings& out);
 void find_versions(const Facts& facts, Findings& out);
 void find_own_problems(const Facts& facts, Findings& out);
 void find_old_backups(const Facts& facts, Findings& out);  // backup_finders.cpp
+void find_failed_copy(const Facts& facts, Findings& out);  // backup_finders.cpp
 
 // These are about what BMCs have reported (hardware_finders.cpp).
 void find_hardware_faults(const Facts& facts, Findings& out);

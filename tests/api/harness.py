@@ -308,7 +308,7 @@ class Daemon:
         try:
             connection.request(method, path, body=body, headers=headers or {})
             answer = connection.getresponse()
-            return Answer(answer.status, answer.headers, answer.read().decode())
+            return Answer(answer.status, answer.headers, answer.read().decode(errors="replace" if path.endswith("/archive") else "strict"))
         finally:
             connection.close()
 

@@ -33,7 +33,7 @@ def restart_with_groups(daemon):
 def all_callers(daemon):
     out = {"socket": User(daemon, 4001, gid("staff")), "file": Holder(daemon, daemon.token()), "no role": holder(daemon, "writer"),
            "read-only": holder(daemon, "reader", read_only=True)}
-    out.update({role: holder(daemon, role, role) for role in ("viewer", "auditor", "operator", "enroller", "admin")})
+    out.update({role: holder(daemon, role, role) for role in ("viewer", "auditor", "operator", "enroller", "backup", "admin")})
     out.update({role + " of a rack": holder(daemon, role + "-a", role, scope=RACK) for role in ("operator", "enroller", "admin")})
     for name in ("operator", "socket"):
         code = out[name].send("POST", "/v1/sign-in-codes").ok(201)["code"]

@@ -165,6 +165,16 @@ def tour_of_backups(daemon):
     daemon.send("PATCH", "/v1/backups/policy", {"keep": 5}).ok()
     daemon.send("POST", "/v1/backups/expire", {"keep": 1}).ok()
     daemon.ask("DELETE", "/v1/backups/latest").ok(204)
+    (daemon.directory / "copies").mkdir()
+    recipient = "age1zvkyg2lqzraa2lnjvqej32nkuu0ues2s82hzrye869xeexvn73equnujwj"
+    daemon.send("PATCH", "/v1/backups/policy", {"to": str(daemon.directory / "copies"), "allow_same_disk": True, "recipients": [recipient]}).ok()
+    daemon.wait(daemon.submit("backup")["id"], "succeeded")
+    daemon.send("POST", "/v1/backups/copy", {}).ok()
+    wait_for(lambda: not daemon.get("/v1/backups/policy").ok()["copy"]["pending"], "the copy")
+    daemon.get("/v1/backups/controller").ok()
+    daemon.send("POST", "/v1/backups/latest/retrieve", {}).ok()
+    assert daemon.get("/v1/backups/controller/archive").status == 200
+    daemon.send("PATCH", "/v1/backups/policy", {"to": None, "controller": False, "recipients": []}).ok()
 
 
 def tour_of_plans(daemon):

@@ -1,6 +1,6 @@
 // The input is a backup. One that begins with a line break lists the members of an archive, which
 // is then written with the right digests, so that the fuzzer gets past them. Any other input is the
-// file itself: a tar archive or an encrypted one.
+// file itself: a tar archive or an encrypted one. It is also read as the listing of an S3 bucket.
 #include "backup/archive.h"
 
 #include <fmt/format.h>
@@ -9,6 +9,7 @@
 #include "backup/backup.h"
 #include "backup/cluster_archive.h"
 #include "backup/contents.h"
+#include "backup/s3_destination.h"
 #include "fleet/backups.h"
 #include "harness.h"
 #include "inventory/inventory.h"
@@ -60,6 +61,13 @@ void read_header(std::string_view input) {
           "a header has only one spelling");
 }
 
+void read_listing(std::string_view input) {
+  backup::Listing listing;
+  accepted(backup::read_s3_listing(input, "a/", listing));
+  for (const auto& [name, bytes] : listing.files)
+    require(backup::is_plain_file_name(name), "a listed name is plain", name);
+}
+
 void unpack_cluster(const fs::path& archive, const fs::path& folder) {
   fs::create_directories(folder);
   const auto manifest = backup::unpack_cluster_archive(archive, kKeys, folder);
@@ -97,6 +105,7 @@ void fuzz_one(std::string_view input) {
     pack(archive, input, store);
   } else {
     read_header(input);
+    read_listing(input);
     write_file(archive, with_checksums(std::string(input)));
   }
   unpack_cluster(archive, below / "cluster");

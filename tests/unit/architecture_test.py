@@ -22,7 +22,7 @@ AGAINST_THE_ORDER = {("controller/state/core.h", "controller/vars/secrets.h")}
 # Where the headers of a library may be included. A new library starts with a line here and one in docs/dependencies.md.
 THIRD_PARTY = {
     "zlib.h": ["http/gzip.cpp"],
-    "curl/*": ["client/*", "notify/curl_transport.cpp", "store/etcd_connections.cpp"],
+    "curl/*": ["client/*", "backup/s3_destination.cpp", "notify/curl_transport.cpp", "store/etcd_connections.cpp"],
     "CLI/*": ["cli/*"],
     "yaml-cpp/*": ["base/key_lines.cpp", "base/yaml.cpp", "base/yaml_mistakes.cpp"],
     "sqlite3.h": ["store/sqlite_store*"],

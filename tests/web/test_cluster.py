@@ -44,6 +44,24 @@ def test_a_backup_is_made_checked_downloaded_and_removed(page, cluster, tmp_path
     page.shows("3 are kept")
 
 
+def test_a_destination_is_set_and_its_failure_is_shown(page, cluster, tmp_path):
+    recipient = "age1zvkyg2lqzraa2lnjvqej32nkuu0ues2s82hzrye869xeexvn73equnujwj"
+    place = tmp_path / "place"
+    place.mkdir()
+    page.open(cluster, "/backups").shows("nothing is copied")
+    cluster.send("PATCH", "/v1/backups/policy", {"to": str(tmp_path), "allow_same_disk": True, "recipients": [recipient]}).ok()
+    page.shows("the last is from")
+    cluster.wait(cluster.submit("backup")["id"], "succeeded")
+    page.shows("copied", ".backups")
+    next(tmp_path.glob("default-*")).rename(place / "moved")
+    page.act("Copy now")
+    page.shows("No such file or directory")
+    page.act("Set schedule", to=str(tmp_path))
+    wait_for(lambda: list(tmp_path.glob("default-*/*.controller.tar.age")), "a new copy")
+    page.act("Set schedule", to="off")
+    page.shows("Copies go nowhere")
+
+
 def test_a_lost_majority_is_recovered_from_a_survivor(page, cluster):
     cluster.double.orders(down=["m2", "m3"])
     page.open(cluster, "/backups").click("Recover…")

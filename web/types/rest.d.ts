@@ -413,6 +413,9 @@ interface BackupPolicy {
   keep: number;
   encryption: string;
   trouble: string;
+  controller: boolean;
+  to: string;
+  copy: { time: string | null; backups: string[]; trouble: string };
 }
 
 interface Plan {

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "cli/commands/backup_commands.h"
+#include "cli/commands/destination_options.h"
 #include "cli/commands/job_command.h"
 #include "cli/session.h"
 #include "cli/text.h"
@@ -42,15 +43,20 @@ std::string backup_interval_text(int64_t seconds) {
 class ClusterBackupPolicy final : public Command {
  public:
   ClusterBackupPolicy()
-      : Command("backup-policy", "Show or set the schedule, expiry and encryption of backups") {
+      : Command("backup-policy", "Show or set the schedule, key and destination of backups") {
     details =
         "Without options, it shows the policy. Once a schedule is set, a backup that is too old\n"
         "is a health check. A new schedule keeps 7 backups unless --keep says otherwise.\n\n"
         "Backups are encrypted to the recipients, or else with the global variable\n"
         "backup_passphrase if that is set. The program age opens them.\n\n"
+        "An encrypted schedule backs up the controller too. --to copies both backups, always\n"
+        "encrypted, to a folder or to https://HOST/BUCKET[/PREFIX], and tries that place first.\n"
+        "clusterctl restore brings them back from there.\n\n"
         "Examples:\n"
         "  clusterctl cluster backup-policy --every 1d --at 02:30 --keep 14\n"
         "  clusterctl cluster backup-policy --recipient \"$(age-keygen -y key.txt)\"\n"
+        "  clusterctl cluster backup-policy --to /mnt/backups\n"
+        "  clusterctl cluster backup-policy --to https://s3.example.com/backups --access-key ID\n"
         "  clusterctl cluster backup-policy --every off";
   }
   void options(Options& o) override {
@@ -62,10 +68,17 @@ class ClusterBackupPolicy final : public Command {
     o.list("--recipient", "KEY", recipients_,
            "encrypt to this public key of age; the given ones replace all others", true);
     o.flag("--no-recipients", no_recipients_, "remove all recipients");
+    o.flag("--with-controller", controller_, "back up the controller too");
+    o.flag("--no-controller", no_controller_, "back up only the cluster's data");
+    o.value("--to", "PLACE", to_, "copy the backups to this folder or S3 URL; or off");
+    o.value("--keep-copies", "N", keep_copies_, "how many copies stay, or all; off: as --keep");
+    o.flag("--allow-same-disk", same_disk_, "accept a folder on the controller's own disk");
+    s3_.add_to(o);
     o.flag("--plan", plan_, "show the resulting policy without saving it");
   }
   Result<int> run(Session& session) override {
-    if ((outage_ && no_outage_) || (no_recipients_ && !recipients_.empty())) {
+    if ((outage_ && no_outage_) || (no_recipients_ && !recipients_.empty()) ||
+        (controller_ && no_controller_)) {
       return fail(Code::kInvalid, "usage", "an option and its opposite exclude each other",
                   "give one of them");
     }
@@ -75,6 +88,7 @@ class ClusterBackupPolicy final : public Command {
     if (!keep_.empty()) body["keep"] = keep_;
     if (outage_ || no_outage_) body["allow_outage"] = outage_;
     if (no_recipients_ || !recipients_.empty()) body["recipients"] = recipients_;
+    if (auto ok = add_copies(session, body); !ok) return fail(ok.error());
     const std::string path = "/v1/backups/policy";
     const auto policy = body.empty() ? session.get(path)
                                      : session.call("PATCH", plan_ ? path + "?dry_run=true" : path,
@@ -85,11 +99,29 @@ class ClusterBackupPolicy final : public Command {
     } else if (!session.names_only()) {
       show(session, *policy);
       if (plan_) session.next("nothing was done; run it again without --plan to proceed");
+      if (!plan_ && !to_.empty() && !text(*policy, "to").empty())
+        session.next("clusterctl cluster backups copy waits for a copy and shows the outcome");
     }
     return kExitOk;
   }
 
  private:
+  Status add_copies(Session& session, Json& body) const {
+    const auto s3 = s3_.read(session);
+    if (!s3) return fail(s3.error());
+    for (const auto& [key, value] : {std::pair{"to", to_},
+                                     {"keep_copies", keep_copies_},
+                                     {"region", s3->region},
+                                     {"access_key", s3->access_key},
+                                     {"secret_key", s3->secret_key},
+                                     {"ca", s3->ca}}) {
+      if (!value.empty()) body[key] = value;
+    }
+    if (controller_ || no_controller_) body["controller"] = controller_;
+    if (same_disk_) body["allow_same_disk"] = true;
+    return {};
+  }
+
   static void show(Session& session, const Json& policy) {
     const auto row = [&](std::string_view name, const std::string& value) {
       if (!value.empty()) session.line(fmt::format("{:<12}{}", name, value));
@@ -106,10 +138,25 @@ class ClusterBackupPolicy final : public Command {
     row("Keep:", number(field(policy, "keep")) == 0 ? "all" : text(policy, "keep"));
     row("Encryption:", text(policy, "encryption"));
     for (const std::string& key : texts(field(policy, "recipients"))) row("Recipient:", key);
+    row("Controller:", field(policy, "controller") == true ? "backed up too" : "not backed up");
+    const Json& copy = field(policy, "copy");
+    const std::string to = text(policy, "to");
+    row("Copy to:", to.empty() ? "nowhere" : to + "/" + text(copy, "folder"));
+    if (!to.empty()) {
+      const bool keeps_all = number(field(policy, "keep_copies")) == 0;
+      const Json& last = field(copy, "time");
+      row("Access key:", text(policy, "access_key"));
+      row("Region:", text(policy, "region"));
+      row("Copies:", keeps_all ? "all" : text(policy, "keep_copies"));
+      row("Last copy:", last.is_null() ? "none yet" : short_time(last) + " UTC");
+    }
     row("Trouble:", text(policy, "trouble"));
+    row("Trouble:", text(copy, "trouble"));
   }
 
-  std::string every_, at_, keep_;
+  std::string every_, at_, keep_, to_, keep_copies_;
+  S3Options s3_;
+  bool controller_ = false, no_controller_ = false, same_disk_ = false;
   std::vector<std::string> recipients_;
   bool outage_ = false, no_outage_ = false, no_recipients_ = false, plan_ = false;
 };

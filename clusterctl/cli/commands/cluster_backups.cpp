@@ -1,4 +1,5 @@
-// This command lists, checks, fetches, expires and removes the backups of the cluster's data.
+// This command lists, checks, fetches, copies, expires and removes the backups of the cluster's
+// data.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -51,25 +52,32 @@ Table backup_table(const Json& backups, Time now) {
 
 class ClusterBackups final : public Command {
  public:
-  ClusterBackups() : Command("backups", "List, check, fetch and expire the cluster's backups") {
+  ClusterBackups() : Command("backups", "List, check, fetch, copy and expire backups") {
     details =
         "An ID may be a prefix, or latest. check and fetch take the latest backup by default.\n\n"
         "check compares the archive with its digests, and exits with 65 if it is damaged. It\n"
         "also opens an encrypted one if the key is given or stored. expire keeps the newest good\n"
         "backup of each service, recent saves of a recovery, and archives that you have copied\n"
         "into the controller's folder. An archive holds all secrets of the cluster.\n\n"
+        "fetch controller takes the controller's newest backup, and into a folder also the\n"
+        "cluster's backups that belong to it. copy makes that backup anew, copies both to the\n"
+        "policy's destination, and waits. retrieve gets a backup back from there.\n\n"
         "Examples:\n"
         "  clusterctl cluster backups\n"
         "  clusterctl cluster backups check latest --identity key.txt\n"
         "  clusterctl cluster backups fetch latest --to /mnt/offsite\n"
+        "  clusterctl cluster backups fetch controller --to /srv/backups\n"
         "  clusterctl cluster backups expire --keep 3";
   }
 
   void options(Options& o) override {
-    o.argument("ACTION", action_, "ls (the default), check, fetch, expire or rm", false).choices = {
-        "ls", "check", "fetch", "expire", "rm"};
-    o.arguments("IDS", ids_, "for check, fetch and rm: the backups");
-    o.value("--to", "PATH", to_, "for fetch: a new file, or a folder; default: the current folder");
+    o.argument("ACTION", action_, "ls (the default), check, fetch, copy, retrieve, expire or rm",
+               false)
+        .choices = {"ls", "check", "fetch", "copy", "retrieve", "expire", "rm"};
+    o.arguments("IDS", ids_, "for check, fetch, retrieve and rm: the backups");
+    o.value(
+        "--to", "PATH", to_,
+        "for fetch: a new file, a folder, or - for standard output; default: the current folder");
     o.value("--identity", "FILE", identity_, "for check: the key file of age");
     o.value("--passphrase-file", "FILE", passphrase_, "for check: a file with the passphrase");
     o.number("--keep", "N", keep_, "for expire: how many backups stay; default: as in the policy");
@@ -82,7 +90,11 @@ class ClusterBackups final : public Command {
     if (auto ok = check_options(); !ok) return fail(ok.error());
     if (action_ == "ls") return list(session);
     if (action_ == "expire") return expire(session);
+    if (action_ == "copy") return copy_backups_now(session);
     if (ids_.empty() && action_ == "rm") return usage("name the backups to remove");
+    if (ids_.empty() && action_ == "retrieve") return usage("name the backups to retrieve");
+    if (auto ok = to_ == "-" ? check_archive_output(session) : Status(); !ok)
+      return fail(ok.error());
     if (ids_.empty()) ids_ = {"latest"};
     const auto backups =
         look_up_all(ids_, [&](const std::string& ref) { return session.get(backup_route(ref)); });
@@ -90,7 +102,9 @@ class ClusterBackups final : public Command {
     if (action_ == "rm") return remove(session, *backups);
     BulkResult results(session);
     for (const Json& backup : *backups) {
-      const Status done = action_ == "check" ? check(session, backup) : fetch(session, backup);
+      const Status done = action_ == "check"   ? check(session, backup)
+                          : action_ == "fetch" ? fetch(session, backup)
+                                               : retrieve(session, backup);
       done ? results.did(text(backup, "id")) : results.refused(done.error());
     }
     return results.end();
@@ -113,8 +127,11 @@ class ClusterBackups final : public Command {
       if (use.given && action_ != use.action)
         return usage(fmt::format("{} belongs to {}", use.option, use.action));
     }
-    if (!ids_.empty() && (action_ == "ls" || action_ == "expire"))
+    if (!ids_.empty() && (action_ == "ls" || action_ == "expire" || action_ == "copy"))
       return usage(action_ + " takes no ids");
+    if (action_ != "fetch" && contains(ids_, "controller"))
+      return usage("only fetch takes the controller's backup; clusterctl restore --trial tests it");
+    if (to_ == "-" && ids_.size() > 1) return usage("standard output takes one backup");
     return {};
   }
 
@@ -178,15 +195,29 @@ class ClusterBackups final : public Command {
   }
 
   Status fetch(Session& session, const Json& backup) const {
-    const auto file = fetch_backup_archive(session, backup, to_);
-    if (!file) return fail(file.error());
+    const auto files =
+        backup.contains("cluster_backups")
+            ? fetch_backup_set(session, backup, to_)
+            : fetch_backup_archive(session, backup, to_).map([&](const std::string& path) {
+                return Json::array({{{"id", text(backup, "id")}, {"path", path}}});
+              });
+    if (!files) return fail(files.error());
     if (session.structured()) {
-      session.data({{"id", text(backup, "id")}, {"path", *file}});
-    } else {
-      session.line(clean(*file));
+      session.data(backup.contains("cluster_backups") ? *files : files->front());
+    } else if (to_ != "-") {
+      for (const Json& file : *files) session.line(text(file, "path"));
     }
     if (field(backup, "encrypted") != true)
       session.note("the file is not encrypted, and it holds all secrets of the cluster");
+    return {};
+  }
+
+  static Status retrieve(Session& session, const Json& backup) {
+    const std::string id = text(backup, "id");
+    const auto answer = session.call("POST", backup_route(id) + "/retrieve", Json::object());
+    if (!answer) return fail(answer.error());
+    if (session.structured()) session.data(*answer);
+    if (!session.structured() && !session.quiet) session.line(id + " is on the controller again");
     return {};
   }
 

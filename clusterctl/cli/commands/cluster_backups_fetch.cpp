@@ -6,6 +6,7 @@
 #include <cerrno>
 #include <cstdio>
 
+#include "backup/cluster_archive.h"
 #include "backup/new_paths.h"
 #include "base/digest.h"
 #include "cli/commands/backup_commands.h"
@@ -20,18 +21,17 @@ tl::unexpected<Error> archive_exists(const fs::path& file) {
               "name a new file with --to");
 }
 
-Status download_archive(Session& session, const Json& backup, const fs::path& file) {
-  const Fd out(::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
-  if (!out.valid()) return fail(errno_error("create", file));
+Status stream_archive(Session& session, const Json& backup, int out) {
+  const std::string ref = backup.contains("cluster_backups") ? "controller" : text(backup, "id");
   client::Request request;
-  request.path = "/v1/backups/" + client::escape(text(backup, "id")) + "/archive";
+  request.path = "/v1/backups/" + client::escape(ref) + "/archive";
   Sha256Stream digest;
   int64_t bytes = 0;
   Status written;
   const auto receive = [&](std::string_view piece) {
     digest.add(piece);
     bytes += std::ssize(piece);
-    written = write_all(out.get(), piece);
+    written = write_all(out, piece);
     return written.has_value();
   };
   session.terminal.watch_termination(true);
@@ -48,6 +48,13 @@ Status download_archive(Session& session, const Json& backup, const fs::path& fi
                 fmt::format("what arrived differs from backup {}", text(backup, "id")),
                 "clusterctl cluster backups check tells whether it is damaged on the controller");
   }
+  return {};
+}
+
+Status download_archive(Session& session, const Json& backup, const fs::path& file) {
+  const Fd out(::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  if (!out.valid()) return fail(errno_error("create", file));
+  if (auto ok = stream_archive(session, backup, out.get()); !ok) return ok;
   if (::fsync(out.get()) != 0) return fail(errno_error("write", file));
   return {};
 }
@@ -61,10 +68,26 @@ Status rename_to_new_file(const fs::path& from, const fs::path& to) {
   return fail(errno_error("write", to));
 }
 
+// Returns the path of the file in the folder `target`, which may have been fetched before.
+Result<std::string> fetch_unless_there(Session& session, const Json& backup,
+                                       const std::string& target) {
+  const fs::path file = fs::path(target) / fs::path(text(backup, "file")).filename();
+  if (backup::sha256_of_file(file) == text(backup, "sha256")) return file.string();
+  return fetch_backup_archive(session, backup, target);
+}
+
 }  // namespace
+
+Status check_archive_output(const Session& session) {
+  if (::isatty(STDOUT_FILENO) == 0 && !session.structured()) return {};
+  return fail(Code::kInvalid, "usage", "an archive cannot go to a terminal, or be JSON or YAML",
+              "redirect standard output, and leave out -o");
+}
 
 Result<std::string> fetch_backup_archive(Session& session, const Json& backup,
                                          const std::string& target) {
+  if (target == "-")
+    return stream_archive(session, backup, STDOUT_FILENO).map([&] { return target; });
   std::error_code ec;
   fs::path file = target;
   if (!file.has_filename() || fs::is_directory(file, ec))
@@ -78,6 +101,26 @@ Result<std::string> fetch_backup_archive(Session& session, const Json& backup,
   if (done) done = rename_to_new_file(*scratch / "archive", whole);
   if (!done) return fail(done.error());
   return file.string();
+}
+
+Result<Json> fetch_backup_set(Session& session, const Json& backup, const std::string& target) {
+  std::error_code ec;
+  const bool to_folder = target != "-" && (target.empty() || fs::is_directory(target, ec));
+  std::vector<Json> wanted;
+  for (const std::string& id : texts(to_folder ? field(backup, "cluster_backups") : Json())) {
+    auto one = session.get("/v1/backups/" + client::escape(id));
+    if (!one) return one;
+    wanted.push_back(std::move(*one));
+  }
+  wanted.push_back(backup);  // It comes last, so that a folder never shows it without the others.
+  Json out = Json::array();
+  for (const Json& one : wanted) {
+    const auto file = to_folder ? fetch_unless_there(session, one, target)
+                                : fetch_backup_archive(session, one, target);
+    if (!file) return fail(file.error());
+    out.push_back({{"id", text(one, "id")}, {"path", *file}});
+  }
+  return out;
 }
 
 }  // namespace clusterctl::cli

@@ -5,6 +5,7 @@
 #include "base/files.h"
 #include "base/name_lists.h"
 #include "base/strings.h"
+#include "cli/commands/backup_commands.h"
 #include "cli/commands/job_command.h"
 #include "cli/commands/job_output.h"
 #include "cli/commands/job_request.h"
@@ -58,7 +59,8 @@ class ClusterRecover final : public JobCommand {
         "--from saves the survivor's data, makes it the only member of swarm and etcd, and\n"
         "removes the managers that do not answer. Services, secrets, etcd's keys and the\n"
         "workers' containers stay. It is refused while the majority answers.\n\n"
-        "--from-backup rebuilds the cluster on the named machines if no manager is left.\n\n"
+        "--from-backup rebuilds the cluster on the named machines if no manager is left. If\n"
+        "the controller has lost that backup, it fetches the copy from its destination.\n\n"
         "Both ask for confirmation unless you pass --yes. Wipe the dead managers before you\n"
         "switch them on again, because together they are still the old majority.\n\n"
         "Examples:\n"
@@ -86,6 +88,10 @@ class ClusterRecover final : public JobCommand {
   Result<int> run(Session& session) override {
     if (auto ok = check(); !ok) return fail(ok.error());
     if (auto ok = read_keys(session); !ok) return fail(ok.error());
+    if (given("from_backup")) {
+      if (auto ok = retrieve_if_lost(session, given_value("from_backup")); !ok)
+        return fail(ok.error());
+    }
     return given("from") || given("from_backup") ? JobCommand::run(session) : advise(session);
   }
 

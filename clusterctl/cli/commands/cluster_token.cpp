@@ -38,6 +38,7 @@ class ClusterToken final : public Command {
         "  auditor   reads everything, also the audit, but fetches no backup\n"
         "  operator  drains, maintains, reboots, patches and repairs; reads logs\n"
         "  enroller  adds, discovers and accepts machines; makes join tokens\n"
+        "  backup    lists backups and fetches the encrypted ones, and nothing else\n"
         "  admin     may do everything but manage tokens and controllers\n\n"
         "--selector and --host-group limit what the token changes to those workers.\n\n"
         "A token is shown only once, when it is created; the daemon stores just a digest.\n\n"

@@ -57,8 +57,8 @@ class Events final : public Command {
         "job.paused, job.resumed, job.ended, globals.updated, cluster.updated, token.created,\n"
         "token.revoked, daemon.started, node.health, health.changed, health.raised,\n"
         "health.cleared, health.muted, health.unmuted, backup.made, backup.failed,\n"
-        "backup.skipped, backup.damaged, backup.removed, bmc.added, bmc.changed, bmc.removed,\n"
-        "bmc.scanned, node.power.";
+        "backup.skipped, backup.copied, backup.damaged, backup.removed, bmc.added, bmc.changed,\n"
+        "bmc.removed, bmc.scanned, node.power.";
   }
   void options(Options& o) override {
     o.flag("-f,--follow", follow_, "print new events as they happen");

@@ -11,6 +11,7 @@
 #include "backup/cluster_archive.h"
 #include "base/log.h"
 #include "base/names.h"
+#include "base/strings.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -99,7 +100,7 @@ void add_copied_backups(Edit& edit, const fleet::Backups& known) {
         !stat_backup(edit.core(), backup))
       continue;
     const bool taken = known.all.contains(backup.id) || edit.change.backups.contains(backup.id);
-    if (taken || backup.id == "latest" || backup.id == "policy" || backup.id == "expire")
+    if (taken || contains({"latest", "policy", "expire", "controller"}, backup.id))
       backup.id = file;
     if (known.all.contains(backup.id)) continue;
     describe_copied(edit.core(), backup);

@@ -120,25 +120,4 @@ Result<std::vector<std::string>> expire_backups(Core& core, std::optional<int> k
   return out;
 }
 
-Result<fleet::BackupPolicy> change_backup_policy(Core& core, const Json& patch, bool dry_run,
-                                                 const Caller& caller) {
-  Edit edit(core, caller);
-  const fleet::BackupPolicy before = fleet::backups_of(*edit.fleet()).policy;
-  auto policy = fleet::patch_backup_policy(before, patch, edit.now());
-  if (!policy) return fail(policy.error());
-  for (size_t i = 0; i < policy->recipients.size(); ++i) {
-    // The text is not repeated, since it may be a private key that was given by mistake.
-    if (!backup::check_age_recipient(policy->recipients[i])) {
-      return fail(Code::kInvalid, "bad_value",
-                  fmt::format("recipient {} is not a public key of age", i + 1),
-                  "`age-keygen -y FILE` prints the public key, which begins with age1");
-    }
-  }
-  if (dry_run || *policy == before) return policy;
-  edit.change.backup_policy = *policy;
-  edit.change.add_event("cluster.updated", "", "", "the policy for backups has changed");
-  if (auto done = edit.commit(); !done) return fail(done.error());
-  return policy;
-}
-
 }  // namespace clusterctl::controller

@@ -1,4 +1,4 @@
-// These functions answer clients that check, expire or remove backups, or change their policy.
+// These functions answer clients that check, expire or remove backups.
 // Each opens its own Edit. Any thread may call them.
 #pragma once
 
@@ -26,9 +26,5 @@ Status remove_backup(Core& core, const std::string& ref, const Caller& caller);
 // Returns the ids of the removed backups. Without `keep`, the policy's number holds.
 Result<std::vector<std::string>> expire_backups(Core& core, std::optional<int> keep, bool dry_run,
                                                 const Caller& caller);
-
-// Returns the policy after the change.
-Result<fleet::BackupPolicy> change_backup_policy(Core& core, const Json& patch, bool dry_run,
-                                                 const Caller& caller);
 
 }  // namespace clusterctl::controller

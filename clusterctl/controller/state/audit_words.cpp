@@ -64,6 +64,9 @@ constexpr std::pair<std::string_view, std::string_view> kActs[] = {
     {"POST /v1/sealing-key/rotate", "rotate-sealing-key"},
     {"PATCH /v1/backups/policy", "backup-policy"},
     {"POST /v1/backups/expire", "backup-expire"},
+    {"POST /v1/backups/copy", "backup-copy"},
+    {"POST /v1/backups/{b}/retrieve", "backup-retrieve"},
+    {"GET /v1/backups/controller/archive", "backup-fetch"},
     {"DELETE /v1/backups/{b}", "backup-remove"},
     {"POST /v1/backups/{b}/check", "backup-check"},
     {"GET /v1/backups/{b}/archive", "backup-fetch"},
@@ -127,6 +130,12 @@ Json settings_of(const fleet::Bmc& bmc) {
   return out;
 }
 
+Json settings_of(const fleet::BackupPolicy& policy) {
+  Json out = fleet::backup_policy_record(policy);
+  out.erase("copy");
+  return out;
+}
+
 void add_differences_of_bmcs(const fleet::Snapshot& fleet, const Change& change,
                              std::vector<std::string>& parts) {
   for (const auto& [name, bmc] : change.bmcs) {
@@ -144,8 +153,10 @@ void add_differences_of_records(const fleet::Snapshot& fleet, const Change& chan
   if (change.cluster)
     add_differences("", settings_of(fleet.cluster), settings_of(*change.cluster), parts);
   if (change.backup_policy) {
-    add_differences("", fleet::backup_policy_record(fleet::backups_of(fleet).policy),
-                    fleet::backup_policy_record(*change.backup_policy), parts);
+    add_differences("", settings_of(fleet::backups_of(fleet).policy),
+                    settings_of(*change.backup_policy), parts);
+    if (change.secrets.contains(fleet::kDestinationSecret))
+      parts.emplace_back("secret key changed");
   }
   for (const auto& [id, node] : change.nodes) {
     if (parts.size() >= kToldParts) break;

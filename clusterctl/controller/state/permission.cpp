@@ -234,7 +234,27 @@ Status Permission::check_edit(const fleet::Node* before, const fleet::Node& afte
   return ok;
 }
 
+Status check_controller_backup(const Caller& caller, const fleet::Snapshot& fleet,
+                               const fleet::BackupPolicy& policy, const Json& globals) {
+  if (caller.trace().token.empty() || !policy.controller) return {};
+  const fleet::BackupPolicy& before = fleet::backups_of(fleet).policy;
+  const auto passphrase = [](const Json& vars) {
+    return vars.contains(fleet::kBackupPassphrase) ? vars[fleet::kBackupPassphrase] : Json();
+  };
+  if (before.controller && before.recipients == policy.recipients &&
+      passphrase(fleet.globals) == passphrase(globals))
+    return {};
+  return fail(Code::kForbidden, "not_by_token",
+              "a named token cannot start backups of the controller or change their key",
+              "use the Unix socket, or the token of the daemon's token file");
+}
+
 Status Permission::check_change(const Change& change) const {
+  Status keys = check_controller_backup(
+      caller_, fleet_,
+      change.backup_policy ? *change.backup_policy : fleet::backups_of(fleet_).policy,
+      change.globals ? *change.globals : fleet_.globals);
+  if (!keys) return keys;
   if (!caller_.grant().is_limited()) return {};
   const std::pair<bool, Right> whole[] = {
       {change.globals.has_value(), Right::kSetVariables},

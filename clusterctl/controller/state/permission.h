@@ -1,6 +1,6 @@
 // Decides what a caller with a role or a scope may do, where that depends on the request.
 // Every commit passes check_change(), so a new route cannot forget it. Work that begins without a
-// commit, such as a survey, asks first. Callers that are not limited pass all checks at once.
+// commit, such as a survey, asks first. Callers that are not limited pass almost all checks.
 // Pure; any thread.
 #pragma once
 
@@ -21,6 +21,11 @@ namespace clusterctl::controller {
 access::Right right_for(const plan::Kind& kind);
 // Returns false if such a job always reaches beyond the workers of a scope.
 bool names_workers(const plan::Kind& kind);
+
+// The controller's backup holds the daemon's own token. So a named token must not start such
+// backups or choose their key. `policy` and `globals` are those after a change.
+Status check_controller_backup(const Caller& caller, const fleet::Snapshot& fleet,
+                               const fleet::BackupPolicy& policy, const Json& globals);
 
 class Permission {
  public:

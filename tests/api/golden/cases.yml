@@ -185,13 +185,15 @@ cluster backup:
   show: ["cluster backup --plan"]
   refuse: ["cluster backup w1", "cluster backup --service ucarp"]
 cluster backups:
-  refuse: ["cluster backups x", "cluster backups rm", "cluster backups check", "cluster backups expire", "cluster backups ls --keep 1"]
+  refuse: ["cluster backups x", "cluster backups rm", "cluster backups check", "cluster backups expire", "cluster backups ls --keep 1",
+           "cluster backups copy", "cluster backups retrieve", "cluster backups fetch controller"]
   complete: ["cluster backups "]
 cluster backup-policy:
   complete: ["cluster backup-policy --no-"]
   show: ["cluster backup-policy"]
   json: ["cluster backup-policy"]
-  refuse: ["cluster backup-policy --every soon", "cluster backup-policy --every 6h --at 02:30", "cluster backup-policy --recipient x"]
+  refuse: ["cluster backup-policy --every soon", "cluster backup-policy --every 6h --at 02:30", "cluster backup-policy --recipient x",
+           "cluster backup-policy --to s3://bucket", "cluster backup-policy --to /mnt/backups"]
 cluster adopt:
   show: ["cluster adopt m1 --plan"]
   refuse: ["cluster adopt", "cluster adopt m1", "cluster adopt w1 --plan", "cluster adopt 192.0.2.1-3 --plan"]

@@ -160,6 +160,7 @@ TEST_F(RightsTest, AReadOnlyTokenGetsOnlyReadingSigningInAndDryRuns) {
     if (route.method == "GET") expected.insert("GET " + route.pattern);
   }
   expected.erase("GET /v1/backups/{b}/archive");  // It holds the secrets of the cluster.
+  expected.erase("GET /v1/backups/controller/archive");
   expected.erase("GET /v1/audit");  // Such a token keeps the rights that it was made with.
   expected.erase("GET /v1/audit/verify");
   for (const std::string& route : kRoutesOfStandbys) expected.erase(route);
@@ -211,8 +212,9 @@ TEST_F(RightsTest, TheManualListsEachRight) {
   std::string table;
   for (const access::RightRule& rule : access::kRights) {
     if (rule.standbys) continue;
-    const std::string roles =
-        rule.roles == access::kEveryRole ? "all" : join(rule.roles.words(), ", ");
+    const std::string roles = rule.roles == access::kEveryRole ? "all"
+                              : rule.roles == access::kReaders ? "all but backup"
+                                                               : join(rule.roles.words(), ", ");
     table += fmt::format("| `{}` | {} | {} | {} |\n", rule.name, rule.allows, roles,
                          rule.scoped == access::Scoped::kYes ? "yes" : "no");
   }

@@ -24,6 +24,7 @@ const GRAVITY = /** @type {Mark[]} */ (Object.keys(MARKS));
  * @type {Record<string, Mark>}
  */
 const CODES = {
+  BackupNotCopied: "warning",
   BackupTooOld: "warning",
   CONTROLLER_ISOLATED: "warning",
   CertificateEnds: "ask",

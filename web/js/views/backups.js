@@ -11,14 +11,41 @@ const STATE_MARKS = { ok: "well", unchecked: "unknown" };
 
 /** @param {Backup} one */
 function backupRow({ id, time: when, cause, services, bytes, encrypted, state: now, problem }) {
+  const away = state.view.policy?.copy.backups.includes(id);
   return [
     [sign(STATE_MARKS[now] ?? "fault"), time(when), h("small", id)],
     [Object.keys(services).join(", "), h("small", problem)],
-    dotted(now, cause, `${number(Math.ceil(bytes / 1000))} kB`, encrypted && "encrypted"),
+    dotted(
+      now,
+      cause,
+      `${number(Math.ceil(bytes / 1000))} kB`,
+      encrypted && "encrypted",
+      away && "copied",
+    ),
     h(
       "div.acts",
       ["backup-check", "backup-fetch", "backup-rm"].map(kind => actionLink(kind, { backup: id })),
+      away && now !== "ok" && actionLink("backup-retrieve", { backup: id }),
       actionLink("restore", { from_backup: id }),
+    ),
+  ];
+}
+
+/** @param {BackupPolicy} policy */
+function copies({ controller, to, copy }) {
+  if (!controller) return h("p.none", "The controller is not backed up, and nothing is copied.");
+  return [
+    h(
+      "p.none",
+      `The controller is backed up too. Copies go ${to ? `to ${to}` : "nowhere"}`,
+      to && (copy.time ? ["; the last is from ", time(copy.time)] : "; none has arrived"),
+      ".",
+    ),
+    copy.trouble && failure(copy.trouble, ""),
+    h(
+      "p.acts",
+      actionLink("backup-copy"),
+      actionLink("backup-fetch", { backup: "controller" }, "Download the controller's backup"),
     ),
   ];
 }
@@ -48,6 +75,7 @@ export function backupsView() {
       [actionLink("backup"), actionLink("backup-policy"), actionLink("recover")],
       h("p", "Volumes are not included."),
       schedule(policy),
+      copies(policy),
       backups.length > 0 && table("backups", heads, backups.map(backupRow)),
     ),
     section("Rotate a key", null, h("p.acts", keys)),

@@ -51,8 +51,16 @@ export const CLUSTER_ACTIONS = {
     title: "Set the schedule of backups",
     command: "cluster backup-policy",
     method: methods.backupPolicy,
-    fields: ["every", "at", "keep", "recipients", "allow_outage"],
+    fields: ["every", "at", "keep", "recipients", "to", "allow_outage"],
+    more: ["access_key", "secret_key", "region", "keep_copies", "allow_same_disk"],
   },
+  "backup-copy": {
+    label: "Copy now",
+    title: "Copy the backups",
+    command: "cluster backups copy",
+    method: methods.copyBackups,
+  },
+  "backup-retrieve": onBackup("Retrieve", "retrieve", methods.retrieveBackup),
   "backup-check": {
     ...onBackup("Check", "check", methods.checkBackup),
     more: ["identity", "passphrase"],

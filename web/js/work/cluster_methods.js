@@ -3,6 +3,9 @@ import { get, request, send } from "../daemon/requests.js";
 import { badInput } from "./fields.js";
 import { follow, job } from "./methods.js";
 
+/** The daemon first asks a destination, or for up to 90 s managers that may be dead. */
+const PATIENT_MS = 100000;
+
 /** @param {Values} values */
 const backupPath = ({ backup }) => `backups/${encodeURIComponent(backup)}`;
 
@@ -29,6 +32,10 @@ export const checkBackup = onBackup(
 
 export const removeBackup = onBackup("is deleted", path => send("DELETE", path));
 
+export const retrieveBackup = onBackup("is replaced by its copy", path =>
+  send("POST", `${path}/retrieve`),
+);
+
 // A plain link would not carry the token.
 export const fetchBackup = onBackup("is downloaded. It holds all secrets", async path => {
   const { file } = await get(path);
@@ -44,7 +51,16 @@ export const backupPolicy = {
   needsWriter: true,
   preview: async () => ({ note: "Empty fields stay as they are." }),
   async start(_, values) {
-    await send("PATCH", "backups/policy", values);
+    await send("PATCH", "backups/policy", values, "", PATIENT_MS);
+  },
+};
+
+/** @type {Method} */
+export const copyBackups = {
+  needsWriter: true,
+  preview: async () => ({ note: "The controller is backed up anew." }),
+  async start() {
+    await send("POST", "backups/copy");
   },
 };
 
@@ -75,13 +91,10 @@ export const adopt = {
   start: async (kind, values, form) => job.start?.(kind, { ...values, address: undefined }, form),
 };
 
-/** The daemon first asks the managers for up to 90 s, and the dead ones do not answer. */
-const RECOVERY_MS = 100000;
-
 /** @type {Method} */
 export const recover = {
   preview: (kind, values) =>
-    send("POST", "jobs", { ...values, kind, dry_run: true, look: true }, "", RECOVERY_MS),
+    send("POST", "jobs", { ...values, kind, dry_run: true, look: true }, "", PATIENT_MS),
   start: (kind, values, form) =>
-    send("POST", "jobs", { ...values, kind }, form.idempotencyKey, RECOVERY_MS),
+    send("POST", "jobs", { ...values, kind }, form.idempotencyKey, PATIENT_MS),
 };

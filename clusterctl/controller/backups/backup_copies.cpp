@@ -1,0 +1,141 @@
+#include "controller/backups/backup_copies.h"
+
+#include <fmt/format.h>
+
+#include <cstdio>
+
+#include "backup/cluster_archive.h"
+#include "backup/new_paths.h"
+#include "base/digest.h"
+#include "controller/backups/backup_folder.h"
+
+namespace clusterctl::controller {
+namespace {
+
+// A client waits for the answer.
+constexpr std::chrono::seconds kPatienceOfARequest{15};
+constexpr const char* kTestFile = "write-test";
+
+// The daemon removes what is left below the folder of work when it starts.
+Result<fs::path> scratch_for_copies(const Core& core, backup::NewPaths& paths) {
+  if (auto ok = make_dirs(backup_work_dir(core, ""), 0700); !ok) return fail(ok.error());
+  return paths.scratch(backup_work_dir(core, ""));
+}
+
+tl::unexpected<Error> local_files_failed(const Error& why) {
+  return fail(Code::kUnavailable, "backup_failed", why.message,
+              "check the disk of the state directory");
+}
+
+Status write_and_delete_test_file(backup::Destination& there, const fleet::BackupPolicy& policy,
+                                  const fs::path& file, const std::string& sha256) {
+  const std::string name = policy.to.folder + "/" + kTestFile;
+  if (auto ok = there.make_folder(policy.to.folder); !ok) return ok;
+  if (auto ok = there.put(name, file, sha256); !ok) return ok;
+  const auto listing = there.list(policy.to.folder);
+  Status removed = there.remove(name);
+  if (!listing) return fail(listing.error());
+  if (!listing->files.contains(kTestFile)) {
+    return backup::destination_failed(
+        fmt::format("{} does not list a file that was just written", policy.to.url),
+        "name the bucket in the URL's path, and not in its host");
+  }
+  if (removed || policy.keep_copies.value_or(policy.keep) == 0) return {};
+  removed.error().hint += "; with --keep-copies all, nothing needs to be deleted";
+  return removed;
+}
+
+Status download_backup(const Core& core, const State& state, const fleet::Backup& wanted) {
+  const fleet::BackupDestination& to = fleet::backups_of(*state.fleet).policy.to;
+  const auto there =
+      backup::open_destination(destination_settings(core, to, destination_secret(state)));
+  if (!there) return fail(there.error());
+  if (auto ok = check_backup_space(core, wanted.bytes); !ok) return ok;
+  backup::NewPaths paths;
+  const auto scratch = scratch_for_copies(core, paths);
+  if (!scratch) return local_files_failed(scratch.error());
+  const fs::path file = *scratch / wanted.file;
+  if (auto ok = (*there)->get(to.folder + "/" + wanted.file, file); !ok) return ok;
+  if (backup::sha256_of_file(file) != wanted.sha256) {
+    return fail(Code::kConflict, "backup_damaged",
+                fmt::format("the copy of backup {} at {} is damaged", wanted.id, to.url),
+                "use another backup");
+  }
+  if (::rename(file.c_str(), backup_path(core, wanted).c_str()) == 0) return {};
+  return local_files_failed(errno_error("write", backup_path(core, wanted)));
+}
+
+}  // namespace
+
+std::string destination_secret(const State& state) {
+  const auto secret = state.secrets.find(fleet::kDestinationSecret);
+  return secret == state.secrets.end() ? "" : plain_text(secret->second);
+}
+
+backup::DestinationSettings destination_settings(const Core& core,
+                                                 const fleet::BackupDestination& to,
+                                                 const std::string& secret) {
+  backup::DestinationSettings out{to.url, to.region, to.access_key, secret, to.ca};
+  if (!to.allow_same_disk) out.own_disks = {"/", core.settings().backups_dir.parent_path()};
+  out.patience = kPatienceOfARequest;
+  return out;
+}
+
+tl::unexpected<Error> no_key_for_copies() {
+  return fail(Code::kConflict, "backup_key_missing",
+              "copies and the controller's backup are always encrypted, and there is no key",
+              "give `cluster backup-policy` a --recipient, or set the variable backup_passphrase");
+}
+
+Status try_destination(const Core& core, const fleet::BackupPolicy& policy,
+                       const std::string& secret) {
+  const auto there = backup::open_destination(destination_settings(core, policy.to, secret));
+  if (!there) return fail(there.error());
+  const std::string text = "clusterctl wrote this file to test the destination of its backups.\n";
+  backup::NewPaths paths;
+  const auto scratch = scratch_for_copies(core, paths);
+  const Status made =
+      scratch ? create_file(*scratch / kTestFile, text, 0600) : fail(scratch.error());
+  if (!made) return local_files_failed(made.error());
+  return write_and_delete_test_file(**there, policy, *scratch / kTestFile, sha256_hex(text));
+}
+
+fs::path controller_backup_path(const Core& core, const std::string& id) {
+  return core.settings().backups_dir / "controller" / (id + std::string(backup::kControllerEnding));
+}
+
+Status ask_for_copy(Core& core, const Caller& caller) {
+  Edit edit(core, caller);
+  fleet::BackupPolicy policy = fleet::backups_of(*edit.fleet()).policy;
+  if (!policy.controller) {
+    return fail(Code::kConflict, "no_destination", "the policy for backups has no destination",
+                "set one with `clusterctl cluster backup-policy --to PLACE`");
+  }
+  ++policy.copy.asked;
+  edit.change.backup_policy = std::move(policy);
+  return edit.commit();
+}
+
+Result<fleet::Backup> retrieve_backup(Core& core, const std::string& ref, const Caller& caller) {
+  if (core.settings().trial) return fail(Edit(core, caller).commit().error());  // It is refused.
+  const auto snapshot = scan_backups(core);
+  const auto found = fleet::find_backup(fleet::backups_of(*snapshot), ref);
+  if (!found) return fail(found.error());
+  fleet::Backup wanted = **found;
+  if (fleet::backups_of(*snapshot).policy.to.url.empty() || wanted.copied || !wanted.encrypted) {
+    return fail(Code::kConflict, "no_destination",
+                fmt::format("no destination has a copy of backup {}", wanted.id),
+                fmt::format("copy {} into the folder that `clusterctl cluster backups` names",
+                            wanted.file));
+  }
+  if (auto ok = download_backup(core, *core.state(), wanted); !ok) return fail(ok.error());
+  Edit edit(core, caller);
+  stat_backup(core, wanted);
+  wanted.state = fleet::BackupState::kOk;
+  wanted.problem.clear();
+  edit.change.backups[wanted.id] = wanted;
+  if (auto ok = edit.commit(); !ok) return fail(ok.error());
+  return wanted;
+}
+
+}  // namespace clusterctl::controller

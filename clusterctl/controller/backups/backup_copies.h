@@ -1,0 +1,35 @@
+// These functions answer clients that ask about the destination of backups or work on it.
+// Some of them contact it, so the caller must not hold an Edit. Any thread.
+#pragma once
+
+#include <string>
+
+#include "backup/destination.h"
+#include "controller/state/caller.h"
+#include "controller/state/core.h"
+#include "fleet/backups.h"
+
+namespace clusterctl::controller {
+
+// Returns the stored secret key of the destination, or "".
+std::string destination_secret(const State& state);
+backup::DestinationSettings destination_settings(const Core& core,
+                                                 const fleet::BackupDestination& to,
+                                                 const std::string& secret);
+
+tl::unexpected<Error> no_key_for_copies();
+
+// Makes the cluster's folder there, and writes, lists and deletes a small file in it.
+Status try_destination(const Core& core, const fleet::BackupPolicy& policy,
+                       const std::string& secret);
+
+// Returns where the controller's backup of this set lies on the controller.
+fs::path controller_backup_path(const Core& core, const std::string& id);
+
+// Asks for a new backup of the controller and for its copy. BackupKeeper does the work.
+Status ask_for_copy(Core& core, const Caller& caller);
+
+// Replaces the file of a backup with its copy from the destination.
+Result<fleet::Backup> retrieve_backup(Core& core, const std::string& ref, const Caller& caller);
+
+}  // namespace clusterctl::controller

@@ -1,0 +1,119 @@
+#include "controller/backups/policy_change.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+
+#include "backup/age.h"
+#include "controller/backups/backup_copies.h"
+#include "controller/state/permission.h"
+#include "fleet/backup_policy.h"
+#include "fleet/backup_sets.h"
+
+namespace clusterctl::controller {
+namespace {
+
+struct WantedPolicy {
+  fleet::BackupPolicy policy;
+  std::string secret;
+};
+
+bool sets_destination(const Json& patch) {
+  constexpr std::array kKeys{"to", "region", "access_key", "secret_key", "ca", "allow_same_disk"};
+  return std::ranges::any_of(kKeys, [&](const char* key) { return patch.contains(key); });
+}
+
+Status check_recipients(const std::vector<std::string>& recipients) {
+  for (size_t i = 0; i < recipients.size(); ++i) {
+    // The text is not repeated, since it may be a private key that was given by mistake.
+    if (backup::check_age_recipient(recipients[i])) continue;
+    return fail(Code::kInvalid, "bad_value",
+                fmt::format("recipient {} is not a public key of age", i + 1),
+                "`age-keygen -y FILE` prints the public key, which begins with age1");
+  }
+  return {};
+}
+
+// The stored secret serves only the URL and the access key for which it was given.
+Result<std::string> secret_after(const State& state, const fleet::BackupDestination& to,
+                                 const Json& patch) {
+  const fleet::BackupDestination& before = fleet::backups_of(*state.fleet).policy.to;
+  const bool stays = to.url == before.url && to.access_key == before.access_key;
+  auto secret = get_string(patch, "secret_key", stays ? destination_secret(state) : "");
+  if (secret) return secret;
+  return fail(Code::kInvalid, "bad_destination", "\"secret_key\" must be a string", "quote it");
+}
+
+bool is_encrypted_schedule(const fleet::BackupPolicy& policy, const Json& globals) {
+  return policy.every && fleet::encrypts_backups(policy, globals);
+}
+
+// A change that may cure a failed copy, or that the copies must follow, asks for a new set.
+void restart_copies(const fleet::BackupPolicy& before, bool asks, Time now,
+                    fleet::BackupPolicy& after) {
+  if (after.to.url != before.to.url || after.controller != before.controller) {
+    after.copy = {};
+    after.copy.asked = after.copy.answered = before.copy.asked;
+    if (after.controller) after.copy.since = now;
+    asks = true;
+  }
+  if (after.controller && (asks || after.recipients != before.recipients ||
+                           after.keep != before.keep || after.keep_copies != before.keep_copies))
+    ++after.copy.asked;
+}
+
+Result<WantedPolicy> wanted_policy(const Core& core, const State& state, const Json& patch,
+                                   const Caller& caller) {
+  const fleet::Snapshot& fleet = *state.fleet;
+  const fleet::BackupPolicy& before = fleet::backups_of(fleet).policy;
+  const Time now = core.clock().now();
+  auto policy = fleet::patch_backup_policy(before, patch, now);
+  if (!policy) return fail(policy.error());
+  if (auto ok = check_recipients(policy->recipients); !ok) return fail(ok.error());
+  if (!patch.contains("controller") && caller.trace().token.empty() &&
+      is_encrypted_schedule(*policy, fleet.globals) &&
+      !is_encrypted_schedule(before, fleet.globals))
+    policy->controller = true;
+  auto secret = secret_after(state, policy->to, patch);
+  if (!secret) return fail(secret.error());
+  if (!policy->to.url.empty()) {
+    const auto valid = backup::open_destination(destination_settings(core, policy->to, *secret));
+    if (!valid) return fail(valid.error());
+    if (policy->to.folder.empty()) policy->to.folder = fleet.cluster.name + "-" + fleet.cluster.id;
+  }
+  if (policy->controller && !fleet::encrypts_backups(*policy, fleet.globals))
+    return no_key_for_copies();
+  if (auto ok = check_controller_backup(caller, fleet, *policy, fleet.globals); !ok)
+    return fail(ok.error());
+  restart_copies(before, sets_destination(patch) && !policy->to.url.empty(), now, *policy);
+  return WantedPolicy{std::move(*policy), std::move(*secret)};
+}
+
+}  // namespace
+
+Result<fleet::BackupPolicy> change_backup_policy(Core& core, const Json& patch, bool dry_run,
+                                                 const Caller& caller) {
+  auto wanted = wanted_policy(core, *core.state(), patch, caller);
+  if (!wanted) return fail(wanted.error());
+  if (dry_run) return wanted->policy;
+  if (sets_destination(patch) && !wanted->policy.to.url.empty() && !core.settings().trial) {
+    if (auto ok = try_destination(core, wanted->policy, wanted->secret); !ok)
+      return fail(ok.error());
+  }
+  Edit edit(core, caller);
+  const auto state = edit.state();
+  wanted = wanted_policy(core, *state, patch, caller);  // The schedule may have gone on meanwhile.
+  if (!wanted) return fail(wanted.error());
+  if (wanted->policy == fleet::backups_of(*state->fleet).policy) return wanted->policy;
+  edit.change.backup_policy = wanted->policy;
+  if (wanted->secret != destination_secret(*state)) {
+    auto& stored = edit.change.secrets[fleet::kDestinationSecret];
+    if (!wanted->secret.empty()) stored = Json(wanted->secret);
+  }
+  edit.change.add_event("cluster.updated", "", "", "the policy for backups has changed");
+  if (auto done = edit.commit(); !done) return fail(done.error());
+  return wanted->policy;
+}
+
+}  // namespace clusterctl::controller
