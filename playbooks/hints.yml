@@ -284,6 +284,12 @@ causes:
     hint: "{node} cannot reach the server in the message: check its address and port, the firewall and the proxy variables"
 
   # ---- engine and cluster -----------------------------------------------------------------------
+  - code: unknown_flag
+    text: ["docker.service *unknown flag: ", "docker.service *unknown shorthand flag: "]
+    hint: "remove the flag on {node}; systemctl cat docker shows the drop-ins and the files of variables that may set it"
+  - code: member_data_lost
+    text: ["raft log corrupted", "raft log of the only manager is lost", "write-ahead log in * is damaged"]
+    hint: "a member can join anew only while the others have the majority: clusterctl status shows whether to start them, recover or restore"
   - code: engine_too_old
     text:
       ["client version * is too new", "is too new. maximum supported api version", "requires api version", "client version * is too old",

@@ -72,7 +72,7 @@ def test_an_election_is_no_alarm(world, answering):
     ("worker", {"LocalNodeState": "inactive", "NodeID": ""}, "not in a swarm", "not_member"),
     ("worker", {"LocalNodeState": "error", "Error": "node was removed from swarm"}, "removed", "not_member"),
     ("worker", {"RemoteManagers": [{"NodeID": "stranger", "Addr": "127.0.0.9:2377"}]}, "another swarm", "not_member"),
-    ("manager", {"LocalNodeState": "locked", "NodeID": ""}, "clusterctl node unlock", None)])
+    ("manager", {"LocalNodeState": "locked", "NodeID": ""}, "clusterctl node unlock", "locked")])
 def test_a_node_that_lists_no_members_is_judged_by_its_own_word(world, role, swarm, message, cause):
     with_swarm(world, ControlAvailable=False, **swarm)
     fact = look(world, role=role)

@@ -15,6 +15,7 @@ from ansible.module_utils.clusterctl_notes import read_note
 from ansible.module_utils.clusterctl_problem import Problem, in_words
 from ansible.module_utils.docker_blockers import blocker_findings
 from ansible.module_utils.docker_disks import disk_findings
+from ansible.module_utils.docker_failures import CONTAINERD, engine_trouble, lacks_containerd
 from ansible.module_utils.docker_forwarding import Forwarding
 from ansible.module_utils.docker_in_effect import settings_findings
 from ansible.module_utils.docker_site_networks import network_findings, planned_findings
@@ -74,10 +75,12 @@ def verify(module: Any) -> Dict[str, Any]:
     try:
         info = engine.info(given["wait"])
     except EngineError as error:
-        return {"findings": disk_findings({"DockerRootDir": given["data_root"]}, given["min_free_mb"])
-                + [{"code": "stopped", "broken": True, "message": str(error)}]}
+        message, cause = engine_trouble(module) or (str(error), "stopped")
+        return {"findings": disk_findings({"DockerRootDir": given["data_root"]}, given["min_free_mb"]) + [{"code": cause, "broken": True, "message": message}]}
     networks = engine.get("/networks")
     found = disk_findings(info, given["min_free_mb"]) + Forwarding(module, settings).findings(networks)
+    if lacks_containerd(module):
+        found.append({"code": "stopped", "broken": True, "message": CONTAINERD + " is not running"})
     if not info.get("Driver"):
         found.append({"code": "storage_driver", "broken": True, "message": "the engine has no storage driver"})
     found += invalid_file_findings(module) if given["drifted"] else settings_findings(info, settings, given["data_root"])

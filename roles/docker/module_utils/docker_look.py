@@ -5,6 +5,7 @@ from typing import Any, Dict
 from ansible.module_utils.clusterctl_dockerd import DAEMON_JSON, configured_root
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.docker_disks import disk_findings
+from ansible.module_utils.docker_failures import CONTAINERD, engine_trouble, lacks_containerd
 from ansible.module_utils.docker_found import as_found, read_found
 from ansible.module_utils.look_engine import UNIT, answering_engine
 from ansible.module_utils.look_node import DISK_WARNINGS, Fact, Fault, Node, fact
@@ -32,6 +33,14 @@ def require_units(node: Node) -> None:
     for unit in units:
         node.require_running(unit["name"])
     node.require_units([unit["name"] for unit in units if unit["enabled"]])
+    if lacks_containerd(node):
+        raise Fault("%s is not running" % CONTAINERD, "stopped")
+
+
+def explained(node: Node, fault: Fault) -> Fault:
+    """Returns the reason why the engine is down in place of the mere fact, if there is one."""
+    trouble = engine_trouble(node) if fault.cause == "stopped" else None
+    return Fault(trouble[0], trouble[1], fault.patience) if trouble else fault
 
 
 def look(node: Node) -> Fact:
@@ -41,7 +50,7 @@ def look(node: Node) -> Fact:
         require_units(node)
         found = fact()
     except Fault as fault:
-        found = fault.fact()
+        found = explained(node, fault).fact()
     except EngineError as error:
         found = fact("the engine refuses to answer: %s" % error, "stopped")
     disks = disk_findings(info or {"DockerRootDir": configured_root()}, node.variables(DEFAULTS)["docker_min_free_mb"])

@@ -8,6 +8,7 @@ from typing import Any, Dict, List, Optional
 
 from ansible.module_utils import clusterctl_dockerd as dockerd
 from ansible.module_utils import clusterctl_dockerd_trial as dockerd_trial
+from ansible.module_utils import docker_obstacles as obstacles
 from ansible.module_utils import docker_settings as settings
 from ansible.module_utils.clusterctl_before import FOLDER, Before, attributes_of, has_traces, spared
 from ansible.module_utils.clusterctl_files import Files
@@ -180,16 +181,34 @@ class Service:
         else:
             self.prepare(parts, wanted, runs)
             if runs:
+                self.restart_without_damaged_tasks()
                 self.refuse_loss(wanted)
             for unit, folder in folders.items():
                 self.changes += require_disk(self.module, unit, folder)
-            self.apply(parts, runs)
+            parts = self.start(parts, wanted, runs)
             self.hand_over_to_variables()
         self.changes += parts.changes
         states = {unit["name"]: parts.units.show(unit["name"]) for unit in parts.wanted["units"]}
         return {"settings": wanted, "restarted": parts.units.restarted, "started": parts.units.started, "disk_changes": disk_changes,
                 "units": {name: {"active": now.get("ActiveState"), "enabled": now.get("UnitFileState"), "sub": now.get("SubState")}
                           for name, now in states.items()}}
+
+    def start(self, parts: Parts, wanted: settings.Settings, runs: bool) -> Parts:
+        """Applies the parts, and returns those with which the engine has started. Only an engine that clusterctl has set up is repaired."""
+        is_ours = os.path.exists(self.params["marker"])
+        if is_ours:
+            self.changes += obstacles.start_containerd(self.module) + ([] if runs else obstacles.remove_stale_pid_file())
+        try:
+            self.apply(parts, runs)
+            return parts
+        except Problem:
+            repairs = obstacles.get_past_swarm_files(self.module) if is_ours else []
+            if not repairs:
+                raise
+        self.changes += repairs
+        parts = self.parts(wanted, False)
+        self.apply(parts, False)
+        return parts
 
     def prepare(self, parts: Parts, wanted: settings.Settings, runs: bool) -> None:
         if wanted != self.present():
@@ -201,6 +220,12 @@ class Service:
         elif runs and self.before.unit(SERVICE).get("active") and not os.path.exists(self.params["marker"]):
             # The operator's engine runs with these settings already. Files that still have to be written remove this record again.
             Record(SERVICE).remember(digest_of(parts.wanted["files"], [], {}), dict(parts.units.show(SERVICE)))
+
+    def restart_without_damaged_tasks(self) -> None:
+        removed = obstacles.remove_tasks_of_only_manager()
+        if removed:
+            self.changes += removed
+            Record(SERVICE).forget()
 
     def refuse_loss(self, wanted: settings.Settings) -> None:
         names = deleted_by_restart(containers_of_operator())

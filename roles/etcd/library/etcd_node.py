@@ -80,7 +80,7 @@ from ansible.module_utils.etcd_wipe import wipe
 
 
 def probe(node):
-    return {"has_data": node.data() is not None, "changed": False}
+    return {"has_data": node.has_data(), "changed": False}
 
 
 def tell_releases(node):

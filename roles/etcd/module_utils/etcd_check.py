@@ -11,6 +11,7 @@ from ansible.module_utils.clusterctl_network import listening
 from ansible.module_utils.clusterctl_offered import installed_version, version_to_be
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.common.text.converters import to_native
+from ansible.module_utils.etcd_cluster import others_have_majority
 from ansible.module_utils.etcd_own_programs import current_version, has_release
 from ansible.module_utils.etcd_releases import releases
 
@@ -34,8 +35,10 @@ def check(node):
         data = None if existing == "wipe" else node.data()
     except Problem as problem:
         data = {}
-        add("etcd_data_damaged", to_native(problem),
-            "decommission the node, which deletes %s and its containers and volumes, and commission it again" % node.s["data_dir"])
+        if existing or not node.managed():
+            add("etcd_data_damaged", to_native(problem), "move %s away, and commission the node again" % node.member_folder)
+        elif not others_have_majority(node):
+            add("etcd_data_damaged", to_native(problem), "it can join anew only while the other members have the majority: `clusterctl status` shows the way")
     original = node.recorded_for(data["member"]) if data else ""
     if original:
         add("etcd_copied_disk", "the machine is a copy of %s: it holds the data of its member of etcd" % original,

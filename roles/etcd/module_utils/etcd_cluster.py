@@ -60,6 +60,12 @@ def look_at_peers(node):
     return views, others, errors
 
 
+def others_have_majority(node) -> bool:
+    """Returns whether the cluster works without this member, which can then get all its data back."""
+    views = look_at_peers(node)[0]
+    return bool(views) and 2 * len(views) > sum(not member["learner"] for member in views[0].members)
+
+
 def remove_through(node, endpoint, member):
     reason = ""
     for _attempt in range(node.s["remove_retries"]):

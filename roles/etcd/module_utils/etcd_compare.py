@@ -43,6 +43,6 @@ def compare(node: Any) -> Dict[str, Any]:
         node.changes.append("set mode or owner of %s" % node.s["key"])
     for name in ("ca", "crt", "revoked"):
         write(node, name, read_bytes(node.s[name]))  # This compares only mode and owner.
-    return {"changed": False, "address": node.address, "has_data": node.data() is not None, "csr": node.run(*request_command(node))[1],
+    return {"changed": False, "address": node.address, "has_data": node.has_data(), "csr": node.run(*request_command(node))[1],
             "certificate": read_text(node.s["crt"]), "authority": read_text(node.s["ca"]),
             "revoked": base64.b64encode(read_bytes(node.s["revoked"])).decode()}

@@ -8,11 +8,13 @@ import time
 
 from ansible.module_utils.clusterctl_network import host_of
 from ansible.module_utils.clusterctl_problem import Problem
-from ansible.module_utils.etcd_cluster import look_at_peers
+from ansible.module_utils.etcd_cluster import look_at_peers, others_have_majority
 from ansible.module_utils.etcd_config import outdated, remember, write_files
+from ansible.module_utils.etcd_damage import member_trouble
+from ansible.module_utils.etcd_data import DamagedLog
 from ansible.module_utils.etcd_join import bootstrap, join, promote
 from ansible.module_utils.etcd_names import hexadecimal
-from ansible.module_utils.etcd_service import NotYet, discard, ensure_enabled, start, wait_healthy
+from ansible.module_utils.etcd_service import KeepsEnding, NotYet, discard, ensure_enabled, start, wait_healthy
 
 
 def refuse_copy(original, node):
@@ -27,7 +29,19 @@ def original_of(node, entry):
 
 
 def converge(node):
+    """A member whose data is damaged joins anew, but only while the others can give it all back."""
     node.address = node.find_address()
+    try:
+        return run_member(node)
+    except (DamagedLog, KeepsEnding) as problem:
+        trouble = (str(problem), "data_lost") if isinstance(problem, DamagedLog) else member_trouble(node.module, node.s["unit"])
+        if not trouble or trouble[1] != "data_lost" or not others_have_majority(node):
+            raise
+    discard(node, "removed the damaged data (%s)" % trouble[0])
+    return run_member(node)
+
+
+def run_member(node):
     held = node.data()
     refuse_copy(node.recorded_for(held["member"]) if held else "", node)
     write_files(node)

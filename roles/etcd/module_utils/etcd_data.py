@@ -11,6 +11,10 @@ import struct
 from ansible.module_utils.clusterctl_problem import Problem
 
 
+class DamagedLog(Problem):
+    """The write-ahead log does not even name its member."""
+
+
 def protobuf(data):
     """Fields of a flat protobuf message: {number: int or bytes}."""
     return dict(protobuf_fields(data))
@@ -68,4 +72,4 @@ def data_of(directory):
                         return {"member": meta.get(1, 0), "cluster": meta.get(2, 0)}
         except (IndexError, ValueError, IOError):
             continue
-    raise Problem("the write-ahead log in %s is damaged: clean this node and let it join again" % directory)
+    raise DamagedLog("the write-ahead log in %s is damaged" % directory)

@@ -6,6 +6,7 @@ from typing import Any, Dict, List, Tuple
 
 from ansible.module_utils.clusterctl_network import host_of
 from ansible.module_utils.etcd_applied import applied_places
+from ansible.module_utils.etcd_damage import member_trouble
 from ansible.module_utils.etcd_data import data_of
 from ansible.module_utils.etcd_grpc import GrpcClient
 from ansible.module_utils.etcd_names import port_of, url, with_paths
@@ -59,6 +60,9 @@ def member_fact(node: Node, settings: Dict[str, Any], peers: List[Dict[str, str]
     found = dict(judged(member, {}), covers=DISK_WARNINGS)
     if found.get("cause") == "not_member":  # Its id and its members are those of another cluster.
         found = {key: value for key, value in found.items() if key not in ("members", "member_id", "role")}
+    trouble = member_trouble(node, member.s["unit"]) if found.get("cause") == "stopped" else None
+    if trouble:
+        return dict(found, message=trouble[0], cause=trouble[1], patience=0 if at_rest else PATIENCE)
     passing = found.get("cause") in ("stopped", "not_member") or found["message"].startswith(("not healthy", "http"))
     if not passing or at_rest:
         return found

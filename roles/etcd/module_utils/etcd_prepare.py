@@ -71,7 +71,7 @@ def prepare(node):
     certificate, authority = ("" if node.files.before.is_operators(node.s[name]) else read_text(node.s[name]) for name in ("crt", "ca"))
     return {"address": node.address, "csr": csr, "certificate": certificate, "authority": authority,
             "revoked": base64.b64encode(read_bytes(node.s["revoked"])).decode(),
-            "has_data": node.data() is not None, "peer_url": node.peer_url, "nonce": os.urandom(8).hex(), "founding": founding,
+            "has_data": node.has_data(), "peer_url": node.peer_url, "nonce": os.urandom(8).hex(), "founding": founding,
             "serves": bool(founding) and not node.client.listening(node.endpoint) and not node.client.healthy(node.endpoint)}
 
 

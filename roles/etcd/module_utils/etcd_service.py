@@ -8,11 +8,16 @@ import json
 import re
 import time
 
+from ansible.module_utils.clusterctl_failures import last_failure
 from ansible.module_utils.clusterctl_problem import Problem
 
 
 class NotYet(Problem):
     """A member that runs and has found no majority."""
+
+
+class KeepsEnding(Problem):
+    """The member ends by itself at each start."""
 
 
 def journal(node):
@@ -92,7 +97,8 @@ def wait_healthy(node, seconds=None):
                 return status
         state = node.unit()
         if crashing(node, state):
-            raise Problem("%s keeps ending: %s" % (node.s["unit"], journal(node) or reason))
+            failure = last_failure(node.module, node.s["unit"])
+            raise KeepsEnding("%s keeps ending: %s" % (node.s["unit"], failure.reason if failure else journal(node) or reason))
         if time.time() >= deadline:
             break
         time.sleep(0.3)

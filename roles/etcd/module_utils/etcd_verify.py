@@ -14,6 +14,7 @@ from ansible.module_utils.clusterctl_problem import Problem, still_wrong
 from ansible.module_utils.etcd_applied import use_applied_settings
 from ansible.module_utils.etcd_client import in_parallel
 from ansible.module_utils.etcd_cluster import peer_endpoints
+from ansible.module_utils.etcd_data import DamagedLog
 from ansible.module_utils.etcd_names import hexadecimal
 from ansible.module_utils.etcd_releases import hangs_up
 
@@ -50,7 +51,11 @@ def examine(node, fact):
     fact["certificate_ends"] = first_end(node.module, [node.s["crt"], node.s["ca"]]) if node.s["secure"] else ""
     if state.get("UnitFileState") != "enabled":
         wrong.append("%s is not enabled for boot" % node.s["unit"])
-    data = node.data()
+    try:
+        data = node.data()
+    except DamagedLog as damage:
+        fact["cause"] = "data_lost"
+        return str(damage)
     if data:
         fact["member_id"] = hexadecimal(data["member"])
     # All at once: this member, and the others as the controller knows them.

@@ -96,7 +96,7 @@ options:
     type: bool
     default: false
   lives_on:
-    description: The id of a swarm that goes on without this node, which then leaves it even as its last manager (leave).
+    description: The id of a swarm that goes on without this node, which then leaves it even as its last manager (leave), or deletes its old files of it (join).
     type: str
     default: ""
   members:
@@ -173,6 +173,10 @@ options:
     default: false
   last:
     description: This node is a manager, and the cluster keeps no other one (leave).
+    type: bool
+    default: false
+  even_stopped:
+    description: If the engine does not answer, the swarm's files are deleted instead (leave).
     type: bool
     default: false
   optional:
@@ -274,6 +278,7 @@ def main():
             former_keys=dict(type="str", default="", no_log=True),
             demoted=dict(type="bool", default=False),
             last=dict(type="bool", default=False),
+            even_stopped=dict(type="bool", default=False),
             optional=dict(type="bool", default=False),
             socket=dict(type="path", default="/var/run/docker.sock"),
         ),

@@ -6,11 +6,13 @@ __metaclass__ = type
 
 import socket
 import ssl
+import subprocess
 import time
 
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_network import host_of
 from ansible.module_utils.clusterctl_problem import Problem
+from ansible.module_utils.swarm_lost_log import LOST_LOG, has_lost_its_log
 
 
 def member(node):
@@ -50,6 +52,14 @@ def answers_tls(host: str, port: str) -> bool:
     return True
 
 
+def engine_has_failed() -> bool:
+    """Returns whether systemd has given up starting the engine."""
+    try:
+        return subprocess.call(["systemctl", "is-failed", "--quiet", "docker.service"], stderr=subprocess.DEVNULL) == 0
+    except OSError:
+        return False
+
+
 def probed_manager(remote):
     """A manager that the engine remembers. Without a leader nobody lists the members, so its port has to tell whether it runs."""
     host, port = host_of(remote["Addr"]), remote["Addr"].rsplit(":", 1)[-1]
@@ -78,8 +88,8 @@ class Swarm(object):
             found["ingress_subnets"] = self.ingress_subnets() if found["control"] else None
             own = next((m for m in found["members"] if m["id"] == found["node_id"]), None)
             fine = found["state"] == "active" and (own["reachable"] if own else not found["control"]) and found["ingress_subnets"] != []
-            # Waiting does not help a node that is in no swarm, or one that is locked.
-            gone = found["answers"] and found["state"] in ("inactive", "locked")
+            # Waiting does not help a node that is in no swarm, is locked, or whose engine has failed.
+            gone = found["state"] in ("inactive", "locked") if found["answers"] else engine_has_failed()
             if fine or gone or time.time() >= until:
                 if found["state"] in ("active", "pending") and not found["members"] and found["control"]:
                     found["probed"] = self.probed_managers(found["node_id"])
@@ -111,6 +121,8 @@ class Swarm(object):
         if found["control"]:
             try:
                 found["members"] = self.members()
+                if has_lost_its_log(self.engine, swarm.get("Cluster") or {}, found["members"]):
+                    found["lost_log"] = LOST_LOG
             except EngineError as error:
                 found["message"] = str(error)
         return found

@@ -13,6 +13,7 @@ from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import Swarm
 from ansible.module_utils.swarm_changes import Changes
 from ansible.module_utils.swarm_kept_labels import keep_labels, kept_labels
+from ansible.module_utils.swarm_lost_log import LOST_LOG, has_lost_its_log
 
 
 def entries_of(wanted: dict, members: list) -> list:
@@ -41,6 +42,8 @@ class Manager(Swarm):
         members = self.wait_for("a leader of the swarm", self.members)  # Managers that were just started have to elect one.
         own = self.own_entry(members)
         swarm = self.engine.get("/swarm")
+        if has_lost_its_log(self.engine, swarm, members):
+            raise Problem(LOST_LOG)  # A worker that joined the empty swarm would lose its tasks.
         # The engine joins through the first one. A manager that was just promoted may not know the leader yet.
         managers = sorted((m for m in members if m["role"] != "worker" and m["reachable"] and m["addr"]), key=lambda m: not m["leader"])
         return {
@@ -67,7 +70,7 @@ class Manager(Swarm):
         if p["older"] or p.get("names"):
             self.inherit_labels(own["id"])
         for old in self.members():
-            if old["id"] in p["older"] and old["id"] != own["id"] and old["state"] != "ready":
+            if old["id"] in p["older"] and old["id"] != own["id"] and (old["state"] != "ready" or old["voter"] and not old["reachable"]):
                 self.drop(old)
         if own["availability"] == "pause" and p["availability"] == "active" and not self.check:
             Changes(self.engine, self.changes).undo_all(own["id"])  # Swarm would stop the tasks that a broken-off drain keeps off this node.

@@ -5,16 +5,22 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import os
+import subprocess
 
 from ansible.module_utils.clusterctl_before import Before, spared
-from ansible.module_utils.clusterctl_dockerd import configured_root
+from ansible.module_utils.clusterctl_dockerd import configured_root, entries
 from ansible.module_utils.clusterctl_engine import EngineError
+from ansible.module_utils.clusterctl_files import empty
 from ansible.module_utils.clusterctl_network import host_of, with_port
 from ansible.module_utils.clusterctl_problem import Problem
-from ansible.module_utils.clusterctl_swarm import Swarm
+from ansible.module_utils.clusterctl_swarm import Swarm, engine_has_failed
 from ansible.module_utils.swarm_identity import swarm_id_in
 
 KEPT = "the swarm was there before the commission, so this node stays its last manager and keeps its engine, containers and volumes"
+
+
+def swarm_folder() -> str:
+    return os.path.join(configured_root(), "swarm")
 
 
 class Node(Swarm):
@@ -51,6 +57,8 @@ class Node(Swarm):
         self.refuse_foreign(now)
         if now["state"] != "inactive":
             self.leave()
+        elif self.params.get("lives_on") and entries(swarm_folder()) and self.params["lives_on"] == swarm_id_in(swarm_folder()):
+            self.remove_files()  # With them, the engine would join as the member that it was.
         body = {
             **self.addresses(),
             "RemoteAddrs": self.params["managers"],
@@ -94,7 +102,7 @@ class Node(Swarm):
         """Returns whether the operator's swarm would end if this node left it."""
         if self.params.get("demoted"):
             return False  # For a few seconds the engine still calls itself a manager, and lists no other one.
-        if self.params.get("lives_on") and self.params["lives_on"] == swarm_id_in(os.path.join(configured_root(), "swarm")):
+        if self.params.get("lives_on") and self.params["lives_on"] == swarm_id_in(swarm_folder()):
             return False  # A recovery or a restore has moved the swarm to other managers.
         if now["node_id"] and now["node_id"] == before.engine.get("swarm") and self.is_last_manager(now):
             return True
@@ -102,6 +110,22 @@ class Node(Swarm):
             return False
         # A locked or stopped engine lists no members, so the caller has to tell that it is the last manager.
         return bool(self.params.get("last") or (now["members"] and self.is_last_manager(now)))
+
+    def remove_files(self) -> bool:
+        """Deletes what `docker swarm leave` would, and returns whether there was anything."""
+        if not entries(swarm_folder()):
+            return False
+        self.changes.append("removed the swarm's files")
+        if not self.check:
+            empty(swarm_folder())
+        return True
+
+    def leave_without_engine(self) -> dict:
+        """The engine gets another start if it has failed, since those files may have been the reason."""
+        if self.remove_files() and not self.check and engine_has_failed():
+            for verb in ("reset-failed", "start"):
+                subprocess.call(["systemctl", verb, "docker.socket", "docker.service"], stderr=subprocess.DEVNULL)
+        return {"answers": False}
 
     def leave(self):
         now, before = self.status_now(), Before()
@@ -111,7 +135,7 @@ class Node(Swarm):
         if stays:
             return {"answers": now["answers"], "stays": True, "msg": KEPT}
         if not now["answers"]:
-            return {"answers": False}
+            return self.leave_without_engine() if self.params.get("even_stopped") else {"answers": False}
         if now["state"] != "inactive":
             self.changes.append("left")
             if not self.check:

@@ -1,9 +1,21 @@
 """Judges a node of a swarm. The role's filter loads this file on the control host, so it imports only the standard library."""
 
+import re
+
 from typing import Any, Dict, List, Optional, Tuple
 
 MAX_REPORTED_MEMBERS = 1000  # The controller refuses a fact with more.
 LOCKED = "the manager is locked (autolock): set swarm_unlock_key and run `clusterctl node unlock`, or run `docker swarm unlock` on it"
+DAMAGED_TASKS = re.compile(r"^(invalid database|checksum error|version mismatch)")  # These are all the words of bbolt.
+# The first pattern that fits the engine's error gives the cause, and what the error is about.
+ERRORS = (
+    (re.compile("removed from"), "not_member", ""),
+    (re.compile("no space left|permission denied|read-only file system|input/output error"), "", ""),
+    (re.compile("address already in use"), "start_blocked", ""),
+    (DAMAGED_TASKS, "start_failed", "its tasks.db is damaged: "),
+    (re.compile(r"\bWAL\b|\bwal(pb)?: |\bsnap: "), "data_lost", ""),
+    (re.compile("loading TLS certificate"), "bad_identity", ""),
+)
 
 Member = Dict[str, Any]
 Problem = Tuple[str, str]  # It holds the message and the cause. Each may be empty.
@@ -35,12 +47,13 @@ def state_problem(seen: Dict[str, Any]) -> Problem:
     if not seen.get("answers", True):
         return detail or "the engine does not answer", "stopped"
     if state == "locked":
-        return LOCKED, ""
+        return LOCKED, "locked"
     if state == "inactive":
         return "the node is not in a swarm", "not_member"
     if state != "active":
-        return "the node's swarm state is %s%s" % (state, ": " + detail if detail else ""), "not_member" if "removed from" in detail else ""
-    return "", ""
+        cause, subject = next(((cause, subject) for pattern, cause, subject in ERRORS if pattern.search(detail)), ("", ""))
+        return "the node's swarm state is %s%s" % (state, ": " + subject + detail if detail else ""), cause
+    return (seen["lost_log"], "data_lost") if seen.get("lost_log") else ("", "")
 
 
 def listing_problem(seen: Dict[str, Any], members: Optional[List[Member]], wanted_role: str, availability: str, moved: bool) -> Problem:

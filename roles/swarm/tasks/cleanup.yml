@@ -27,6 +27,7 @@
 - name: Leave
   clusterctl_swarm:
     op: leave
+    even_stopped: true
     demoted: "{{ swarm_here.node_id in swarm_demotion.demoted | default([]) }}"
     lives_on: "{{ swarm_now.cluster_id | default(clusterctl_saved.swarm.cluster_id | default('')) }}"
     last: "{{ clusterctl_role == 'manager' and hostvars | clusterctl_peer_for(inventory_hostname, anyone=true) == '' }}"

@@ -75,6 +75,7 @@
         port: "{{ swarm_port }}"
         managers: "{{ swarm_asked.managers }}"
         token: "{{ swarm_invitation.token }}"
+        lives_on: "{{ swarm_asked.cluster_id }}"
         # The node gets no task before it has its labels.
         availability: "{{ 'pause' if swarm_has_labels and clusterctl_availability == 'active' else clusterctl_availability }}"
         wait: "{{ swarm_wait }}"

@@ -335,6 +335,12 @@ std::vector<Row> network() {
 std::vector<Row> services() {
   const auto t = Kind::kTask;
   return {
+      {"unknown_flag", t, "docker.service did not start: Status: unknown flag: --graph", "", kNone,
+       "--graph"},
+      {"member_data_lost", t,
+       "docker.service did not start: tocommit(41) is out of range [lastIndex(0)]. Was the raft "
+       "log corrupted, truncated, or lost?",
+       "", kNone, "tocommit"},
       {"engine_too_old", t,
        "Error response from daemon: client version 1.45 is too new. Maximum supported API version "
        "is 1.41",

@@ -1,0 +1,86 @@
+"""Removes what keeps the engine from starting. Nothing is deleted that the swarm could not give back. Each function returns its changes."""
+
+import contextlib
+import json
+import os
+
+from typing import Any, List
+
+from ansible.module_utils import clusterctl_dockerd as dockerd
+from ansible.module_utils.clusterctl_engine import Engine, EngineError
+from ansible.module_utils.clusterctl_failures import cause_of, last_failure
+from ansible.module_utils.clusterctl_machine import read_text
+from ansible.module_utils.clusterctl_swarm import answers_tls
+from ansible.module_utils.clusterctl_units import Units
+from ansible.module_utils.docker_failures import CONTAINERD, SIGNS, is_about_tasks, lacks_containerd
+from ansible.module_utils.docker_found import SERVICE
+from ansible.module_utils.swarm_folder import SwarmFolder
+from ansible.module_utils.swarm_verdict import DAMAGED_TASKS
+
+PID_FILE = "/run/docker.pid"
+
+
+def start_containerd(module: Any) -> List[str]:
+    if not lacks_containerd(module):
+        return []
+    units = Units(module, [CONTAINERD], 0)
+    units.start({"name": CONTAINERD, "state": "started", "enabled": None, "restart": False}, "", 0)
+    return list(units.changes)
+
+
+def remove_stale_pid_file() -> List[str]:
+    """The engine refuses to start while any process has the id in that file."""
+    pid = read_text(PID_FILE).strip()
+    program = read_text("/proc/%s/comm" % pid).strip() if pid.isdigit() else ""
+    if not program or program.startswith("docker"):
+        return []
+    os.unlink(PID_FILE)
+    return ["removed the stale " + PID_FILE]
+
+
+def remove_tasks_file(folder: SwarmFolder) -> List[str]:
+    """The managers send the node its tasks again."""
+    with contextlib.suppress(FileNotFoundError):
+        os.unlink(os.path.join(folder.path, "worker", "tasks.db"))
+    return ["removed the swarm's damaged tasks.db"]
+
+
+def remove_tasks_of_only_manager() -> List[str]:
+    """The engine has to restart afterwards. Any other node joins anew instead, which needs no restart."""
+    folder = SwarmFolder(dockerd.configured_root())
+    if [manager["id"] for manager in folder.managers()] != [own_id(folder)]:
+        return []
+    try:
+        error = (Engine().info().get("Swarm") or {}).get("Error") or ""
+    except EngineError:
+        return []
+    return remove_tasks_file(folder) if DAMAGED_TASKS.search(error) else []
+
+
+def own_id(folder: SwarmFolder) -> str:
+    try:
+        return str(dockerd.common_name(read_text(os.path.join(folder.path, "certificates", "swarm-node.crt"))))
+    except ValueError:
+        return ""
+
+
+def other_managers_have_majority(folder: SwarmFolder) -> bool:
+    try:
+        addresses = {one.get("node_id"): one["addr"].rpartition(":") for one in json.loads(read_text(os.path.join(folder.path, "state.json")))}
+    except (ValueError, KeyError, TypeError, AttributeError):
+        return False
+    others = [address for node_id, address in addresses.items() if node_id != own_id(folder)]
+    return 2 * sum(answers_tls(host.strip("[]"), port) for host, _colon, port in others) > len(addresses)
+
+
+def get_past_swarm_files(module: Any) -> List[str]:
+    """This is for an engine that has just failed to start. If it then starts outside the swarm, the role swarm lets the node join anew."""
+    module.run_command(["journalctl", "--sync"])
+    failure, folder = last_failure(module, SERVICE), SwarmFolder(dockerd.configured_root())
+    if failure and is_about_tasks(failure):
+        return remove_tasks_file(folder)
+    if not failure or cause_of(failure, SIGNS) not in dict(SIGNS) or not other_managers_have_majority(folder):
+        return []
+    module.run_command(["systemctl", "stop", "docker.socket", SERVICE])  # An engine that keeps restarting writes its start file again.
+    folder.hide_start_file()
+    return ["took the engine out of the swarm, because it fails there: " + failure.reason]
