@@ -12,5 +12,17 @@ inline constexpr std::string_view kNotReached = "not_reached";
 inline constexpr std::string_view kDiskFull = "disk_full";
 inline constexpr std::string_view kAddressUnheld = "address_unheld";
 inline constexpr std::string_view kAddressShared = "address_shared";
+inline constexpr std::string_view kStartFailed = "start_failed";
+inline constexpr std::string_view kStartBlocked = "start_blocked";
+inline constexpr std::string_view kDataLost = "data_lost";
+inline constexpr std::string_view kBadIdentity = "bad_identity";
+inline constexpr std::string_view kLocked = "locked";
+inline constexpr std::string_view kDataDisk = "data_disk";
+
+// Returns true if the service itself has said why it does not start.
+constexpr bool prevents_start(std::string_view cause) {
+  return cause == kStartFailed || cause == kStartBlocked || cause == kDataLost ||
+         cause == kBadIdentity;
+}
 
 }  // namespace clusterctl::fleet::cause

@@ -23,11 +23,15 @@ constexpr Fallback kListControllers{"", "clusterctl controller ls", ""};
 
 // clang-format off
 const std::vector<Check> kOutages{
+  {.code = kDataLost, .level = kCritical, .title = "the data of {} is lost",
+   .meaning = "The only member of the swarm or of etcd has lost its data, so no update can bring it back.",
+   .advice = "restore a backup",
+   .fallback = {"", "clusterctl cluster backups", ""}, .outage = true},
   {.code = kMajorityLost, .level = kCritical, .title = "the majority is lost",
    .meaning = "Too few members of a quorum service answer. It accepts no changes, and the swarm replaces no failed task.",
    .advice = "start the missing members, or power their machines on; if they are gone for good, run clusterctl cluster recover",
    .remedies = {kUpdate, kPowerCycle, kVerify}, .fallback = {"Show managers", "clusterctl manager ls --refresh", "observe"},
-   .find = find_majorities, .outage = true},
+   .find = find_majorities, .folds_under = {kDataLost}, .outage = true},
   {.code = kOldMajority, .level = kCritical, .title = "the old majority is back",
    .meaning = "Enough managers that a recovery has given up are running to form the old cluster beside the new one. Workers and clients may follow either.",
    .advice = "switch them off now; then install them anew, or start and commission one at a time, which wipes it first",
@@ -40,7 +44,7 @@ const std::vector<Check> kOutages{
   {.code = kAddressHeldTwice, .level = kCritical, .title = "several machines hold the virtual address",
    .meaning = "More than one machine answers for service_vip, so connections to it break.",
    .advice = "check that the managers hear each other and that no other machine uses the address",
-   .remedies = {kUpdate}, .fallback = kInspect, .explains_own_item_only = true, .outage = true},
+   .remedies = {kVerify, kUpdate}, .fallback = kInspect, .explains_own_item_only = true, .outage = true},
   {.code = kIsolated, .level = kCritical, .title = "the controller is cut off",
    .meaning = "Most nodes stopped answering at once. Their presence may be out of date, and automatic work is suspended.",
    .advice = "look at this machine's own network first",
@@ -180,7 +184,7 @@ struct ConditionWords {
   Fallback fallback = kInspect;
 };
 const std::vector<ConditionWords> kConditionWords{
-  {fleet::condition::kFailed, "a job has failed", "remove the cause, then repeat the job"},
+  {fleet::condition::kFailed, "a job has failed", "remove the cause, then repeat the job", {kDataLost}},
   {fleet::condition::kInterrupted, "a job was interrupted", "repeat the job"},
   {fleet::condition::kDirty, "a failed job has left parts behind", "commission the node again, or clean it up"},
   {fleet::condition::kNotCleaned, "removed without a cleanup", "clean the machine when it answers again, or remove its record", {kOldMajority}},

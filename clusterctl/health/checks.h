@@ -53,6 +53,10 @@ struct Finding {
   std::optional<Level> level = {};  // These three replace those of the check.
   std::string advice = {};
   Json request = {};  // a job that cures it, on its node unless the request names others
+  // These come from its cause (causes.h). The remedies replace those of the check.
+  std::optional<std::vector<fleet::Remedy>> remedies = {};
+  bool by_hand = false;      // The remedies help only after the operator has followed the advice.
+  std::string command = {};  // a remedy that is no single job
 };
 using Findings = std::vector<Finding>;
 
@@ -89,6 +93,7 @@ inline constexpr std::string_view kCertificateEnds = "CertificateEnds";
 inline constexpr std::string_view kClockOff = "ClockOff";
 inline constexpr std::string_view kControllersDiffer = "ControllersDiffer";
 inline constexpr std::string_view kControllerTrouble = "ControllerTrouble";
+inline constexpr std::string_view kDataLost = "DataLost";
 inline constexpr std::string_view kDisappeared = "Disappeared";
 inline constexpr std::string_view kDiskFull = "DiskFull";
 inline constexpr std::string_view kDiskLow = "DiskLow";

@@ -7,6 +7,7 @@
 #include "base/strings.h"
 #include "base/versions.h"
 #include "fleet/service_causes.h"
+#include "health/causes.h"
 #include "health/finders.h"
 #include "plan/kinds.h"
 #include "plan/plan.h"
@@ -40,12 +41,16 @@ void find_majority(const Facts& facts, const fleet::View& view, Findings& out) {
     return;
   for (const fleet::SeenMember& member : view.members) {
     const fleet::Node* node = node_with_id(facts, member.node);
-    if (member.reachable || (!lost && (node ? !is_on_duty(facts, *node) : !facts.busy.empty())))
+    if (member.reachable || (!lost && (node ? !should_work(facts, *node) : !facts.busy.empty())))
       continue;
-    out.push_back(
-        {lost ? code::kMajorityLost : code::kMajorityAtRisk, node,
-         fmt::format("{} has {} of {} members", view.service, count.reachable, count.total), "",
-         view.service});
+    Finding finding{
+        lost ? code::kMajorityLost : code::kMajorityAtRisk, node,
+        fmt::format("{} has {} of {} members", view.service, count.reachable, count.total), "",
+        view.service};
+    const Findings causes = lost ? causes_of_loss(finding, out) : Findings();
+    if (!causes.empty()) finding.remedies.emplace();
+    out.insert(out.end(), causes.begin(), causes.end());
+    out.push_back(std::move(finding));
   }
 }
 
@@ -178,7 +183,7 @@ void find_address(const Facts& facts, Findings& out) {
                                   : Carriers();
     const std::string_view trouble = address_trouble(carriers);
     for (const auto& [node, report] : carriers) {
-      if (trouble.empty() || !is_on_duty(facts, *node)) continue;
+      if (trouble.empty() || !should_work(facts, *node)) continue;
       const char* who =
           trouble == code::kAddressLost ? "no machine answers" : "more than one answers";
       const std::string address = get_string(facts.fleet.globals, service.address).value_or("");

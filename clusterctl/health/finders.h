@@ -39,6 +39,8 @@ void find_waiting(const Facts& facts, Findings& out);
 
 // Returns true if the node should work now: it is in service, and no job is changing it.
 bool is_on_duty(const Facts& facts, const fleet::Node& node);
+// Also returns true if a failed job has left the node in maintenance, which must hide no fault.
+bool should_work(const Facts& facts, const fleet::Node& node);
 // Returns true if a job is changing a voting member, which makes the others stumble for a moment.
 bool member_is_busy(const Facts& facts);
 bool is_voter(const Facts& facts, const fleet::Node& node);

@@ -8,6 +8,7 @@
 #include "fleet/member_reports.h"
 #include "fleet/service_causes.h"
 #include "fleet/warnings.h"
+#include "health/causes.h"
 #include "health/finders.h"
 #include "plan/context.h"
 
@@ -57,14 +58,20 @@ class ServiceJudge {
       if (follows) continue;
       if (missed) {
         out.push_back({code::kUnhealthy, &node, "the other members do not reach it", name, name});
+        explain(std::string(cause::kNotReached), out.back());
       } else if (!status.healthy && !is_excused(name, status)) {
         const std::string_view code = code_of(*service, status);
         out.push_back({code, &node, status.message, code == code::kUnhealthy ? name : "", name});
+        explain(status.cause, out.back());
       }
     }
   }
 
  private:
+  void explain(const std::string& word, Finding& finding) const {
+    explain_cause(facts_.fleet, facts_.catalog, facts_.views, word, finding);
+  }
+
   // Looks renew the reports of members in turn, so for them the agreed view decides.
   bool is_missed(const fleet::Node& node, const std::string& service) const {
     for (const fleet::View& view : facts_.views) {
@@ -87,7 +94,8 @@ class ServiceJudge {
     if (status.cause == cause::kNoMajority && lost_.contains(service)) return true;
     if (status.cause == cause::kAddressUnheld || status.cause == cause::kAddressShared) return true;
     const bool own_fault = status.cause == cause::kStopped || status.cause == cause::kDiskFull ||
-                           status.cause == cause::kNotMember;
+                           status.cause == cause::kNotMember || status.cause == cause::kLocked ||
+                           status.cause == cause::kDataDisk || cause::prevents_start(status.cause);
     // Whatever builds on the cluster fails on the sound nodes too, until a leader is elected.
     return !own_fault && (stumbling_ || !lost_.empty()) &&
            (status.looked || !status.members.empty());
@@ -96,7 +104,8 @@ class ServiceJudge {
   static std::string_view code_of(const catalog::Service& service,
                                   const fleet::ServiceStatus& status) {
     if (status.cause == cause::kDiskFull) return code::kDiskFull;
-    if (status.cause == cause::kStopped && service.disrupts == "node") return code::kEngineDown;
+    const bool is_down = status.cause == cause::kStopped || cause::prevents_start(status.cause);
+    if (is_down && service.disrupts == "node") return code::kEngineDown;
     if (status.cause == cause::kNotMember && service.schedules) return code::kOutOfSwarm;
     return code::kUnhealthy;
   }
@@ -123,6 +132,13 @@ constexpr WarningCheck kChecksOfWarnings[] = {
 bool is_on_duty(const Facts& facts, const fleet::Node& node) {
   return node.status.applied && node.status.lifecycle == fleet::Lifecycle::kAllocated &&
          !facts.busy.contains(node.id);
+}
+
+bool should_work(const Facts& facts, const fleet::Node& node) {
+  const bool has_failed = has_condition(node.status, fleet::condition::kFailed) ||
+                          has_condition(node.status, fleet::condition::kInterrupted);
+  return is_on_duty(facts, node) ||
+         (has_failed && plan::serves(node) && !facts.busy.contains(node.id));
 }
 
 bool member_is_busy(const Facts& facts) {
@@ -178,7 +194,7 @@ std::string certificate_trouble(const fleet::ServiceStatus& status, Time now) {
 void find_services(const Facts& facts, Findings& out) {
   const ServiceJudge judge(facts);
   for (const auto& [id, node] : facts.fleet.nodes) {
-    if (is_on_duty(facts, node)) judge.judge(node, out);
+    if (should_work(facts, node)) judge.judge(node, out);
   }
 }
 

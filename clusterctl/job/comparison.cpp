@@ -4,6 +4,7 @@
 
 #include "base/digest.h"
 #include "base/strings.h"
+#include "fleet/service_causes.h"
 #include "plan/compared.h"
 #include "plan/drift.h"
 
@@ -55,7 +56,7 @@ void shorten(Comparison& comparison, size_t& stored) {
 }
 
 // A node whose engine is down has no workloads to move, and a drain could block its repair. The
-// engine runs if it or the scheduler is healthy.
+// engine runs if it or the scheduler is healthy, unless a part of it is stopped.
 bool stops_workloads(const Comparison& comparison, const NodeChange& seen,
                      const catalog::Catalog& catalog) {
   bool differs = false, runs = false;
@@ -63,6 +64,7 @@ bool stops_workloads(const Comparison& comparison, const NodeChange& seen,
     const catalog::Service* service = catalog.service(name);
     if (!service) continue;
     const bool engine = service->disrupts == "node";
+    if (engine && status.cause == fleet::cause::kStopped) return false;
     differs = differs || (engine && comparison.differences.count(name));
     runs = runs || ((engine || service->schedules) && status.healthy);
   }

@@ -32,6 +32,7 @@ bool needs_full_look(const ServiceStatus& status) {
   using namespace fleet::cause;
   constexpr std::array kSeenQuickly{kStopped,  kNotMember,     kNoMajority,
                                     kDiskFull, kAddressUnheld, kAddressShared};
+  if (prevents_start(status.cause) || status.cause == kLocked) return false;
   return !status.healthy && !status.looked && std::ranges::count(kSeenQuickly, status.cause) == 0;
 }
 

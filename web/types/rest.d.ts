@@ -26,6 +26,8 @@ interface Remedy {
   request?: { kind: string; nodes?: string[] };
   action?: string;
   job?: string;
+  only_shows?: boolean;
+  after?: string;
 }
 
 interface Mute {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <utility>
 
 #include "base/ids.h"
 #include "base/strings.h"
@@ -30,8 +31,6 @@ constexpr CostRule kCostRules[] = {
     {"update", "", "it may drain the nodes and restart their services"},
     {"service-upgrade", "", "it restarts the service on every node that it upgrades"},
     {"drain", "", "it moves the tasks off the nodes"},
-    {"verify", "", "none; it only examines the nodes"},
-    {"check", "", "none; it only examines the nodes"},
 };
 
 std::string folded_finding_text(const Json& finding) {
@@ -56,12 +55,14 @@ Lines whole_row(const Json& row, Time now, int width, bool color) {
   for (const Json& finding : field(row, "folded")) add("also:", folded_finding_text(finding));
   add("job:", width > 0 ? short_ulid(text(row, "job")) : text(row, "job"));
   add("advice:", text(row, "advice"));
-  std::string_view label = "cure:";
+  bool has_cure = false;
   for (const Json& remedy : field(row, "remedies")) {
+    add("first:", text(remedy, "after"));
+    std::string_view label = label_of_remedy(remedy);
+    if (label == "cure:" && std::exchange(has_cure, true)) label = "or:";
     out.push_back(fmt::format("  {:<8}{}", label, text(remedy, "command")));
     if (const CureCost cost = cost_of_cure(remedy); !cost.text.empty())
       add("", "cost: " + cost.text);
-    label = "or:";
   }
   if (field(row, "muted").is_object()) add("muted:", mute_text(field(row, "muted")));
   return out;
@@ -96,6 +97,12 @@ std::string facts_age(const Json& health) {
 std::string mute_text(const Json& mute) {
   return fmt::format("until {} by {}: {}", short_time(field(mute, "until")), text(mute, "by"),
                      text(mute, "reason"));
+}
+
+std::string_view label_of_remedy(const Json& remedy) {
+  if (field(remedy, "only_shows") != true) return text(remedy, "after").empty() ? "cure:" : "then:";
+  const bool is_job = field(remedy, "request").is_object() || text(remedy, "action") == "scan";
+  return is_job ? "check:" : "show:";
 }
 
 CureCost cost_of_cure(const Json& remedy) {

@@ -23,6 +23,8 @@ struct CureCost {
   bool grave = false;  // It deletes data or stops a service of the whole cluster.
 };
 CureCost cost_of_cure(const Json& remedy);
+// Returns "cure:" only for a command that can end the problem as it stands.
+std::string_view label_of_remedy(const Json& remedy);
 
 // Sentences are wrapped at `width` unless it is 0. Each command stays on one line.
 std::string health_text(const Json& health, int width, bool color);

@@ -64,10 +64,13 @@ std::string folded_in_brief(const Json& row, int width) {
 Lines cure_lines(const Json& remedy, int width) {
   const std::string command = text(remedy, "command");
   if (command.empty()) return {};
-  Lines out = wrap_command("  cure: ", command, {width, kHangingIndent, kCureLines});
-  if (out.empty())
-    return wrap_text("  cure: ", "see clusterctl health; the command is too long to show here",
+  const std::string lead = fmt::format("  {} ", label_of_remedy(remedy));
+  const Lines whole = wrap_command(lead, command, {width, kHangingIndent, kCureLines});
+  if (whole.empty())
+    return wrap_text(lead, "see clusterctl health; the command is too long to show here",
                      {width, kHangingIndent, 2});
+  Lines out = sentence_wording("  first: ", text(remedy, "after"), width).whole;
+  append_lines(out, whole);
   if (const CureCost cost = cost_of_cure(remedy); cost.grave)
     append_lines(out, wrap_text("  cost: ", cost.text, {width, kHangingIndent}));
   return out;
@@ -162,8 +165,8 @@ StatusRow status_row(const Json& row, Time now, int width, bool color) {
   if (!remedies.is_array() || remedies.empty()) return out;
   out.cure = cure_lines(remedies[0], width);
   // A command that only examines or shows something leaves the repair to the operator.
-  const std::string kind = text(field(remedies[0], "request"), "kind");
-  if (kind.empty() || kind == "verify" || kind == "check")
+  if (field(remedies[0], "only_shows") == true ||
+      (!field(remedies[0], "request").is_object() && text(remedies[0], "after").empty()))
     out.advice = sentence_wording("  hint: ", text(row, "advice"), width).whole;
   return out;
 }

@@ -89,14 +89,90 @@ void add_resumes(std::vector<Cure>& cures, const health::Row& row, const Remedie
   }
 }
 
-// The request names its own nodes, which need not be those of the row.
-Cure cure_elsewhere(const Json& request) {
-  std::string label = plain_text(request["kind"]);
+Json offer_of(const Json& request) {
+  std::string label = request.contains("services") ? "upgrade" : plain_text(request["kind"]);
   label[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(label[0])));
-  return {{{"label", label}, {"request", request}},
-          "",
-          get_strings(request, "nodes").value_or(std::vector<std::string>())};
+  return {{"label", label}, {"request", request}};
 }
+
+// Returns the step that has to come before the remedy can help, or "".
+std::string step_before(const Json& remedy, const health::Row& row, const health::Finding& finding,
+                        const FailedRemedies& failed) {
+  if (finding.by_hand && !only_shows(remedy)) return finding.advice;
+  const job::Job* job = failed.job_of(remedy, finding.node, row.since);
+  return job ? step_after_failure(*job, finding.node) : "";
+}
+
+// Collects the cures of one row.
+class RowCures {
+ public:
+  RowCures(const health::Row& row, const Remedies& remedies, const FailedRemedies& failed)
+      : row_(row), remedies_(remedies), failed_(failed) {}
+
+  std::vector<Cure> collect() {
+    add_resumes(cures_, row_, remedies_);
+    for (const health::Finding& finding : row_.findings) add_request(finding);
+    for (const fleet::Remedy candidate : candidates()) {
+      for (const health::Finding& finding : row_.findings) add_candidate(candidate, finding);
+    }
+    return std::move(cures_);
+  }
+
+ private:
+  const std::vector<fleet::Remedy>& remedies_of(const health::Finding& finding) const {
+    return finding.remedies ? *finding.remedies : row_.check->remedies;
+  }
+
+  // The best remedy of each finding comes before the second best of any.
+  std::vector<fleet::Remedy> candidates() const {
+    std::vector<fleet::Remedy> out;
+    for (size_t rank = 0, left = 1; left > 0; ++rank) {
+      left = 0;
+      for (const health::Finding& finding : row_.findings) {
+        const std::vector<fleet::Remedy>& own = remedies_of(finding);
+        if (rank >= own.size()) continue;
+        ++left;
+        if (std::ranges::count(out, own[rank]) == 0) out.push_back(own[rank]);
+      }
+    }
+    return out;
+  }
+
+  void add_request(const health::Finding& finding) {
+    if (!finding.node || !finding.request.is_object()) return;
+    // A request may name other nodes. The row shows only the advice of its first finding.
+    if (!finding.request.contains("nodes")) {
+      add(offer_of(finding.request), finding);
+    } else if (&finding == &row_.findings.front()) {
+      cures_.push_back(
+          {offer_of(finding.request), "",
+           get_strings(finding.request, "nodes").value_or(std::vector<std::string>())});
+    }
+  }
+
+  void add_candidate(fleet::Remedy candidate, const health::Finding& finding) {
+    if (!finding.node || std::ranges::count(remedies_of(finding), candidate) == 0 ||
+        (candidate == fleet::Remedy::kUpdate && row_.has_vanished(finding.node)))
+      return;
+    for (Json& offer : remedies_.offer({candidate}, *finding.node, finding.job))
+      add(std::move(offer), finding);
+  }
+
+  // The nodes on which one job has failed share a cure, with the step of the first of them.
+  void add(Json offer, const health::Finding& finding) {
+    if (std::string step = step_before(offer, row_, finding, failed_); !step.empty()) {
+      const job::Job* job = failed_.job_of(offer, finding.node, row_.since);
+      offer["after"] = finding.by_hand ? step : steps_.try_emplace(job, step).first->second;
+    }
+    add_cure(cures_, std::move(offer), finding);
+  }
+
+  const health::Row& row_;
+  const Remedies& remedies_;
+  const FailedRemedies& failed_;
+  std::vector<Cure> cures_;
+  std::map<const job::Job*, std::string> steps_;
+};
 
 // A command that takes one node becomes a loop, whose words are in the order of the row's nodes.
 std::string fallback_command(const health::Row& row, const std::vector<std::string>& nodes) {
@@ -118,37 +194,36 @@ std::string fallback_command(const health::Row& row, const std::vector<std::stri
   return loops ? fmt::format("for n in {}; do {}; done", join(words, " "), command) : command;
 }
 
-Json fallback_cure(const health::Row& row) {
+Json fallback_cure(const health::Row& row, const FailedRemedies& failed) {
   const health::Fallback& fallback = row.check->fallback;
   const std::vector<std::string> nodes = row.nodes();
   Json out{{"label", fallback.label}, {"nodes", nodes}, {"command", fallback_command(row, nodes)}};
   if (!fallback.action.empty()) out["action"] = fallback.action;
+  for (const health::Finding& finding : row.findings) {
+    const std::string step = step_before(out, row, finding, failed);
+    if (!step.empty() && !out.contains("after")) out["after"] = step;
+  }
   return out;
+}
+
+// The commands of causes come after a job that cures, and before one that only examines.
+void add_commands(Json& cures, const health::Row& row) {
+  for (const health::Finding& finding : row.findings) {
+    const auto is_same = [&](const Json& one) { return one["command"] == finding.command; };
+    if (finding.command.empty() || !finding.node ||
+        std::any_of(cures.begin(), cures.end(), is_same))
+      continue;
+    const Json one{
+        {"label", ""}, {"nodes", Json::array({finding.node->name})}, {"command", finding.command}};
+    cures.insert(std::find_if(cures.begin(), cures.end(), only_shows), one);
+  }
 }
 
 }  // namespace
 
-Json cures_of(const health::Row& row, const Remedies& remedies) {
-  std::vector<Cure> cures;
-  add_resumes(cures, row, remedies);
-  for (const health::Finding& finding : row.findings) {
-    if (!finding.node || !finding.request.is_object()) continue;
-    if (!finding.request.contains("nodes")) {
-      add_cure(cures, {{"label", "Upgrade"}, {"request", finding.request}}, finding);
-    } else if (&finding == &row.findings.front()) {  // The row shows only this one's advice.
-      cures.push_back(cure_elsewhere(finding.request));
-    }
-  }
-  for (const fleet::Remedy candidate : row.check->remedies) {
-    for (const health::Finding& finding : row.findings) {
-      if (!finding.node || (candidate == fleet::Remedy::kUpdate && row.has_vanished(finding.node)))
-        continue;
-      for (Json& offer : remedies.offer({candidate}, *finding.node, finding.job))
-        add_cure(cures, std::move(offer), finding);
-    }
-  }
+Json cures_of(const health::Row& row, const Remedies& remedies, const FailedRemedies& failed) {
   Json out = Json::array();
-  for (const Cure& cure : cures) {
+  for (const Cure& cure : RowCures(row, remedies, failed).collect()) {
     Json one = cure.offer;
     one["command"] = command_of(cure);
     one["nodes"] = cure.nodes;
@@ -157,9 +232,13 @@ Json cures_of(const health::Row& row, const Remedies& remedies) {
       one["request"]["nodes"] = cure.nodes;
     out.push_back(std::move(one));
   }
+  add_commands(out, row);
   // Nobody should be led to declare a machine dead just because no other cure fits at the moment.
   if (out.empty() || out[0].value("request", Json::object()).contains("powered_off"))
-    out.insert(out.begin(), fallback_cure(row));
+    out.insert(out.begin(), fallback_cure(row, failed));
+  for (Json& one : out) {
+    if (only_shows(one)) one["only_shows"] = true;
+  }
   return out;
 }
 

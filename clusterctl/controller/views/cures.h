@@ -3,12 +3,13 @@
 #pragma once
 
 #include "base/json.h"
+#include "controller/views/cure_marks.h"
 #include "controller/views/remedies.h"
 #include "health/report.h"
 
 namespace clusterctl::controller {
 
 // Returns a list of HealthRemedy (openapi.json), the best first. It is never empty.
-Json cures_of(const health::Row& row, const Remedies& remedies);
+Json cures_of(const health::Row& row, const Remedies& remedies, const FailedRemedies& failed);
 
 }  // namespace clusterctl::controller

@@ -43,20 +43,23 @@ const job::Job* cure_under_way(const health::Row& row, const State& state) {
   return nullptr;
 }
 
-Json row_view(const health::Row& row, const State& state, const Remedies& remedies) {
+Json row_view(const health::Row& row, const State& state, const Remedies& remedies,
+              const FailedRemedies& failed) {
   Json out = row_outline(row);
   const health::Finding& first = row.findings.front();
   out["since"] = format_time(row.since);
   out["advice"] = first.advice.empty() ? std::string(row.check->advice) : first.advice;
-  out["remedies"] = cures_of(row, remedies);
+  out["remedies"] = cures_of(row, remedies, failed);
   out["folded"] = Json::array();
   for (const health::Row& folded : row.folded) out["folded"].push_back(row_outline(folded));
   if (!first.job.empty()) out["job"] = first.job;
   if (const job::Job* cure = cure_under_way(row, state)) {
     out["job"] = cure->id;
     out["advice"] = "an update of these nodes is under way";
-    out["remedies"] = Json::array(
-        {{{"label", ""}, {"nodes", row.nodes()}, {"command", "clusterctl job wait " + cure->id}}});
+    out["remedies"] = Json::array({{{"label", ""},
+                                    {"nodes", row.nodes()},
+                                    {"command", "clusterctl job wait " + cure->id},
+                                    {"only_shows", true}}});
   }
   if (row.mute) out["muted"] = health::to_json(*row.mute);
   return out;
@@ -112,9 +115,10 @@ Error no_such_workload(const fleet::Workloads& workloads, const std::string& ser
 
 Json health_view(const Assessment& now) {
   const Remedies remedies(*now.state, now.views);
+  const FailedRemedies failed(*now.state);
   Json checks = Json::array();
   for (const health::Row& row : now.report.rows)
-    checks.push_back(row_view(row, *now.state, remedies));
+    checks.push_back(row_view(row, *now.state, remedies, failed));
   return {{"verdict", word(now.report.verdict)},
           {"summary", now.report.summary},
           {"time", format_time(now.facts.now)},

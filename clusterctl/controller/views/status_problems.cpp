@@ -6,10 +6,13 @@
 
 #include "base/name_lists.h"
 #include "base/time.h"
+#include "controller/views/cure_marks.h"
 #include "controller/views/remedies.h"
 #include "fleet/conditions.h"
 #include "fleet/member_reports.h"
+#include "fleet/service_causes.h"
 #include "fleet/words.h"
+#include "health/causes.h"
 #include "health/finders.h"
 #include "plan/context.h"
 
@@ -60,6 +63,7 @@ struct NodeProblem {
   std::string_view verb = "inspect";  // as in `clusterctl node VERB NAME`
   std::optional<Time> since = {};
   std::string job = {};
+  std::string service = {}, cause = {};  // of an unhealthy service
 };
 
 std::vector<NodeProblem> problems_of_node(const fleet::Node& node, const fleet::Cluster& cluster,
@@ -81,7 +85,12 @@ std::vector<NodeProblem> problems_of_node(const fleet::Node& node, const fleet::
   for (const auto& [service, status] : node.status.services) {
     if (!status.healthy || (is_expected(node) && members.is_newly_unreachable(node, service))) {
       const std::string why = status.healthy ? "the other members do not reach it" : status.message;
-      out.push_back({health::code::kUnhealthy, service + ": " + why, {kUpdate, kVerify}});
+      out.push_back(
+          {.code = health::code::kUnhealthy,
+           .message = service + ": " + why,
+           .remedies = {kUpdate, kVerify},
+           .service = service,
+           .cause = status.healthy ? std::string(fleet::cause::kNotReached) : status.cause});
     }
     if (const std::string why = health::certificate_trouble(status, now); !why.empty())
       out.push_back({health::code::kCertificateEnds, service + ": " + why, {kUpdate}, "update"});
@@ -89,9 +98,30 @@ std::vector<NodeProblem> problems_of_node(const fleet::Node& node, const fleet::
   return out;
 }
 
+// `known` has what the cause of the problem says about its remedies.
+Json remedies_of_problem(const NodeProblem& problem, const health::Finding& known,
+                         const Remedies& remedies, const FailedRemedies& failed, Time now) {
+  Json out = remedies.offer(known.remedies.value_or(problem.remedies), *known.node, problem.job);
+  if (known.request.is_object()) {
+    out.push_back({{"label", "Unlock"}, {"request", known.request}});
+    out.back()["request"]["nodes"] = Json::array({known.node->name});
+  }
+  for (Json& one : out) {
+    if (only_shows(one)) {
+      one["only_shows"] = true;
+    } else if (known.by_hand) {
+      one["after"] = known.advice;
+    } else if (const job::Job* job = failed.job_of(one, known.node, problem.since.value_or(now))) {
+      one["after"] = step_after_failure(*job, known.node);
+    }
+  }
+  return out;
+}
+
 }  // namespace
 
-Json status_problems(const State& state, const std::vector<fleet::View>& views, Time now) {
+Json status_problems(const State& state, const catalog::Catalog& catalog,
+                     const std::vector<fleet::View>& views, Time now) {
   const fleet::Snapshot& fleet = *state.fleet;
   Json out = Json::array();
   if (fleet.isolated_since) out.push_back(isolation_problem(*fleet.isolated_since));
@@ -99,13 +129,16 @@ Json status_problems(const State& state, const std::vector<fleet::View>& views, 
     out.push_back(acceptance_problem(waiting));
   const fleet::MemberReports members(fleet);
   const Remedies remedies(state, views);
+  const FailedRemedies failed(state);
   for (const fleet::Node* node : fleet.sorted()) {
     for (const NodeProblem& p : problems_of_node(*node, fleet.cluster, members, now)) {
+      health::Finding known{.code = p.code, .node = node, .message = "", .item = p.service};
+      if (!p.service.empty()) health::explain_cause(fleet, catalog, views, p.cause, known);
       Json item{{"code", p.code},
                 {"message", p.message},
                 {"hint", fmt::format("clusterctl node {} {}", p.verb, node->name)},
                 {"node", node->name},
-                {"remedies", remedies.offer(p.remedies, *node, p.job)}};
+                {"remedies", remedies_of_problem(p, known, remedies, failed, now)}};
       if (p.since) item["since"] = format_time(*p.since);
       if (!p.job.empty()) item["job"] = p.job;
       out.push_back(std::move(item));

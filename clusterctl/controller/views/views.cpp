@@ -107,15 +107,16 @@ Json host_vars(const State& state, const catalog::Catalog& catalog, const fleet:
 Json status_view(const State& state, const catalog::Catalog& catalog, Time now,
                  const StatusParts& parts) {
   const auto views = plan::observe_members(*state.fleet, catalog);
-  Json out{{"cluster", state.fleet->cluster.name},
-           {"nodes", node_counts(*state.fleet)},
-           {"services", service_counts(views)},
-           {"leaders", catalog.leaders()},
-           {"vip", vip(*state.fleet, catalog.address_service())},
-           {"monitor", monitor(*state.fleet)},
-           {"problems", parts.problems ? status_problems(state, views, now) : Json::array()},
-           {"failed_jobs", Json::array()},
-           {"running_jobs", Json::array()}};
+  Json out{
+      {"cluster", state.fleet->cluster.name},
+      {"nodes", node_counts(*state.fleet)},
+      {"services", service_counts(views)},
+      {"leaders", catalog.leaders()},
+      {"vip", vip(*state.fleet, catalog.address_service())},
+      {"monitor", monitor(*state.fleet)},
+      {"problems", parts.problems ? status_problems(state, catalog, views, now) : Json::array()},
+      {"failed_jobs", Json::array()},
+      {"running_jobs", Json::array()}};
   if (Json warnings = status_warnings(*state.fleet); !warnings.empty())
     out["warnings"] = std::move(warnings);
   Resumable resumable(state);

@@ -9,13 +9,13 @@ import { commandOf } from "../work/command.js";
 import { HARDWARE_ACTIONS } from "../work/hardware_actions.js";
 import { actionLink } from "../work/links.js";
 import { maySet } from "../work/rights.js";
-import { copyable } from "./parts.js";
+import { copyable, withCode } from "./parts.js";
 
 /** @param {string} href @param {string} label */
 const viewLink = (href, label) => h("a.act", { key: label, href }, label);
 
 /**
- * These cures only show something. Their commands are for the first node, or loop over all.
+ * These remedies only show something. Their commands are for the first node, or loop over all.
  * @type {Record<string, (nodes: string[], label: string, here: string) => Child>}
  */
 const SHOWING = {
@@ -88,6 +88,11 @@ export function cureCommands(row, node) {
   return fitting(row, node).map((remedy, index) => {
     const before = cured.size;
     for (const name of node ? [node] : remedy.nodes) cured.add(name);
-    return (index === 0 || cured.size > before) && h("p.cure", copyable(commandFor(remedy, node)));
+    if (index > 0 && cured.size === before) return false;
+    const lead = remedy.only_shows ? "To see more" : remedy.after ? "Then" : "Cure";
+    return [
+      remedy.after && h("p.first", "First ", withCode(remedy.after)),
+      h("p.cure", h("span.dim", `${lead}:`), copyable(commandFor(remedy, node))),
+    ];
   });
 }

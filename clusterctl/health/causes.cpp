@@ -1,0 +1,170 @@
+#include "health/causes.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "fleet/backups.h"
+#include "fleet/service_causes.h"
+
+namespace clusterctl::health {
+namespace {
+
+// Says whether other members could take a member back that has to join anew.
+enum class Others { kAny, kTooFew, kNone };
+
+struct KnownCause {
+  std::vector<std::string_view> words;
+  Others others = Others::kAny;
+  std::string_view advice;
+  std::vector<fleet::Remedy> remedies = {};
+  bool by_hand = false;
+  std::string_view command = {};
+};
+
+constexpr std::string_view kClosedPort = "port_closed";
+constexpr std::string_view kPlanRecovery = "clusterctl cluster recover --plan";
+
+// The first row that fits counts.
+const std::vector<KnownCause>& known_causes() {
+  using namespace fleet::cause;
+  using enum fleet::Remedy;
+  // clang-format off
+  static const std::vector<KnownCause> kRows{
+    {.words = {kBadIdentity}, .others = Others::kNone,
+     .advice = "no other manager can take it back. Check its clock; cluster recover renews an expired certificate, and anything else needs a restore",
+     .command = kPlanRecovery},
+    {.words = {kDataLost, kBadIdentity, kNotMember}, .others = Others::kTooFew,
+     .advice = "it cannot join anew without a majority; bring the other members back, or recover from a survivor",
+     .command = kPlanRecovery},
+    {.words = {kDataLost, kBadIdentity},
+     .advice = "an update lets it join anew, with its volumes and labels", .remedies = {kUpdate, kVerify}},
+    {.words = {kStartFailed},
+     .advice = "an update repairs what it needs and starts it", .remedies = {kUpdate, kVerify}},
+    {.words = {kStartBlocked},
+     .advice = "remove the flag, or stop the program, that keeps it from starting", .remedies = {kUpdate}, .by_hand = true},
+    {.words = {kDataDisk},
+     .advice = "mount the disk, and restart the service", .remedies = {kUpdate}, .by_hand = true},
+    {.words = {kClosedPort},
+     .advice = "open the port that verify has named", .remedies = {kVerify}},
+    {.words = {kNotReached, kNoMajority},
+     .advice = "a verify tries its ports and names a closed one", .remedies = {kVerify, kUpdate}},
+    {.words = {"container_start", "ingress"},
+     .advice = "no update can mend this; remove the cause, then verify the node", .remedies = {kVerify}},
+  };
+  // clang-format on
+  return kRows;
+}
+
+const catalog::Service* scheduler_in(const catalog::Catalog& catalog) {
+  const auto found = std::ranges::find_if(catalog.services(), &catalog::Service::schedules);
+  return found == catalog.services().end() ? nullptr : &*found;
+}
+
+// The engine holds the data of the scheduler. A service that lives in tasks has tools of its own.
+std::string owner_of_data(const catalog::Catalog& catalog, const std::string& name) {
+  const catalog::Service* service = catalog.service(name);
+  if (service && service->disrupts == "node") service = scheduler_in(catalog);
+  return service && !service->needs_tasks ? service->name : "";
+}
+
+Others other_members(const std::vector<fleet::View>& views, const std::string& service,
+                     const fleet::Node& node) {
+  const auto view = std::ranges::find(views, service, &fleet::View::service);
+  if (view == views.end() || !view->of(node.id)) return Others::kAny;
+  const fleet::Count count = view->count();
+  if (count.total == 1) return Others::kNone;
+  const int others = count.reachable - (view->of(node.id)->reachable ? 1 : 0);
+  return others >= fleet::majority(count.total) ? Others::kAny : Others::kTooFew;
+}
+
+// A restore takes only machines that are not commissioned. The removal as dead changes nothing on
+// the machine, and --keep-existing keeps its volumes.
+void advise_restore(const fleet::Snapshot& fleet, const catalog::Catalog& catalog,
+                    const std::string& service, Finding& finding) {
+  finding.code = code::kDataLost;
+  finding.subject = service;
+  const catalog::Service* scheduler = scheduler_in(catalog);
+  for (const fleet::Backup* backup : fleet::backups_of(fleet).newest_first()) {
+    if (!backup->usable() || backup->cluster_id != fleet.cluster.id || !scheduler ||
+        !backup->services.contains(service) || !backup->services.contains(scheduler->name))
+      continue;
+    finding.advice =
+        fmt::format("return the cluster to {}; later changes are lost, and volumes stay",
+                    fleet::describe_backup(*backup));
+    finding.command = fmt::format(
+        "clusterctl node decommission {0} --force --i-have-powered-it-off && clusterctl cluster "
+        "recover --from-backup {1} {0} --keep-existing",
+        finding.node->name, backup->id);
+    return;
+  }
+  finding.advice =
+      "this controller has made no backup of it; put the data back, or see docs/recovery.md";
+}
+
+void advise_unlock(const fleet::Snapshot& fleet, Finding& finding) {
+  const std::string key = finding.item + "_unlock_key";
+  finding.by_hand = !fleet.globals.contains(key) && !finding.node->spec.vars.contains(key);
+  finding.advice = finding.by_hand
+                       ? fmt::format("set the global variable {} to the unlock key", key)
+                       : "unlock it with the stored key";
+  finding.remedies.emplace();
+  finding.request = {{"kind", "unlock"}};
+}
+
+bool has_closed_port(const Finding& finding) {
+  return std::ranges::any_of(finding.node->status.warnings, [&](const fleet::Warning& w) {
+    return w.fault && w.code == kClosedPort && w.service == finding.item;
+  });
+}
+
+}  // namespace
+
+void explain_cause(const fleet::Snapshot& fleet, const catalog::Catalog& catalog,
+                   const std::vector<fleet::View>& views, std::string cause, Finding& finding) {
+  namespace word = fleet::cause;
+  if (cause == word::kLocked) return advise_unlock(fleet, finding);
+  const std::string owner = owner_of_data(catalog, finding.item);
+  const Others others = other_members(views, owner, *finding.node);
+  if (others == Others::kNone && (cause == word::kDataLost || cause == word::kNotMember)) {
+    finding.remedies.emplace();
+    return advise_restore(fleet, catalog, owner, finding);
+  }
+  const bool is_cut_off = cause.empty() || cause == word::kNotReached || cause == word::kNoMajority;
+  if (is_cut_off && has_closed_port(finding)) cause = kClosedPort;
+  for (const KnownCause& row : known_causes()) {
+    if (std::ranges::count(row.words, cause) == 0 ||
+        (row.others != Others::kAny && row.others != others))
+      continue;
+    finding.advice = row.advice;
+    finding.remedies = row.remedies;
+    finding.by_hand = row.by_hand;
+    finding.command = row.command;
+    return;
+  }
+}
+
+Findings causes_of_loss(const Finding& lost_majority, const Findings& so_far) {
+  Findings out;
+  for (const Finding& found : so_far) {
+    if (!found.node || found.node != lost_majority.node || found.code == code::kMajorityLost)
+      continue;
+    Finding cause = found;
+    if (found.code == code::kDiskFull) {
+      cause.advice = "free some space on the full disk";
+      cause.remedies = {fleet::Remedy::kUpdate};
+      cause.by_hand = true;
+    }
+    // A member that is only missed says nothing about the cause.
+    if (!cause.remedies ||
+        (!cause.remedies->empty() && cause.remedies->front() == fleet::Remedy::kVerify))
+      continue;
+    cause.code = lost_majority.code;
+    cause.subject = lost_majority.subject;
+    cause.item = lost_majority.item;
+    out.push_back(std::move(cause));
+  }
+  return out;
+}
+
+}  // namespace clusterctl::health
