@@ -116,6 +116,8 @@ PARTS = [
          covers="tests/doubles/ddc/ tests/doubles/ucp tests/doubles/dtr tests/doubles/volplugin"),
     Part("lab-health", "lab", "lab", 26, "the daemon finds faults, and no false ones", "lab/test_health.py",
          covers="clusterctl/health/ clusterctl/monitor/ *look"),
+    Part("lab-remedies", "lab", "lab", 30, "each usual fault, and its printed remedy", "lab/test_remedies.py",
+         covers="clusterctl/health/ *cure *remed *failures roles/docker/ roles/etcd/ roles/swarm/"),
     Part("lab-repairs", "lab", "lab", 15, "maintenance; members stop, leave or move", "lab/test_maintenance.py lab/test_repairs.py",
          covers="*maintenance *reboot *quorum *repair roles/etcd/ roles/swarm/"),
     Part("lab-authority", "lab", "lab", 14, "a new authority for etcd, also after an adoption", "lab/test_authority.py", covers="*authority roles/etcd/"),

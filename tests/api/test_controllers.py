@@ -198,6 +198,9 @@ def test_a_missing_standby_and_one_that_differs_are_health_checks(three):
     standby.start()
     assert "ssh.user" in wait_for_row(three, "ControllersDiffer")
     wait_for(lambda: not rows(three, "StandbyMissing"), "the standby to be back", 60)
+    standby.config["ssh"]["user"] = "root"
+    standby.restart()
+    wait_for(lambda: not rows(three, "ControllersDiffer"), "the controllers to agree", 60)
 
 
 @pytest.mark.full
@@ -211,6 +214,10 @@ def test_a_file_that_a_variable_names_and_a_standby_lacks_is_a_health_check(tmp_
         standby.wrapper = ["unshare", "--mount", "sh", "-c", f'mount -t tmpfs none {tmp_path} && exec "$@"', "sh"]
         standby.start()
         assert f"{standby.name} lacks {tmp_path}/ucp.lic (ucp_license_file)" in wait_for_row(two, "StandbyLacksFile")
+        standby.stop()
+        standby.wrapper = []
+        standby.start()
+        wait_for(lambda: not rows(two, "StandbyLacksFile"), "the standby to have the file", 60)
 
 
 @pytest.mark.full

@@ -1,0 +1,202 @@
+"""The table of remedies: each health check, its usual causes, and what proves the remedy. Run this file to print it.
+
+The causes on nodes follow Docker's guides to troubleshooting the daemon and administering a swarm, and etcd's on failures and data corruption.
+tests/lab/test_remedies.py and tests/api/test_remedy_rows.py run the rows, and tests/unit/remedy_table_test.py asks for a row for each check.
+"""
+
+import remedy_steps as step
+from remedy_rows import ONE_MANAGER, STAND_IN, THREE_MANAGERS, Elsewhere, Follow, On, Row, Untested
+
+SWARM, MEMBER = "/var/lib/docker/swarm", "/var/lib/etcd/clusterctl/member"
+STOP_ENGINE = "systemctl stop docker.socket docker"
+UPDATE = "cure: clusterctl node update "
+RESTORE = "cure: clusterctl node decommission node1 --force * && clusterctl cluster recover --from-backup * node1 --keep-existing"
+CLOSED_PORT = "INPUT -p tcp --dport 2377 -j REJECT --reject-with tcp-reset"
+ADD_NODE = "node add n1 --addr 192.0.2.50 --host-group service-worker"
+NO_SPACE = {"site": "fail-host:n1:docker:no space left on device"}
+WORKING = {}  # These orders make the stand-ins work again.
+
+
+def restarted(node, damage):
+    return On(node, f"set -e; {STOP_ENGINE}; {damage}; systemctl reset-failed; systemctl start docker || true")
+
+
+def etcd_restarted(node, damage):
+    return On(node, f"set -e; systemctl stop etcd; {damage}; systemctl start --no-block etcd")
+
+
+def overwritten(path, start, length):
+    return f"yes damaged | head -c {length} | dd of=$(ls {path}) bs=1 seek={start} conv=notrunc"
+
+
+def warned(code, text):
+    return [{"verify": f"warning:w1:base:{code}:{text}"}, "node verify w1", {"*": "updates:w1:" + text}]
+
+
+TASKS_HEAD, TASKS_PAGES = overwritten(SWARM + "/worker/tasks.db", 0, 8192), overwritten(SWARM + "/worker/tasks.db", 8192, 24576)
+BROKEN_SETTINGS = "echo '{\"debug\": true,' >/etc/docker/daemon.json"
+# The certificate keeps its key, and its time is over.
+EXPIRED = (f"cd {SWARM}/certificates; grep -v -e '^[a-z-]*: ' -e '^$' swarm-node.key >/tmp/key;"
+           "openssl x509 -in swarm-node.crt -signkey /tmp/key -days -1 -out /tmp/crt; cat /tmp/crt >swarm-node.crt")
+# In its first seconds, a swarm with a new log cannot be told from a new swarm.
+SWARM_IS_NOT_NEW = On("node1", f"until [ -z \"$(find {SWARM}/certificates/swarm-root-ca.crt -newermt '-16 seconds')\" ]; do sleep 1; done")
+
+TABLE = [
+    Row("DataLost", "the only manager's raft folder is gone", ONE_MANAGER, ["cluster backup", SWARM_IS_NOT_NEW, restarted("node1", f"rm -r {SWARM}/raft")],
+        "the engine has started an empty swarm", RESTORE),
+    Row("DataLost", "the only manager has left the swarm", ONE_MANAGER, ["cluster backup", On("node1", "docker swarm leave --force")],
+        "the node is not in a swarm", RESTORE),
+    Row("DataLost", "the only member's database of etcd is damaged", ONE_MANAGER,
+        ["cluster backup", etcd_restarted("node1", overwritten(MEMBER + "/snap/db", 0, 8192))], "invalid database", RESTORE),
+    Row("MajorityLost", "two of three managers are stopped", THREE_MANAGERS, [On("node2 node3", STOP_ENGINE + " etcd")],
+        "has 1 of 3 members", UPDATE + "'node[2-3]'"),
+    Row("MajorityLost", "the only manager's daemon.json is broken", ONE_MANAGER, [restarted("node1", BROKEN_SETTINGS)],
+        "unable to configure the Docker daemon", UPDATE + "node1 --allow-outage"),
+    Row("MajorityLost", "the only manager's tasks.db is damaged", ONE_MANAGER, [restarted("node1", TASKS_HEAD)],
+        "tasks.db is damaged", UPDATE + "node1 --allow-outage"),
+    Row("MajorityLost", "the only member of etcd is stopped", ONE_MANAGER, [On("node1", "systemctl stop etcd")],
+        "etcd has 0 of 1 members", UPDATE + "node1 --allow-outage"),
+    Elsewhere("MajorityLost", "two of three managers are gone for good", "api/test_recover.py::test_the_survivor_is_found_and_the_dead_are_removed"),
+    Untested("MajorityLost", "the only manager's certificate has expired", "only the swarm's authority could sign such a certificate"),
+    Elsewhere("OldMajority", "given-up managers return", "api/test_former_managers.py::test_returning_managers_lose_the_address_and_two_are_critical"),
+    Row("AddressLost", "the address's service is stopped", THREE_MANAGERS, [On("node1 node2 node3", "systemctl stop clusterctl-ucarp")],
+        "no machine answers", UPDATE + "'node[1-3]'"),
+    Row("AddressHeldTwice", "another machine has the address", THREE_MANAGERS, [step.address("add")],
+        "more than one answers", "check: clusterctl node verify *", by_hand=[step.address("del")]),
+    Elsewhere("CONTROLLER_ISOLATED", "its own network is down", "api/test_presence.py::test_a_controller_that_is_cut_off_says_so_and_does_nothing"),
+    Elsewhere("DiskFull", "a file fills the engine's disk", "lab/test_health.py::test_a_full_disk_and_an_edited_file_are_found_in_the_round"),
+    Row("Disappeared", "its network was down", STAND_IN, [step.report("disappeared", "w1")], "does not answer", "check: clusterctl node verify w1"),
+    Elsewhere("Disappeared", "the machine hangs", "lab/test_power.py::test_a_frozen_worker_is_cycled_and_serves_again"),
+
+    Row("EngineDown", "it is stopped", THREE_MANAGERS, [On("node4", STOP_ENGINE)], "docker.service is not running", UPDATE + "node4"),
+    Row("EngineDown", "it is masked", THREE_MANAGERS, [On("node4", STOP_ENGINE + "; systemctl mask docker")], "docker.service is masked", UPDATE + "node4"),
+    Row("EngineDown", "daemon.json is broken", THREE_MANAGERS, [restarted("node4", BROKEN_SETTINGS)],
+        "unable to configure the Docker daemon with file /etc/docker/daemon.json", UPDATE + "node4"),
+    Row("EngineDown", "a flag conflicts with daemon.json", THREE_MANAGERS,
+        [restarted("node4", "echo DOCKER_OPTS=--log-driver=json-file >>/etc/default/docker")],
+        "both as a flag and in the configuration file", UPDATE + "node4",
+        tidy=[On("node4", "sed -i /^DOCKER_OPTS/d /etc/default/docker"), "node update node4"]),
+    Row("EngineDown", "it has an unknown flag", THREE_MANAGERS, [restarted("node4", "echo DOCKER_OPTS=--graph-driver=aufs >>/etc/default/docker")],
+        "unknown flag: --graph-driver", "then: clusterctl node update node4", by_hand=[On("node4", "sed -i /^DOCKER_OPTS/d /etc/default/docker")]),
+    Row("EngineDown", "containerd is stopped", THREE_MANAGERS,
+        [On("node4", "systemctl stop containerd")], "containerd.service is not running", UPDATE + "node4"),
+    Row("EngineDown", "its pid file is stale", THREE_MANAGERS, [restarted("node4", "echo 1 >/run/docker.pid")], "/var/run/docker.pid", UPDATE + "node4"),
+    Row("EngineDown", "pages of tasks.db are damaged", THREE_MANAGERS, [restarted("node4", TASKS_PAGES)], "tasks.db is damaged", UPDATE + "node4"),
+    Row("EngineDown", "a manager's raft folder is gone", THREE_MANAGERS, [restarted("node3", f"rm -r {SWARM}/raft")],
+        "Was the raft log corrupted, truncated, or lost?", UPDATE + "node3"),
+    Untested("EngineDown", "the kernel has killed it for lack of memory", "the lab's nodes share the memory of their host"),
+    Row("OutOfSwarm", "the node has left", THREE_MANAGERS, [On("node4", "docker swarm leave")], "the node is not in a swarm", UPDATE + "node4"),
+    Row("OutOfSwarm", "the node was removed", THREE_MANAGERS, [On("node1", "docker node rm --force node4")], "node4: out of the swarm", UPDATE + "node4",
+        tidy=[On("node1", "docker node update --label-add place=node4 node4")]),  # The removal has deleted the label.
+    Row("OutOfSwarm", "a manager's certificate is missing", THREE_MANAGERS, [restarted("node2", f"rm {SWARM}/certificates/swarm-node.crt")],
+        "the node is not in a swarm", UPDATE + "node2"),
+
+    Row("Unhealthy", "the head of tasks.db is damaged", THREE_MANAGERS, [restarted("node4", TASKS_HEAD)], "tasks.db is damaged", UPDATE + "node4"),
+    Row("Unhealthy", "a manager's raft log is damaged", THREE_MANAGERS, [restarted("node2", overwritten(SWARM + "/raft/wal*/*.wal", 1200, 20))],
+        "WAL", UPDATE + "node2"),
+    Row("Unhealthy", "the node's certificate has expired", THREE_MANAGERS, [restarted("node4", EXPIRED)], "certificate has expired", UPDATE + "node4"),
+    Row("Unhealthy", "a manager is locked", THREE_MANAGERS,
+        [On("node1", "docker swarm update --autolock=true"), step.lock("node3"), restarted("node3", "true")],
+        "the manager is locked", "then: clusterctl node unlock node3", by_hand=[step.set_unlock_key],
+        tidy=[On("node1", "docker swarm update --autolock=false"), "global unset swarm_unlock_key"]),
+    Row("Unhealthy", "etcd is stopped", THREE_MANAGERS, [On("node2", "systemctl stop etcd")], "etcd.service is inactive", UPDATE + "node2"),
+    Row("Unhealthy", "etcd's database is damaged", THREE_MANAGERS, [etcd_restarted("node2", overwritten(MEMBER + "/snap/db", 0, 8192))],
+        "invalid database", UPDATE + "node2"),
+    Row("Unhealthy", "etcd's log is damaged", THREE_MANAGERS, [etcd_restarted("node3", overwritten(MEMBER + "/wal/*.wal", 0, 100))],
+        "the write-ahead log in /var/lib/etcd/clusterctl is damaged", UPDATE + "node3"),
+    Row("Unhealthy", "etcd's data is gone", THREE_MANAGERS, [On("node2", f"systemctl stop etcd; rm -r {MEMBER}")], "holds no etcd data", UPDATE + "node2"),
+    Row("Unhealthy", "etcd's member was removed", THREE_MANAGERS,
+        [On("node1", "set -a; . /etc/etcd/etcdctl.env; etcdctl member remove $(etcdctl member list | grep node3 | cut -d, -f1)")],
+        "is not a member of the cluster any more", UPDATE + "node3"),
+    Row("Unhealthy", "etcd's certificate is missing", THREE_MANAGERS, [On("node2", "rm /etc/etcd/member.crt")], "member.crt is missing", UPDATE + "node2"),
+    Elsewhere("Unhealthy", "forwarding or the engine's firewall rules are gone", "roles/test_lab_health.py::test_forwarding_and_firewall_rules_are_repaired"),
+    Untested("Unhealthy", "etcd has raised the alarm CORRUPT", "clusterctl does not turn etcd's check on, and no update clears the alarm"),
+    Elsewhere("MajorityAtRisk", "a manager's repair has failed", "lab/test_remedies.py::test_a_failed_repair_hides_no_risk_and_is_not_offered_unchanged"),
+    Row("ReplicasMissing", "no node fits a constraint", THREE_MANAGERS, [step.create_pinned_service], "db runs 0 of 1: no suitable node",
+        "show: clusterctl workload ls --short", by_hand=[On("node1", "docker service update --detach --constraint-rm node.labels.disk==ssd db")],
+        tidy=[On("node1", "docker service rm db")]),
+    Row("NotSeen", "looks are off", STAND_IN, [step.let_days_pass], "looks are turned off", "check: clusterctl node verify *"),
+
+    Row("Failed", "a commission has failed", STAND_IN, [ADD_NODE, NO_SPACE, "node commission n1"], "first: remove what made it fail",
+        "then: clusterctl node commission n1 --host-group service-worker", by_hand=[WORKING]),
+    Row("Failed", "a package's script has failed", STAND_IN, [{"*": "updates:w1:exim4", "patch": "fail-host:w1:base:its postinst has failed"}, "node patch w1"],
+        "its postinst has failed", "then: clusterctl node patch w1", by_hand=[{"*": "updates:w1:exim4"}]),
+    Row("Interrupted", "the controller has lost power", STAND_IN, [step.cut_power_in_update, WORKING], "w1: a job was interrupted", UPDATE + "w1"),
+    Row("Dirty", "a failed commission was kept", STAND_IN, [ADD_NODE, NO_SPACE, "node commission n1 --keep-on-failure"], "--keep-on-failure",
+        "then: clusterctl node commission n1 --host-group service-worker", by_hand=[WORKING]),
+    Row("NotCleaned", "a cleanup has failed", STAND_IN, [{"cleanup": "fail-host:w1:docker:a volume is in use"}, "node decommission w1"], "a volume is in use",
+        "then: clusterctl node decommission w1", by_hand=[WORKING]),
+    Row("IdentityConflict", "another machine was seen at its address", STAND_IN, [step.report("discovered", "w1", name="other", serial="OTHER")],
+        "two machines claim one node", "check: clusterctl node check w1"),
+    Row("HardwareReplaced", "the board was changed", STAND_IN, [step.hardware("OLD"), "node verify w1", step.hardware("NEW"), "node verify w1"],
+        "NEW", "cure: clusterctl node confirm-hardware w1"),
+    Row("HostKeyChanged", "the machine was installed anew", STAND_IN, [step.join_with_keys(1, 2)], "host key", "cure: clusterctl node forget-hostkey n1"),
+    Untested("Superseded", "a restored controller has taken over", "the remedy is to stop this controller, so its row never goes"),
+    Elsewhere("LeaveRequested", "cluster leave has run on the node", "lab/test_join.py::test_a_node_goes_and_takes_the_way_in_with_it"),
+    Row("MaintenanceOverdue", "its time is over", STAND_IN, ["node maintenance enter w1 --reason fans --for 1s"], "fans",
+        "cure: clusterctl node maintenance exit w1"),
+    Row("NeedsVerification", "a drain could not be undone", STAND_IN, [{"availability": "fail:2"}, "node drain w1", WORKING], "its availability may be",
+        "cure: clusterctl node activate w1"),
+    Elsewhere("OldSshKey", "a node was off", "api/test_rotate.py::test_both_ssh_keys_are_used_until_the_last_node_has_the_new_one"),
+    Row("OldSwarmCa", "a manager was off", STAND_IN, [{"down": ["m1"]}, "cluster rotate swarm-ca"], "m1: the rotation",
+        "then: clusterctl cluster rotate swarm-ca", by_hand=[WORKING, "node verify m1"]),
+    Elsewhere("OldUnlockKey", "a manager was off", "api/test_rotate.py::test_the_unlock_key_survives_the_death_of_the_daemon_and_a_missing_manager"),
+    Row("PoweredOff", "somebody has switched it off", STAND_IN, [step.add_domain, step.scan_with(power="off")], "has read the power as off",
+        "cure: clusterctl node power on w1"),
+    Elsewhere("ControllerTrouble", "its disk is full", "api/test_full_disk.py::test_a_full_disk_is_shown_and_the_job_ends_when_there_is_room"),
+    Elsewhere("StandbyMissing", "it has lost power", "api/test_controllers.py::test_a_missing_standby_and_one_that_differs_are_health_checks"),
+    Elsewhere("StandbyLacksFile", "a licence was not copied",
+              "api/test_controllers.py::test_a_file_that_a_variable_names_and_a_standby_lacks_is_a_health_check"),
+    Elsewhere("ControllersDiffer", "a setting differs", "api/test_controllers.py::test_a_missing_standby_and_one_that_differs_are_health_checks"),
+    Row("NodeFault", "a firewall closes a manager's port", THREE_MANAGERS,
+        [On("node3", "iptables -I " + CLOSED_PORT), Follow("Unhealthy", "a verify tries its ports", "check: clusterctl node verify node3")],
+        "2377", "check: clusterctl node verify node3", by_hand=[On("node3", "iptables -D " + CLOSED_PORT)]),
+    Row("HardwareFault", "a memory module has failed", STAND_IN, [step.add_domain, step.scan_with(faults=[("F0185", "major", "DIMM A1 is inoperable")])],
+        "DIMM A1 is inoperable", "check: clusterctl bmc scan", by_hand=[step.repair_hardware]),
+    Elsewhere("MachineInDoubt", "two BMCs claim it", "api/test_bmcs.py::test_a_doubtful_match_is_a_finding"),
+    Elsewhere("ScanFailed", "the BMC's password has changed", "api/test_bmcs.py::test_a_scan_goes_on_when_one_bmc_fails"),
+    Row("CertificateEnds", "etcd's certificate has ended", STAND_IN,
+        [{"verify": "certificate:m1:etcd:2020-01-01T00:00:00Z"}, "node verify m1", {"verify": "certificate:m1:etcd:2099-01-01T00:00:00Z"}],
+        "has ended on 2020-01-01", UPDATE + "m1"),
+    Row("BackupTooOld", "the scheduled backup has failed", STAND_IN, [{"backup": "fail:2"}, "cluster backup-policy --every 1h"], "swarm has no backup",
+        "then: clusterctl cluster backup", by_hand=[WORKING]),
+    Elsewhere("BackupNotCopied", "the destination is full", "api/test_backup_copies.py::test_a_failed_copy_is_a_health_check_until_its_remedy_has_run"),
+    Row("DiskLow", "unused images take the space", STAND_IN, [step.start_looks, {"quick": ["disk:w1:low"]}], "less than 2048 MB are free",
+        "show: clusterctl node disk w1", by_hand=[WORKING]),
+    Untested("ClockOff", "time synchronisation is off", "the lab's nodes share the clock of their host"),
+    Elsewhere("SecurityUpdates", "a source offers them", "lab/test_open_stack.py::test_a_patch_reboots_only_the_nodes_that_need_it"),
+    Elsewhere("ServiceUpdates", "a source offers a newer runc", "api/test_long_jobs.py::test_what_a_patch_leaves_behind_is_a_health_check_with_a_cure"),
+    Untested("UpdatesKeptBack", "an update needs the removal of a package", "the operator decides on that removal, and runs apt by hand"),
+    Row("PackagesUnfinished", "dpkg was interrupted", STAND_IN, warned("packages_unfinished", "exim4"), "exim4", "cure: clusterctl node patch w1"),
+    Elsewhere("ReplicasOnOneNode", "a drain has heaped them up",
+              "lab/test_gentle_drain.py::test_a_rebalance_moves_as_few_tasks_as_it_can_and_ends_the_warning"),
+    Row("RebootDue", "a newer kernel is installed", STAND_IN, warned("reboot_due", "linux-image"), "linux-image", "cure: clusterctl node reboot w1"),
+    Row("VersionsDiffer", "one node was upgraded", STAND_IN,
+        ["node maintenance enter w1", "service upgrade docker w1 --version 99.1", "node maintenance exit w1"],
+        "instead of 99.1", "cure: clusterctl service upgrade docker --version 99.1"),
+    Elsewhere("SharedChassis", "two managers are in one chassis", "api/test_chassis.py::test_managers_in_one_chassis_are_named_until_the_advice_is_followed"),
+    Row("WaitingForAcceptance", "a machine has announced itself", STAND_IN, [step.join_with_keys(1)], "n1: machines wait", "cure: clusterctl node accept n1"),
+    Row("Drifted", "a variable was set", STAND_IN, ["global set etcd_log_level=warn"], "etcd_log_level", UPDATE + "'m[1-3]'"),
+    Elsewhere("Drifted", "daemon.json was edited", "lab/test_health.py::test_a_full_disk_and_an_edited_file_are_found_in_the_round"),
+]
+
+
+def rows_for(where):
+    return [row for row in TABLE if isinstance(row, Row) and row.where == where]
+
+
+def as_text():
+    def proof(row):
+        if isinstance(row, Row):
+            return f"{row.where}; {row.offers}"
+        return row.test if isinstance(row, Elsewhere) else "NO TEST: " + row.reason
+
+    untested = [row for row in TABLE if isinstance(row, Untested)]
+    without = sorted({row.check for row in TABLE} - {row.check for row in TABLE if row not in untested})
+    return "\n".join([f"{row.check:22}{row.cause:52}{proof(row)}" for row in TABLE] + [
+        f"\n{len({row.check for row in TABLE})} checks have {len(TABLE)} causes, of which {len(untested)} have no test.",
+        "These checks have no test at all: " + ", ".join(without)])
+
+
+if __name__ == "__main__":
+    print(as_text())
