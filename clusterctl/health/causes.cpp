@@ -94,7 +94,7 @@ void advise_restore(const fleet::Snapshot& fleet, const catalog::Catalog& catalo
                     fleet::describe_backup(*backup));
     finding.command = fmt::format(
         "clusterctl node decommission {0} --force --i-have-powered-it-off && clusterctl cluster "
-        "recover --from-backup {1} {0} --keep-existing",
+        "recover --from-backup {1} {0} --keep-existing --i-have-powered-it-off",
         finding.node->name, backup->id);
     return;
   }

@@ -10,7 +10,7 @@ from remedy_rows import ONE_MANAGER, STAND_IN, THREE_MANAGERS, Elsewhere, Follow
 SWARM, MEMBER = "/var/lib/docker/swarm", "/var/lib/etcd/clusterctl/member"
 STOP_ENGINE = "systemctl stop docker.socket docker"
 UPDATE = "cure: clusterctl node update "
-RESTORE = "cure: clusterctl node decommission node1 --force * && clusterctl cluster recover --from-backup * node1 --keep-existing"
+RESTORE = "cure: clusterctl node decommission node1 --force * && clusterctl cluster recover --from-backup * node1 --keep-existing *"
 CLOSED_PORT = "INPUT -p tcp --dport 2377 -j REJECT --reject-with tcp-reset"
 ADD_NODE = "node add n1 --addr 192.0.2.50 --host-group service-worker"
 NO_SPACE = {"site": "fail-host:n1:docker:no space left on device"}
