@@ -180,4 +180,18 @@ class Restorer(Manager):
         succession.drop_former_workers()
         succession.name_doubtful_workers()
         succession.pin_by_name()
+        self.compact_log(folder)
         return [dict(notice, service="swarm", once=True) for notice in succession.notices]
+
+    def compact_log(self, folder: str) -> None:
+        """A joining manager that replayed the log would answer to the saved manager's address, and the swarm would lose its majority."""
+        snapshots = os.path.join(glob.escape(folder), "raft/snap-v3-encrypted/*.snap")
+        before, usual = set(glob.glob(snapshots)), self.engine.get("/swarm")["Spec"]["Raft"]
+
+        def has_new_snapshot() -> bool:
+            # Only a further write makes the new interval count.
+            self.update("/swarm", {"Raft": dict(usual, SnapshotInterval=1, LogEntriesForSlowFollowers=1)})
+            return bool(set(glob.glob(snapshots)) - before)
+
+        self.wait_for("the manager to replace its log with a snapshot", has_new_snapshot)
+        self.update("/swarm", {"Raft": usual})
