@@ -365,5 +365,6 @@ def test_emergency_repair(cluster):
     dtr(cluster, "join", "--ucp-node", "node3", "--existing-replica-id", FIRST, "--replica-id", SECOND, image=NEW).must()
     cluster.sh("node3", "docker kill $(docker ps -q --filter label=com.docker.dtr.replica)")
     assert health(cluster, "node2")[0] == 503
+    cluster.sh("node2", "docker rm -f $(docker ps -aq --filter label=com.docker.dtr.replica)")  # Its volumes are enough.
     dtr(cluster, "emergency-repair", "--existing-replica-id", FIRST, "--prune", "--yes", image=NEW).must()
     assert health(cluster, "node2")[0] == 200 and not containers(cluster, "node3")

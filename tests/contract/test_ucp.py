@@ -57,6 +57,8 @@ def leaves_nothing(cluster):
     (["install", "--host-address"], OLD, "flag needs an argument: -host-address"),
     (["install", "--calico-vxlan"], OLD, "flag provided but not defined: -calico-vxlan"),
     (["install", "--force-minimums"], VERY_OLD, "flag provided but not defined: -force-minimums"),
+    (["restore", "--pull", "never"], OLD, "flag provided but not defined: -pull"),
+    (["restore", "--swarm-grpc-port", "2377"], VERY_OLD, "flag provided but not defined: -swarm-grpc-port"),
     (["upgrade", "--purge-config"], OLD, "flag provided but not defined: -purge-config"),
     (["join"], OLD, "No help topic for 'join'"),
     (["fingerprint"], OLD, "No help topic for 'fingerprint'"),
@@ -175,6 +177,18 @@ def test_join_as_worker(cluster, ucp):
     assert [port for port in WORKER_PORTS if not speaks_tls(cluster.address("node2"), port)] == []
 
 
+def authorities(cluster):
+    return cluster.sh("node1", "docker info -f '{{range .Swarm.Cluster.Spec.CAConfig.ExternalCAs}}{{.URL}} {{end}}'").split()
+
+
+def signer(cluster, node):
+    return f"https://{cluster.address(node)}:12381/api/v1/cfssl/sign"
+
+
+def test_a_manager_is_the_external_ca_of_the_swarm(cluster):
+    assert authorities(cluster) == [signer(cluster, "node1")]
+
+
 def test_promote_and_demote(cluster, ucp):
     cluster.sh("node1", "docker node promote node2")
     other = Ucp(cluster.address("node2"))
@@ -182,8 +196,10 @@ def test_promote_and_demote(cluster, ucp):
     assert MANAGER <= cluster.names("node2", "ucp")
     other.options = ucp.options  # a session holds on every controller
     assert other.ask("/nodes")[0] == 200 and len(other.json("/nodes")) == 3
+    until(lambda: signer(cluster, "node2") in authorities(cluster), 60)
     cluster.sh("node1", "docker node demote node2")
     until(lambda: "ucp-controller" not in cluster.names("node2", "ucp", everything=True), 60)
+    until(lambda: signer(cluster, "node2") not in authorities(cluster), 60)
     until(lambda: not ucp.not_ready(), 60)
 
 
@@ -417,7 +433,8 @@ def run_backup(cluster, image, *words, stdin=b"", command="backup"):
     return cluster.docker("node1", "run", "--rm", "-i", "--log-driver", "none", "--name", "ucp", "-v", SOCKET, image, command, *words, stdin=stdin)
 
 
-def test_uninstall(cluster, kept):
+def test_uninstall(cluster, kept, ucp):
+    assert ucp.ask("/accounts", "-d", '{"name": "alice"}', method="POST")[0] == 201
     kept["backup"] = run_backup(cluster, FAR, "--passphrase", "secret").stdout
     tool(cluster, "uninstall-ucp", image=FAR).fatal("--id")
     cluster_id = cluster.sh("node1", "docker info --format '{{.Swarm.Cluster.ID}}'")
@@ -428,6 +445,7 @@ def test_uninstall(cluster, kept):
         assert "ucp" not in cluster.sh(node, "docker volume ls -q")
     assert not cluster.sh("node1", "docker service ls -q; docker config ls -q; docker secret ls -q")
     assert cluster.sh("node1", "docker node ls -q | wc -l") == "3"
+    assert signer(cluster, "node1") in authorities(cluster), "the swarm still asks a CA that is gone"
     tool(cluster, "uninstall-ucp", "--id", cluster_id, image=FAR).fatal("No such service: ucp-agent")
 
 
@@ -438,6 +456,7 @@ def test_restore(cluster, kept):
     assert done.returncode == 0, done.stderr
     ucp = Ucp(cluster.address("node1"))
     assert ucp.log_in() == 200 and not ucp.not_ready()
+    assert {"name": "alice"} in ucp.json("/accounts")["accounts"]
 
 
 def test_first_versions_have_one_agent_and_another_id(cluster):

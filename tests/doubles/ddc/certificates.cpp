@@ -88,6 +88,18 @@ std::string alternative_names(const std::vector<std::string>& names) {
   return list;
 }
 
+void make_leaf(X509* certificate, const Identity& authority,
+               const std::vector<std::string>& names) {
+  const Certificate issuer = read_certificate(authority.certificate);
+  X509_set_issuer_name(certificate, X509_get_subject_name(issuer.get()));
+  add_extension(certificate, issuer.get(), NID_key_usage, "critical,digitalSignature");
+  add_extension(certificate, issuer.get(), NID_ext_key_usage, "serverAuth,clientAuth");
+  add_extension(certificate, issuer.get(), NID_authority_key_identifier, "keyid");
+  if (!names.empty()) {
+    add_extension(certificate, issuer.get(), NID_subject_alt_name, alternative_names(names));
+  }
+}
+
 }  // namespace
 
 Identity new_authority(const std::string& name) {
@@ -103,18 +115,26 @@ Identity new_authority(const std::string& name) {
 
 Identity sign(const Identity& authority, const std::string& name,
               const std::vector<std::string>& names) {
-  const Certificate issuer = read_certificate(authority.certificate);
-  const Key signer = read_key(authority.key);
   const Key key(EVP_EC_gen("P-256"), EVP_PKEY_free);
   const Certificate certificate = blank(name, key.get());
-  X509_set_issuer_name(certificate.get(), X509_get_subject_name(issuer.get()));
-  add_extension(certificate.get(), issuer.get(), NID_key_usage, "critical,digitalSignature");
-  add_extension(certificate.get(), issuer.get(), NID_ext_key_usage, "serverAuth,clientAuth");
-  add_extension(certificate.get(), issuer.get(), NID_authority_key_identifier, "keyid");
-  if (!names.empty()) {
-    add_extension(certificate.get(), issuer.get(), NID_subject_alt_name, alternative_names(names));
+  make_leaf(certificate.get(), authority, names);
+  return finish(certificate.get(), key.get(), read_key(authority.key).get());
+}
+
+std::string sign_request(const Identity& authority, const std::string& request,
+                         const Subject& subject, const std::vector<std::string>& names) {
+  const std::unique_ptr<X509_REQ, decltype(&X509_REQ_free)> read(
+      PEM_read_bio_X509_REQ(reader(request).get(), nullptr, nullptr, nullptr), X509_REQ_free);
+  if (!read) throw Fatal("no PEM certificate request where one is needed");
+  const Certificate certificate = blank(subject.name, X509_REQ_get0_pubkey(read.get()));
+  for (const auto& [field, value] : {std::pair{"OU", subject.unit}, {"O", subject.organization}}) {
+    X509_NAME_add_entry_by_txt(X509_get_subject_name(certificate.get()), field, MBSTRING_UTF8,
+                               reinterpret_cast<const unsigned char*>(value.c_str()), -1, -1, 0);
   }
-  return finish(certificate.get(), key.get(), signer.get());
+  make_leaf(certificate.get(), authority, names);
+  if (X509_sign(certificate.get(), read_key(authority.key).get(), EVP_sha256()) == 0)
+    throw Fatal("cannot sign a certificate");
+  return written([&](BIO* to) { PEM_write_bio_X509(to, certificate.get()); });
 }
 
 std::string fingerprint(const std::string& certificate) {

@@ -14,6 +14,13 @@ Identity new_authority(const std::string& name);
 Identity sign(const Identity& authority, const std::string& name,
               const std::vector<std::string>& names = {});
 
+struct Subject {
+  std::string name, unit, organization;
+};
+// Returns such a certificate for the key in a PEM certificate request.
+std::string sign_request(const Identity& authority, const std::string& request,
+                         const Subject& subject, const std::vector<std::string>& names);
+
 // SHA-256 of the first certificate in the text: "71:C8:…".
 std::string fingerprint(const std::string& certificate);
 

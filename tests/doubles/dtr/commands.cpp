@@ -96,7 +96,7 @@ const std::vector<Command>& commands() {
               kCommon + Flags{{"replica-id", kValue, k24, kNever, "DTR_DESTROY_REPLICA_ID"}}),
       command(
           "restore", "Install DTR from an existing backup", run_on_new_node,
-          kCommon + kNode + kPorts + kSettings + Flags{{"dtr-use-default-storage", kSwitch, k24}}),
+          kCommon + kNode + kPorts + kSettings + Flags{{"dtr-use-default-storage", kSwitch, k26}}),
       command("backup", "Create a backup of DTR", backup,
               kCommon + kExisting +
                   Flags{{"offline-backup", kSwitch, k27}, {"ignore-scan-data", kSwitch, k2918}}),

@@ -175,7 +175,7 @@ Data read_backup(const std::map<std::string, std::string>& flags) {
   const int kinds =
       static_cast<int>(flags.count("dtr-use-default-storage") + flags.count("dtr-storage-volume") +
                        flags.count("nfs-storage-url"));
-  if (kinds != 1) {
+  if (kinds > 1 || (kinds == 0 && own_version() >= ddc::Version{2, 6, 0})) {
     throw ddc::Fatal(
         "Exactly one of --dtr-use-default-storage, --dtr-storage-volume and --nfs-storage-url is "
         "required");
@@ -197,6 +197,16 @@ Container database_of(const std::vector<Container>& all, const std::string& repl
     throw ddc::Fatal("There is no replica " + replica + " on a node that UCP reaches");
   }
   return *found;
+}
+
+// A repair needs only the volumes of a replica.
+std::string node_with_volumes(const Ucp& ucp, const std::string& replica) {
+  const Json volumes = engine_of(ucp).get("/volumes").at("Volumes");
+  for (const Json& volume : volumes) {
+    const std::string name = volume.at("Name");  // NODE/NAME
+    if (name.ends_with("/dtr-rethink-" + replica)) return name.substr(0, name.find('/'));
+  }
+  throw ddc::Fatal("No node that UCP reaches has the volumes of replica " + replica);
 }
 
 void check_new_id(const std::string& command, const std::vector<Container>& all,
@@ -254,7 +264,9 @@ int run_on_replica(const Command& command, const ddc::Options& options) {
     }
   }
   order.replica.id = order.existing;
-  order.replica.node = database_of(containers_of(order.ucp), order.existing).node;
+  order.replica.node = order.command == "emergency-repair"
+                           ? node_with_volumes(order.ucp, order.existing)
+                           : database_of(containers_of(order.ucp), order.existing).node;
   return run_phase2(order);
 }
 

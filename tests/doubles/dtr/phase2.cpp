@@ -37,6 +37,7 @@ void restore(const Order& order) {
   make_network(order);
   Data data = order.restored;
   data.replicas = {order.replica};
+  data.settings["storage"] = "";  // Without a flag, the images are in a local volume.
   change_settings(order, data.settings);
   create_replica(order, data);
   ddc::info("Restore is complete");
@@ -135,14 +136,19 @@ void upgrade(const Order& order) {
 }
 
 void repair(const Order& order) {
-  enter_network(order);
+  make_network(order);
+  start_database(order);
   Data data = read_data(order.existing);
   std::vector<std::string> lost;
   for (const Replica& replica : data.replicas) {
     if (replica.id != order.existing) lost.push_back(replica.id);
   }
   std::erase_if(data.replicas, [&](const Replica& one) { return one.id != order.existing; });
+  for (const Container& container : containers_of(order.ucp)) {
+    if (container.replica != order.existing) engine_of(order.ucp).remove_container(container.id);
+  }
   write_data(data);
+  recreate(order, data.replicas.at(0), data);
   if (order.has("prune")) {
     for (const std::string& id : lost) remove_replica(order.ucp, id);
   }

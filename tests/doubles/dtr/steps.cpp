@@ -188,6 +188,14 @@ void change_ports(const Order& order, Ports& ports) {
   if (order.has("replica-https-port")) ports.https = std::stoi(order.flag("replica-https-port"));
 }
 
+void start_database(const Order& order) {
+  const Part& database = parts().front();
+  const ddc::Engine engine = engine_of(order.ucp);
+  engine.start(engine.create(container_name(database.name, order.replica.id),
+                             specification(database, order.replica, "")));
+  wait_for_database(order.replica.id);
+}
+
 void create_replica(const Order& order, const Data& data) {
   create_containers(order, order.replica, data);
   engine_of(order.ucp).start(container_name("dtr-rethinkdb", order.replica.id));

@@ -20,6 +20,8 @@ ddc::Json new_settings(const Order& order);
 void change_settings(const Order& order, ddc::Json& settings);
 void change_ports(const Order& order, Ports& ports);
 
+// Makes the database of the order's replica anew on its volume, and waits until it answers.
+void start_database(const Order& order);
 // Makes the containers of the order's replica, stores the data, which names it, and waits until it
 // is healthy.
 void create_replica(const Order& order, const Data& data);

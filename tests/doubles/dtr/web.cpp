@@ -127,6 +127,20 @@ void accounts(Exchange& exchange) {
   answer_json(exchange, 200, {{"accounts", Json::array()}});
 }
 
+// A repository is made below its account, as in POST /api/v0/repositories/admin.
+void repositories(Exchange& exchange) {
+  Data data = read_data(own_replica());
+  Json all = data.settings.value("repositories", Json::array());
+  if (exchange.request().method != "POST")
+    return answer_json(exchange, 200, {{"repositories", all}});
+  const std::string& path = exchange.request().path;
+  all.push_back({{"namespace", path.substr(path.rfind('/') + 1)},
+                 {"name", Json::parse(exchange.body()).at("name")}});
+  data.settings["repositories"] = all;
+  write_data(data);
+  answer_json(exchange, 201, all.back());
+}
+
 void registry(Exchange& exchange) {
   answer_json(exchange, 200, Json::object());
 }
@@ -144,6 +158,7 @@ constexpr Route kRoutes[] = {
     {"/api/v0/meta/cluster_status", false, cluster_status},
     {"/api/v0/meta/settings", false, settings},
     {"/api/v0/accounts/", false, accounts},
+    {"/api/v0/repositories/", false, repositories},
     {"/v2/", false, registry},
 };
 

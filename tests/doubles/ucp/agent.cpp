@@ -5,8 +5,10 @@
 #include <algorithm>
 #include <fstream>
 #include <iterator>
+#include <set>
 
 #include "ddc/faults.h"
+#include "ucp/authority.h"
 #include "ucp/cluster.h"
 #include "ucp/reconcile.h"
 
@@ -71,7 +73,10 @@ void look_once(const ddc::Engine& engine, const State& state) {
   if (is_reconciling(engine)) return;
   const Self self = look_at_self(engine);
   const Difference difference = compare(engine, self, state);
-  if (difference.create.empty() && difference.remove.empty()) return;
+  if (difference.create.empty() && difference.remove.empty()) {
+    if (self.manager) update_entries(engine, self.address, state.cluster_authority.certificate);
+    return;
+  }
   if (difference.is_upgrade && !is_our_turn(engine, self, state)) return;
   ddc::info("Reconciling the containers of this node");
   const int code = start_reconcile(engine);
@@ -112,8 +117,14 @@ void run_uninstall() {
     for (const ddc::Json& container : found) engine.remove_container(container.at("Id"));
     sleep(kLook);
   }
+  // The engine would ask every volume driver about each name that it does not know.
+  const ddc::Json listed = engine.get("/volumes");
+  std::set<std::string> present;
+  for (const ddc::Json& volume : listed.at("Volumes")) present.insert(volume.value("Name", ""));
   for (const Part& part : parts()) {
-    for (const Volume& volume : part.volumes) engine.remove(std::string("/volumes/") + volume.name);
+    for (const Volume& volume : part.volumes) {
+      if (present.erase(volume.name) > 0) engine.remove(std::string("/volumes/") + volume.name);
+    }
   }
 }
 

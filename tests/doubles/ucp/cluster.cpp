@@ -49,6 +49,7 @@ void judge(Health& health, const Json& containers) {
 std::vector<Node> nodes_of(const ddc::Engine& manager) {
   std::vector<Node> nodes;
   for (const Json& node : manager.get("/nodes")) {
+    if (!node.contains("/Description/Hostname"_json_pointer)) continue;  // It is still joining.
     nodes.push_back(
         {.id = node.at("ID"),
          .name = node.at("Description").at("Hostname"),

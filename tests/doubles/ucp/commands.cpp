@@ -87,6 +87,15 @@ const Flags kBackupOnly{{"id", kValue, k20, k32},
                         {"file", kValue, k32},
                         {"include-logs", kSwitch, k32, kNever, "", "true"}};
 
+const Flags kRestoreOnly{{"id", kValue, k20, k21},
+                         {"passphrase", kValue},
+                         {"san", kValues, k21, kNever, "UCP_HOSTNAMES"},
+                         {"host-address", kValue, k21, kNever, "UCP_HOST_ADDRESS"},
+                         {"unlock-key", kValue, k21, kNever, "UNLOCK_KEY"},
+                         {"data-path-addr", kValue, k32, kNever, "UCP_DATA_PATH_ADDR"},
+                         {"swarm-grpc-port", kValue, k32, kNever, "", "2377"},
+                         {"force-minimums", kSwitch, k32}};
+
 const std::vector<Command> kCommands{
     {"install", "Install UCP on this node", k20, kNever, install,
      kLog + kInteractive + admin(kNever) + kRegistry + kPull + kAddresses + kInstallOnly},
@@ -105,7 +114,7 @@ const std::vector<Command> kCommands{
     {"backup", "Create a backup of a UCP manager node", k20, kNever, backup,
      kLog + kInteractive + kBackupOnly},
     {"restore", "Restore a UCP cluster from a backup", k20, kNever, restore,
-     kLog + kInteractive + kAddresses + Flags{{"id", kValue, k20, k21}, {"passphrase", kValue}}},
+     kLog + kInteractive + kRestoreOnly},
     {"dump-certs", "Print the public certificates used by this UCP web server", k20, kNever,
      dump_certificates, kLog + Flags{{"ca", kSwitch}, {"cluster", kSwitch}}},
     {"support", "Create a support dump for this UCP node", k20, kNever, support,

@@ -11,6 +11,8 @@
 #include "ddc/faults.h"
 #include "ddc/secrets.h"
 #include "ddc/zip.h"
+#include "ucp/accounts.h"
+#include "ucp/authority.h"
 #include "ucp/services.h"
 
 namespace ucp {
@@ -88,6 +90,7 @@ const std::vector<Controller::Route>& Controller::routes() {
       {"GET", "/standin/sessions", true, &C::session_counts},
       {"GET", "/api/clientbundle", false, &C::client_bundle},
       {"*", "/api/ucp/config-toml", false, &C::configuration},
+      {"*", "/accounts", false, &C::accounts},
       {"GET", "/nodes", false, &C::nodes},
       {"GET", "/nodes/", false, &C::nodes},
       {"GET", "/info", false, &C::info},
@@ -139,7 +142,8 @@ std::string Controller::local_trouble() const {
   const Json swarm = engine.get("/info").at("Swarm");
   const std::string problem = swarm.value("Error", "");
   if (!problem.empty()) return "Docker Swarm Cluster: " + problem;
-  return swarm.at("ControlAvailable") ? "" : "this node is no swarm manager";
+  if (!swarm.at("ControlAvailable")) return "this node is no swarm manager";
+  return stores_have_majority(engine) ? "" : "the key-value store has no leader";
 }
 
 void Controller::ping(Exchange& exchange, const std::string&) {
@@ -212,6 +216,20 @@ void Controller::configuration(Exchange& exchange, const std::string&) {
   }
   write_configuration(local(), exchange.body());
   exchange.answer(200, kJson, R"({"message":"Calling node will have the config file updated"})");
+}
+
+void Controller::accounts(Exchange& exchange, const std::string&) {
+  Accounts all = read_accounts(local(), access_);
+  if (exchange.request().method == "POST") {
+    const std::string name = Json::parse(exchange.body()).at("name");
+    all.insert(name);
+    write_accounts(local(), access_, all);
+    return exchange.answer(201, kJson, Json{{"name", name}}.dump());
+  }
+  all.insert(state_.admin);
+  Json list = Json::array();
+  for (const std::string& name : all) list.push_back({{"name", name}});
+  exchange.answer(200, kJson, Json{{"accounts", list}}.dump());
 }
 
 void Controller::info(Exchange& exchange, const std::string&) {

@@ -41,6 +41,7 @@ class Controller {
   void session_counts(ddc::Exchange& exchange, const std::string& path);
   void client_bundle(ddc::Exchange& exchange, const std::string& path);
   void configuration(ddc::Exchange& exchange, const std::string& path);
+  void accounts(ddc::Exchange& exchange, const std::string& path);
   void nodes(ddc::Exchange& exchange, const std::string& path);
   void info(ddc::Exchange& exchange, const std::string& path);
   void version(ddc::Exchange& exchange, const std::string& path);

@@ -6,6 +6,7 @@
 
 #include "ddc/certificates.h"
 #include "ddc/secrets.h"
+#include "ucp/authority.h"
 #include "ucp/commands.h"
 #include "ucp/preflight.h"
 #include "ucp/services.h"
@@ -152,6 +153,7 @@ void deploy(const Host& host, State state, const ddc::Options& options) {
     ddc::info("Establishing mutual Cluster Root CA with Swarm");
     state.cluster_authority = ddc::new_authority("UCP Cluster Root CA");
   }
+  share_authority(engine, state.cluster_authority);
   ddc::info("Installing UCP with host address " + address +
             " - If this is incorrect, please specify an alternative address with the "
             "'--host-address' flag");

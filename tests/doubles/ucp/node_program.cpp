@@ -11,6 +11,7 @@
 #include "ddc/http_server.h"
 #include "ddc/log.h"
 #include "ucp/agent.h"
+#include "ucp/authority.h"
 #include "ucp/controller.h"
 
 namespace {
@@ -56,6 +57,7 @@ const std::map<std::string, std::function<void(const Words&)>> kPrograms{
     {"reconcile", [](const Words&) { ucp::run_reconcile(); }},
     {"uninstall", [](const Words&) { ucp::run_uninstall(); }},
     {"controller", [](const Words&) { ucp::Controller().run(); }},
+    {"signer", [](const Words&) { ucp::run_signer(); }},
     {"proxy", run_proxy},
     {"listen", run_listener},
 };

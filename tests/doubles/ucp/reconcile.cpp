@@ -26,9 +26,18 @@ std::vector<std::string> server_names(const Self& self, const State& state) {
   return names;
 }
 
+// Any change of the node's label renews the certificate.
+std::string stamp_of_certificate(const Self& self, const State& state) {
+  std::string stamp = state.client_authority.certificate;
+  for (const std::string& name : server_names(self, state)) stamp += name + "\n";
+  for (const std::string& name : self.names) stamp += name + ",";
+  return stamp;
+}
+
 std::vector<std::string> command_of(const Part& part) {
   if (part.name == std::string("ucp-proxy")) return {"proxy"};
   if (part.name == std::string("ucp-controller")) return {"controller"};
+  if (part.name == std::string("ucp-cluster-root-ca")) return {"signer"};
   std::vector<std::string> words{"listen"};
   for (const Port& port : part.ports) words.push_back(std::to_string(port.inside));
   return words;
@@ -64,10 +73,7 @@ Json specification(const Part& part, const Self& self, const State& state) {
        {{"Binds", binds},
         {"PortBindings", bindings},
         {"RestartPolicy", {{"Name", "unless-stopped"}}}}}};
-  std::string names;
-  if (has_server_certificate(part)) {
-    for (const std::string& name : server_names(self, state)) names += name + " ";
-  }
+  const std::string names = has_server_certificate(part) ? stamp_of_certificate(self, state) : "";
   made["Labels"][kMadeFor] = ddc::sha256(made.dump() + names + state.client_authority.certificate);
   return made;
 }
@@ -117,8 +123,7 @@ bool keeps_certificate(const ddc::Engine& engine, const std::string& container,
 
 void fill_volumes(const ddc::Engine& engine, const std::string& container, const Part& part,
                   const Self& self, const State& state) {
-  std::string stamp = state.client_authority.certificate;
-  for (const std::string& name : server_names(self, state)) stamp += name + "\n";
+  const std::string stamp = stamp_of_certificate(self, state);
   for (const Volume& volume : part.volumes) {
     if (keeps_certificate(engine, container, volume, stamp, state)) continue;
     auto files = files_for(volume.content, self, state);

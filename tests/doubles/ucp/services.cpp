@@ -162,6 +162,8 @@ void deploy_agents(const ddc::Engine& manager, const std::string& secret) {
 }
 
 std::string create_state_secret(const ddc::Engine& manager, const State& state) {
+  const std::string former = find_state_secret(manager);
+  if (!former.empty()) manager.remove("/secrets/" + former);
   return manager
       .post("/secrets/create",
             {{"Name", kStateSecret}, {"Data", ddc::encode_base64(to_json(state).dump())}})
@@ -218,7 +220,7 @@ void wait_for_nodes(const ddc::Engine& manager, const ProxyAccess& access, const
     missing.clear();
     if (local_first) check_local(manager, began);
     for (const Node& node : nodes_of(manager)) {
-      if (!node.ready || finished.contains(node.id) ||
+      if (!node.ready || (local_first && node.drained) || finished.contains(node.id) ||
           node.labels.value(kHoldLabel, "") == "true") {
         continue;
       }
