@@ -127,6 +127,7 @@ services:
     disrupts: service
     ports: {etcd_client_port: 2379, etcd_peer_port: 2380}
   volplugin:
+    backup: live  # It holds the list of volumes and the policies, but no data.
     "on":
       - {role: manager}
       - {capability: [can-run-user-containers]}

@@ -1,4 +1,5 @@
-// A recovery has the stages assess → [cut-power] → [save] → recover → [rejoin] → verify.
+// A recovery has the stages assess → [cut-power] → [save] → recover → [reinstall] → [rejoin] →
+// verify → [repair].
 #include "plan/recovery.h"
 
 #include <fmt/format.h>
@@ -10,6 +11,7 @@
 #include "fleet/recognize.h"
 #include "plan/kinds.h"
 #include "plan/power.h"
+#include "plan/restore_hosted.h"
 #include "plan/tested_engines.h"
 
 namespace clusterctl::plan {
@@ -125,12 +127,55 @@ class RecoveryPlanner {
       out.about.push_back(node->id);
       out.vars.lost.push_back(lost_members(context_, {node}).front());
     }
-    for (const Node* node : context_.commissioned({plan_.targets.begin(), plan_.targets.end()})) {
-      if (!serves(*node) || node->status.presence == fleet::Presence::kDisappeared) continue;
-      out.peers.push_back(node->id);
-      out.services[node->id] = context_.services_of(*node);
-    }
+    return with_workers(std::move(out));
+  }
+
+  NodeList workers() const {
+    NodeList out = context_.commissioned({plan_.targets.begin(), plan_.targets.end()});
+    std::erase_if(out, [](const Node* node) {
+      return !serves(*node) || node->status.presence == fleet::Presence::kDisappeared;
+    });
     return out;
+  }
+
+  Stage with_workers(Stage stage) const {
+    for (const Node* node : workers()) {
+      stage.peers.push_back(node->id);
+      stage.services[node->id] = context_.services_of(*node);
+    }
+    return stage;
+  }
+
+  // The request still names the dead managers that an earlier attempt has removed.
+  bool has_lost_half() const { return request_.nodes.size() >= living_.size(); }
+
+  void add_reinstall(const std::string& service) {
+    Stage stage = with_workers(stage_on("reinstall", {survivor_}, {service}));
+    stage.vars.own["clusterctl_recovers"] = true;
+    std::string otherwise = "no backup holds it";
+    if (const fleet::Backup* backup = fleet::newest_backup_of(context_.snapshot(), service)) {
+      stage.vars.own[kFallbackBackup] = backup->id;
+      otherwise = "it returns to " + fleet::describe_backup(*backup);
+      if (!fleet::check_backup_key(context_.snapshot(), *backup, request_.vars))
+        otherwise = "its backup needs --identity or --passphrase-file";
+    }
+    plan_.stages.push_back(std::move(stage));
+    plan_.notes.push_back(
+        fmt::format("The stores of {} have lost their majority too, so the vendor's tool saves it "
+                    "on {} and restores it there. If it cannot be saved, {}.",
+                    service, survivor_->name, otherwise));
+    note_reinstall(service, plan_);
+  }
+
+  // The workers are no targets, so that no other job can hold up the recovery by its locks.
+  void add_repair() {
+    const NodeList carriers = carriers_among(context_, workers(), is_repaired);
+    if (carriers.empty()) return;
+    Stage stage = stage_on("repair", carriers, carried_services(context_, carriers, is_repaired));
+    stage.vars.peer = survivor_->name;
+    stage.vars.own["clusterctl_recovers"] = true;
+    stage.optional = true;
+    plan_.stages.push_back(std::move(stage));
   }
 
   void add_stages() {
@@ -143,19 +188,22 @@ class RecoveryPlanner {
       plan_.stages.back().vars.own["clusterctl_backup_cold"] = true;
     }
     plan_.stages.push_back(recover_stage());
+    for (const std::string& service : services_where(is_reinstalled)) {
+      if (has_lost_half()) add_reinstall(service);
+    }
     NodeList others = staying_;
     std::erase(others, survivor_);
     if (!others.empty()) {
       const auto has_members = [&](const catalog::Service& s) {
         const auto is_store = [&](const std::string& name) { return contains(stores, name); };
-        return !s.needs_tasks && (s.quorum_members || std::ranges::any_of(s.needs, is_store));
+        return s.quorum_members || std::ranges::any_of(s.needs, is_store);
       };
       plan_.stages.push_back(stage_on("rejoin", others, services_where(has_members)));
       plan_.stages.back().vars.peer = survivor_->name;
     }
     plan_.stages.push_back(
-        stage_on(stage_name::kVerify, staying_,
-                 services_where([](const catalog::Service& s) { return !s.needs_tasks; })));
+        stage_on(stage_name::kVerify, staying_, context_.services_of(*survivor_)));
+    add_repair();
   }
 
   void add_remarks() {
@@ -171,17 +219,6 @@ class RecoveryPlanner {
                        "return together are the old majority",
                        some_names(lost_)),
            "erase or reinstall them without a connection to the network", ""});
-    }
-    for (const std::string& name :
-         services_where([](const catalog::Service& s) { return s.needs_tasks; })) {
-      plan_.warnings.push_back(
-          {"left_by_hand",
-           fmt::format("{} has stores of its own, which this job neither rebuilds nor verifies",
-                       name),
-           fmt::format("afterwards, uninstall {0} and restore its backup on {1} with the vendor's "
-                       "tool; then run `clusterctl node verify`",
-                       name, survivor_->name),
-           ""});
     }
     if (context_.others_take_work(ids_of(lost_))) return;
     plan_.warnings.push_back(

@@ -1,6 +1,6 @@
 // A restore gives up all managers, and starts new ones from a backup:
-// check → engine → [redirect] → restore → site → verify → [reconnect → site → verify].
-// The stages in brackets are those of the surviving workers.
+// check → engine → [redirect] → load-backup → [scheduler → reinstall] → site → verify, and then
+// on the surviving workers reconnect → site → [repair → site] → verify.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -10,6 +10,7 @@
 #include "fleet/conditions.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
+#include "plan/restore_hosted.h"
 #include "plan/restore_rules.h"
 #include "plan/tested_engines.h"
 
@@ -75,18 +76,16 @@ class RestorePlanner {
     joining.from_backup.clear();
     joining.powered_off = false;
     auto half = make_plan(fleet_without_lost(), catalog_, joining);
-    if (!half) {
-      if (half.error().problems.empty()) problems_.add(half.error());
-      for (const Problem& p : half.error().problems) problems_.add(half.error().code, p);
-      return;
-    }
+    if (!half) return add_refusal(half.error(), problems_);
     in_ = std::move(*half);
     for (const Node* node : parties_.fresh) {
       if (in_.work.roles.at(node->id) == fleet::Role::kManager) continue;
-      problems_.add(Code::kConflict,
-                    Problem{"not_a_manager", fmt::format("{} would become a worker", node->name),
-                            "name only the new managers, and give --host-group a group of managers",
-                            node->name});
+      problems_.add(
+          Code::kConflict,
+          Problem{"not_a_manager", fmt::format("{} would become a worker", node->name),
+                  "name only the new managers, and give --host-group a group of managers; "
+                  "machines for the registry get a command of their own afterwards",
+                  node->name});
     }
   }
 
@@ -110,12 +109,19 @@ class RestorePlanner {
     add(parties_.workers, kind_name::kUpdate, fleet::Role::kWorker);
   }
 
-  // A service that lives in the scheduler's tasks has to be restored by its own tool.
-  void leave_out_hosted(Stage& stage) {
+  // An encrypted backup from elsewhere does not say what it holds until the job has opened it.
+  bool lacks(const catalog::Service& service) const {
+    const auto& saved = parties_.backup->services;
+    return parties_.restores() && service.backup != catalog::BackupMode::kNone && !saved.empty() &&
+           !saved.contains(service.name);
+  }
+
+  // Without its data, such a service would come from the tasks that the restored scheduler has.
+  void leave_out_unsaved(Stage& stage) {
     for (const std::string& id : stage.nodes) {
       std::erase_if(stage.services[id], [&](const std::string& name) {
         const catalog::Service* service = catalog_.service(name);
-        if (service && service->needs_tasks) left_out_.insert(name);
+        if (service && service->needs_tasks && lacks(*service)) left_out_.insert(name);
         return left_out_.contains(name);
       });
     }
@@ -138,20 +144,36 @@ class RestorePlanner {
     std::optional<Stage> site;
     for (Stage stage : in_.stages) {
       if (cleans(stage) && !needs_cleanup()) continue;
-      if (!cleans(stage)) leave_out_hosted(stage);
-      if (cleans(stage)) stage.vars.own = saved_facts();  // It may end an old membership.
+      if (!cleans(stage)) leave_out_unsaved(stage);
+      if (cleans(stage))
+        stage.vars.own = saved_variables(*parties_.backup);  // It may end an old membership.
       if (installs(stage)) site = stage;
       if (installs(stage) && parties_.restores()) add_restore(stage);
       add(std::move(stage), site ? 2 : 0);
     }
-    if (parties_.workers.empty()) return;
-    const Stage managers = site ? *site : stage_of_serving_managers();
-    add(on_workers("reconnect", managers), 2);
-    for (const char* name : {stage_name::kSite, stage_name::kVerify}) {
-      Stage stage = on_workers(name, managers);
-      stage.vars.only_services = services_that_follow_managers(stage);
+    if (!parties_.workers.empty()) add_workers(site ? *site : stage_of_serving_managers());
+  }
+
+  void add_workers(const Stage& managers) {
+    add(on_workers("reconnect", managers, parties_.workers), 2);
+    const auto add_on = [&](const char* name, const NodeList& nodes,
+                            const std::vector<std::string>& services) {
+      Stage stage = on_workers(name, managers, nodes);
+      stage.vars.only_services = services;
+      if (request_.force) stage.vars.own["clusterctl_restore_forced"] = true;
       add(std::move(stage), 2);
+    };
+    std::vector<std::string> services = services_that_follow_managers();
+    add_on(stage_name::kSite, parties_.workers, services);
+    const NodeList carriers = carriers_among(context_, parties_.workers, is_repaired);
+    if (!carriers.empty() && left_out_.empty()) {
+      const auto repaired = carried_services(context_, carriers, is_repaired);
+      add_on("repair", carriers, repaired);
+      add_on(stage_name::kSite, carriers, repaired);
+      for (const std::string& name : repaired) note_repair(name, plan_);
+      services.insert(services.end(), repaired.begin(), repaired.end());
     }
+    add_on(stage_name::kVerify, parties_.workers, services);
   }
 
   Stage stage_of_serving_managers() const {
@@ -174,34 +196,58 @@ class RestorePlanner {
     Stage engine = renamed(site, "engine");
     engine.vars.only_services = services_below_scheduler();
     add(std::move(engine), 1);
-    if (!parties_.workers.empty()) add(on_workers("redirect", site), 1);
-    Stage restore = renamed(site, "load-backup");
-    restore.peers.assign(site.nodes.begin() + 1, site.nodes.end());
-    restore.nodes.resize(1);
+    if (!parties_.workers.empty()) add(on_workers("redirect", site, parties_.workers), 1);
+    Stage restore = on_first_manager("load-backup", site);
     for (const Node* node : parties_.lost) restore.about.push_back(node->id);
-    restore.vars.own = saved_facts();
     if (request_.force) restore.vars.own["clusterctl_restore_forced"] = true;
     add(std::move(restore), 1);
+    for (const std::string& name : site.services.at(site.nodes[0])) {
+      const catalog::Service& service = *catalog_.service(name);
+      if (is_reinstalled(service)) add_reinstall(site, service);
+      if (!lacks(service)) continue;
+      plan_.warnings.push_back(
+          {"starts_empty", fmt::format("the backup holds no data of {}, which starts empty", name),
+           "restore a backup that holds it, or create its keys or volumes again afterwards", ""});
+    }
   }
 
-  Json saved_facts() const {
-    Json saved = Json::object();
-    for (const auto& [name, service] : parties_.backup->services) {
-      saved[name] = service.facts;
-      saved[name]["version"] = service.version;
-      saved[name]["node"] = service.node;
+  // The first manager gets its labels and becomes active, and the others join only afterwards.
+  void add_reinstall(const Stage& site, const catalog::Service& service) {
+    Stage scheduler = on_first_manager("scheduler", site);
+    scheduler.vars.only_services = service.needs;
+    add(std::move(scheduler), 2);
+    Stage reinstall = on_first_manager("reinstall", site);
+    reinstall.vars.only_services = {service.name};
+    for (const Node* node : parties_.workers) {
+      reinstall.peers.push_back(node->id);
+      reinstall.services[node->id] = context_.services_of(*node);
     }
-    return {{"clusterctl_saved", std::move(saved)}};
+    add(std::move(reinstall), 2);
+    const auto saved = parties_.backup->services.find(service.name);
+    plan_.notes.push_back(fmt::format(
+        "The vendor's tool restores {}{} on {}, before the other managers join. Its users, its "
+        "settings and the administrator's password are then those of the backup.",
+        service.name, saved == parties_.backup->services.end() ? "" : " " + saved->second.version,
+        context_.snapshot().nodes.at(site.nodes[0]).name));
+    note_reinstall(service.name, plan_);
+  }
+
+  Stage on_first_manager(const std::string& name, const Stage& site) const {
+    Stage out = renamed(site, name);
+    out.peers.assign(site.nodes.begin() + 1, site.nodes.end());
+    out.nodes.resize(1);
+    out.vars.own = saved_variables(*parties_.backup);
+    return out;
   }
 
   // The targets of `managers` become the peers of the workers.
-  Stage on_workers(const std::string& name, const Stage& managers) const {
+  Stage on_workers(const std::string& name, const Stage& managers, const NodeList& workers) const {
     Stage out = renamed(managers, name);
     out.peers.insert(out.peers.end(), managers.nodes.begin(), managers.nodes.end());
     if (out.vars.peer.empty()) out.vars.peer = context_.snapshot().nodes.at(out.peers[0]).name;
-    out.vars.own = saved_facts();
+    out.vars.own = saved_variables(*parties_.backup);
     out.nodes.clear();
-    for (const Node* node : parties_.workers) {
+    for (const Node* node : workers) {
       out.nodes.push_back(node->id);
       out.services[node->id] = context_.services_of(*node);
     }
@@ -219,15 +265,11 @@ class RestorePlanner {
   }
 
   // The engine is left alone, because a converge could restart it.
-  std::vector<std::string> services_that_follow_managers(const Stage& stage) const {
-    std::set<std::string> carried;
-    for (const std::string& id : stage.nodes)
-      carried.insert(stage.services.at(id).begin(), stage.services.at(id).end());
-    std::vector<std::string> out;
-    for (const catalog::Service& service : catalog_.services()) {
-      if (carried.contains(service.name) && service.disrupts != "node" && !service.needs_tasks)
-        out.push_back(service.name);
-    }
+  std::vector<std::string> services_that_follow_managers() const {
+    auto out = carried_services(context_, parties_.workers, [](const catalog::Service& service) {
+      return service.disrupts != "node" && !is_repaired(service);
+    });
+    std::erase_if(out, [&](const std::string& name) { return left_out_.contains(name); });
     return out;
   }
 
@@ -244,6 +286,7 @@ class RestorePlanner {
 }  // namespace
 
 Result<Plan> plan_restore(const Context& context) {
+  if (restores_only_registry(context)) return plan_registry_restore(context);
   return RestorePlanner(context).make();
 }
 

@@ -142,14 +142,7 @@ void check_backup_fits(const Context& context, const fleet::Backup& backup,
                          fmt::format("backup {} has no data of {}", backup.id, scheduler),
                          "`clusterctl cluster backups` shows what each backup holds", ""});
   }
-  if (!is_backup_of_other_cluster(context, backup) || context.request().force) return;
-  problems.add(Code::kConflict,
-               Problem{"other_cluster",
-                       fmt::format("backup {} comes from another cluster ({})", backup.id,
-                                   fleet::shown(backup.cluster_name)),
-                       "--force restores it anyway; all workers then lose their tasks and join it",
-                       "",
-                       {"force"}});
+  check_backup_is_ours(context, backup, problems);
 }
 
 // An earlier try may have started the restored cluster on a machine that is not named now.
@@ -177,8 +170,8 @@ void note_restored_data(const Context& context, const RestoreParties& parties, P
   const fleet::Backup& backup = *parties.backup;
   const auto saved = backup.services.find(scheduler_of_restore(context));
   plan.notes.push_back(fmt::format(
-      "The cluster returns to {}. All later changes are lost, and so are the volumes of the old "
-      "managers and the data of any service that the backup does not hold.",
+      "The cluster returns to {}. All later changes are lost. The volumes of an old manager are "
+      "not in it, and stay on that machine if it returns with --keep-existing.",
       fleet::describe_backup(backup)));
   plan.notes.push_back(fmt::format(
       "{} takes the place of {}, and the join tokens are replaced. Each old manager gets its node "
@@ -193,8 +186,8 @@ void note_restored_data(const Context& context, const RestoreParties& parties, P
   }
   if (parties.lost.empty()) return;
   plan.notes.push_back(fmt::format(
-      "The records of {} end as Decommissioned and NotCleaned. Wipe these machines before you "
-      "switch them on again, or they would form a second cluster.",
+      "The records of {} end as Decommissioned and NotCleaned. Start these machines only one at a "
+      "time and commission each at once, or wipe them, because together they are a second cluster.",
       some_names(parties.lost)));
 }
 
@@ -254,6 +247,24 @@ RestoreParties find_restore_parties(const Context& context, fleet::Problems& pro
   return out;
 }
 
+void check_backup_is_ours(const Context& context, const fleet::Backup& backup,
+                          fleet::Problems& problems) {
+  if (!is_backup_of_other_cluster(context, backup) || context.request().force) return;
+  problems.add(
+      Code::kConflict,
+      Problem{"other_cluster",
+              fmt::format("backup {} comes from another cluster ({})", backup.id,
+                          fleet::shown(backup.cluster_name)),
+              "--force restores it anyway; with its managers, all workers lose their tasks",
+              "",
+              {"force"}});
+}
+
+void add_refusal(const Error& refusal, fleet::Problems& problems) {
+  if (refusal.problems.empty()) problems.add(refusal);
+  for (const Problem& p : refusal.problems) problems.add(refusal.code, p);
+}
+
 void check_restore(const Context& context, const RestoreParties& parties,
                    fleet::Problems& problems) {
   if (!parties.restores()) {
@@ -290,17 +301,17 @@ void explain_restore(const Context& context, const RestoreParties& parties,
     note_restored_data(context, parties, plan);
   } else {
     plan.title = fmt::format("finish the restore on {}", some_names(parties.serving));
-    plan.notes.push_back(fmt::format("The cluster runs on {} already, so the backup is not read.",
+    plan.notes.push_back(fmt::format("The cluster runs on {} already, and keeps its data.",
                                      some_names(parties.serving)));
   }
   note_restored_workers(parties, plan);
   if (left_out.empty()) return;
   plan.warnings.push_back(
       {"restore_by_hand",
-       fmt::format("this job does not restore {}, nor what runs on it",
+       fmt::format("the backup holds no data of {}, so the new managers do not get it",
                    join(std::vector<std::string>(left_out.begin(), left_out.end()), ", ")),
-       "afterwards fetch the backup, uninstall the service and restore its file with the vendor's "
-       "tool on one new manager; then run `clusterctl node update` on all nodes",
+       "restore a backup that holds it; or afterwards uninstall it with the vendor's tool, and run "
+       "`clusterctl node update` on all nodes for an empty one",
        ""});
 }
 

@@ -25,6 +25,10 @@ struct RestoreParties {
 RestoreParties find_restore_parties(const Context& context, fleet::Problems& problems);
 void check_restore(const Context& context, const RestoreParties& parties,
                    fleet::Problems& problems);
+void check_backup_is_ours(const Context& context, const fleet::Backup& backup,
+                          fleet::Problems& problems);
+// Adds the refusal of the commission that is part of a restore.
+void add_refusal(const Error& refusal, fleet::Problems& problems);
 
 // Sets the title, and adds notes and warnings. `left_out` names services that are not restored.
 void explain_restore(const Context& context, const RestoreParties& parties,

@@ -96,6 +96,14 @@ constexpr std::array kStageTypes{
               .fences = false},
     StageType{
         .name = "load-backup", .playbook = "restore.yml", .vital = true, .gets_records = true},
+    StageType{
+        .name = "scheduler", .playbook = "site.yml", .effect = Effect::kInstalls, .vital = true},
+    StageType{.name = "reinstall",
+              .playbook = "reinstall.yml",
+              .keeps_peers = true,
+              .vital = true,
+              .seconds = 300},
+    StageType{.name = "repair", .playbook = "repair.yml", .keeps_peers = true, .seconds = 60},
     StageType{.name = "reconnect", .playbook = "reconnect.yml"},
     StageType{.name = "reboot", .playbook = "reboot.yml", .falls_silent = true, .seconds = 240},
     StageType{.name = "labels",

@@ -107,6 +107,8 @@ PARTS = [
     Part("lab-releases", "lab", "lab", 24, "nodes with Debian 12, 13 and both", "lab/test_releases.py", covers=CLUSTER),
     Part("lab-datacenter", "lab", "lab", 60, "examples/datacenter on seven nodes", "lab/test_datacenter.py", covers=DATACENTER,
          formerly="lab-dc-restarts lab-dc-upgrades lab-dc-rounds"),
+    Part("lab-datacenter-restore", "lab", "lab", 20, "UCP, DTR and volplugin come back", "lab/test_datacenter_restore.py",
+         covers=DATACENTER + " *restore *recover *reinstall *repair"),
     Part("lab-package-12", "lab", "lab", 29, "the package and the unit tests on Debian 12", "lab/test_package.py",
          covers=PACKAGE + " scripts/setup CMake cmake/", formerly="lab-fresh"),
     Part("lab-package-13", "lab", "lab", 20, "the package on Debian 13", "lab/test_package.py", "trixie", covers=PACKAGE),

@@ -12,7 +12,7 @@ from backup_double import backup
 from authority_double import authority
 from gate_double import Gates
 from power_double import boot, power, scan
-from restore_double import reconnect, redirect, restore
+from restore_double import reconnect, redirect, reinstall, repair, restore
 from recover_double import assess, recover
 from rotation_double import rotate_keys, rotate_ssh
 from upkeep_double import fetch, labels, patch, rebalance, report_of_drain, rollback, send_labels, survey_upkeep
@@ -136,7 +136,7 @@ class Playbook(AdoptionMixin):
     # One function per playbook.
     authority = authority
 
-    restore, redirect, reconnect = restore, redirect, reconnect
+    restore, redirect, reconnect, reinstall, repair = restore, redirect, reconnect, reinstall, repair
 
     rotate_keys, rotate_ssh = rotate_keys, rotate_ssh
 

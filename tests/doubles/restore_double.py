@@ -29,3 +29,25 @@ def redirect(playbook):
 def reconnect(playbook):
     playbook.events.play("Reconnect", playbook.targets)
     playbook.service_task(playbook.begin(playbook.targets), "swarm", "reconnect", lambda _: False)
+
+
+def reinstall(playbook):
+    """A recovery has the survivor's data, and a restore needs the backup's."""
+    playbook.events.play("Reinstall", playbook.targets)
+
+    def load(host, service):
+        folder = os.path.join(playbook.var(host, "clusterctl_backup_dir", "/nowhere"), service)
+        if not os.path.isdir(folder) and not playbook.var(host, "clusterctl_recovers", False):
+            raise ValueError("the backup holds no data of " + service)
+        return True
+
+    for host in playbook.begin(playbook.targets):
+        for service in playbook.services(host):
+            playbook.service_task([host], service, "reinstall", lambda host, service=service: load(host, service))
+
+
+def repair(playbook):
+    playbook.events.play("Repair", playbook.targets)
+    for host in playbook.begin(playbook.targets):
+        for service in playbook.services(host):
+            playbook.service_task([host], service, "repair", lambda _: False)

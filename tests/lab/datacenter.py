@@ -37,8 +37,9 @@ WantedBy=multi-user.target
 class Site:
     """A controller and the machines of the documented folder. Engines reach no registry but the one that is made here."""
 
-    def __init__(self, directory, name="datacenter", nodes=len(EVERYBODY)):
-        self.directory, self.count = pathlib.Path(directory), nodes
+    def __init__(self, directory, name="datacenter", nodes=len(EVERYBODY), images=IMAGES):
+        self.directory, self.count, self.images = pathlib.Path(directory), nodes, images
+        self.in_folder = self.nodes  # A test may apply only a part of the example.
         self.folder = self.directory / "fleet"
         self.lab = product.Lab(name, self.directory / "lab")
         self.c, self.archives, self.volplugin = None, [], None
@@ -59,7 +60,7 @@ class Site:
         for part in ("playbooks", "roles", "ansible.cfg"):
             if not (ansible / part).exists():
                 (ansible / part).symlink_to(product.ROOT / part)
-        self.archives = [str(build(*image.split())) for image in IMAGES]
+        self.archives = [str(build(*image.split())) for image in self.images]
         self.volplugin = build("volplugin", "v0.3.0")
         self.c = product.Product(self.lab, self.directory, ansible / "playbooks")
         self.c.start()
@@ -109,7 +110,7 @@ class Site:
                 machines[name] = {key: host[key] for key in ("ansible_host", "ansible_user", "clusterctl_ssh_host_key")}
         fleet = yaml.safe_load((DOCUMENTED / "hosts.yml").read_text())
         for group in fleet["all"]["children"].values():
-            group["hosts"] = {name: {**host, **machines[name]} for name, host in group["hosts"].items() if name in machines}
+            group["hosts"] = {name: {**host, **machines[name]} for name, host in group["hosts"].items() if name in self.in_folder}
         (self.folder / "hosts.yml").write_text(yaml.safe_dump(fleet))
         settings = self.folder / "group_vars" / "all.yml"
         known = self.c.rest("GET", "/v1/globals")["vars"]

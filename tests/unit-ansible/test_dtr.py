@@ -66,7 +66,7 @@ def test_joins_through_a_healthy_replica(world, tmp_path):
 
 @pytest.mark.parametrize("prepared, settings, reason", [
     (lambda world: None, {"may_install": False}, "commission a dtr-controller first"),
-    (lambda world: None, {"recorded": FIRST}, "restore the registry from a backup"),
+    (lambda world: None, {"recorded": FIRST}, "restore the registry by `clusterctl cluster recover"),
     (lambda world: (world.add(FIRST, "n1"), world.away.add("n1")), {}, "UCP does not reach n1"),
     (lambda world: world.add(FIRST, "n1", version="2.6.4"), {}, "set dtr_version to 2.6.4"),
     (lambda world: world.add(FIRST, "n1", healthy=False), {}, "no replica of the registry is healthy"),

@@ -177,6 +177,13 @@ def test_a_backup_goes_to_its_file_and_into_no_log(node, vendor, tmp_path):
     assert "--log-driver none" in node.calls()[0]
 
 
+def test_a_file_is_the_tools_standard_input(node, vendor, tmp_path):
+    node.behaves("cat")
+    (tmp_path / "a b.tar").write_text("archive")
+    assert vendor("r1").run(IMAGE, ["restore"], feed=str(tmp_path / "a b.tar"))["output"] == "archive"
+    assert "--interactive" in node.calls()[0].split()
+
+
 @pytest.mark.parametrize("output, line", [
     ('time="2016-08-09T11:39:48Z" level=error msg="first"\ntime="2016-08-09T11:39:48Z" level=fatal msg=second\n', "first; second"),
     ("INFO[0000] fine\nFATA[0003] flag needs an argument: -id\n", "flag needs an argument: -id"),

@@ -126,6 +126,7 @@ def test_the_registry_is_saved_through_its_own_replica_with_the_password_in_the_
     (image, words, env), = world.calls
     assert (image, words) == ("docker/dtr:2.7.1", ["backup", "--ucp-url", "https://10.0.0.1", "--existing-replica-id", REPLICA])
     assert env["UCP_PASSWORD"] == "pw" and is_archive(answer["path"]) and answer["report"]["files"] == ["dtr-2.7.1.tar"]
+    assert (answer["report"]["member_id"], answer["report"]["storage"]) == (REPLICA, "")
 
 
 @pytest.mark.parametrize("place, state, fatal, words", [

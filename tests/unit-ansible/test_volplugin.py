@@ -343,6 +343,7 @@ def test_a_server_of_nfs_that_does_not_answer_is_not_asked_to_mount(docker, monk
     ("123", "1234", "123"),    # one more is no reason for a restart
     ("123", "234", "123"),
     ("123", "345", "345"),     # one is left
+    ("123", "3", "3"),         # after a recovery
     ("1", "123", "123"),
     ("1", "1", "1"),
     ("1", "2", "2"),

@@ -99,8 +99,8 @@ def test_every_code_of_the_sources_is_on_the_page():
 def test_every_code_on_the_page_is_in_the_sources():
     sources = codes_of_sources()
     text = "\n".join(path.read_text() for path in sorted((TOP / "clusterctl").rglob("*.[ch]*")))
-    # A job passes on the warnings of the role that moves tasks.
-    of_role = re.findall(r'(?:"code": |Remark\()"(\w+)"', "\n".join(path.read_text() for path in (TOP / "roles/swarm").rglob("*.py")))
+    # A job passes on the warnings of roles.
+    of_role = re.findall(r'(?:"code": |Remark\(|notice\()"(\w+)"', "\n".join(path.read_text() for path in (TOP / "roles").rglob("*.py")))
     for word in set(PAGE) - set(of_role):
         if word in ELSEWHERE:
             assert ELSEWHERE[word][1] in text, word

@@ -61,6 +61,7 @@ class ClusterRecover final : public JobCommand {
         "workers' containers stay. It is refused while the majority answers.\n\n"
         "--from-backup rebuilds the cluster on the named machines if no manager is left. If\n"
         "the controller has lost that backup, it fetches the copy from its destination.\n\n"
+        "With only machines of DTR as names, it brings back just that registry.\n\n"
         "Both ask for confirmation unless you pass --yes. Wipe the dead managers before you\n"
         "switch them on again, because together they are still the old majority.\n\n"
         "Examples:\n"
@@ -110,8 +111,9 @@ class ClusterRecover final : public JobCommand {
     }
     if (!restores && !nodes().empty())
       return usage("names belong to --from-backup", "name the survivor with --from NODE");
-    if (!restores && !(identity_file_.empty() && passphrase_file_.empty()))
-      return usage("--identity and --passphrase-file belong to --from-backup", "leave them out");
+    if (!restores && !given("from") && !(identity_file_.empty() && passphrase_file_.empty()))
+      return usage("--identity and --passphrase-file need --from or --from-backup",
+                   "leave them out");
     if (restores && cut_power_)
       return usage("--cut-power needs a survivor",
                    "switch the old managers off, and pass --i-have-powered-it-off");
@@ -196,7 +198,9 @@ CommandPtr make_cluster_recover(const JobKind& kind) {
 std::string after_cluster_recover(Session&, const Json& job, const std::vector<std::string>&) {
   constexpr size_t kEnough = 3;
   const size_t managers = nodes_in_recovery_stage(job, "verify").size();
-  if (managers >= kEnough) return "clusterctl status shows the cluster";
+  const bool made_managers = !nodes_in_recovery_stage(job, "recover").empty() ||
+                             !nodes_in_recovery_stage(job, "load-backup").empty();
+  if (managers >= kEnough || !made_managers) return "clusterctl status shows the cluster";
   return fmt::format(
       "commission {} soon: clusterctl node commission NAME… --host-group service-master",
       managers + 1 == kEnough ? "one more manager" : "two more managers");

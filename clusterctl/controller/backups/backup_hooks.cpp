@@ -15,6 +15,7 @@
 #include "controller/backups/backup_upkeep.h"
 #include "job/backup_stages.h"
 #include "plan/kinds.h"
+#include "plan/restore_hosted.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -189,18 +190,25 @@ class BackupPacker {
   uint64_t bytes_ = 0;
 };
 
-Status unpack_for_restore(Core& core, const job::Job& job, const fs::path& folder) {
+// Returns the run's variables. Only the manifest tells what an encrypted copy from elsewhere holds.
+Result<Json> unpack_for_restore(Core& core, const job::Job& job, const std::string& id) {
+  const fs::path folder = backup_work_dir(core, job.id) / "restored";
   const auto snapshot = scan_backups(core);
-  const auto backup = fleet::find_usable_backup(*snapshot, job.request.from_backup);
+  const auto backup = fleet::find_usable_backup(*snapshot, id);
   if (!backup) return fail(backup.error());
-  if (auto ok = fleet::check_backup_key(*snapshot, **backup, job.request.vars); !ok) return ok;
+  if (auto ok = fleet::check_backup_key(*snapshot, **backup, job.request.vars); !ok)
+    return fail(ok.error());
   const auto keys = backup_keys(*core.state(), job.request.vars);
   if (!keys) return fail(keys.error());
   if (auto digest = check_backup_file(core, **backup); !digest) return fail(digest.error());
   // The files are not synced, so those of an earlier stage are not trusted.
-  if (auto ok = make_empty_folder(folder); !ok) return ok;
-  if (auto read = open_backup(core, **backup, *keys, folder); !read) return fail(read.error());
-  return {};
+  if (auto ok = make_empty_folder(folder); !ok) return fail(ok.error());
+  const auto read =
+      open_backup(core, **backup, *keys, folder).and_then(fleet::backup_from_manifest);
+  if (!read) return fail(read.error());
+  Json out = plan::saved_variables(*read);
+  out[kBackupDirVariable] = folder.string();
+  return out;
 }
 
 }  // namespace
@@ -242,10 +250,15 @@ Status pack_backup_folder(Core& core, const job::Job& job, const job::StageStatu
   return {};
 }
 
-Result<Json> unpack_backup_folder(Core& core, const job::Job& job, const job::StageStatus&) {
-  const fs::path folder = backup_work_dir(core, job.id) / "restored";
-  if (auto done = unpack_for_restore(core, job, folder); !done) return backup_failed(done.error());
-  return Json{{kBackupDirVariable, folder.string()}};
+Result<Json> unpack_backup_folder(Core& core, const job::Job& job, const job::StageStatus& stage) {
+  const std::string fallback = get_string(stage.def.vars.own, plan::kFallbackBackup).value_or("");
+  const std::string& id = fallback.empty() ? job.request.from_backup : fallback;
+  if (id.empty()) return Json::object();
+  auto vars = unpack_for_restore(core, job, id);
+  if (vars) return vars;
+  if (fallback.empty()) return backup_failed(vars.error());
+  log::warn("job {} goes on without backup {}: {}", job.id, id, vars.error().line());
+  return Json::object();
 }
 
 void note_failed_backup(Edit& edit, const job::Job& job) {

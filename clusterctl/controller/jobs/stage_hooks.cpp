@@ -17,6 +17,8 @@ const StageHook& hook_of(std::string_view stage) {
       {plan::stage_name::kOfflineBackup, prepare_backup_folder, pack_backup_folder},
       {"save", prepare_backup_folder, pack_backup_folder},
       {"load-backup", unpack_backup_folder, nullptr},
+      {"reinstall", unpack_backup_folder, nullptr},
+      {"repair", unpack_backup_folder, nullptr},
 
       {plan::kAssessStage, nullptr, judge_assessment},
 

@@ -83,17 +83,18 @@ class Vendor:
 
     def run(self, image: str, words: Sequence[str], env: Optional[Dict[str, str]] = None, mounts: Sequence[str] = (), wait: int = 1800,
             files: Optional[Dict[str, str]] = None, name: str = "", pull: str = "missing", login: Optional[Tuple[str, str]] = None,
-            save: str = "") -> Dict[str, Any]:
+            save: str = "", feed: str = "") -> Dict[str, Any]:
         """Runs `docker run IMAGE WORDS`, or follows the command of this step that an earlier run has started.
 
         `env`: variables for the tool; their values are on no command line. `files`: {path in the container: secret content}. `login`: name and password
         for the registry of the image. The answer is {"code", "output", "fatal", "resumed", "image"}. `output` may hold secrets: it does not
         belong into a result. `fatal` says in one line what went wrong. `image` is another one when an earlier run wanted another version.
-        `save` names a file for the tool's standard output, which then stays out of the engine's log, too.
+        `save` names a file for the tool's standard output, which then stays out of the engine's log, too. `feed` names one for its input.
         """
-        options = (["--name", name] if name else []) + (["--log-driver", "none"] if save else [])
+        options = (["--name", name] if name else []) + (["--log-driver", "none"] if save else []) + (["--interactive"] if feed else [])
         command = self._command(image, words, env or {}, mounts, files or {}, options, pull)
-        return self.shell(command + (" >" + shlex.quote(save) if save else ""), image, wait, login, env, files)
+        command += "".join(" %s%s" % (sign, shlex.quote(path)) for sign, path in ((">", save), ("<", feed)) if path)
+        return self.shell(command, image, wait, login, env, files)
 
     def shell(self, command: str, image: str, wait: int, login: Optional[Tuple[str, str]] = None, env: Optional[Dict[str, str]] = None,
               files: Optional[Dict[str, str]] = None) -> Dict[str, Any]:

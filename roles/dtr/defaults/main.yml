@@ -17,6 +17,7 @@ dtr_certificate_days: 1095
 dtr_certificate_renew_days: 0
 dtr_certificate_min_days: 30
 dtr_remove_last: false
+dtr_replica_id: ""
 dtr_wait: 1800
 dtr_start_wait: 600
 dtr_verify_wait: 60

@@ -17,10 +17,11 @@ from typing import Any, Dict
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_certificate import X509
 from ansible.module_utils.clusterctl_description import Description, unusual
-from ansible.module_utils.clusterctl_engine import Engine, EngineError, segment
+from ansible.module_utils.clusterctl_engine import Engine, EngineError
 from ansible.module_utils.clusterctl_network import with_port
 from ansible.module_utils.clusterctl_notes import read_note
 from ansible.module_utils.dtr_registry import Replica, on_this_node
+from ansible.module_utils.dtr_storage import storage_of
 from ansible.module_utils.dtr_versions import unsupported
 from ansible.module_utils.dtr_web import Web
 
@@ -37,17 +38,6 @@ def registry_address(module: Any, replica: Replica) -> str:
     return str((names + [own])[0] if port == PORTS["dtr_https_port"] else with_port((names + [own])[0], port))
 
 
-def storage(engine: Any, replica: Replica) -> Dict[str, Any]:
-    """Returns the variables for the volume that holds the images. An object store looks like the replica's own volume."""
-    mount: Dict[str, Any] = next((one for one in replica.parts.get("dtr-registry", {}).get("Mounts") or [] if one.get("Destination") == "/storage"), {})
-    name = mount.get("Name") or mount.get("Source") or ""
-    options = (engine.get("/volumes/" + segment(name)).get("Options") or {}) if mount.get("Name") else {}
-    server = re.search(r"\baddr=([^,]+)", options.get("o", ""))
-    if server and options.get("type", "").startswith("nfs"):
-        return {"dtr_storage": "nfs", "dtr_nfs_url": "nfs://%s%s" % (server.group(1), options.get("device", "").lstrip(":"))}
-    return {"dtr_storage": "filesystem", "dtr_volume": name} if name and not name.endswith(replica.id) else {}
-
-
 def describe(module: Any, engine: Any) -> Dict[str, Any]:
     told = Description("dtr")
     for replica in on_this_node(engine, "")[:1]:
@@ -58,7 +48,7 @@ def describe(module: Any, engine: Any) -> Dict[str, Any]:
         told.found(replica.version)
         told.fields["capabilities"] = ["dtr-replica"]
         told.vars.update(unusual({"dtr_https_port": replica.https_port or None, "dtr_http_port": replica.http_port or None}, PORTS))
-        told.cluster_vars.update(storage(engine, replica), dtr_version=replica.version,
+        told.cluster_vars.update(storage_of(engine, replica), dtr_version=replica.version,
                                  registry_address=read_note(NOTE).get("address") or registry_address(module, replica))
         if "dtr_storage" not in told.cluster_vars:
             told.need("dtr_storage", "the images are in the replica's own volume or in an object store, and a further replica has to know which")

@@ -14,14 +14,19 @@ description:
   - C(compare) lists in C(changes) what C(prepare) and C(converge) would do, and changes nothing.
   - C(verify) reports the replica as seen from the node, and changes nothing.
   - C(backup) writes the vendor's archive to the file in C(path).
+  - C(revive) starts what is stopped. C(repair) then gives the registry a healthy replica if it can without the backup, and C(restore) with it.
   - C(leave) takes the replica of this node out of the registry, through another one.
   - C(forget) takes lost replicas out.
 options:
-  operation: {type: str, required: true, choices: [trust, check, images, prepare, converge, compare, verify, backup, leave, forget]}
+  operation: {type: str, required: true, choices: [trust, check, images, prepare, converge, compare, verify, backup, revive, repair, restore, leave, forget]}
   settings: {type: dict, required: true, description: Where things are and how long to wait. See the role's vars/main.yml.}
   certificate: {type: str, default: "", description: "Certificate of the registry (PEM). Empty: it keeps the one it has."}
   key: {type: str, default: "", description: "Key of the certificate (PEM). Empty: the one that C(prepare) has made."}
   members: {type: list, elements: dict, default: [], description: "Lost members, each with name and id, which may be empty."}
+  saved: {type: dict, default: {}, description: "The backup's version, member_id and storage; empty if it holds no registry."}
+  archive: {type: str, default: "", description: "The backup's file on the node, which is removed afterwards."}
+  force: {type: bool, default: false, description: The backup may replace data that cannot be repaired or reached.}
+  recovers: {type: bool, default: false, description: "The job is a recovery of the managers, which rebuilds no registry."}
 author: [clusterctl]
 """
 
@@ -51,12 +56,13 @@ from ansible.module_utils.dtr_check import check
 from ansible.module_utils.dtr_converge import compare, converge
 from ansible.module_utils.dtr_node import Node
 from ansible.module_utils.dtr_remove import forget, leave
+from ansible.module_utils.dtr_restore import repair, restore, revive
 from ansible.module_utils.dtr_trust import trust
 from ansible.module_utils.dtr_verify import verify
 from ansible.module_utils.dtr_watch import WATCHING, is_only_watched
 
 OPERATIONS = {"trust": trust, "check": check, "images": Node.fetch_images, "prepare": prepare, "converge": converge, "compare": compare,
-              "verify": verify, "backup": backup, "leave": leave, "forget": forget}
+              "verify": verify, "backup": backup, "revive": revive, "repair": repair, "restore": restore, "leave": leave, "forget": forget}
 TEXT: Dict[str, Any] = {"type": "str", "default": ""}
 SECRET: Dict[str, Any] = {"type": "str", "default": "", "no_log": True}
 NUMBER: Dict[str, Any] = {"type": "int", "required": True}
@@ -79,6 +85,7 @@ ARGUMENTS = {
     "settings": {"type": "dict", "required": True, "options": SETTINGS},
     "certificate": TEXT,
     "key": SECRET,
+    "saved": {"type": "dict", "default": {}}, "archive": TEXT, "force": TRUTH, "recovers": TRUTH,
     "members": {"type": "list", "elements": "dict", "default": []},
 }
 

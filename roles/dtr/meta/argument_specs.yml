@@ -78,6 +78,10 @@ argument_specs:
         type: bool
         default: false
         description: Lets a cleanup destroy the last replica, and with it the registry.
+      dtr_replica_id:
+        type: str
+        default: ""
+        description: The id of the saved replica, quoted, for the restore of a backup that does not name it.
       dtr_wait:
         type: int
         default: 1800
@@ -95,6 +99,9 @@ argument_specs:
     options: *options
   backup:
     short_description: Save the vendor's backup, which has no images, in clusterctl_backup_dir
+    options: *options
+  repair:
+    short_description: Give the registry a healthy replica again, from the volumes of one or else from the backup
     options: *options
   check:
     short_description: "Read-only: find problems that would block a replica"

@@ -7,6 +7,7 @@ from typing import Any, Dict
 
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_vendor_backup import described, save_archive
+from ansible.module_utils.dtr_storage import place_of
 
 FOLDER = "/var/lib/clusterctl-node/dtr-backup"
 
@@ -21,10 +22,12 @@ def backup(node: Any) -> Dict[str, Any]:
     trouble = mine.container_problem() or node.web(mine).trouble()
     if trouble:
         raise Problem("the registry cannot be backed up on %s: %s. Repair this replica, or take the backup on another one" % (node.name, trouble))
+    storage = place_of(node.engine, mine)
     fatal = save_archive(lambda: node.run_tool("backup", ["--existing-replica-id", mine.id], mine.version, save=path), path)
     if fatal:
         raise Problem("the backup of the registry failed: %s" % fatal)
     answer: Dict[str, Any] = described("dtr", mine.version, path)
+    answer["report"].update(member_id=mine.id, storage=storage)
     return answer
 
 

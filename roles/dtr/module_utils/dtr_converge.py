@@ -5,9 +5,11 @@ from typing import Any, Dict, List, Optional
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.dtr_certificate import prepare
 from ansible.module_utils.dtr_keep import keep
+from ansible.module_utils.dtr_node import RESTORE
 from ansible.module_utils.dtr_registry import NETWORK, Replica
 from ansible.module_utils.dtr_remove import take_out
 from ansible.module_utils.dtr_settings import forget_key, port_words, prepare_volume, put_object_store, secrets_of, settings_words, storage_words
+from ansible.module_utils.dtr_storage import SHARE, prepare_share, storage_mount
 
 
 def converge(node: Any) -> Dict[str, Any]:
@@ -34,6 +36,8 @@ def compare(node: Any) -> Dict[str, Any]:
 def run_replica(node: Any) -> Replica:
     """The healthy replica of this node."""
     node.follow()
+    if node.note.get("began") == "restore":
+        raise Problem("a restore of the registry broke off on %s: run %s" % (node.name, RESTORE))
     mine = own_replica(node)
     if not mine:
         everywhere = node.replicas()
@@ -89,8 +93,8 @@ def refuse_second_registry(node: Any) -> None:
     if not node.s["may_install"]:
         raise Problem("there is no registry that this replica could join: commission a dtr-controller first")
     if node.s["recorded"] and not node.note.get("began"):
-        raise Problem("replica %s, which this node carried, is gone, and there is no other: restore the registry from a backup, or decommission the node and "
-                      "commission it again for an empty one, which deletes the node's containers and volumes" % node.s["recorded"])
+        raise Problem("replica %s, which this node carried, is gone, and there is no other: restore the registry by %s, or decommission the node and "
+                      "commission it again for an empty one, which deletes the node's containers and volumes" % (node.s["recorded"], RESTORE))
     away = [entry["Description"]["Hostname"] for entry in node.ucp.nodes() if (entry.get("Status") or {}).get("State") != "ready"]
     if away and any(network.get("Name") == NETWORK for network in node.ucp.call("GET", "/networks")):
         raise Problem("the registry's network is there and none of its replicas, and UCP does not reach %s: bring it back, or, if it carried no registry, "
@@ -104,6 +108,8 @@ def join(node: Any, others: List[Replica]) -> None:
         raise Problem("the registry runs %s, and a replica of version %s cannot join it: set dtr_version to %s, or upgrade the registry first"
                       % (through.version, node.s["version"], through.version))
     prepare_volume(node)
+    if storage_mount(through).get("Name") == SHARE:
+        prepare_share(node)
     node.remember(began="join", order="", address=node.s["registry"])
     words = ["--ucp-node", node.name, "--existing-replica-id", through.id] + port_words(node.s)
     finish(node, node.tool("join", words, node.s["version"]), "joining the registry")

@@ -17,8 +17,9 @@ from ansible.module_utils.dtr_versions import default_image
 from ansible.module_utils.dtr_web import Web
 
 NOTE = "/var/lib/clusterctl-node/services/dtr.json"
+RESTORE = "`clusterctl cluster recover --from-backup latest NODE --i-have-powered-it-off` with a node of the registry"
 PHASE2 = "/containers/dtr-phase2"
-STEPS = ("install", "join", "reconfigure", "upgrade", "remove", "destroy")
+STEPS = ("install", "join", "reconfigure", "upgrade", "remove", "destroy", "emergency-repair", "restore")
 
 
 class Node:
@@ -116,8 +117,7 @@ class Node:
             if not trouble:
                 return replica
             wrong.append("%s: %s" % (replica.node, trouble))
-        raise Problem("no replica of the registry is healthy (%s): repair one, or `emergency-repair` of the vendor's tool makes a single one the registry"
-                      % "; ".join(wrong))
+        raise Problem("no replica of the registry is healthy (%s): repair one, or run %s" % ("; ".join(wrong), RESTORE))
 
     def comes_up(self, replica: Replica) -> str:
         """What is wrong with the replica after the time that it may take to start, or ""."""
@@ -138,10 +138,10 @@ class Node:
         outcome = self.run_tool(step, words, version, secrets)
         return str(outcome["fatal"] or "") if outcome["code"] else ""
 
-    def run_tool(self, step: str, words: Sequence[str], version: str, secrets: Optional[Dict[str, str]] = None, save: str = "") -> Dict[str, Any]:
-        """Works like `tool`, and returns the whole answer of Vendor.run. `save` names a file for the tool's standard output."""
+    def run_tool(self, step: str, words: Sequence[str], version: str, secrets: Optional[Dict[str, str]] = None, **files: str) -> Dict[str, Any]:
+        """Works like `tool`, and returns the whole answer of Vendor.run. `files` are its arguments `save` and `feed`."""
         return dict(self.vendor(step).run(self.image(version), [step, "--ucp-url", self.ucp.url] + list(words), env=dict(self.access(), **(secrets or {})),
-                                          wait=self.s["wait"], pull=self.s["pull"], login=self.login(), save=save))
+                                          wait=self.s["wait"], pull=self.s["pull"], login=self.login(), **files))
 
     def access(self) -> Dict[str, str]:
         """The tool's variables for UCP."""

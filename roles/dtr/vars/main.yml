@@ -6,6 +6,7 @@ dtr_authority_file: "{{ registry_ca_file | default('', true) or dtr_own_authorit
 dtr_ucp_password_file: "{{ ucp_admin_password_file | default('', true) }}"
 dtr_host: "{{ registry_address | default('', true) | regex_replace(':[0-9]+$', '') | regex_replace('^\\[|\\]$', '') }}"
 dtr_archives: "{{ image_archives | default([], true) | clusterctl_archives(['dtr', 'msr'], dtr_version) }}"
+dtr_in_backup: "{{ clusterctl_saved.dtr | default({}) | combine({'member_id': dtr_replica_id | string} if dtr_replica_id else {}) }}"
 dtr_settings:
   run_id: "{{ clusterctl_run_id | default('', true) }}"
   order: "{{ clusterctl_order | default('', true) }}"

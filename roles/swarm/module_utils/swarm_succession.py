@@ -119,9 +119,10 @@ class Succession(Manager):
             self.drop(member(node))
         lost = {one["name"] for one in self.params["members"]}
         present = {*self.own_names, *self.params["new_managers"], *({record["name"] for record in self.records.by_id.values()} - lost)}
-        waiting = sorted(name for name, labels in self.kept.items() if labels and name not in present)
+        chosen = {name: sorted(one for one in labels.items() if not one[0].startswith("com.docker.ucp.")) for name, labels in self.kept.items()}
+        waiting = sorted(name for name, labels in chosen.items() if labels and name not in present)
         if waiting:
-            shown = ["%s (%s)" % (name, ", ".join("%s=%s" % label for label in sorted(self.kept[name].items()))) for name in waiting]
+            shown = ["%s (%s)" % (name, ", ".join("%s=%s" % label for label in chosen[name])) for name in waiting]
             self.notices.append({"code": "labels_wait", "message": "services that need the labels of these lost managers wait for them: " + listing(shown),
                                  "hint": "commission the machine again with --keep-existing, or copy its volumes to another node and give that one the labels"})
 

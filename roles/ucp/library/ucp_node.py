@@ -20,6 +20,7 @@ description:
   - C(compare) lists in C(changes) what C(converge) would do, and changes nothing.
   - C(upgrade) gives the vendor's command on the manager with O(leads), and waits until this node has the wanted version.
   - C(backup) runs on a manager, and writes the vendor's archive to the file in C(path). C(settle) waits until UCP is ready again.
+  - C(uninstall) and C(reinstall) run on the only manager after a restore or a recovery, and between them C(remove_leftovers) on the other nodes.
   - C(release) lets UCP upgrade the workers in O(members). It runs on a manager.
   - C(forget) ends when UCP does not list O(members) any more. It runs on a manager.
   - C(leave) ends commands that are under way. With O(last) it uninstalls UCP from the cluster, else it waits until UCP has removed the controller.
@@ -29,7 +30,8 @@ options:
   operation:
     type: str
     required: true
-    choices: [check, cluster, look, ask, converge, compare, images, upgrade, backup, settle, release, forget, remains, leave, clean]
+    choices: [check, cluster, look, ask, converge, compare, images, upgrade, backup, settle, release, forget, remains, leave, clean, uninstall,
+              remove_leftovers, reinstall]
   settings: {type: dict, required: true, description: What the operator wants. See the role's vars/main.yml.}
   run_id: {type: str, default: "", description: Id of the run. It is part of the names of units.}
   leads: {type: bool, default: false, description: This manager gives the vendor's command in an upgrade.}
@@ -46,6 +48,10 @@ options:
   archives: {type: list, elements: str, default: [], description: Archives with the images of the wanted version (C(check)).}
   password_file: {type: str, default: "", description: Where the administrator's password was read (C(check)).}
   license_file: {type: str, default: "", description: Where the licence was read (C(check)).}
+  saved_version: {type: str, default: "", description: "The version in the backup; empty if there is none (C(uninstall))."}
+  recovers: {type: bool, default: false, description: "This manager has survived, so it has data of its own (C(uninstall), C(reinstall))."}
+  idle: {type: list, elements: str, default: [], description: The ids of the nodes that keep their containers (C(remove_leftovers)).}
+  archive: {type: str, default: "", description: "The backup's file on the node, which is removed afterwards (C(reinstall))."}
 author: [clusterctl]
 """
 
@@ -60,12 +66,15 @@ from ansible.module_utils.ucp_converge import compare, converge, images
 from ansible.module_utils.ucp_leave import clean, leave, remains
 from ansible.module_utils.ucp_node import Node
 from ansible.module_utils.ucp_ready import wait_until_fine
+from ansible.module_utils.ucp_removal import remove_leftovers_of_peer
+from ansible.module_utils.ucp_restore import reinstall, uninstall
 from ansible.module_utils.ucp_upgrade import release, upgrade
 from ansible.module_utils.ucp_verify import ask, forget, look
 
 OPERATIONS: Dict[str, Callable[[Node], Dict[str, Any]]] = {
     "check": check, "cluster": cluster, "look": look, "ask": ask, "converge": converge, "compare": compare, "images": images,
     "upgrade": upgrade, "backup": backup, "settle": wait_until_fine, "release": release, "forget": forget, "remains": remains, "leave": leave, "clean": clean,
+    "uninstall": uninstall, "remove_leftovers": remove_leftovers_of_peer, "reinstall": reinstall,
 }
 TEXT = {"type": "str", "default": ""}
 SECRET = {"type": "str", "default": "", "no_log": True}
@@ -86,6 +95,7 @@ ARGUMENTS = {
     "run_id": TEXT, "leads": {"type": "bool", "default": False}, "members": {"type": "list", "elements": "dict", "default": []},
     "undo": {"type": "bool", "default": False}, "commissioned": {"type": "bool", "default": False}, "cluster_risks": LIST,
     "backups": {"type": "list", "elements": "dict", "default": []},
+    "saved_version": TEXT, "recovers": {"type": "bool", "default": False}, "idle": LIST, "archive": TEXT,
     "about": {"type": "dict", "default": {}}, "last": {"type": "bool", "default": False}, "swarm_stays": {"type": "bool", "default": False}, "cluster": TEXT,
     "engine": {"type": "dict", "default": {}}, "archives": LIST, "password_file": dict(TEXT, no_log=False), "license_file": TEXT}
 

@@ -125,6 +125,15 @@ argument_specs:
   backup:
     short_description: "On a manager: save the vendor's backup in clusterctl_backup_dir"
     options: *options
+  uninstall:
+    short_description: "On the only manager after a restore or a recovery: remove a UCP whose stores are lost"
+    options: *options
+  remove_leftovers:
+    short_description: "Next, on the other nodes: remove its containers and volumes, and bring the images for the restore"
+    options: *options
+  reinstall:
+    short_description: "Last, on that manager: restore UCP with the vendor's tool"
+    options: *options
   check:
     short_description: "Read-only: find problems on the node"
     options: *options

@@ -5,8 +5,10 @@ import re
 import time
 
 from typing import Any, Dict, List
+from urllib.parse import urlsplit
 
 from ansible.module_utils import clusterctl_vendor_log
+from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_problem import Problem, still_wrong
 from ansible.module_utils.clusterctl_steps import parsed
 from ansible.module_utils.ucp_backup import remove_backups, remove_own_files
@@ -17,7 +19,8 @@ from ansible.module_utils.ucp_ranges import CALICO_LINK
 from ansible.module_utils.ucp_ready import PAUSE
 from ansible.module_utils.ucp_versions import can, image_of
 
-STEPS = ("ucp-id", "ucp-images", "ucp-backup", "ucp-install", "ucp-upgrade")
+STEPS = ("ucp-id", "ucp-images", "ucp-backup", "ucp-install", "ucp-upgrade", "ucp-restore")
+AUTHORITY_PORT = 12381
 LINKS = "/sys/class/net"
 AGENT_COMES = 20  # seconds in which the agent for workers takes the place of the one for managers
 
@@ -40,7 +43,27 @@ def leave(node: Node) -> Dict[str, Any]:
     message = uninstall(node)
     if message and node.module.params["swarm_stays"]:
         raise Problem(message)
-    return {"message": message}
+    if not node.module.params["swarm_stays"] or node.module.check_mode or drop_authorities(node):
+        return {"message": message}
+    return {"message": "", "notes": [{"service": "ucp", "code": "swarm_without_ca", "hint": "install UCP again, or make a new swarm",
+                                      "message": "no node can join the swarm any more, because only UCP had the key of its CA"}]}
+
+
+def drop_authorities(node: Node) -> bool:
+    """UCP makes each manager an external CA, and while the swarm lists one it signs nothing itself. Returns False if it lacks the key for that."""
+    settings = (node.ask("/swarm").get("Spec") or {}).get("CAConfig") or {}
+    listed = settings.get("ExternalCAs") or []
+    others = [one for one in listed if urlsplit(one["URL"]).port != AUTHORITY_PORT]
+    if others == listed:
+        return True
+    try:
+        node.swarm.update("/swarm", {"CAConfig": dict(settings, ExternalCAs=others)})
+    except EngineError as error:
+        if "external CA" not in str(error):
+            raise
+        return False
+    node.changes.append("removed UCP from the swarm's external CAs")
+    return True
 
 
 def controller_left(node: Node, alone: bool) -> str:
@@ -55,7 +78,7 @@ def controller_left(node: Node, alone: bool) -> str:
     return "UCP has not removed its controller from this node" if removes and "ucp-controller" in found else ""
 
 
-def uninstall(node: Node) -> str:
+def uninstall(node: Node, purge: bool = True) -> str:
     """The reason why it failed, or ""."""
     text = node.version() or node.s["version"]
     version = parsed(text)
@@ -69,7 +92,7 @@ def uninstall(node: Node) -> str:
         words = ["uninstall-ucp", "--id", node.identity(image), "--pull", node.fetch_images(text)]
         # Without this option, the tool would empty /etc/cni, which then belongs to the operator.
         words += [word for word in node.s["install_options"] if word.partition("=")[0] == "--unmanaged-cni"]
-        words += ["--purge-config"] if can(version, "purge-config") else []
+        words += ["--purge-config"] if purge and can(version, "purge-config") else []
         answer = node.tool("ucp-uninstall", image, words, mounts=["/var/log:/var/log"] if can(version, "uninstall-logs") else [])
     except Problem as problem:
         return "UCP cannot be uninstalled: %s" % problem
@@ -88,7 +111,7 @@ def remains(node: Node) -> Dict[str, Any]:
     """Removes backups and logs, and names what only a reboot removes. The undo of a failed commission keeps the log of that failure."""
     remove_backups(node)
     if not node.module.params["undo"]:
-        remove_own_files(node, clusterctl_vendor_log.LOGS, r"(ucp|dtr)-[a-z]+\.log")
+        remove_own_files(node, clusterctl_vendor_log.LOGS, r"(ucp|dtr)-[a-z-]+\.log")
     found = network_of_pods(node) if node.info() and node.version() else []
     if not found:
         return {"notes": []}

@@ -19,6 +19,7 @@ MIRANTIS = {(3, 1): 15, (3, 2): 8, (3, 3): 2}
 
 # What the vendor's tool can do: {name: the first version that can}
 ABILITIES: Dict[str, Version] = {
+    "restore": (2, 1, 0),  # 2.0 has `install --from-backup` instead
     "cluster-id": (2, 2, 0),  # UCP is identified by the id of its swarm; before, it has one of its own
     "purge-config": (2, 2, 0),
     "force-minimums": (3, 0, 0),
@@ -27,6 +28,7 @@ ABILITIES: Dict[str, Version] = {
     "live-backup": (3, 2, 0),  # a backup stops nothing, and takes no id
     "hold-workers": (3, 2, 0),  # workers keep their version until a label is taken away
     "upgrade-minimums": (3, 2, 0),
+    "restore-options": (3, 2, 0),  # restore takes --swarm-grpc-port and --force-minimums
     "uninstall-logs": (3, 5, 0),  # uninstall-ucp wants /var/log
     "cgroup-v2": (3, 4, 0),  # its kubelet is 1.19 or later
     "new-engine": (3, 8, 11),

@@ -32,6 +32,12 @@
     last: "{{ hostvars | clusterctl_peer_for(inventory_hostname, anyone=true) == '' and not clusterctl_cleanup.had_swarm | default(false) }}"
     swarm_stays: "{{ not ucp_goes }}"
   when: clusterctl_role == 'manager'
+  register: ucp_left
+
+- name: Report a swarm that no node can join
+  ansible.builtin.set_fact:
+    clusterctl_warnings: "{{ clusterctl_warnings | default([]) + ucp_left.notes }}"
+  when: ucp_left.notes | default([]) | length > 0
 
 # At all other levels the role docker empties the engine after the node has left.
 - name: Remove UCP from an engine that goes on

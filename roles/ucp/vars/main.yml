@@ -37,5 +37,9 @@ ucp_manager_settings: "{{ ucp_settings | ucp_on_manager(hostvars[ucp_manager or 
 
 ucp_archives: "{{ image_archives | clusterctl_archives(['ucp', 'mke'], ucp_version) }}"
 
+# The vendor's tool restores only its own version, which may be older than ucp_version.
+ucp_saved_version: "{{ clusterctl_saved.ucp.version | default('') }}"
+ucp_removed: "{{ hostvars[groups.clusterctl_targets[0]].ucp_uninstalled }}"
+
 # Does the node leave the swarm in this run, too?
 ucp_goes: "{{ 'swarm' in clusterctl_services | clusterctl_select(clusterctl_only_services | default([])) }}"

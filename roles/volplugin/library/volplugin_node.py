@@ -11,10 +11,11 @@ description:
   - C(run) starts the daemons of this node, and on managers uploads global settings and policies.
   - C(compare) lists in C(changes) what C(prepare) and C(run) would do, and changes nothing.
   - C(verify) reports volplugin as seen from the node. For each policy it makes, mounts and removes a volume through Docker.
+  - C(save) writes the records of the store to the file in C(path), and C(restore) adds those of O(archive) to it.
   - C(resign) stops the supervisor of a manager that is about to leave the store, so that another one takes over at once.
   - C(wipe) removes what the level promises. The member of the store has to be gone before (C(etcd_node)).
 options:
-  operation: {type: str, required: true, choices: [check, prepare, run, compare, verify, resign, wipe]}
+  operation: {type: str, required: true, choices: [check, prepare, run, compare, verify, save, restore, resign, wipe]}
   settings: {type: dict, required: true, description: Where things are and what they shall be. See the role's vars/main.yml.}
   member: {type: dict, default: {}, description: What C(etcd_node) reports of the store's member on this node (C(verify)).}
   store_waits: {type: bool, default: false, description: "The store has no majority before other managers had their turn: they upload the settings (C(run))."}
@@ -24,6 +25,7 @@ options:
   etcd_found: {type: str, default: "", description: "The version that it will have, if role etcd has found out already (C(check))."}
   newcomer: {type: bool, default: false, description: The node is about to be commissioned (C(check)).}
   existing: {type: str, default: "", description: What the commission does with what the node holds (C(check)).}
+  archive: {type: str, default: "", description: "The file that C(save) has written, which is removed afterwards (C(restore))."}
   level: {type: str, default: state, choices: [membership, state, packages, images]}
 author: [clusterctl]
 """
@@ -44,6 +46,7 @@ from ansible.module_utils.etcd_data import data_of
 from ansible.module_utils.volplugin_check import check
 from ansible.module_utils.volplugin_layout import SUPERVISOR, parts, stopped
 from ansible.module_utils.volplugin_node import Node
+from ansible.module_utils.volplugin_records import restore, save
 from ansible.module_utils.volplugin_release import UPLOAD, with_source
 from ansible.module_utils.volplugin_settings import Settings
 from ansible.module_utils.volplugin_verify import verify
@@ -84,7 +87,8 @@ def remove(node: Node) -> Dict[str, Any]:
     return {}
 
 
-OPERATIONS = {"check": check, "prepare": prepare, "run": run, "compare": compare, "verify": report, "resign": resign, "wipe": remove}
+OPERATIONS = {"check": check, "prepare": prepare, "run": run, "compare": compare, "verify": report, "save": save, "restore": restore,
+              "resign": resign, "wipe": remove}
 TEXT = {"type": "str", "default": ""}
 SETTINGS = {
     "name": {"type": "str", "required": True}, "address": TEXT, "managers": {"type": "list", "elements": "dict", "default": []},
@@ -102,7 +106,7 @@ SETTINGS = {
 ARGUMENTS = {
     "operation": {"type": "str", "required": True, "choices": list(OPERATIONS)},
     "settings": {"type": "dict", "required": True, "options": SETTINGS},
-    "member": {"type": "dict", "default": {}},
+    "member": {"type": "dict", "default": {}}, "archive": TEXT,
     "store_waits": {"type": "bool", "default": False},
     "family": TEXT, "package": TEXT, "etcd_version": TEXT, "etcd_found": TEXT, "existing": TEXT, "newcomer": {"type": "bool", "default": False},
     "level": {"type": "str", "default": "state", "choices": ["membership", "state", "packages", "images"]},

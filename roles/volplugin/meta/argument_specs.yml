@@ -93,6 +93,12 @@ argument_specs:
   describe:
     short_description: "Read-only: describe the service on a machine that may be adopted"
     options: {}
+  backup:
+    short_description: "On a manager: save the list of volumes and the policies in clusterctl_backup_dir"
+    options: *options
+  restore:
+    short_description: "On the first new manager: found a store with the saved records"
+    options: *options
   assess:
     short_description: "Read-only: report the member's data and whether it has a majority"
     options: *options

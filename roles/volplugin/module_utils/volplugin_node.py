@@ -107,13 +107,13 @@ class Node:
         return re.findall(r"--etcd (\S+)", read_text(SYSTEMD + DRIVER))
 
     def servers(self) -> List[str]:
-        """Members that the driver shall ask: those that it knows, as long as two of them, or the only one there is, are managers.
+        """Members that the driver shall ask: those that it knows, as long as two of them are managers.
 
         So no driver is restarted because another manager has come or gone.
         """
         everyone, known = self.all_servers(), self.known_servers()
         left = [server for server in known if server in everyone]
-        return known if left and len(left) >= min(2, len(everyone)) else everyone
+        return known if len(left) >= 2 else everyone
 
     def has_store(self) -> bool:
         """A member of the store was here, whatever the node is now."""

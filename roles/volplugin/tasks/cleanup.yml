@@ -6,4 +6,4 @@
   volplugin_node:
     operation: wipe
     settings: "{{ volplugin_settings }}"
-    level: "{{ 'state' if clusterctl_cleanup.stores_are_stale | default(false) else clusterctl_cleanup_level | default('state') }}"
+    level: "{{ clusterctl_cleanup_level | default('state') }}"

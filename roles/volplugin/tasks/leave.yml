@@ -26,4 +26,6 @@
     operation: wipe
     settings: "{{ volplugin_member_settings }}"
     others: "{{ volplugin_others }}"
-    level: "{{ 'state' if clusterctl_cleanup.etcd_is_new | default(false) else clusterctl_cleanup_level | default('state') }}"
+    level: >-
+      {{ 'state' if clusterctl_cleanup.etcd_is_new | default(false) or clusterctl_cleanup.stores_are_stale | default(false)
+      else clusterctl_cleanup_level | default('state') }}
