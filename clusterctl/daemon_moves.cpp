@@ -60,8 +60,13 @@ Status Daemon::enable(lead::Seat seat, const std::stop_token& stop) {
 
 // The leader serves until etcd is ready. Its runs go on, under the lease from now on.
 Status Daemon::move_to_etcd(lead::Group& group, const std::stop_token& stop) {
-  if (!group.await_majority(kForEtcd, stop))
-    return etcd_is_silent(lead::EtcdProcess(state_dir(), self_path()));
+  if (!group.await_majority(kForEtcd, stop)) {
+    auto silent = etcd_is_silent(lead::EtcdProcess(state_dir(), self_path()));
+    // A detached etcd has its log in the group's folder, which is removed next.
+    if (!lead::EtcdProcess(state_dir(), self_path()).last_words().empty())
+      silent.value().hint = "remove that cause, and repeat the command";
+    return silent;
+  }
   if (auto ok = lead::seat_founder(group); !ok) return ok;
   const auto acquired = group.lease().acquire();
   if (!acquired) return fail(acquired.error());

@@ -9,6 +9,8 @@
 #include "base/time.h"
 #include "controller/state/core.h"
 #include "lead/admission.h"
+#include "lead/etcd_version.h"
+#include "lead/own_disk.h"
 #include "own_report.h"
 
 namespace clusterctl {
@@ -114,6 +116,7 @@ Status GroupDesk::enable(const Json& request, const Caller& caller) {
   auto seat = lead::seat_from(request, default_seat(config));
   if (!seat) return fail(seat.error());
   if (auto etcd = lead::find_etcd(); !etcd) return fail(etcd.error());
+  if (auto ok = lead::check_room_for_etcd(config.state_dir); !ok) return ok;
   if (auto ok = lead::check_ports(*seat); !ok && !orders_.pending()) return ok;
   note(caller, "a group of controllers was requested");
   return orders_.place({Order::Kind::kEnable, std::move(*seat)});
@@ -138,6 +141,8 @@ Status GroupDesk::disable(bool force, const Caller& caller) {
   if (roster.removed) return fail(lead::removed_error(roster.self));
   if (!answers && !roster.majority && !controller_ && force)
     return orders_.place({Order::Kind::kRescue, {}, caller.name()});
+  if (!answers && !roster.etcd_trouble.empty())
+    return fail(Code::kUnavailable, "no_majority", roster.etcd_trouble, roster.etcd_hint);
   if (!answers) {
     return fail(Code::kUnavailable, "no_majority", "the other controllers do not answer",
                 "if they are lost for good, wait ten seconds and repeat this with --force");
@@ -186,6 +191,10 @@ Result<Json> GroupDesk::admit(const std::string& token, const Json& request,
                             truncate_utf8(one_line(*version), 40)),
                 "install the leader's version of clusterctl first");
   }
+  const auto etcd = get_string(request, "etcd_version");
+  if (!etcd) return fail(etcd.error());
+  if (auto ok = lead::check_etcd_version(*etcd, group_->roster().oldest_etcd()); !ok)
+    return fail(ok.error());
   auto out = configuration_for_standby(setup_.config);
   if (!out) return out;
   auto invitation = lead::admit(*group_, token, *seat, setup_.clock.now());

@@ -21,6 +21,7 @@
 #include "controller/state/ssh_keys.h"
 #include "fleet/placement_host.h"
 #include "installation.h"
+#include "lead/own_disk.h"
 #include "own_report.h"
 #include "store/timed_store.h"
 
@@ -142,6 +143,10 @@ void Leader::stop() {
 std::vector<Problem> Leader::problems() const {
   auto out = listeners_->problems();
   for (Problem& problem : state_->problems()) out.push_back(std::move(problem));
+  std::string low = lead::low_disk(config_.state_dir);
+  if (low.empty()) low = lead::low_disk(backups_dir(config_));
+  if (!low.empty() && !controller_->core().store_trouble())
+    out.push_back({"disk_low", std::move(low), lead::kFreeSpaceHint, ""});
   if (standing_.group) {
     const lead::Roster roster = standing_.group->roster();
     for (Problem& p : lead::problems_of(roster)) {

@@ -156,7 +156,7 @@ http::Response Standby::answer(http::Request& request) const {
   return api::answer_as_standby(
       request, auth_,
       {roster.self, roster.leader, leader ? leader->url : "", leader ? leader->fingerprint : "",
-       roster.majority, group_.secret()});
+       roster.majority, group_.secret(), roster.etcd_trouble, roster.etcd_hint});
 }
 
 void Standby::keep_copying(const std::stop_token& stop) {

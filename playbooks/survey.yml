@@ -35,3 +35,14 @@
         tasks_from: "{{ clusterctl_left_door.door }}"
       loop: "{{ clusterctl_doors_left }}"
       loop_control: {loop_var: clusterctl_left_door}
+
+    - name: Preview a prune
+      ansible.builtin.include_tasks: tasks/prune.yml
+      when: clusterctl_pruned is defined
+
+    - name: Preview a shutdown
+      ansible.builtin.include_role:
+        name: "{{ clusterctl_service }}"
+        tasks_from: before_shutdown
+      loop: "{{ clusterctl_services | clusterctl_schedulers if clusterctl_scheduled is defined else [] }}"
+      loop_control: {loop_var: clusterctl_service}

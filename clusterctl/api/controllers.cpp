@@ -64,7 +64,8 @@ Result<Response> make_controller_token(Controllers& c, const Request& r,
 Result<Response> admit_controller(Controllers& c, const Request& r) {
   const std::string token = bearer_of(r).value_or("");
   if (auto ok = c.check_token(token); !ok) return fail(ok.error());
-  const auto body = body_with(r, {"name", "address", "client_port", "peer_port", "version"});
+  const auto body =
+      body_with(r, {"name", "address", "client_port", "peer_port", "version", "etcd_version"});
   auto answer = body ? c.admit(token, *body, trace_of(r)) : body;
   if (!answer) return fail(answer.error());
   return Response::json(*answer);

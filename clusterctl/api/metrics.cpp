@@ -12,6 +12,7 @@
 #include "fleet/words.h"
 #include "plan/backup.h"
 #include "plan/kinds.h"
+#include "plan/shutdown.h"
 
 namespace clusterctl::api {
 namespace {
@@ -54,6 +55,8 @@ void node_numbers(Exposition& out, const fleet::Snapshot& fleet) {
   out.gauge("clusterctl_controller_isolated",
             "1 while most nodes are unreachable at once; presence then keeps its last value.");
   out.sample(fleet.isolated_since ? 1 : 0);
+  out.gauge("clusterctl_shut_down", "1 from a shutdown of the cluster until its start.");
+  out.sample(plan::is_shut_down(fleet) ? 1 : 0);
 }
 
 void service_numbers(Exposition& out, const fleet::Snapshot& fleet,

@@ -16,6 +16,11 @@ bool another_leads(const StandbyFacts& facts) {
 }
 
 tl::unexpected<Error> standby_refusal(const StandbyFacts& facts) {
+  if (!facts.majority && !facts.etcd_trouble.empty()) {
+    return fail(Code::kUnavailable, "no_majority",
+                fmt::format("{} cannot run its etcd: {}", facts.self, facts.etcd_trouble),
+                facts.etcd_hint);
+  }
   if (!facts.majority) {
     return fail(Code::kUnavailable, "no_majority",
                 fmt::format("{} cannot reach a majority of the controllers", facts.self),

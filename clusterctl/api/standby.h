@@ -15,7 +15,8 @@ struct StandbyFacts {
   std::string leader_url;   // empty until it is known
   std::string fingerprint;  // of the API's authority
   bool majority = true;
-  std::string secret;  // the group's
+  std::string secret;                             // the group's
+  std::string etcd_trouble = {}, etcd_hint = {};  // why its own etcd does not run, if that is known
 };
 
 // Checks the caller as the socket always does, and answers 503 "no_majority" or "not_leader". If

@@ -28,6 +28,7 @@ inline constexpr std::string_view kOldSwarmCa = "OldSwarmCa";
 inline constexpr std::string_view kOldUnlockKey = "OldUnlockKey";
 inline constexpr std::string_view kPending = "Pending";
 inline constexpr std::string_view kReplaced = "Replaced";
+inline constexpr std::string_view kShutDown = "ShutDown";
 inline constexpr std::string_view kSuperseded = "Superseded";
 }  // namespace condition
 

@@ -10,6 +10,7 @@ inline constexpr std::string_view kNotMember = "not_member";
 inline constexpr std::string_view kNoMajority = "no_majority";
 inline constexpr std::string_view kNotReached = "not_reached";
 inline constexpr std::string_view kDiskFull = "disk_full";
+inline constexpr std::string_view kQuotaFull = "quota_full";
 inline constexpr std::string_view kAddressUnheld = "address_unheld";
 inline constexpr std::string_view kAddressShared = "address_shared";
 inline constexpr std::string_view kStartFailed = "start_failed";

@@ -18,6 +18,7 @@ using enum Level;
 constexpr std::array<std::string_view, 4> kLevelWords{"ok", "warning", "unknown", "critical"};
 constexpr Fallback kInspect{"Show node", "clusterctl node inspect {first}", "inspect"};
 constexpr Fallback kShowDisk{"Show what takes the space", "clusterctl node disk {node}", "disk"};
+constexpr Fallback kPruneEtcd{"Prune", "clusterctl node prune {nodes} --services etcd", "prune"};
 constexpr Fallback kScanAgain{"Scan again", "clusterctl bmc scan", "scan"};
 constexpr Fallback kListControllers{"", "clusterctl controller ls", ""};
 
@@ -52,7 +53,7 @@ const std::vector<Check> kOutages{
    .find = find_isolation, .folds_under = {kMajorityLost, kDisappeared}, .outage = true},
   {.code = kDiskFull, .title = "a disk is full",
    .meaning = "The disk with the data of the engine or etcd has no space or no inodes left.",
-   .advice = "free some space there; clusterctl deletes nothing by itself",
+   .advice = "clusterctl node prune deletes unused images and the registry's garbage; free the rest by hand",
    .fallback = kShowDisk, .find = find_services, .folds_under = {kMajorityLost}, .outage = true},
   {.code = kDisappeared, .title = "no answer",
    .meaning = "A commissioned node does not answer on its SSH port.",
@@ -71,6 +72,10 @@ const std::vector<Check> kOutages{
    .advice = "an update starts and repairs it",
    .remedies = {kUpdate, kVerify}, .fallback = kInspect,
    .folds_under = {kMajorityLost, kAddressLost, kAddressHeldTwice, kDiskFull}, .outage = true},
+  {.code = kQuotaFull, .title = "etcd is full",
+   .meaning = "The database of etcd has reached its quota, so it has raised the alarm NOSPACE and takes no writes.",
+   .advice = "a prune drops its history and ends the alarm",
+   .fallback = kPruneEtcd, .folds_under = {kMajorityLost, kDiskFull}, .outage = true},
   {.code = kMajorityAtRisk, .title = "the majority is at risk",
    .meaning = "A member of a quorum service is missing, and the next failure would lose the majority.",
    .advice = "bring the member back before you work on another",
@@ -132,9 +137,17 @@ const std::vector<Check> kUpkeep{
    .advice = "remove the cause; the daemon tries again by itself within 30 minutes",
    .fallback = {"Copy now", "clusterctl cluster backups copy", "backup-copy"}, .find = find_failed_copy},
   {.code = kDiskLow, .title = "little disk space is left",
-   .meaning = "Less is free than docker_min_free_mb or etcd_min_free_mb.",
-   .advice = "free some space there; clusterctl deletes nothing by itself",
+   .meaning = "Less is free than docker_min_free_mb, etcd_min_free_mb or distribution_min_free_mb, or under 5% of the inodes.",
+   .advice = "clusterctl node prune deletes unused images and the registry's garbage; free the rest by hand",
    .fallback = kShowDisk, .folds_under = {kDiskFull, kDisappeared}},
+  {.code = kQuotaLow, .title = "etcd is nearly full",
+   .meaning = "The database of etcd has reached 80% of etcd_quota_bytes.",
+   .advice = "a prune drops its history; if the keys themselves fill it, raise etcd_quota_bytes",
+   .fallback = kPruneEtcd, .folds_under = {kQuotaFull, kDisappeared}},
+  {.code = kNetworkFilling, .title = "an overlay network has few addresses left",
+   .meaning = "80% of an overlay network's addresses are in use. Without a free one, no task starts there.",
+   .advice = "move services to a larger network, or use --endpoint-mode dnsrr or ports in host mode",
+   .remedies = {kVerify}, .fallback = kInspect},
   {.code = kClockOff, .title = "the clock is wrong",
    .meaning = "A node's clock differs from the controller's by more than 30 s. Certificates and leases then fail.",
    .advice = "turn on time synchronisation on each; if all nodes differ, check the controller's clock",

@@ -95,7 +95,8 @@ class ServiceJudge {
     if (status.cause == cause::kAddressUnheld || status.cause == cause::kAddressShared) return true;
     const bool own_fault = status.cause == cause::kStopped || status.cause == cause::kDiskFull ||
                            status.cause == cause::kNotMember || status.cause == cause::kLocked ||
-                           status.cause == cause::kDataDisk || cause::prevents_start(status.cause);
+                           status.cause == cause::kDataDisk || status.cause == cause::kQuotaFull ||
+                           cause::prevents_start(status.cause);
     // Whatever builds on the cluster fails on the sound nodes too, until a leader is elected.
     return !own_fault && (stumbling_ || !lost_.empty()) &&
            (status.looked || !status.members.empty());
@@ -104,6 +105,7 @@ class ServiceJudge {
   static std::string_view code_of(const catalog::Service& service,
                                   const fleet::ServiceStatus& status) {
     if (status.cause == cause::kDiskFull) return code::kDiskFull;
+    if (status.cause == cause::kQuotaFull) return code::kQuotaFull;
     const bool is_down = status.cause == cause::kStopped || cause::prevents_start(status.cause);
     if (is_down && service.disrupts == "node") return code::kEngineDown;
     if (status.cause == cause::kNotMember && service.schedules) return code::kOutOfSwarm;
@@ -121,6 +123,8 @@ struct WarningCheck {
 };
 constexpr WarningCheck kChecksOfWarnings[] = {
     {fleet::kDiskSpaceWarning, code::kDiskLow},
+    {"quota_low", code::kQuotaLow},
+    {"network_filling", code::kNetworkFilling},
     {fleet::kSecurityUpdatesWarning, code::kSecurityUpdates},
     {fleet::kRebootDueWarning, code::kRebootDue},
     {"service_updates", code::kServiceUpdates},

@@ -9,6 +9,7 @@
 #include "base/name_ranges.h"
 #include "base/strings.h"
 #include "health/finders.h"
+#include "plan/shutdown.h"
 
 namespace clusterctl::health {
 namespace {
@@ -23,6 +24,10 @@ const Check& check_of(const Finding& finding) {
 // Some finders ask what the others have found, so those that name nodes go first.
 Findings find_all(const Facts& facts) {
   Findings out;
+  if (plan::is_shut_down(facts.fleet)) {
+    find_own_problems(facts, out);
+    return out;
+  }
   find_services(facts, out);
   for (const Check& check : checks()) {
     if (check.find && check.find != find_services) check.find(facts, out);
@@ -143,6 +148,11 @@ void conclude(const Facts& facts, Report& report) {
     } else if (!worst || row.level > worst->level) {
       worst = &row;
     }
+  }
+  if (plan::is_shut_down(facts.fleet) && (!worst || worst->level < Level::kCritical)) {
+    report.verdict = Level::kUnknown;
+    report.summary = "the cluster is shut down; clusterctl cluster start starts it";
+    return;
   }
   if (!worst) {
     const bool exists = std::ranges::any_of(facts.fleet.nodes, [&](const auto& entry) {

@@ -13,6 +13,7 @@
 #include "job/maintenance.h"
 #include "job/rollback.h"
 #include "job/rolling.h"
+#include "job/shutdown.h"
 #include "job/survey.h"
 #include "job/undo.h"
 #include "plan/drift.h"
@@ -59,11 +60,13 @@ class Finish {
       if (!fleet_.nodes.count(n.node)) continue;
       changes.push_back(change_of(n));
       mark_failed_undo(job_, n, now_, changes.back());
+      settle_shutdown(job_, n, fleet_.nodes.at(n.node), changes.back());
       note_what_stayed(before, n, changes.back());
     }
     conclude(bad);
     warn_of_unfinished_rotation();
     tell_way_out_of_maintenance(job_, fleet_, changes);
+    tell_way_out_of_shutdown(job_, fleet_);
     return changes;
   }
 
@@ -313,7 +316,11 @@ class Finish {
     if (rotation && n.state == OutcomeState::kSucceeded)
       change.clear_conditions.emplace_back(rotation->condition);
     const bool commissioned = fleet_.nodes.at(n.node).status.applied.has_value();
-    if (!plan::kind_of(job_.kind).verifies_health || !commissioned) return change;
+    const Kind& kind = plan::kind_of(job_.kind);
+    // A start verifies the nodes that are not in maintenance.
+    const bool started = kind.ends_shutdown && job_.reason.empty() &&
+                         fleet_.nodes.at(n.node).status.lifecycle == fleet::Lifecycle::kAllocated;
+    if (!(kind.verifies_health || started) || !commissioned) return change;
     if (n.state == OutcomeState::kSucceeded) {
       change.reach(fleet::Milestone::kVerified);
       // A node that failed an update stays out of service until an update succeeds.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "job/shutdown.h"
 #include "job/survey.h"
 #include "plan/kinds.h"
 #include "plan/rebalance.h"
@@ -63,7 +64,18 @@ void add_moves(const Job& job, std::set<std::string>& services, std::set<std::st
   }
 }
 
+// Tasks may have gone to the nodes that were active first, if there are very many.
+std::optional<StageStatus> spreading_after_start(const Context& context, const Job& job) {
+  auto def = plan::rebalance_stage(*context.surroundings.fleet(), context.catalog);
+  if (!def || !job.reason.empty()) return std::nullopt;
+  StageStatus out;
+  out.def = std::move(*def);
+  out.def.optional = true;
+  return out;
+}
+
 std::optional<StageStatus> spreading_stage(const Context& context, const Job& job) {
+  if (has_started_all_tasks(job)) return spreading_after_start(context, job);
   const bool restored = std::ranges::any_of(job.stages, [](const StageStatus& s) {
     return s.def.restores && !s.added_to_undo && !s.def.availability.empty() && !s.run.empty();
   });

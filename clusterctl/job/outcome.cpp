@@ -126,7 +126,8 @@ bool stops_job(Job& job, const StageStatus& stage, const StageOutcome& outcome) 
     job.hint = outcome.hint;
     return stop(outcome.code.empty() ? "run_failed" : outcome.code, outcome.error);
   }
-  if (type_of(stage.def).vital && !stage.undoes() && outcome.state == StageState::kFailed) {
+  if (type_of(stage.def).vital && !stage.undoes() && !stage.def.optional &&
+      outcome.state == StageState::kFailed) {
     const auto failed = std::ranges::find_if(job.nodes, has_failed);
     const bool by_node = failed != job.nodes.end();
     job.hint = by_node ? failed->hint : outcome.hint;

@@ -7,7 +7,8 @@
 namespace clusterctl::job {
 
 bool orders_reboot(const plan::Stage& stage) {
-  return type_of(stage).falls_silent && !type_of(stage).revives;
+  const plan::StageType& type = type_of(stage);
+  return type.falls_silent && !type.revives && !type.leaves_silent;
 }
 
 bool reboots_own_machine(const plan::Stage& stage, const fleet::Snapshot& fleet) {

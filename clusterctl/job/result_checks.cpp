@@ -12,6 +12,7 @@
 #include "job/outcome.h"
 #include "job/own_host.h"
 #include "job/run_hosts.h"
+#include "job/shutdown.h"
 #include "job/undo.h"
 #include "job/version_check.h"
 
@@ -53,6 +54,8 @@ constexpr std::array kResultSteps{
                [](const TakenResult& r) { fail_for_faults(r.job, r.outcome); }},
     ResultStep{Moment::kBeforeVerdict,
                [](const TakenResult& r) { add_notices(r.job, r.stage, r.run.result); }},
+    ResultStep{Moment::kBeforeVerdict,
+               [](const TakenResult& r) { note_halted(r.stage, r.outcome); }},
 
     ResultStep{Moment::kBeforeCommit,
                [](const TakenResult& r) {

@@ -13,6 +13,7 @@
 #include "job/finish.h"
 #include "job/locks.h"
 #include "job/maintenance.h"
+#include "job/shutdown.h"
 #include "job/survey.h"
 #include "plan/kinds.h"
 
@@ -162,6 +163,7 @@ std::vector<std::string> worked_on(const StageStatus& stage) {
 
 std::vector<NodeChange> begin_nodes(Job& job, const StageStatus& stage,
                                     const fleet::Snapshot& fleet, Time now) {
+  if (type_of(stage.def).begins_shutdown) return begin_shutdown(job, fleet, now);
   std::vector<NodeChange> out;
   if (stage.def.batch == 0 || counts_members(stage.def)) return out;
   // Take the whole batch now, while it fits the budget.

@@ -97,7 +97,7 @@ Json earlier_reports(const Job& job, const StageStatus& reader, const fleet::Sna
   for (const StageStatus& stage : job.stages) {
     for (const auto& [id, report] : stage.reports) {
       const plan::StageType& type = type_of(stage.def);
-      if (!hosts_of(stage.def).contacts_nodes || type.drains) continue;
+      if (!hosts_of(stage.def).contacts_nodes || type.drains || type.begins_shutdown) continue;
       if ((type.downloads || type.patches) && !contains(reader.nodes, id)) continue;
       const auto node = fleet.nodes.find(id);
       if (node != fleet.nodes.end()) out[stage.def.name][node->second.name] = report;

@@ -45,6 +45,16 @@ std::vector<Problem> firewall_findings_in(const Json* warnings, const std::strin
   return out;
 }
 
+std::vector<Problem> notices_in(const Json* warnings, const std::string& host) {
+  std::vector<Problem> out;
+  if (!warnings || !warnings->is_array()) return out;
+  for (const Json& one : *warnings) {
+    if (one.is_object() && get_bool(one, "once").value_or(false))
+      out.push_back({line_in(one, "code"), line_in(one, "message"), line_in(one, "hint"), host});
+  }
+  return out;
+}
+
 const Json* object_fact(const ansible::RunResult& result, const std::string& host,
                         const std::string& name) {
   const Json* fact = result.fact(host, name);
@@ -99,6 +109,7 @@ plan::Survey read_survey(const ansible::RunResult& result, const std::vector<std
                                : truncate_utf8(one_line(cause->message), kMaxFindingBytes);
     } else if (result.in_stats(host)) {
       out.firewalls[host] = firewall_findings_in(result.fact(host, "clusterctl_warnings"), host);
+      out.previews[host] = notices_in(result.fact(host, "clusterctl_warnings"), host);
     }
     if (const Json* fact = object_fact(result, host, "clusterctl_contents")) {
       if (auto contents = contents_in(*fact)) out.contents[host] = std::move(*contents);

@@ -10,6 +10,7 @@
 #include "job/gate.h"
 #include "job/maintenance.h"
 #include "plan/kinds.h"
+#include "plan/shutdown.h"
 
 namespace clusterctl::job {
 namespace {
@@ -209,6 +210,8 @@ fleet::Availability availability_during(const Job& job, const StageStatus& stage
     const auto to = fleet::from_word<fleet::Availability>(e.to);
     if (e.node == node.id && e.what == kAvailability && is_open(e.state) && to) return *to;
   }
+  if (plan::is_shut_down(node) && !plan::kind_of(job.kind).ends_shutdown)
+    return fleet::Availability::kDrain;
   // The spec may already hold the value of a job that is queued behind this one.
   if (!plan::kind_of(job.part_of(node.id)).joins) return plan::last_availability(node);
   const auto change = job.work.changes.find(node.id);

@@ -10,6 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <memory>
@@ -19,6 +20,7 @@
 #include "base/names.h"
 #include "base/process.h"
 #include "base/strings.h"
+#include "lead/etcd_version.h"
 #include "lead/member.h"
 
 namespace clusterctl::lead {
@@ -188,7 +190,12 @@ Status EtcdProcess::stop() {
 
 std::string EtcdProcess::last_words() const {
   const auto lines = split(read_file(group_dir(state_dir_) / "etcd.log").value_or(""), '\n', true);
-  return lines.empty() ? "" : truncate_utf8(one_line(lines.back()), 200);
+  // A stack trace follows the line that says why etcd has ended.
+  const auto cause = std::find_if(lines.rbegin(), lines.rend(), [](const std::string& line) {
+    return line.starts_with("panic: ") || line.find(R"("level":"fatal")") != std::string::npos;
+  });
+  if (lines.empty()) return "";
+  return truncate_utf8(one_line(cause == lines.rend() ? lines.back() : *cause), 300);
 }
 
 std::string EtcdProcess::log_hint() const {
@@ -206,6 +213,7 @@ Error exec_etcd(const fs::path& state_dir, bool alone) {
   }
   const auto program = find_etcd();
   if (!program) return program.error();
+  if (auto ok = alone ? Status() : check_installed_etcd((*member)->dir); !ok) return ok.error();
   ::umask(077);
   if (auto ok = lock_for_etcd((*member)->dir); !ok) return ok.error();
   std::vector<std::string> arguments = etcd_arguments(**member, alone);

@@ -5,6 +5,8 @@
 
 #include "base/log.h"
 #include "base/pause.h"
+#include "lead/etcd_version.h"
+#include "lead/own_disk.h"
 
 namespace clusterctl::lead {
 namespace {
@@ -71,8 +73,7 @@ void Group::keep_up(const std::stop_token& stop) {
   std::string last_trouble;
   while (!roster().removed) {
     Status done = process_.keep_running();
-    const bool answers = own_etcd_answers();
-    edit_report([&](Report& report) { report.etcd_answers = answers; });
+    examine_own_etcd();
     if (auto read = refresh(); done) done = std::move(read);
     if (done) tend_etcd();
     // etcd is silent for a moment when it starts or holds an election.
@@ -96,10 +97,27 @@ bool Group::await_majority(std::chrono::seconds limit, const std::stop_token& st
   return true;
 }
 
-bool Group::own_etcd_answers() {
+void Group::examine_own_etcd() {
   const auto status =
       own_etcd_.call("/v3/maintenance/status", Json::object(), store::EtcdClient::kShortLimit);
-  return status && status->contains("leader");  // etcd leaves out the id 0.
+  const fs::path folder = member().dir;
+  const Instant now = std::chrono::steady_clock::now();
+  if (!status && now - version_checked_ > kPatience) {
+    version_checked_ = now;
+    version_fits_ = check_installed_etcd(folder);
+  }
+  // A member that has failed to write may still tell its status, but has no leader.
+  const bool answers = status && status->contains("leader");  // etcd leaves out the id 0.
+  Status cause = answers ? Status() : check_room_for_etcd(folder.parent_path());
+  if (cause && !status) cause = version_fits_;
+  const std::string low = low_disk(folder.parent_path());
+  edit_report([&](Report& report) {
+    report.etcd_answers = answers;
+    report.etcd_version = status ? get_string(*status, "version").value_or("") : "";
+    report.etcd_trouble = cause ? "" : cause.error().message;
+    report.etcd_hint = cause ? "" : cause.error().hint;
+    report.low_disk = low;
+  });
 }
 
 Status Group::send_report() {
@@ -181,6 +199,12 @@ Status Group::refresh() {
 void Group::tend_etcd() {
   const Roster now = roster();
   const bool leads = lease_.holds();
+  // A member that is down may be the oldest.
+  const auto tells = [](const Entry& one) {
+    return one.report && !one.report->etcd_version.empty();
+  };
+  if (std::ranges::all_of(now.entries, tells))
+    remember_oldest_etcd(member().dir, now.oldest_etcd());
   if (leads || now.leader.empty()) {
     if (auto ok = etcd_->make_room(); !ok) log::debug("{}", ok.error().line());
   }
@@ -214,6 +238,8 @@ Status Group::set_phase(Phase phase) {
 Roster Group::roster() const {
   const MutexLock lock(mutex_);
   Roster out = roster_;
+  out.etcd_trouble = report_.etcd_trouble;
+  out.etcd_hint = report_.etcd_hint;
   const auto age = std::chrono::steady_clock::now() - read_at_;
   out.majority = out.majority && !out.removed && 3 * age < 2 * options_.lease;
   if (!out.majority) out.leader.clear();

@@ -56,7 +56,7 @@ class Group {
 
  private:
   void keep_up(const std::stop_token& stop);
-  bool own_etcd_answers();
+  void examine_own_etcd();
   Status send_report();
   Result<Roster> read_roster() const;
   void remember_others(const Roster& roster);
@@ -67,6 +67,8 @@ class Group {
   const std::shared_ptr<store::EtcdClient> etcd_;
   store::EtcdClient own_etcd_;
   EtcdProcess process_;
+  Instant version_checked_{};  // These two belong to the thread of keep_up().
+  Status version_fits_;
   Lease lease_;
   std::mutex admission_;
   std::mutex refreshing_;  // It guards the next two, and is taken before mutex_.

@@ -5,6 +5,8 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "base/versions.h"
+#include "lead/own_disk.h"
 
 namespace clusterctl::lead {
 namespace {
@@ -22,6 +24,9 @@ void find_absence(const Entry& entry, std::vector<Flaw>& out) {
   if (!entry.report) {
     out.push_back({"standby_missing", entry.started ? "does not answer" : "has not started yet",
                    "start clusterctl there; if the machine is gone, run " + remove});
+  } else if (!entry.report->etcd_trouble.empty()) {
+    out.push_back({"standby_missing", "cannot run its etcd: " + entry.report->etcd_trouble,
+                   entry.report->etcd_hint});
   } else if (!entry.report->lead_trouble.empty()) {
     out.push_back({"standby_missing", "could not take the lead: " + entry.report->lead_trouble,
                    "remove the cause there, and restart its daemon"});
@@ -36,6 +41,16 @@ void find_absence(const Entry& entry, std::vector<Flaw>& out) {
     out.push_back({"standby_missing", "is still copying the state",
                    "wait a moment; if it stays so, run " + remove});
   }
+}
+
+// A controller with a newer etcd can join the group, but one with an older etcd cannot.
+void find_other_etcd(const Report& report, const Report& leader, std::vector<Flaw>& out) {
+  const auto own = version_numbers(report.etcd_version), led = version_numbers(leader.etcd_version);
+  if (own.size() < 2 || led.size() < 2 || (own[0] == led[0] && own[1] == led[1])) return;
+  out.push_back(
+      {"controllers_differ",
+       fmt::format("has etcd {}, and the leader {}", report.etcd_version, leader.etcd_version),
+       "upgrade the older etcd, on one controller at a time"});
 }
 
 void find_differences(const Report& report, const Report& leader, std::vector<Flaw>& out) {
@@ -66,6 +81,9 @@ std::vector<Flaw> flaws_of(const Roster& roster, const Entry& entry) {
   const Entry* leader = roster.find(roster.leader);
   if (!entry.report || !leader || !leader->report || leader == &entry) return out;
   find_differences(*entry.report, *leader->report, out);
+  find_other_etcd(*entry.report, *leader->report, out);
+  if (!entry.report->low_disk.empty() && entry.report->etcd_trouble.empty())
+    out.push_back({"disk_low", "is short of space: " + entry.report->low_disk, kFreeSpaceHint});
   if (!entry.report->lacks.empty()) {
     out.push_back({"standby_lacks_file", "lacks " + join(entry.report->lacks, ", "),
                    "copy it from the leader to the same path, or jobs fail when that one leads"});
@@ -96,7 +114,11 @@ Json to_json(const Report& report) {
           {"last_call", report.last_call},
           {"term", report.term},
           {"etcd_answers", report.etcd_answers},
-          {"machine_id", report.machine_id}};
+          {"machine_id", report.machine_id},
+          {"etcd_version", report.etcd_version},
+          {"etcd_trouble", report.etcd_trouble},
+          {"etcd_hint", report.etcd_hint},
+          {"low_disk", report.low_disk}};
 }
 
 Report report_from(const Json& json) {
@@ -117,6 +139,10 @@ Report report_from(const Json& json) {
   out.term = static_cast<uint64_t>(get_int(json, "term").value_or(0));
   out.etcd_answers = get_bool(json, "etcd_answers").value_or(false);
   out.machine_id = text("machine_id");
+  out.etcd_version = text("etcd_version");
+  out.etcd_trouble = text("etcd_trouble");
+  out.etcd_hint = text("etcd_hint");
+  out.low_disk = text("low_disk");
   const Json settings = get_object(json, "settings").value_or(Json::object());
   for (const auto& [name, digest] : settings.items()) out.settings[name] = plain_text(digest);
   return out;
@@ -152,6 +178,15 @@ int Roster::spare_votes() const {
   return static_cast<int>(std::ssize(voting_standbys()) - voters / 2);
 }
 
+std::string Roster::oldest_etcd() const {
+  std::string out;
+  for (const Entry& entry : entries) {
+    const std::string version = entry.report ? entry.report->etcd_version : "";
+    if (out.empty() || is_older(version, out)) out = version;
+  }
+  return out;
+}
+
 std::vector<std::string> Roster::urls() const {
   std::vector<std::string> out;
   for (const Entry& entry : entries) {
@@ -169,6 +204,11 @@ Error removed_error(const std::string& name) {
 }
 
 std::vector<Problem> problems_of(const Roster& roster) {
+  if (!roster.majority && !roster.etcd_trouble.empty()) {
+    return {{"no_majority",
+             fmt::format("{} cannot run its etcd: {}", roster.self, roster.etcd_trouble),
+             roster.etcd_hint, ""}};
+  }
   if (!roster.majority) {
     return {
         {"no_majority", fmt::format("{} does not reach a majority of the controllers", roster.self),

@@ -30,6 +30,10 @@ struct Report {
   uint64_t term = 0;  // of its last leadership
   bool etcd_answers = true;
   std::string machine_id = {};
+  std::string etcd_version = {};  // of its running etcd
+  // Why its etcd does not run, and what to do, if the cause is known.
+  std::string etcd_trouble = {}, etcd_hint = {};
+  std::string low_disk = {};  // lead/own_disk.h
 };
 Json to_json(const Report& report);
 Report report_from(const Json& json);
@@ -48,6 +52,8 @@ struct Roster {
   bool majority = false;     // If it is false, the entries are the last ones that were read.
   bool removed = false;      // This controller is no member any more.
   std::vector<Entry> entries = {};
+  // These are from this controller's own report, which no etcd may have taken.
+  std::string etcd_trouble = {}, etcd_hint = {};
 
   const Entry* find(const std::string& name) const;
   // Returns the controllers that could take over now.
@@ -56,6 +62,8 @@ struct Roster {
   std::vector<const Entry*> voting_standbys() const;
   // Returns how many of those may stop before the group loses its majority.
   int spare_votes() const;
+  // Returns the oldest version of etcd that a controller reports, or "".
+  std::string oldest_etcd() const;
   // Returns the URLs of the controllers' APIs, the leader's first.
   std::vector<std::string> urls() const;
 };

@@ -30,8 +30,8 @@ bool runs(const fleet::Node& node, const std::string& service) {
 // Returns true if a verify has found a fault that a quick look cannot see.
 bool needs_full_look(const ServiceStatus& status) {
   using namespace fleet::cause;
-  constexpr std::array kSeenQuickly{kStopped,  kNotMember,     kNoMajority,
-                                    kDiskFull, kAddressUnheld, kAddressShared};
+  constexpr std::array kSeenQuickly{kStopped,   kNotMember,     kNoMajority,   kDiskFull,
+                                    kQuotaFull, kAddressUnheld, kAddressShared};
   if (prevents_start(status.cause) || status.cause == kLocked) return false;
   return !status.healthy && !status.looked && std::ranges::count(kSeenQuickly, status.cause) == 0;
 }

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "fleet/conditions.h"
 
 namespace clusterctl::monitor {
 namespace {
@@ -125,7 +126,10 @@ void Prober::start_due(Steady now) {
 
 bool Prober::present(const std::string& id) const {
   const auto it = snapshot_->nodes.find(id);
-  return it != snapshot_->nodes.end() && it->second.status.presence == fleet::Presence::kDiscovered;
+  // The silence of nodes that are shut down says nothing about the controller's network.
+  return it != snapshot_->nodes.end() &&
+         it->second.status.presence == fleet::Presence::kDiscovered &&
+         !has_condition(it->second.status, fleet::condition::kShutDown);
 }
 
 // Checks whether most of the present nodes began to miss probes at about the same time.

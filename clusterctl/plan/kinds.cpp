@@ -9,6 +9,7 @@
 #include "plan/key_rotations.h"
 #include "plan/power.h"
 #include "plan/recovery.h"
+#include "plan/shutdown.h"
 
 namespace clusterctl::plan {
 
@@ -31,6 +32,7 @@ std::vector<Problem> recheck_patch(const Context& context, const Plan& plan);
 Result<Plan> plan_etcd_authority(const Context& context);
 std::vector<Problem> recheck_etcd_authority(const Context& context, const Plan& plan);
 Result<Plan> plan_rebalance(const Context& context);
+Result<Plan> plan_prune(const Context& context);
 Result<Plan> plan_adopt(const Context& context);
 Result<Plan> plan_restore(const Context& context);
 Result<Plan> plan_rotate_ssh_key(const Context& context);
@@ -355,6 +357,30 @@ constexpr std::array kTable{
          .targets = Targets::kManagers,
          .in_maintenance = true,
          .only_moves_tasks = true,
+         .weight = Weight::kUpkeep},
+    Kind{.name = "prune",
+         .make = plan_prune,
+         .takes = {Field::kHostGroup, Field::kVars, Field::kServices, Field::kSkipDead},
+         .in_maintenance = true,
+         .group_selects = true,
+         .keeps_named_nodes = true,
+         .repeats_all_stages = true,
+         .defaults_to_all = true},
+    Kind{.name = "shutdown",
+         .make = plan_shutdown,
+         .takes = {Field::kDeadline, Field::kChangeServices},
+         .in_maintenance = true,
+         .keeps_named_nodes = true,
+         .repeats_all_stages = true,
+         .switches = true},
+    Kind{.name = "start",
+         .make = plan_start,
+         .takes = {Field::kDeadline},
+         .in_maintenance = true,
+         .keeps_named_nodes = true,
+         .repeats_all_stages = true,
+         .switches = true,
+         .ends_shutdown = true,
          .weight = Weight::kUpkeep},
 };
 

@@ -253,6 +253,8 @@ struct Kind {
   bool defaults_to_all = false;
   // The aim of the job is to switch power, as a verb of `clusterctl node power`.
   bool switches = false;
+  // The job ends a shutdown, so its runs see the availability that the nodes had before.
+  bool ends_shutdown = false;
   // The job locks only the nodes of its current batch, so that others go on beside it
   // (job/locks.h).
   bool holds_batches = false;

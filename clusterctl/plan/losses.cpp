@@ -43,6 +43,8 @@ enum class Restart { kNo, kMaybe, kYes };
 
 Restart restart_in(const catalog::Catalog& catalog, const Request& request, const Stage& stage) {
   const MaintenanceAction action = kind_of(request.kind).maintenance;
+  // The stage before-shutdown asks the managers itself, and a start unlocks them.
+  if (type_of(stage).begins_shutdown || kind_of(request.kind).ends_shutdown) return Restart::kNo;
   if (type_of(stage).falls_silent) return stage.only_if.empty() ? Restart::kYes : Restart::kMaybe;
   if (drains(stage) && action == MaintenanceAction::kEnter) return Restart::kMaybe;
   const auto& only = stage.vars.only_services;
@@ -109,6 +111,7 @@ class Foresight {
         });
     if (survey_) note_changes(snapshot_, *survey_, plan_);
     if (survey_) note_way_out(request_, plan_);
+    if (survey_ && request_.dry_run) note_previews(snapshot_, *survey_, plan_);
     if (auto ok = survey_ ? note_moves(*survey_, plan_) : Status(); !ok) return ok;
     if (survey_) note_drains(compares, more_room || !plan_.work.parts.empty());
     if (!problems_.empty()) return problems_.refuse("nothing is done");
@@ -252,6 +255,7 @@ void add_questions(const fleet::Snapshot& snapshot, const catalog::Catalog& cata
                    const Request& request, const Plan& plan, Questions& questions) {
   for (const Stage& stage : plan.stages) {
     const bool restarts = restart_in(catalog, request, stage) != Restart::kNo;
+    if (type_of(stage).previews && request.dry_run) questions.previewed = stage;
     for (const std::string& id : stage.nodes) {
       const Node& node = snapshot.nodes.at(id);
       if (cleans_engine(catalog, stage, id) && stage.vars.cleanup_level != "membership" &&
@@ -294,8 +298,12 @@ Stage survey_stage(const fleet::Snapshot& snapshot, const catalog::Catalog& cata
   ids.insert(questions.restarted.begin(), questions.restarted.end());
   for (const auto& [id, newcomer] : questions.newcomers) ids.insert(id);
   ids.insert(questions.patched.begin(), questions.patched.end());
-  const bool asks_scheduler =
-      !questions.drains.empty() || !questions.labelled.empty() || questions.rebalance;
+  if (questions.previewed) {
+    const std::vector<std::string>& nodes = questions.previewed->nodes;
+    ids.insert(nodes.begin(), nodes.end());
+  }
+  const bool asks_scheduler = !questions.drains.empty() || !questions.labelled.empty() ||
+                              questions.rebalance || questions.previewed;
   const Node* peer = asks_scheduler ? context.peer({}) : nullptr;
   if (peer) ids.insert(peer->id);
   NodeList nodes;

@@ -29,11 +29,12 @@ struct Questions {
   std::set<std::string> labelled;                // their labels change, which may displace tasks
   std::set<std::string> patched;                 // they get the operating system's updates
   std::optional<Request> rebalance;              // What would this rebalance move?
+  std::optional<Stage> previewed;                // What would this stage do?
   bool abrupt = false, change_services = false;  // the options of the drains
   bool with_services = false;                    // the option of the patch
   bool empty() const {
     return cleaned.empty() && wiped.empty() && restarted.empty() && drains.empty() &&
-           newcomers.empty() && labelled.empty() && patched.empty() && !rebalance;
+           newcomers.empty() && labelled.empty() && patched.empty() && !rebalance && !previewed;
   }
 };
 void add_questions(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
@@ -74,6 +75,7 @@ struct Survey {
   std::optional<std::vector<DrainFinding>> labels;  // absent if no manager could tell
   std::optional<std::vector<DrainFinding>> moves;   // of a rebalance; absent likewise
   std::map<std::string, Updates> updates;
+  std::map<std::string, std::vector<Problem>> previews;  // the notices of each node that answered
   bool asked_newcomers = false;
   std::map<std::string, std::vector<Problem>> firewalls;  // has every node that answered
   std::map<std::string, std::string> failures;            // why a node gave no answer

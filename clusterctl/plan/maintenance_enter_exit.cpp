@@ -9,6 +9,7 @@
 #include "fleet/words.h"
 #include "plan/maintenance.h"
 #include "plan/no_drain.h"
+#include "plan/shutdown.h"
 
 namespace clusterctl::plan {
 
@@ -40,7 +41,10 @@ Result<Plan> plan_maintenance_enter(const Context& context) {
     check_manager_access(context, targets, problems);
     outage.check_risks(problems, warnings, quorum);
   }
-  if (!problems.empty()) return problems.refuse("nothing goes into maintenance");
+  if (!problems.empty()) {
+    return fail(with_shutdown_hint(context, targets,
+                                   problems.refuse("nothing goes into maintenance").value()));
+  }
 
   Plan plan = maintenance_plan(context, targets, "maintenance of");
   plan.warnings = std::move(warnings);

@@ -15,6 +15,7 @@
 #include "plan/losses.h"
 #include "plan/majority.h"
 #include "plan/shared_chassis.h"
+#include "plan/shutdown.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -121,7 +122,10 @@ std::vector<std::string> reached_targets(const Request& request, const Plan& pla
 
 Result<Plan> plan_kind(const Context& context) {
   const Request& request = context.request();
-  if (const auto make = kind_of(request.kind).make) return make(context);
+  if (const auto make = kind_of(request.kind).make) {
+    if (auto ok = check_shut_down(context); !ok) return fail(ok.error());
+    return make(context);
+  }
   return fail(Code::kInvalid, "unknown_kind",
               fmt::format("{} is not a kind of job", fleet::shown(request.kind)),
               "one of: " + join(kind_names(), ", "));

@@ -14,6 +14,7 @@
 #include "fleet/words.h"
 #include "plan/kinds.h"
 #include "plan/maintenance.h"
+#include "plan/shutdown.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -48,7 +49,7 @@ NodeList power_targets(const Context& context, fleet::Problems& problems) {
 }
 
 void require_maintenance(const Node& node, fleet::Problems& problems) {
-  if (!is_commissioned(node) || node.status.maintenance) return;
+  if (!is_commissioned(node) || node.status.maintenance || is_shut_down(node)) return;
   const auto rests = next(node, fleet::Event::kMaintain);
   problems.add(Code::kConflict,
                Problem{"in_service", fmt::format("{} is not in maintenance", node.name),
@@ -203,7 +204,10 @@ Result<Plan> plan_power_off(const Context& context) {
     for (Problem& p : check_stopping(context, targets, true, plan.quorum))
       problems.add(Code::kConflict, std::move(p));
   }
-  if (!problems.empty()) return problems.refuse("nothing is switched off");
+  if (!problems.empty()) {
+    return fail(
+        with_shutdown_hint(context, targets, problems.refuse("nothing is switched off").value()));
+  }
   if (std::ranges::any_of(targets, [&](const Node* node) { return context.is_member(*node); }))
     plan.stages.push_back(observe_managers(context));
   for (const std::string way : {stage_name::kPowerOff, stage_name::kShutdown}) {

@@ -91,6 +91,14 @@ struct StageType {
   bool spreads = false;
   // The run gets what the controller has recorded about all nodes (plan/node_records.h).
   bool gets_records = false;
+  // A plan asks the nodes what the stage would do, by a survey with the stage's variables.
+  bool previews = false;
+  // All nodes of the job count as shut down once the stage begins (job/shutdown.h).
+  bool begins_shutdown = false;
+  // The run waits until its targets no longer answer.
+  bool leaves_silent = false;
+  // The cluster no longer counts as shut down if the stage has succeeded.
+  bool ends_shutdown = false;
   // The usual duration on servers, for the estimate of a plan. Most of a reboot is their self-test.
   int seconds = 5;
 };

@@ -105,6 +105,37 @@ Status note_moves(const Survey& survey, Plan& plan) {
   return {};
 }
 
+void note_previews(const fleet::Snapshot& snapshot, const Survey& survey, Plan& plan) {
+  const auto stage =
+      std::ranges::find_if(plan.stages, [](const Stage& s) { return type_of(s).previews; });
+  if (stage == plan.stages.end()) return;
+  std::map<std::string, std::vector<std::string>> failed, notes;  // the nodes of each text
+  for (const std::string& id : stage->nodes) {
+    const std::string& name = snapshot.nodes.at(id).name;
+    const auto answer = survey.previews.find(name);
+    if (answer == survey.previews.end()) {
+      const auto why = survey.failures.find(name);
+      const std::string silence = survey.trouble.empty() ? "it gave no answer" : survey.trouble;
+      failed[why == survey.failures.end() ? silence : why->second].push_back(name);
+      continue;
+    }
+    for (const Problem& notice : answer->second) {
+      if (notice.code == "would_free") {
+        notes[notice.message].push_back(name);
+      } else if (plan.warnings.size() < kMostLines) {
+        plan.warnings.push_back(notice);
+      }
+    }
+  }
+  for (const auto& [text, names] : notes)
+    plan.notes.push_back(fmt::format("{}: {}.", brief_names(names), text));
+  for (const auto& [why, names] : failed) {
+    plan.warnings.push_back(
+        {"preview_failed", fmt::format("the preview has failed on {}: {}", brief_names(names), why),
+         "", ""});
+  }
+}
+
 void note_changes(const fleet::Snapshot& snapshot, const Survey& survey, Plan& plan) {
   const auto any_stage = [&](bool StageType::* column) {
     return std::ranges::any_of(plan.stages, [&](const Stage& s) { return type_of(s).*column; });

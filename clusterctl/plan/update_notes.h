@@ -12,4 +12,7 @@ void note_way_out(const Request& request, Plan& plan);
 // Names the moves of a rebalance. Fails if the request names a service that the swarm lacks.
 Status note_moves(const Survey& survey, Plan& plan);
 
+// Adds what the nodes have said about the stage with a preview, if the plan has one.
+void note_previews(const fleet::Snapshot& snapshot, const Survey& survey, Plan& plan);
+
 }  // namespace clusterctl::plan

@@ -17,7 +17,7 @@ SECONDS = 10
 USAGE_SECONDS = 12
 PAUSE = 1
 LONGEST_LINE = 16 * 1024 * 1024 - 1024
-CAUSES = ("stopped", "not_member", "no_majority", "disk_full", "address_unheld", "address_shared",
+CAUSES = ("stopped", "not_member", "no_majority", "disk_full", "quota_full", "address_unheld", "address_shared",
           "start_failed", "start_blocked", "data_lost", "bad_identity", "locked", "data_disk")
 FIELDS = ("version", "endpoint", "member_id", "role", "members", "certificate_ends", "inactive")
 

@@ -24,6 +24,7 @@ MOST_OF_A_KIND = 4
 DEPTH = 5  # Deeper folders are not named.
 BIG_FILE = 16 * MB
 CONTAINERD_DATA = "/var/lib/containerd"
+PRUNE = "clusterctl node prune"
 STORES = {"/etc/etcd/etcd.yml": "data of etcd", "/etc/clusterctl-volplugin/etcd.yml": "data of volplugin's store"}
 # Each row has a folder, what it holds, and a command that frees it.
 KNOWN_FOLDERS = (("/var/log/journal", "journal", "journalctl --vacuum-size=100M"), ("/var/cache/apt", "downloaded packages", "apt-get clean"),
@@ -131,10 +132,10 @@ def image_rows(walk: Walk, folders: List[str]) -> List[Row]:
         used = LookEngine(walk.node, 4).get("/system/df")
     except (Fault, EngineError):
         size = sum(walk.measure(folder, 0, 0.5).size for folder in folders)
-        return [("images, build cache and files of containers", size, "docker image prune --all")]
+        return [("images, build cache and files of containers", size, PRUNE)]
     walk.counted.update(folders)
-    return [("images", used.get("LayersSize") or 0, "docker image prune --all"),
-            ("build cache", sum(one.get("Size", 0) for one in used.get("BuildCache") or [] if not one.get("Shared")), "docker builder prune --all"),
+    return [("images", used.get("LayersSize") or 0, PRUNE),
+            ("build cache", sum(one.get("Size", 0) for one in used.get("BuildCache") or [] if not one.get("Shared")), PRUNE),
             ("files that containers have written", sum(one.get("SizeRw") or 0 for one in used.get("Containers") or []), "")]
 
 

@@ -88,6 +88,8 @@ PARTS = [
     Part("lab-chain", "lab", "lab", 8, "a seeded life of a cluster, a loss, the recovery", "lab/test_restore_chain.py",
          covers="*backup *restore *recover *adopt *labels *node_records roles/swarm/ roles/etcd/"),
     Part("lab-from-s3", "lab", "lab", 6, "controller and managers come back from S3", "lab/test_restore_from_s3.py", covers="*backup *restore", needs="weed"),
+    Part("lab-years", "lab", "lab", 12, "etcd, engine and registry are pruned; a shutdown and a start", "lab/test_years.py",
+         covers="*prune *shutdown *halt *_tasks.yml roles/distribution/"),
     Part("lab-terms", "lab", "lab", 5, "a restored controller beside the live one", "lab/test_terms.py",
          covers="clusterctl/lead/ clusterctl/backup/ playbooks/plugins/"),
     Part("lab-rotate", "lab", "lab", 6, "rotations of keys while a manager is off", "lab/test_rotate.py", covers="*rotat"),

@@ -158,6 +158,8 @@ SCENES = {
     ("docs/patching.md", "Install the updates"): Scene(
         """add_cluster; orders '{"*": "updates:node4:linux-image"}'""", after="""jq -e '[.reboot_log[][0]] == ["node4"]' double/cluster.json""",
         shows="linux-image"),
+    ("docs/space.md", "Free space"): Scene(after="answers jobs/last '[.kind, .state] == [\"prune\", \"succeeded\"]'"),
+    ("docs/shutdown.md", "Shut the cluster down"): Scene(after="answers jobs/last '[.kind, .state] == [\"start\", \"succeeded\"]'"),
     ("docs/registry.md", "On one node"): Scene(after="""nodes_are Allocated node7 '.status.applied.services[-1] == "distribution"'"""),
     ("docs/registry.md", "On a node that is in service"): Scene(after="""nodes_are Allocated node4 '.status.applied.services[-1] == "distribution"'"""),
     ("docs/registry.md", "On several nodes, behind one address"): Scene(

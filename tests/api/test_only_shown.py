@@ -21,6 +21,7 @@ COMMANDS = {
     "node unlock": "m1 --var swarm_unlock_key=SWMKEY-1-x", "service upgrade": "docker --version 26.1",
     "cluster adopt": "m1", "cluster backup-policy": "--every 1d", "cluster recover": "--from m1", "node release-address": "m1",
     "bmc scan": "", "node power": "cycle w1", "node locate": "w1", "workload rebalance": "",
+    "node prune": "w1", "cluster shutdown": "", "cluster start": "",
 }
 
 
@@ -48,7 +49,7 @@ def test_what_is_only_shown_is_not_done(site):
     before, calls = everything(site), len(site.double.calls())
     for name, arguments in COMMANDS.items():
         done = site.cli(*name.split(), *arguments.format(file=file, failed=site.failed).split(), "--plan")
-        nothing_to_do = name in ("node confirm-hardware", "cluster recover", "node release-address")
+        nothing_to_do = name in ("node confirm-hardware", "cluster recover", "node release-address", "cluster start")
         assert done.returncode == (65 if nothing_to_do else 0), (name, done)
         assert everything(site) == before, name
     assert set(site.double.playbooks()[calls:]) <= {"assess"}

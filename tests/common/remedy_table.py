@@ -65,6 +65,7 @@ TABLE = [
         "more than one answers", "check: clusterctl node verify *", by_hand=[step.address("del")]),
     Elsewhere("CONTROLLER_ISOLATED", "its own network is down", "api/test_presence.py::test_a_controller_that_is_cut_off_says_so_and_does_nothing"),
     Elsewhere("DiskFull", "a file fills the engine's disk", "lab/test_health.py::test_a_full_disk_and_an_edited_file_are_found_in_the_round"),
+    Elsewhere("QuotaFull", "its history fills the quota", "lab/test_years.py::test_the_printed_remedy_frees_an_etcd_that_is_nearly_full_or_full"),
     Row("Disappeared", "its network was down", STAND_IN, [step.report("disappeared", "w1")], "does not answer", "check: clusterctl node verify w1"),
     Elsewhere("Disappeared", "the machine hangs", "lab/test_power.py::test_a_frozen_worker_is_cycled_and_serves_again"),
 
@@ -163,6 +164,8 @@ TABLE = [
     Elsewhere("BackupNotCopied", "the destination is full", "api/test_backup_copies.py::test_a_failed_copy_is_a_health_check_until_its_remedy_has_run"),
     Row("DiskLow", "unused images take the space", STAND_IN, [step.start_looks, {"quick": ["disk:w1:low"]}], "less than 2048 MB are free",
         "show: clusterctl node disk w1", by_hand=[WORKING]),
+    Elsewhere("QuotaLow", "its history fills the quota", "lab/test_years.py::test_the_printed_remedy_frees_an_etcd_that_is_nearly_full_or_full"),
+    Elsewhere("NetworkFilling", "its subnet is too small", "lab/test_years.py::test_a_filling_overlay_network_is_named"),
     Untested("ClockOff", "time synchronisation is off", "the lab's nodes share the clock of their host"),
     Elsewhere("SecurityUpdates", "a source offers them", "lab/test_open_stack.py::test_a_patch_reboots_only_the_nodes_that_need_it"),
     Elsewhere("ServiceUpdates", "a source offers a newer runc", "api/test_long_jobs.py::test_what_a_patch_leaves_behind_is_a_health_check_with_a_cure"),

@@ -15,6 +15,7 @@ from power_double import boot, power, scan
 from restore_double import reconnect, redirect, reinstall, repair, restore
 from recover_double import assess, recover
 from rotation_double import rotate_keys, rotate_ssh
+from shutdown_double import before_shutdown, halt, preview, prune, start_tasks, stop_tasks
 from upkeep_double import fetch, labels, patch, rebalance, report_of_drain, rollback, send_labels, survey_upkeep
 
 VERSION = "2.14.18"
@@ -141,6 +142,8 @@ class Playbook(AdoptionMixin):
     rotate_keys, rotate_ssh = rotate_keys, rotate_ssh
 
     fetch, labels, patch, rebalance, rollback = fetch, labels, patch, rebalance, rollback
+
+    before_shutdown, stop_tasks, halt, start_tasks, prune = before_shutdown, stop_tasks, halt, start_tasks, prune
 
     def check(self):
         self.events.play("Check", self.targets)
@@ -333,6 +336,7 @@ class Playbook(AdoptionMixin):
                 opens = "the commission opens the ports of " + ", ".join(self.var(host, "clusterctl_services"))
                 self.events.fact(host, "clusterctl_warnings", [{"code": "firewall_ports", "message": opens}])
             survey_upkeep(self, host)
+            preview(self, host)
             if host == self.given.vars.get("clusterctl_peer"):
                 found = [one for group in self.given.vars.get("clusterctl_drains", []) for member in group for one in self.findings(member["name"])]
                 self.events.fact(host, "clusterctl_drain_findings", {"v": 1, "findings": found})

@@ -33,7 +33,8 @@ ELSEWHERE = {
     "no_sealing_key": ("422", '"no_sealing_key"'), "no_tls": ("422", '"no_tls"'), "in_group": ("409", '"in_group"'), "no_standby": ("409", '"no_standby"'), "not_last": ("409", '"not_last"'),
     **{code: (WARNING, '"%s"' % code) for code in ("audit_altered", "audit_missing", "audit_anchor")},
     "destination_failed": ("409", "backup::destination_failed("),
-    # The role swarm reports these.
+    # Roles report these.
+    "freed": (WARNING, '"would_free"'), "not_pruned": (WARNING, '"would_free"'),
     "displaced": (WARNING, "note_displaced"), "label_taken": (WARNING, "note_displaced"), "labels_not_sent": (WARNING, "sends_labels"),
 }
 

@@ -17,6 +17,8 @@
 #include "cli/pinned_controller.h"
 #include "cli/text.h"
 #include "client/server_trust.h"
+#include "lead/etcd_version.h"
+#include "lead/own_disk.h"
 
 namespace clusterctl::cli {
 namespace {
@@ -66,6 +68,7 @@ class ControllerJoin final : public Command {
     const auto planned = plan_controller({config_, state_dir_, socket_, "", "", {}});
     if (!planned) return fail(planned.error());
     if (auto ok = check_machine(session, *planned); !ok) return fail(ok.error());
+    if (auto ok = lead::check_room_for_etcd(planned->state_dir); !ok) return fail(ok.error());
     if (auto ok = install_etcd([&](const auto& what) { tell_step(session, what); }); !ok)
       return fail(ok.error());
     session.terminal.watch_termination(true);
@@ -153,6 +156,7 @@ class ControllerJoin final : public Command {
     if (!rest) return fail(rest.error());
     Json body = member_.body();
     body["version"] = session.version;
+    body["etcd_version"] = lead::installed_etcd_version();
     const auto go_on = [&] { return !session.terminal.interrupted(); };
     client::Request request{"POST", std::string(kControllersPath) + "/join", {}, {}, {}, go_on};
     request.body = std::move(body);

@@ -22,6 +22,9 @@ CommandPtr make_workload_rebalance(const JobKind& kind);
 CommandPtr make_node_patch(const JobKind& kind);
 CommandPtr make_node_power(const JobKind& kind);
 CommandPtr make_node_locate(const JobKind& kind);
+CommandPtr make_node_prune(const JobKind& kind);
+CommandPtr make_cluster_shutdown(const JobKind& kind);
+CommandPtr make_cluster_start(const JobKind& kind);
 CommandPtr make_bmc_scan(const JobKind& kind);
 CommandPtr make_service_upgrade(const JobKind& kind);
 

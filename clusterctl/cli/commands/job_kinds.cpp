@@ -96,6 +96,14 @@ std::string after_power_on(Session&, const Json&, const Nodes&) {
   return "clusterctl node ls shows when the machines answer";
 }
 
+std::string after_shutdown(Session&, const Json&, const Nodes&) {
+  return "clusterctl cluster start, when the power is back";
+}
+
+std::string after_prune(Session&, const Json&, const Nodes&) {
+  return "clusterctl node disk NAME shows what is left";
+}
+
 std::string after_locate(Session&, const Json& job, const Nodes& names) {
   if (field(field(job, "request"), "off") == true) return "clusterctl node ls";
   return "clusterctl node locate --off " + names_for_shell(names);
@@ -128,6 +136,10 @@ constexpr std::array kJobKinds{
     JobKind{.name = "maintenance-exit", .verb = "maintenance"},
     JobKind{.name = "reboot", .make = make_node_reboot},
     JobKind{.name = "patch", .make = make_node_patch, .completes = NameKind::kCommissioned},
+    JobKind{.name = "prune",
+            .make = make_node_prune,
+            .next = after_prune,
+            .completes = NameKind::kCommissioned},
     JobKind{.name = "power-off", .verb = "power", .make = make_node_power, .next = after_power_off},
     JobKind{.name = "power-on", .verb = "power", .next = after_power_on},
     JobKind{.name = "power-cycle", .verb = "power"},
@@ -157,6 +169,12 @@ constexpr std::array kJobKinds{
             .make = make_workload_rebalance,
             .next = after_rebalance},
     JobKind{.name = "adopt", .noun = "cluster", .make = make_cluster_adopt, .next = after_adoption},
+    JobKind{.name = "shutdown",
+            .noun = "cluster",
+            .make = make_cluster_shutdown,
+            .next = after_shutdown},
+    JobKind{
+        .name = "start", .noun = "cluster", .make = make_cluster_start, .next = after_commission},
     JobKind{.name = "observe", .noun = "manager", .verb = "ls"},
     JobKind{.name = "backup",
             .noun = "cluster",

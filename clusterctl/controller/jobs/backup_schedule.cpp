@@ -10,6 +10,7 @@
 #include "fleet/backup_policy.h"
 #include "plan/backup.h"
 #include "plan/kinds.h"
+#include "plan/shutdown.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -85,6 +86,7 @@ void BackupSchedule::queue_due_job(Edit& edit) {
     scan_backups(edit);
   }
   if (now < fleet::next_backup_time(policy) || edit.fleet()->isolated_since ||
+      plan::is_shut_down(*edit.fleet()) ||
       (is_recent(memory.refused) && policy == memory.refused_policy) ||
       backup_is_under_way(*edit.state()) || queue_scheduled_backup(edit, policy))
     return;

@@ -19,6 +19,7 @@
 #include "plan/drift.h"
 #include "plan/kinds.h"
 #include "plan/plan.h"
+#include "plan/shutdown.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -104,7 +105,7 @@ std::vector<plan::Request> due_requests(const State& state, const catalog::Catal
 
 void DriftPolicy::queue_due_jobs(Edit& edit) {
   const auto now = edit.state();
-  if (now->fleet->isolated_since || any_job_paused(*now)) return;
+  if (now->fleet->isolated_since || plan::is_shut_down(*now->fleet) || any_job_paused(*now)) return;
   std::string refused;
   for (plan::Request& request : due_requests(*now, edit.core().catalog())) {
     if (request.nodes.empty()) continue;

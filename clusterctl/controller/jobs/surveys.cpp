@@ -70,6 +70,10 @@ Result<ansible::RunInput> survey_input(Core& core, const State& now, const job::
   if (questions.abrupt) input->stage_vars["clusterctl_abrupt"] = true;
   if (questions.change_services) input->stage_vars["clusterctl_change_services"] = true;
   if (questions.with_services) input->stage_vars["clusterctl_with_services"] = true;
+  if (questions.previewed) {
+    input->stage_vars.update(questions.previewed->vars.own);
+    input->stage_vars["clusterctl_previewing"] = true;
+  }
   if (questions.rebalance) {
     input->stage_vars["clusterctl_workloads"] = questions.rebalance->workloads;
     Json& members = input->stage_vars["clusterctl_rebalanced"] = Json::array();
@@ -101,7 +105,8 @@ plan::Survey take_survey(Core& core, const plan::Questions& questions, const Jso
   if (!input) return failed_survey(input.error().message);
   if (!core.survey_slots().try_acquire())
     return failed_survey("too many other plans are looking at nodes");
-  const auto limit = questions.patched.empty() ? kSurveyLimit : kPatchSurveyLimit;
+  const auto limit =
+      questions.patched.empty() && !questions.previewed ? kSurveyLimit : kPatchSurveyLimit;
   const auto result = side_run(core, *input, stage.def, limit);
   core.survey_slots().release();
   if (!result) return failed_survey(result.error().message);

@@ -4,6 +4,7 @@
 #include "base/time_json.h"
 #include "controller/views/health_view.h"
 #include "fleet/words.h"
+#include "plan/shutdown.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -54,7 +55,8 @@ notify::Source::Page Notifications::since(uint64_t seq, size_t limit) const {
   const auto fleet = core_.fleet();
   for (const Event& e : page.events) {
     const fleet::Node* node = e.type == "node.presence" ? fleet->by_name(e.node) : nullptr;
-    out.events.push_back({e.seq, e.time, e.type, node && node->status.applied});
+    out.events.push_back(
+        {e.seq, e.time, e.type, node && node->status.applied && !plan::is_shut_down(*node)});
   }
   return out;
 }

@@ -15,6 +15,7 @@
 #include "health/causes.h"
 #include "health/finders.h"
 #include "plan/context.h"
+#include "plan/shutdown.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -75,6 +76,7 @@ std::vector<NodeProblem> problems_of_node(const fleet::Node& node, const fleet::
     if (health::is_problem(c, node, cluster))
       out.push_back({c.type, c.reason, type.remedies, type.hint, c.since, c.job});
   }
+  if (plan::is_shut_down(node)) return out;
   if (node.status.presence == fleet::Presence::kDisappeared && fleet::is_commissioned(node)) {
     out.push_back({.code = health::code::kDisappeared,
                    .message = "does not answer",

@@ -78,8 +78,12 @@ def clusterctl_any(hostvars: Mapping[str, Any], hosts: List[str], *names: str) -
     return any(variables.get(name) for variables in (hostvars[host] for host in hosts) for name in names)
 
 
+def clusterctl_with_warnings(fact: Dict[str, Any], warnings: List[Dict[str, Any]]) -> Dict[str, Any]:
+    return dict(fact, warnings=list(fact.get("warnings") or []) + list(warnings)) if warnings else fact
+
+
 class FilterModule:
     def filters(self) -> Dict[str, Callable[..., Any]]:
         return {"clusterctl_door": clusterctl_door, "clusterctl_differences": clusterctl_differences, "clusterctl_unfounded": clusterctl_unfounded,
                 "clusterctl_any": clusterctl_any, "clusterctl_verify_warnings": clusterctl_verify_warnings, "clusterctl_with_drift": clusterctl_with_drift,
-                "clusterctl_restarts": clusterctl_restarts}
+                "clusterctl_restarts": clusterctl_restarts, "clusterctl_with_warnings": clusterctl_with_warnings}

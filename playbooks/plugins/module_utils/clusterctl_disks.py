@@ -15,6 +15,7 @@ FSTAB = "/etc/fstab"
 ENABLED_MOUNT_UNITS = "/etc/systemd/system/*.*s/*.mount"  # The folders end in .wants and .requires.
 FULL_MB = 32
 FULL_INODES = 256
+AMPLE_INODES = 100000
 
 
 def unescaped(field: str) -> str:
@@ -84,6 +85,13 @@ class DataDisk:
         return [{"code": "disk_full", "broken": True, "message": "the disk of %s is full: fewer than %d inodes are free" % (self.folder, FULL_INODES),
                  "hint": "remove files there, or mount a bigger file system"}]
 
+    def scarce_inodes(self) -> List[Dict[str, Any]]:
+        volume = os.statvfs(free_mb(self.folder)[1])
+        if volume.f_favail >= min(AMPLE_INODES, volume.f_files // 20):
+            return []
+        return [{"code": "disk_space", "message": "less than 5%% of the inodes are free in %s" % self.folder,
+                 "hint": "remove files there, or mount a bigger file system"}]
+
     def little_space(self, wanted_mb: int) -> List[Dict[str, Any]]:
         free = free_mb(self.folder)[0]
         hint = "free some space there, or mount a bigger file system"
@@ -92,7 +100,7 @@ class DataDisk:
         return [{"code": "disk_space", "message": "less than %d MB are free in %s" % (wanted_mb, self.folder), "hint": hint}] if free < wanted_mb else []
 
     def findings(self, wanted_mb: int) -> List[Dict[str, Any]]:
-        return (self.lost_mount() or self.unmounted()) + (self.few_inodes() or self.little_space(wanted_mb))
+        return (self.lost_mount() or self.unmounted()) + (self.few_inodes() or self.little_space(wanted_mb) or self.scarce_inodes())
 
     def problems(self, service: str, is_new: bool) -> List[Dict[str, str]]:
         """Returns what the check refuses: work that would put the data on the wrong disk, or a new service on a disk without inodes."""

@@ -13,8 +13,9 @@ description:
     done already; given again in the same boot, it is carried out.
 options:
   order: {type: str, default: "", description: Name of the order. Empty is a new one each time.}
-  look: {type: bool, default: false, description: Only say which boot this is.}
+  look: {type: bool, default: false, description: Only say which boot this is. With O(switched_on) it also calls off a halt that has not begun.}
   switched_on: {type: bool, default: false, description: Order nothing and only wait, for base_reboot_wait if that is set.}
+  halt: {type: bool, default: false, description: Stop the engine and switch the machine off instead. With O(wait=0) nothing is waited for.}
   delay: {type: int, default: 2, description: Seconds between the order and the reboot, for the answer to get through.}
   lock_wait: {type: int, default: 300, description: Seconds to wait for a program that is changing packages.}
   wait: {type: int, default: 900, description: Seconds that the node may take until it runs in a new boot.}
@@ -34,6 +35,7 @@ from ansible.module_utils.clusterctl_dockerd_trial import start_obstacle
 from ansible.module_utils.clusterctl_notes import read_note, write_note
 
 NOTE = "/var/lib/clusterctl-node/reboot.json"
+HALT = "clusterctl-halt"
 
 
 def boot_id():
@@ -51,6 +53,26 @@ def order_reboot(module, delay):
         module.fail_json(msg="the reboot cannot be ordered: %s" % (error.strip() or out.strip() or "exit code %d" % code))
 
 
+def order_halt(module: AnsibleModule) -> None:
+    """The engine stops first, because only it knows the stop signal and the grace period of each container."""
+    program = await_package_manager(module.params["lock_wait"])
+    if program:
+        module.fail_json(msg="the node was not switched off: %s is still changing packages after %d s" % (program, module.params["lock_wait"]))
+    if call_off_halt(module):
+        return
+    code, out, error = module.run_command(["systemd-run", "--collect", "--quiet", "--unit=" + HALT, "--on-active=%d" % module.params["delay"],
+                                           "--timer-property=AccuracySec=100ms", "sh", "-c",
+                                           "(timeout 600 systemctl stop docker.socket docker.service || true) && systemctl poweroff"])
+    if code != 0:
+        module.fail_json(msg="the halt cannot be ordered: %s" % (error.strip() or out.strip() or "exit code %d" % code))
+
+
+def call_off_halt(module: AnsibleModule) -> bool:
+    """Returns true if it is too late for that."""
+    module.run_command(["systemctl", "stop", HALT + ".timer"])
+    return bool(module.run_command(["systemctl", "is-active", "--quiet", HALT + ".service"])[0] == 0)
+
+
 def refuse_loss_of_engine(module: AnsibleModule) -> None:
     """An engine that is down already has nothing to lose."""
     obstacle = start_obstacle(module) if module.run_command(["systemctl", "is-active", "--quiet", "docker.service"])[0] == 0 else ""
@@ -63,14 +85,19 @@ def main():
         order=dict(type="str", default=""),
         look=dict(type="bool", default=False),
         switched_on=dict(type="bool", default=False),
+        halt=dict(type="bool", default=False),
         delay=dict(type="int", default=2),
         lock_wait=dict(type="int", default=300),
         wait=dict(type="int", default=900),
     ))
     now = boot_id()
     if module.params["look"]:
+        halts = module.params["switched_on"] and call_off_halt(module)
         _code, out, _error = module.run_command(["systemctl", "is-system-running"])
-        module.exit_json(changed=False, boot_id=now, ordered=False, state=out.strip())
+        module.exit_json(changed=False, boot_id=now, ordered=False, state="stopping" if halts else out.strip())
+    if module.params["halt"]:
+        order_halt(module)
+        module.exit_json(changed=True, boot_id=now, ordered=True)
     order, before = module.params["order"], read_note(NOTE)
     if order and before.get("order") == order and before.get("boot_id") != now:
         module.exit_json(changed=False, boot_id=now, ordered=False)

@@ -131,3 +131,6 @@ argument_specs:
   adopt:
     short_description: Write the record of ownership and the note
     options: {}
+  halt:
+    short_description: Stop the engine and switch the machine off
+    options: *options

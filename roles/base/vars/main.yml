@@ -62,3 +62,5 @@ base_chosen_packages: "{{ base_versioned | list | clusterctl_packages(clusterctl
 # The search for updates takes about a second, so the verify stages of most jobs leave it out.
 base_seeks_updates: "{{ base_watch_updates | bool and (clusterctl_looking | default(false) or clusterctl_asks_for_updates | default(false)) }}"
 base_update_codes: [security_updates, reboot_due, updates_held, updates_unknown, service_updates, security_kept_back, packages_unfinished]
+# The controller needs these seconds to end the job that switches its own machine off.
+base_halt_delay: 30

@@ -28,6 +28,10 @@ argument_specs:
         type: bool
         default: false
         description: Accept another storage than the one that the replica has used. The images are not moved.
+      distribution_min_free_mb:
+        type: int
+        default: 2048
+        description: Less free space in the folder of the images is a warning.
       distribution_wait:
         type: int
         default: 30
@@ -52,4 +56,7 @@ argument_specs:
     options: *options
   forget:
     short_description: Does nothing; the service has no members
+    options: *options
+  prune:
+    short_description: Delete the images that have no tag and that no service needs
     options: *options

@@ -48,3 +48,7 @@
       {{ distribution_unit | clusterctl_unit_fact([{'wrong': distribution_trouble, 'message': distribution_trouble, 'cause': 'trial_image'}])
       | combine({'version': distribution_read.results[0].stdout | default(''), 'endpoint': registry_address,
       'certificate_ends': distribution_read.results[1].stdout | default('') | replace('notAfter=', '') | replace(' ', 'T')}) }}
+
+- name: Look at the free space
+  ansible.builtin.include_tasks: space.yml
+  when: distribution_storage != 's3'

@@ -109,3 +109,6 @@ argument_specs:
   adopt:
     short_description: Note how the engine was found, so that an update leaves it running
     options: {}
+  prune:
+    short_description: Delete unused images, the build cache, and the containers of ended tasks
+    options: *options

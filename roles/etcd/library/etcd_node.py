@@ -25,6 +25,7 @@ description:
   - C(show_trust), C(trust), C(request_anew), C(try_certificate), C(use_certificate) and C(try_authority) are the steps of a rotation of the authority.
   - C(restore) makes the data of a cluster of one member from O(snapshot), and removes that file.
   - C(assess) reports the member's data and whether it has a majority. C(recover) makes a member without a majority the only one.
+  - C(prune) shrinks the member's database if it is large, and ends the alarm NOSPACE. With O(preview) it only says so.
   - C(wipe) stops the member and removes what the level promises.
   - Other roles run etcd clusters of their own with it. Their settings name the C(role), a unit that is wholly theirs (C(own_unit)), and whether
     members show certificates (C(secure)) and have the old interface (C(v2)).
@@ -34,7 +35,7 @@ options:
     required: true
     choices: [check, releases, prepare, probe, found, finish_founding, converge, compare, verify, remove, distrust, wipe, save,
     show_trust, trust, request_anew, try_certificate, use_certificate, try_authority, restore,
-    assess, recover]
+    assess, recover, prune]
   settings: {type: dict, required: true, description: Where things are and how long to wait. See the role's vars/main.yml.}
   peers: {type: list, elements: dict, default: [], description: The other managers, each with name and address.}
   addresses: {type: list, elements: str, default: [], description: The addresses of all managers (C(assess)).}
@@ -54,6 +55,7 @@ options:
   version: {type: str, default: "", description: The version that is wanted of it (C(check)).}
   release: {type: dict, default: {}, description: "The version and checksum of the release archive, if etcd comes from one (C(check), C(prepare), C(compare))."}
   cold: {type: bool, default: false, description: The member may be stopped or lack a majority (C(save)).}
+  preview: {type: bool, default: false, description: Change nothing (C(prune)).}
   snapshot: {type: dict, default: {}, description: "The path, sha256 and version of a snapshot on the node (C(restore))."}
   level: {type: str, default: state, choices: [membership, state, packages, images]}
 author: [clusterctl]
@@ -69,6 +71,7 @@ from ansible.module_utils.etcd_converge import converge
 from ansible.module_utils.etcd_found import finish_founding, found
 from ansible.module_utils.etcd_node import Node
 from ansible.module_utils.etcd_prepare import prepare
+from ansible.module_utils.etcd_prune import prune
 from ansible.module_utils.etcd_recover import assess, recover
 from ansible.module_utils.etcd_releases import releases
 from ansible.module_utils.etcd_remove import remove
@@ -93,7 +96,7 @@ OPERATIONS = {
     "save": save, "restore": restore,
     "show_trust": show_trust, "trust": trust, "request_anew": request_anew, "try_certificate": try_certificate, "use_certificate": use_certificate,
     "try_authority": try_authority,
-    "assess": assess, "recover": recover,
+    "assess": assess, "recover": recover, "prune": prune,
 }
 ARGUMENTS = dict(
     operation=dict(type="str", required=True, choices=list(OPERATIONS)),
@@ -129,6 +132,7 @@ ARGUMENTS = dict(
     version=dict(type="str", default=""),
     release=dict(type="dict", default={}),
     cold=dict(type="bool", default=False),
+    preview=dict(type="bool", default=False),
     snapshot=dict(type="dict", default={}),
     level=dict(type="str", default="state", choices=["membership", "state", "packages", "images"]),
 )

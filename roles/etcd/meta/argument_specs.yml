@@ -162,3 +162,6 @@ argument_specs:
   recover:
     short_description: Make the member the only one if it has no majority, and remove lost members
     options: *options
+  prune:
+    short_description: Shrink the members' databases one at a time, and end the alarm NOSPACE
+    options: *options

@@ -38,7 +38,7 @@ class Client(object):
     def __init__(self, settings):
         self.s = settings
 
-    def call(self, endpoint, arguments, timeout=None, plain=False):
+    def call(self, endpoint, arguments, timeout=None, plain=False, prints_text=False):
         """(parsed answer, "") or (None, reason)"""
         seconds = timeout or self.s["command_timeout"]
         environment = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root", "ETCDCTL_API": "3"}
@@ -57,6 +57,8 @@ class Client(object):
             process.communicate()
             return None, "etcdctl did not answer within %d s" % (seconds + 5)
         out, err = to_text(out).strip(), to_text(err).strip()
+        if prints_text and process.returncode == 0:
+            return {}, ""
         try:
             answer = json.loads(out) if out else None
         except ValueError:
@@ -85,7 +87,7 @@ class Client(object):
             return "%s: %s" % (endpoint, getattr(error, "strerror", None) or error)
 
     def status(self, endpoint):
-        """{"endpoint", "member", "cluster", "leader", "learner", "version"} or {"endpoint", "error"}"""
+        """{"endpoint", "member", "cluster", "leader", "learner", "version", "errors", "size", "used", "revision"} or {"endpoint", "error"}"""
         closed = self.listening(endpoint)
         if closed:
             return {"endpoint": endpoint, "error": closed}
@@ -94,7 +96,9 @@ class Client(object):
             return {"endpoint": endpoint, "error": reason}
         value = answer[0]["Status"]
         return {"endpoint": endpoint, "member": value["header"]["member_id"], "cluster": value["header"]["cluster_id"],
-                "leader": value.get("leader", 0), "learner": value.get("isLearner", False), "version": value.get("version", "")}
+                "leader": value.get("leader", 0), "learner": value.get("isLearner", False), "version": value.get("version", ""),
+                "errors": value.get("errors") or [], "size": value.get("dbSize", 0), "used": value.get("dbSizeInUse", 0),
+                "revision": value["header"].get("revision", 0)}
 
     def of_members(self, members):
         """The status of each of these entries of a member list."""

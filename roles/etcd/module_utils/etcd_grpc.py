@@ -111,7 +111,7 @@ class GrpcClient(Client):
                 fields = self.ask(endpoint, "Maintenance/Status")
                 value, header = dict(fields), protobuf(dict(fields).get(1, b""))
                 found = {"member": header[2], "cluster": header[1], "leader": value.get(4, 0), "learner": bool(value.get(10)),
-                         "version": "".join(texts(fields, 2)), "errors": texts(fields, 8)}
+                         "version": "".join(texts(fields, 2)), "errors": texts(fields, 8), "size": value.get(3, 0)}
             except Problem as problem:
                 found = {"error": str(problem)}
             except KeyError:

@@ -57,7 +57,7 @@ class Member:
 def member_fact(node: Node, settings: Dict[str, Any], peers: List[Dict[str, str]]) -> Fact:
     member = Member(node, settings, peers)
     at_rest = is_at_rest(member.unit())
-    found = dict(judged(member, {}), covers=DISK_WARNINGS)
+    found = dict(judged(member, {}), covers=DISK_WARNINGS + ["quota_low"])
     if found.get("cause") == "not_member":  # Its id and its members are those of another cluster.
         found = {key: value for key, value in found.items() if key not in ("members", "member_id", "role")}
     trouble = member_trouble(node, member.s["unit"]) if found.get("cause") == "stopped" else None

@@ -16,6 +16,7 @@ from ansible.module_utils.etcd_client import in_parallel
 from ansible.module_utils.etcd_cluster import peer_endpoints
 from ansible.module_utils.etcd_data import DamagedLog
 from ansible.module_utils.etcd_names import hexadecimal
+from ansible.module_utils.etcd_quota import applied_quota, has_no_space, quota_findings
 from ansible.module_utils.etcd_releases import hangs_up
 
 
@@ -63,6 +64,8 @@ def examine(node, fact):
     mine, peers = statuses[0], [s for s in statuses[1:] if "error" not in s]
     if "error" not in mine:
         fact["version"], fact["member_id"] = mine["version"], hexadecimal(mine["member"])
+        others = [one for one in fact.get("warnings", []) if one["code"] != "quota_low"]
+        fact["warnings"] = others + quota_findings(mine, applied_quota(node.s["config"]))
         if not mine["learner"]:
             fill_members(node, fact, mine, peers)
     stranger = membership_problem(node, mine, data, peers, fact)
@@ -85,6 +88,9 @@ def serving_problem(node, fact: dict, state: dict, mine: dict, wrong: list) -> s
     if mine["learner"]:
         fact["role"] = "learner"
         return "; ".join(["the member is a learner and was not promoted"] + wrong)
+    if has_no_space(mine) and not majority_problem(fact):
+        fact["cause"] = "quota_full"
+        return "; ".join(alarm_problem(node, fact) + wrong)
     reason = node.client.healthy(node.endpoint)
     if reason and majority_problem(fact):
         fact["cause"] = "no_majority"

@@ -8,8 +8,9 @@ description:
   - C(stop) stops the containers of O(tasks) at the same time, without refusing a connection that swarm still sends there.
   - C(list) returns the running containers that belong to no service.
   - C(resume) starts those of O(containers) that their restart policy should have started, and names the others that do not run.
+  - C(note) and C(resume_noted) do the same across a shutdown, and keep the list on the node.
 options:
-  op: {description: The step., type: str, required: true, choices: [stop, list, resume]}
+  op: {description: The step., type: str, required: true, choices: [stop, list, resume, note, resume_noted]}
   tasks: {description: "The tasks, as C({id, name, balanced}).", type: list, elements: dict, default: []}
   containers: {description: The result of C(list)., type: list, elements: dict, default: []}
   attended: {description: An operator has worked on the node and may have stopped containers., type: bool, default: false}
@@ -33,6 +34,7 @@ from typing import Any, Dict, List
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_engine import Engine, EngineError, is_probe
 from ansible.module_utils.clusterctl_machine import read_text
+from ansible.module_utils.clusterctl_notes import read_note, write_note
 from ansible.module_utils.clusterctl_placement import at, listing
 from ansible.module_utils.clusterctl_problem import in_words
 
@@ -45,6 +47,7 @@ LISTENING = "0A"
 OPEN = ("01", "03", "04", "08", "09")  # Data may still be on its way in these states of TCP.
 MOST_CONTAINERS = 200
 NETWORK_PATIENCE = 60  # seconds
+NOTE = "/var/lib/clusterctl-node/containers.json"
 
 
 def in_network_of(module: Any, pid: int, *arguments: str) -> bool:
@@ -143,8 +146,23 @@ def resume(module: Any, engine: Engine) -> Item:
     return {"changed": bool(changes), "changes": changes, "findings": [finding] if stopped else []}
 
 
+def note(module: Any, engine: Engine) -> Item:
+    """A second shutdown before the start keeps the containers of the first."""
+    both = read_note(NOTE).get("containers", []) + list_containers(module, engine)["containers"]
+    write_note(NOTE, {"containers": list({one["name"]: one for one in both}.values())}, durable=True)
+    return {}
+
+
+def resume_noted(module: Any, engine: Engine) -> Item:
+    module.params["containers"] = read_note(NOTE).get("containers", [])
+    result = resume(module, engine)
+    with contextlib.suppress(FileNotFoundError):
+        os.remove(NOTE)
+    return result
+
+
 def main() -> None:
-    steps = {"stop": stop, "list": list_containers, "resume": resume}
+    steps = {"stop": stop, "list": list_containers, "resume": resume, "note": note, "resume_noted": resume_noted}
     module = AnsibleModule(argument_spec={
         "op": {"type": "str", "required": True, "choices": list(steps)},
         "tasks": {"type": "list", "elements": "dict", "default": []},

@@ -129,3 +129,18 @@ argument_specs:
   rotate:
     short_description: Take one step in the rotation of the join tokens, the CA or the unlock key
     options: *options
+  before_shutdown:
+    short_description: "Read-only: fail if the swarm would not come back from a shutdown as it is"
+    options: *options
+  stop_tasks:
+    short_description: Stop all tasks where they run
+    options: *options
+  before_halt:
+    short_description: Note the containers that belong to no service
+    options: *options
+  start_tasks:
+    short_description: Give all nodes their availability at once, and start the noted containers
+    options: *options
+  needed_images:
+    short_description: "Read-only: list the images of all services and their rollbacks"
+    options: *options

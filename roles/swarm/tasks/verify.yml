@@ -19,9 +19,16 @@
     swarm_peer: "{{ hostvars | swarm_witness(inventory_hostname, ansible_play_hosts) }}"
   when: not clusterctl_looking | default(false) and not swarm_seen.control and swarm_peer != ''
 
+- name: Count the addresses of the overlay networks
+  swarm_stock:
+    op: addresses
+  register: swarm_addresses
+  failed_when: false
+  when: swarm_seen.members | selectattr('leader') | selectattr('id', 'eq', swarm_seen.node_id) | list | length > 0
+
 - name: Report
   ansible.builtin.set_fact:
     clusterctl_service_swarm: >-
       {{ hostvars | swarm_verdict(inventory_hostname, swarm_unlock_key | default('', true) != '',
       ansible_play_hosts[0] if clusterctl_looking | default(false) else '')
-      | swarm_with_family_warning(swarm_seen, swarm_data_address) }}
+      | swarm_with_family_warning(swarm_seen, swarm_data_address) | clusterctl_with_warnings(swarm_addresses.findings | default([])) }}

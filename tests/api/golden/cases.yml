@@ -111,6 +111,17 @@ node unlock:
   show: ["node unlock --var swarm_unlock_key=SWMKEY-1-x --plan"]
   refuse: ["node unlock m1"]
   complete: ["node unlock m"]
+node prune:
+  show: ["node prune m1 --plan"]
+  refuse: ["node prune", "node prune --services dockre --plan"]
+  complete: ["node prune m"]
+cluster shutdown:
+  show: ["cluster shutdown --plan"]
+  refuse: ["cluster shutdown", "cluster shutdown m1"]
+  complete: ["cluster shutdown --ch"]
+cluster start:
+  refuse: ["cluster start"]
+  complete: ["cluster start --dea"]
 node release-address:
   refuse: ["node release-address m1", "node release-address"]
   complete: ["node release-address m"]

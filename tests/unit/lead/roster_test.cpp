@@ -32,6 +32,16 @@ TEST(Roster, ThreeEqualControllersHaveNoProblem) {
   EXPECT_EQ(three_controllers().ready_standbys().size(), 2U);
 }
 
+TEST(Roster, AnotherMinorVersionOfEtcdIsNamed) {
+  Roster roster = three_controllers();
+  roster.entries[0].report->etcd_version = "3.5.16";
+  roster.entries[1].report->etcd_version = "3.5.26";
+  roster.entries[2].report->etcd_version = "3.4.23";
+  EXPECT_THAT(problem_lines(roster),
+              ElementsAre("controllers_differ: c has etcd 3.4.23, and the leader 3.5.16"));
+  EXPECT_EQ(roster.oldest_etcd(), "3.4.23");
+}
+
 TEST(Roster, OnlyAStandbyWhoseEtcdAnswersIsASpareVote) {
   Roster roster = three_controllers();
   EXPECT_EQ(roster.spare_votes(), 1);

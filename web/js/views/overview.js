@@ -58,10 +58,15 @@ function serviceRow(service, fleet) {
 function serviceTable(fleet) {
   const heads = ["Service", "Version", "Nodes", "May fail", h("span.unseen", "Action")];
   const mayUpdate = mayUpdateAll(fleet.nodes);
+  const isShutDown = fleet.nodes.some(node =>
+    node.status.conditions.some(one => one.type === "ShutDown"),
+  );
   const actions = [
     actionLink("verify"),
     mayUpdate && actionLink("update"),
     actionLink("observe"),
+    actionLink("prune"),
+    actionLink(isShutDown ? "start" : "shutdown"),
     h("a.act", { href: "#/backups" }, "Backups and keys"),
     h("a.act", { href: "#/hardware" }, "Hardware"),
     h("a.act", { href: "#/controllers" }, "Controllers"),

@@ -86,6 +86,7 @@ export const ACTIONS = {
     positional: ["workloads"],
     more: ["change_services", "deadline"],
   },
+  prune: { label: "Prune", fields: ["services"], offered: offers.changeable, rare: true },
   "power-cycle": {
     label: "Power cycle",
     command: "node power cycle",

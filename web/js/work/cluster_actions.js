@@ -85,6 +85,14 @@ export const CLUSTER_ACTIONS = {
     fields: ["identity", "passphrase", "powered_off"],
     danger: true,
   },
+  shutdown: {
+    label: "Shut down",
+    title: "Shut the whole cluster down",
+    command: "cluster shutdown",
+    more: ["change_services", "force"],
+    danger: true,
+  },
+  start: { label: "Start cluster", title: "Start the cluster", command: "cluster start" },
   "release-address": { label: "Release the address", title: "Keep the virtual address off %s" },
   ...Object.fromEntries(
     Object.entries(ROTATIONS).map(([what, words]) => [

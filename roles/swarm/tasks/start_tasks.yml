@@ -1,0 +1,17 @@
+---
+- name: Start the tasks
+  ansible.builtin.include_tasks: whole_cluster.yml
+  vars:
+    swarm_step: start
+
+- name: Start the containers that could not start on a drained node
+  swarm_containers:
+    op: resume_noted
+  register: swarm_resumed
+  failed_when: false
+  when: clusterctl_availability == 'active'
+
+- name: Report the containers that do not run
+  ansible.builtin.set_fact:
+    clusterctl_warnings: "{{ clusterctl_warnings | default([]) + swarm_resumed.findings | map('combine', {'service': 'swarm', 'once': true}) | list }}"
+  when: swarm_resumed.findings | default([]) | length > 0

@@ -1,0 +1,78 @@
+"""What a prune keeps, which services a shutdown keeps on their nodes, and when etcd and networks count as filling."""
+
+import os
+
+import pytest
+from swarm_world import Swarm, definition
+
+from ansible.module_utils.clusterctl_disks import DataDisk
+from ansible.module_utils.distribution_garbage import garbage_in, read_marks
+from ansible.module_utils.etcd_quota import quota_findings
+from ansible.module_utils.swarm_shutdown import nodes_without_data, obstacle_of
+from ansible.module_utils.swarm_stock import filling_networks
+
+DRY_RUN = """app
+app: marking manifest list
+app: marking blob amd64
+manifest eligible for deletion: amd64
+manifest eligible for deletion: old
+manifest eligible for deletion: signature
+team/web
+manifest eligible for deletion: rollback-arm64
+manifest eligible for deletion: rollback
+
+2 blobs marked, 9 blobs and 5 manifests eligible for deletion
+""" + "".join("blob eligible for deletion: %s\n" % name for name in "old signature rollback rollback-arm64 shared only-old arm orphan".split())
+MANIFESTS = {"amd64": {"layers": [{"digest": "shared", "size": 5}]}, "old": {"layers": [{"digest": "shared", "size": 5}, {"digest": "only-old", "size": 7}]},
+             "signature": {"subject": {"digest": "amd64"}}, "rollback": {"manifests": [{"digest": "rollback-arm64"}]},
+             "rollback-arm64": {"layers": [{"digest": "arm", "size": 1}]}}
+
+
+def test_the_registry_keeps_platforms_signatures_and_what_services_name_by_digest():
+    garbage = garbage_in(read_marks(DRY_RUN), {"rollback"}, lambda one: MANIFESTS[one[1]])
+    assert garbage.manifests == [("app", "old")] and garbage.blobs == {"old": 0, "only-old": 7, "orphan": 0}
+    assert ("team/web", "rollback-arm64") in garbage_in(read_marks(DRY_RUN), set(), lambda one: MANIFESTS[one[1]]).manifests
+
+
+@pytest.mark.parametrize("tags, digests, needed, containerd, goes", [
+    (["nginx:1"], ["nginx@sha256:a"], [], False, True), ([], [], [], False, True), ([], ["r:5000/web@sha256:a"], ["r:5000/web:1@sha256:b"], False, True),
+    ([], ["r:5000/web@sha256:a"], ["r:5000/web:1@sha256:a"], False, False), (["nginx:latest"], ["nginx@sha256:a"], ["docker.io/library/nginx"], False, False),
+    (["built:1"], [], [], False, False), (["nginx:1", "mine:1"], ["nginx@sha256:a"], [], False, False), (["built:1"], ["built@sha256:a"], [], True, False),
+    (["r:5000/web:1"], ["r:5000/web@sha256:a"], [], True, True), (["mirantis/ucp-agent:3"], ["mirantis/ucp-agent@sha256:a"], [], False, False)])
+def test_an_engine_loses_only_images_that_nobody_needs_and_that_can_be_pulled_again(plugin, tags, digests, needed, containerd, goes):
+    unused, image = plugin("modules", "docker_prune").unused_images, {"Id": "sha256:i", "RepoTags": tags, "RepoDigests": digests}
+    assert bool(unused([image], set(), needed, containerd)) is goes and not unused([image], {"sha256:i"}, needed, containerd)
+
+
+def with_volume(source="db", **mount):
+    return {"ContainerSpec": {"Image": "v1", "Mounts": [{"Type": "volume", "Source": source, "Target": "/data", **mount}]}}
+
+
+@pytest.mark.parametrize("template, places, previous, others, obstacle", [
+    ({}, "a", None, [], ""), (with_volume(), "a", None, ["b", "c"], ""), (with_volume(), "a b", None, ["c"], ""),
+    (with_volume(ReadOnly=True), "a", None, [], ""),
+    (with_volume(""), "a", None, [], ""), (dict(with_volume(), Placement={"Constraints": ["node.hostname==a"]}), "a", "v0", [], ""),
+    (with_volume(), "a", "v0", ["b", "c"], "--change-services"), (with_volume("db{{.Task.Slot}}"), "a b c", None, [], "a volume of its own")])
+def test_a_shutdown_keeps_a_service_off_the_nodes_that_lack_its_data(template, places, previous, others, obstacle):
+    swarm = Swarm("a", "b", "c")
+    service, nodes = swarm.create(definition(replicas=len(places.split()), **template), places, previous), list(swarm.nodes.values())
+    found = obstacle_of(service, nodes, False)
+    assert nodes_without_data(service, nodes) == others and obstacle in found and bool(found) == bool(obstacle)
+
+
+def test_the_ingress_network_counts_nodes_services_and_running_tasks():
+    network = {"Id": "n", "Name": "ingress", "Driver": "overlay", "Ingress": True, "IPAM": {"Config": [{"Subnet": "10.0.0.0/24"}]}}
+    services = [{"Endpoint": {"VirtualIPs": [{"NetworkID": "n"}]}}] * 50
+    tasks = [{"Status": {"State": state}, "NodeID": "a", "NetworksAttachments": [{"Network": {"ID": "n"}}]} for state in ["running", "failed"] * 100]
+    assert not filling_networks([network], services, tasks, 52)
+    assert filling_networks([network], services, tasks, 53)[0]["message"] == "the network ingress uses 203 of its 253 addresses"
+
+
+def test_etcd_warns_from_four_fifths_of_its_quota():
+    assert not quota_findings({"size": 79 << 20}, 100 << 20) and "100 MiB" in quota_findings({"size": 80 << 20}, 100 << 20)[0]["message"]
+
+
+@pytest.mark.parametrize("inodes, free, codes", [(100000, 5000, []), (100000, 4999, ["disk_space"]), (100000, 255, ["disk_full"]), (0, 0, [])])
+def test_few_inodes_are_a_warning_before_they_are_a_fault(tmp_path, monkeypatch, inodes, free, codes):
+    monkeypatch.setattr(os, "statvfs", lambda path: os.statvfs_result((4096, 4096, 10 ** 7, 10 ** 7, 10 ** 7, inodes, free, free, 0, 255)))
+    assert [one["code"] for one in DataDisk("none.service", str(tmp_path)).findings(1)] == codes
