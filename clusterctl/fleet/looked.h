@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/clock.h"
+#include "fleet/overlay.h"
 
 namespace clusterctl::fleet {
 
@@ -22,6 +23,8 @@ struct Workload {
   std::string reason;   // why fewer tasks run than are wanted
   bool failing = true;  // False if the missing tasks are only starting or waiting for a node.
   std::string heaped_on = {};  // the member that runs all of its replicas, although it need not
+  bool balanced = false;       // It runs and has a virtual address.
+  bool published = false;      // It runs and has a port in the routing mesh.
 
   bool is_short() const { return running < wanted; }
 };
@@ -66,6 +69,7 @@ struct Looked {
   std::shared_ptr<const Workloads> workloads;
   std::optional<Time> workloads_missed;  // Since then, healthy managers have not reported them.
   std::map<std::string, Shortage> shortages;  // by the name of the workload
+  std::shared_ptr<const Overlay> overlay = std::make_shared<Overlay>();
 };
 
 // Facts from a manager count as current for this long.

@@ -33,9 +33,22 @@ bool loss_is_planned(const Facts& facts, const fleet::View& view) {
   });
 }
 
+// A member that is too slow for the looks has not gone. It may even still vote.
+fleet::Count with_slow_members(const Facts& facts, const fleet::View& view) {
+  fleet::Count count = view.count();
+  for (const fleet::SeenMember& member : view.members) {
+    const fleet::Node* node = node_with_id(facts, member.node);
+    if (member.reachable || !node || !is_current(facts, *node)) continue;
+    const auto report = node->status.services.find(view.service);
+    if (report != node->status.services.end() && report->second.cause == fleet::cause::kSlow)
+      ++count.reachable;
+  }
+  return count;
+}
+
 void find_majority(const Facts& facts, const fleet::View& view, Findings& out) {
   const fleet::Count count = view.count();
-  const bool lost = count.margin() < 0;
+  const bool lost = with_slow_members(facts, view).margin() < 0;
   if (count.reachable == count.total || count.margin() > 0 ||
       (lost && loss_is_planned(facts, view)))
     return;

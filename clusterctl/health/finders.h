@@ -3,7 +3,9 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
+#include <string_view>
 
 #include "health/checks.h"
 
@@ -21,6 +23,8 @@ void find_versions(const Facts& facts, Findings& out);
 void find_own_problems(const Facts& facts, Findings& out);
 void find_old_backups(const Facts& facts, Findings& out);  // backup_finders.cpp
 void find_failed_copy(const Facts& facts, Findings& out);  // backup_finders.cpp
+void find_overlay(const Facts& facts, Findings& out);      // overlay_finders.cpp
+void find_registry(const Facts& facts, Findings& out);     // registry_finders.cpp
 
 // These are about what BMCs have reported (hardware_finders.cpp).
 void find_hardware_faults(const Facts& facts, Findings& out);
@@ -49,6 +53,14 @@ std::optional<Time> last_report(const fleet::Node& node);
 // Returns true if that report is as recent as the looks promise.
 bool is_current(const Facts& facts, const fleet::Node& node);
 std::chrono::seconds allowed_age_of_workers(const fleet::Looked& looked);
+
+// Returns true if nothing is known that would keep the node from the overlay networks.
+bool takes_traffic(const fleet::Node& node, const catalog::Catalog& catalog,
+                   const fleet::Looked& looked);
+// Returns the ids of the nodes whose next look may confirm or end a finding about those networks.
+std::set<std::string> in_overlay_trouble(const fleet::Looked& looked);
+// Returns the services that serve images and, unlike DTR, need no majority for it.
+std::set<std::string_view> plain_registries(const catalog::Catalog& catalog);
 
 // Returns true if `status` lists the condition among its problems.
 bool is_problem(const fleet::Condition& condition, const fleet::Node& node,

@@ -30,7 +30,10 @@ const fleet::Sight& sight_of(const Facts& facts, const fleet::Node& node) {
 class ServiceJudge {
  public:
   explicit ServiceJudge(const Facts& facts)
-      : facts_(facts), members_(facts.fleet), stumbling_(member_is_busy(facts)) {
+      : facts_(facts),
+        members_(facts.fleet),
+        stumbling_(member_is_busy(facts)),
+        registries_(plain_registries(facts.catalog)) {
     for (const fleet::View& view : facts.views) {
       if (!view.members.empty() && view.count().margin() < 0) lost_.insert(view.service);
     }
@@ -61,7 +64,7 @@ class ServiceJudge {
         explain(std::string(cause::kNotReached), out.back());
       } else if (!status.healthy && !is_excused(name, status)) {
         const std::string_view code = code_of(*service, status);
-        out.push_back({code, &node, status.message, code == code::kUnhealthy ? name : "", name});
+        out.push_back({code, &node, status.message, subject_of(code, *service), name});
         explain(status.cause, out.back());
       }
     }
@@ -96,14 +99,27 @@ class ServiceJudge {
     const bool own_fault = status.cause == cause::kStopped || status.cause == cause::kDiskFull ||
                            status.cause == cause::kNotMember || status.cause == cause::kLocked ||
                            status.cause == cause::kDataDisk || status.cause == cause::kQuotaFull ||
-                           cause::prevents_start(status.cause);
+                           cause::prevents_start(status.cause) || status.cause == cause::kStorage ||
+                           status.cause == cause::kStorageEmpty ||
+                           (status.cause == cause::kSlow && !stumbling_);
     // Whatever builds on the cluster fails on the sound nodes too, until a leader is elected.
     return !own_fault && (stumbling_ || !lost_.empty()) &&
            (status.looked || !status.members.empty());
   }
 
-  static std::string_view code_of(const catalog::Service& service,
-                                  const fleet::ServiceStatus& status) {
+  static std::string subject_of(std::string_view code, const catalog::Service& service) {
+    if (code == code::kSlow && service.disrupts == "node") return "the engine";
+    return code == code::kUnhealthy || code == code::kSlow ? service.name : "";
+  }
+
+  std::string_view code_of(const catalog::Service& service,
+                           const fleet::ServiceStatus& status) const {
+    if (registries_.contains(service.name)) {
+      if (status.cause == cause::kStorage) return code::kRegistryStorageDown;
+      if (status.cause == cause::kStopped || status.cause == cause::kStorageEmpty)
+        return code::kRegistryDown;
+    }
+    if (status.cause == cause::kSlow) return code::kSlow;
     if (status.cause == cause::kDiskFull) return code::kDiskFull;
     if (status.cause == cause::kQuotaFull) return code::kQuotaFull;
     const bool is_down = status.cause == cause::kStopped || cause::prevents_start(status.cause);
@@ -115,6 +131,7 @@ class ServiceJudge {
   const Facts& facts_;
   const fleet::MemberReports members_;
   const bool stumbling_;
+  const std::set<std::string_view> registries_;
   std::set<std::string> lost_;  // the services that have lost their majority
 };
 
@@ -171,8 +188,10 @@ std::chrono::seconds allowed_age_of_workers(const fleet::Looked& looked) {
 
 bool is_current(const Facts& facts, const fleet::Node& node) {
   const std::optional<Time> last = last_report(node);
-  const auto limit =
-      is_voter(facts, node) ? fleet::kManagersAge : allowed_age_of_workers(facts.looked);
+  const auto& applied = node.status.applied;
+  const bool of_registry = applied && facts.catalog.registry().carried(applied->capabilities);
+  const auto limit = of_registry || is_voter(facts, node) ? fleet::kManagersAge
+                                                          : allowed_age_of_workers(facts.looked);
   return last && std::chrono::abs(facts.now - *last) <= limit;
 }
 

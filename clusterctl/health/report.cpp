@@ -79,9 +79,15 @@ Row& row_for(std::vector<Row>& rows, const Finding& finding) {
   return row;
 }
 
+bool risks_majority(const Row& row) {
+  return row.check->code == code::kMajorityAtRisk ||
+         std::ranges::any_of(row.folded, risks_majority);
+}
+
 void sort_rows(std::vector<Row>& rows) {
   const auto rank = [](const Row& row) {
-    return std::tuple(row.mute.has_value(), row.level != Level::kCritical, row.check, row.subject);
+    return std::tuple(row.mute.has_value(), row.level != Level::kCritical, !risks_majority(row),
+                      row.check, row.subject);
   };
   std::ranges::sort(rows, {}, rank);
   for (Row& row : rows) {
@@ -164,6 +170,8 @@ void conclude(const Facts& facts, Report& report) {
   }
   report.verdict = worst->level;
   report.summary = worst->line();
+  if (std::ranges::any_of(worst->folded, risks_majority))
+    report.summary += ", so the majority is at risk";
   if (const size_t more = report.rows.size() - muted - 1; more > 0)
     report.summary += fmt::format(" (and {} more)", more);
 }

@@ -12,6 +12,8 @@ namespace {
 constexpr double kClockTolerance = 30;  // seconds; the check of a node allows as many
 constexpr double kLargestSkew = 1e10;
 constexpr size_t kMaxWarnings = 10, kMaxWorkloads = 2000, kMaxTasks = 20000, kMaxUsageRows = 30;
+constexpr size_t kMaxEndpoints = 16, kMaxTries = 64;
+constexpr int64_t kOldestEndpoint = 86400;  // seconds
 
 std::string line_of(const Json& object, const char* key, size_t limit = 256) {
   return truncate_utf8(one_line(get_string(object, key).value_or("")), limit);
@@ -64,12 +66,30 @@ fleet::Workloads decode_workloads(const Json& given, Time asked) {
         {line_of(*one, "name"), line_of(*one, "mode"), line_of(*one, "image"),
          count_of(*one, "running"), count_of(*one, "wanted"),
          get_bool(*one, "updating").value_or(false), line_of(*one, "reason", 500),
-         get_bool(*one, "failing", true).value_or(true), line_of(*one, "heaped_on")});
+         get_bool(*one, "failing", true).value_or(true), line_of(*one, "heaped_on"),
+         get_bool(*one, "balanced").value_or(false), get_bool(*one, "published").value_or(false)});
   }
   for (const Json* one : objects_of(given, "tasks", kMaxTasks)) {
     out.tasks.push_back({line_of(*one, "id"), line_of(*one, "service"), count_of(*one, "slot"),
                          line_of(*one, "node"), line_of(*one, "state"), line_of(*one, "desired"),
                          line_of(*one, "message", 500), line_of(*one, "since")});
+  }
+  return out;
+}
+
+SeenOverlay decode_overlay(const Json& given, Time asked) {
+  SeenOverlay out;
+  out.lacks_ipvs = get_bool(given, "lacks_ipvs").value_or(false);
+  out.failure = line_of(given, "failure");
+  for (const Json* one : objects_of(given, "endpoints", kMaxEndpoints)) {
+    const std::chrono::seconds age(std::min(count_of(*one, "age"), kOldestEndpoint));
+    out.endpoints[line_of(*one, "network", 64)] = {line_of(*one, "address", 64), asked - age};
+  }
+  for (const Json* one : objects_of(given, "tries", kMaxTries)) {
+    auto& loss = out.tries[{line_of(*one, "network", 64), line_of(*one, "address", 64)}];
+    const std::string lost = line_of(*one, "lost");
+    if (!lost.empty())
+      loss = fleet::OverlayLoss{line_of(*one, "name"), line_of(*one, "path"), lost == "large"};
   }
   return out;
 }
@@ -113,6 +133,8 @@ Result<Answer> decode_answer(std::string_view text, Time asked, Time answered) {
   }
   if (const auto it = given->find("workloads"); it != given->end() && it->is_object())
     out.workloads = std::make_shared<fleet::Workloads>(decode_workloads(*it, asked));
+  if (const auto it = given->find("overlay"); it != given->end() && it->is_object())
+    out.overlay = decode_overlay(*it, asked);
   if (const auto it = given->find("usage"); it != given->end() && it->is_object())
     out.usage = decode_usage(*it);
   return out;

@@ -5,8 +5,10 @@
 #include <chrono>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/error.h"
@@ -22,12 +24,21 @@ struct SeenService {
   std::vector<std::string> covers;  // the codes of the warnings that were looked for
 };
 
+struct SeenOverlay {
+  std::map<std::string, fleet::OverlayEndpoint, std::less<>> endpoints;
+  // By network and address. A peer that was reached has no loss.
+  std::map<std::pair<std::string, std::string>, std::optional<fleet::OverlayLoss>> tries;
+  bool lacks_ipvs = false;
+  std::string failure;
+};
+
 struct Answer {
   Time asked{};
   std::chrono::seconds clock_skew{0};  // as in fleet::Sight
   std::map<std::string, SeenService> services;
   std::string files;
   std::shared_ptr<const fleet::Workloads> workloads;
+  std::optional<SeenOverlay> overlay;
   Json usage;  // null unless it was asked for
 };
 

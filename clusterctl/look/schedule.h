@@ -18,7 +18,7 @@ using Steady = std::chrono::steady_clock::time_point;
 struct Target {
   std::string id;
   std::string login;      // changes when the node's connection settings or services do
-  bool watched = false;   // It is a manager, or another voting member.
+  bool watched = false;   // It is a manager, a registry node or a load balancer.
   bool troubled = false;  // It is watched too, if not too many are.
   bool away = false;      // Its presence is Disappeared, so it waits for its turn in the round.
   bool paused = false;    // A job works on it.

@@ -17,8 +17,9 @@ SECONDS = 10
 USAGE_SECONDS = 12
 PAUSE = 1
 LONGEST_LINE = 16 * 1024 * 1024 - 1024
-CAUSES = ("stopped", "not_member", "no_majority", "disk_full", "quota_full", "address_unheld", "address_shared",
+CAUSES = ("stopped", "not_member", "no_majority", "disk_full", "quota_full", "address_unheld", "address_shared", "slow", "storage", "storage_empty",
           "start_failed", "start_blocked", "data_lost", "bad_identity", "locked", "data_disk")
+DROP_INS = ("/etc/systemd/system/%s.d/*.conf", "/run/systemd/system/%s.d/*.conf", "/etc/systemd/system.control/%s.d/*.conf")
 FIELDS = ("version", "endpoint", "member_id", "role", "members", "certificate_ends", "inactive")
 
 
@@ -49,6 +50,7 @@ def look_files(services: List[str]) -> Dict[str, Any]:
 def files_digest(node: Node, modules: List[Any]) -> str:
     paths = {path for module in modules for pattern in getattr(module, "FILES", ()) for path in glob.glob(pattern)}
     paths.update(path for module in modules if hasattr(module, "files") for path in module.files(node))
+    paths.update(path for unit in node.units for pattern in DROP_INS for path in glob.glob(pattern % unit))
     try:
         if node.units:
             node.unit(node.units[0])
@@ -84,14 +86,20 @@ class Session:
         work["files"] = partial(files_digest, node, list(modules.values()))
         if scheduler:
             work["workloads"] = partial(modules[scheduler].workloads, node)
+        carrier = next((name for name in services if "overlay" in request and hasattr(modules[name], "overlay")), "")
+        if carrier:
+            work["overlay"] = partial(modules[carrier].overlay, node)
         if request.get("usage"):
             work["usage"] = lambda: importlib.import_module("ansible.module_utils.look_usage").usage(node)
         done = self.run(work, node.deadline)
-        facts = {name: finished(done.get("service " + name) or fact("the look at %s does not end in time" % name, "stopped")) for name in services}
+        facts = {name: finished(done.get("service " + name) or fact("the look at %s does not end in time" % name, "slow")) for name in services}
         if scheduler and not facts[scheduler].get("members"):
             done.pop("workloads", None)  # They may be those of another cluster.
+        if carrier and not facts[carrier]["healthy"]:
+            done.pop("overlay", None)
         self.files = done.get("files") or self.files
-        return dict({name: done[name] for name in ("workloads", "usage") if done.get(name)}, v=1, services=facts, files=self.files, time=time.time())
+        extras = {name: done[name] for name in ("workloads", "overlay", "usage") if done.get(name)}
+        return dict(extras, v=1, services=facts, files=self.files, time=time.time())
 
     def run(self, work: Dict[str, Callable[[], Any]], deadline: float) -> Dict[str, Any]:
         """Returns the results that have come in time. Work whose thread still hangs from an earlier look is not started again."""

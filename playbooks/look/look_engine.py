@@ -12,12 +12,16 @@ from typing import Any, Dict, Optional, Tuple
 
 from ansible.module_utils.clusterctl_engine import SOCKET, Engine
 from ansible.module_utils.look_node import Fault, Node
+from ansible.module_utils.look_progress import is_slow, note_answer
 
 UNIT = "docker.service"
 PATIENCE = 15
 
 
-def silence() -> Fault:
+def silence(node: Node, error: Exception) -> Fault:
+    """An engine with too many waiting connections refuses the next one with EAGAIN."""
+    if isinstance(error, (socket.timeout, BlockingIOError)) and is_slow(node, UNIT):
+        return Fault("the engine runs, but does not answer in time", "slow", PATIENCE)
     return Fault("the engine does not answer", "stopped", PATIENCE)
 
 
@@ -70,8 +74,8 @@ class LookEngine(Engine):
             except ConnectionError:  # The engine has closed it, perhaps because it is just stopping.
                 self.node.changed_at = time.monotonic()
             return self.send(self.connect(), target)
-        except (OSError, HTTPException):
-            raise silence() from None
+        except (OSError, HTTPException) as error:
+            raise silence(self.node, error) from None
 
     def fresh_info(self) -> Dict[str, Any]:
         """It makes the engine start two programs, and on a manager it waits for a leader."""
@@ -86,4 +90,5 @@ class LookEngine(Engine):
 def answering_engine(node: Node) -> LookEngine:
     """Returns the engine if it lists containers, which it does even while the swarm has no leader."""
     node.recent("containers", lambda: LookEngine(node, 8).get("/containers/json", {"limit": "1"}))
+    note_answer(node, UNIT)
     return LookEngine(node)

@@ -15,6 +15,7 @@ Fact = Dict[str, Any]
 
 RECENT_SECONDS = 0.3
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+LONGEST_BODY = 4096
 DISK_WARNINGS = ["disk_space", "data_disk"]
 
 
@@ -61,6 +62,7 @@ class Node:
         self.deadline = time.monotonic() + seconds
         self.locks: Dict[str, Any] = {}
         self.answers: Dict[str, Tuple[float, Any]] = {}
+        self.states: Dict[str, Dict[str, str]] = {}  # It holds the units as systemd has last shown them.
         self.changed_at = 0.0  # Older answers are not shared any more.
 
     def left(self, most: float = 60) -> float:
@@ -111,25 +113,29 @@ class Node:
             done = subprocess.run([self.get_bin_path(words[0]) or words[0]] + words[1:], input=data.encode(), stdout=subprocess.PIPE,
                                   stderr=subprocess.PIPE, timeout=self.left(), check=False)
         except subprocess.TimeoutExpired:
-            raise Fault("%s does not answer" % words[0], patience=15) from None
+            raise Fault("%s does not answer in time" % words[0], "slow", 15) from None
         except OSError as error:
             return 127, "", "%s: %s" % (words[0], error.strerror)
         return done.returncode, done.stdout.decode("utf-8", "replace"), done.stderr.decode("utf-8", "replace")
 
     def http_status(self, url: str) -> int:
-        """Returns the status of a GET, or 0 if nothing answers. It uses no proxy, and leaves the certificate to `verify`."""
+        return self.http_get(url, {}, 3)[0]
+
+    def http_get(self, url: str, headers: Dict[str, str], seconds: float) -> Tuple[int, bytes]:
+        """Returns the status, or 0 if nothing answers, and the start of the body. It uses no proxy, and leaves the certificate to `verify`."""
         import http.client  # Most looks do without these, and their import takes time.
         import ssl
         scheme, _slashes, place, path = (url + "/").split("/", 3)
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-        connection = (http.client.HTTPSConnection(place, timeout=self.left(3), context=context) if scheme == "https:"
-                      else http.client.HTTPConnection(place, timeout=self.left(3)))
+        connection = (http.client.HTTPSConnection(place, timeout=self.left(seconds), context=context) if scheme == "https:"
+                      else http.client.HTTPConnection(place, timeout=self.left(seconds)))
         try:
-            connection.request("GET", "/" + path[:-1])
-            return connection.getresponse().status
+            connection.request("GET", "/" + path[:-1], headers=headers)
+            answer = connection.getresponse()
+            return answer.status, answer.read(LONGEST_BODY)
         except (OSError, http.client.HTTPException):
-            return 0
+            return 0, b""
         finally:
             connection.close()
 
@@ -139,6 +145,7 @@ class Node:
         states, error = self.recent(" ".join(names), lambda: show_all(self, names))
         if error is not None:
             raise Fault("systemd does not tell the state of the units", patience=15)  # It is silent while a package restarts it.
+        self.states.update(states)
         self.memory.setdefault("enabled", {}).update((unit, states[unit].get("UnitFileState", "")) for unit in names)
         return dict(states[name])
 

@@ -122,6 +122,8 @@ PARTS = [
          covers="clusterctl/health/ clusterctl/monitor/ *look"),
     Part("lab-remedies", "lab", "lab", 30, "each usual fault, and its printed remedy", "lab/test_remedies.py",
          covers="clusterctl/health/ *cure *remed *failures roles/docker/ roles/etcd/ roles/swarm/"),
+    Part("lab-requests", "lab", "lab", 20, "cut overlay, hanging registry, slow services", "lab/test_requests.py", needs="weed",
+         covers="clusterctl/health/ *look *overlay *overrid roles/distribution/ roles/registry_vip/ roles/haproxy/"),
     Part("lab-repairs", "lab", "lab", 15, "maintenance; members stop, leave or move", "lab/test_maintenance.py lab/test_repairs.py",
          covers="*maintenance *reboot *quorum *repair roles/etcd/ roles/swarm/"),
     Part("lab-authority", "lab", "lab", 14, "a new authority for etcd, also after an adoption", "lab/test_authority.py", covers="*authority roles/etcd/"),

@@ -90,16 +90,24 @@ def test_each_fault_of_a_node_has_its_row_and_starts_no_job(watched):
     watched.send("PATCH", "/v1/cluster", {"drift_policy": "auto"}).ok()
     jobs = watched.get("/v1/jobs").ok()
     watched.double.orders(quick=["stopped:w1:docker", "left:w2", "disk:w3:full", "disk:w4:low", "clock:w4:300", "stopped:m3:etcd"], workloads=WORKLOADS)
-    now = wait_for_checks(watched, "DiskFull", "EngineDown", "OutOfSwarm", "Unhealthy", "ReplicasMissing", "DiskLow", "ClockOff")
+    now = wait_for_checks(watched, "Unhealthy", "DiskFull", "EngineDown", "OutOfSwarm", "ReplicasMissing", "DiskLow", "ClockOff")
     assert [(row["range"], row["remedies"][0]["command"]) for row in now["checks"][:5]] == [
-        ("w3", "clusterctl node disk w3"), ("w1", "clusterctl node update w1"), ("w2", "clusterctl node update w2"), ("m3", "clusterctl node update m3"),
+        ("m3", "clusterctl node update m3"), ("w3", "clusterctl node disk w3"), ("w1", "clusterctl node update w1"), ("w2", "clusterctl node update w2"),
         ("", "clusterctl workload ls --short")]
-    assert [folded["code"] for folded in now["checks"][3]["folded"]] == ["MajorityAtRisk"]
+    assert [folded["code"] for folded in now["checks"][0]["folded"]] == ["MajorityAtRisk"]
     assert now["verdict"] == "warning"
     assert watched.ask("POST", "/v1/nodes/w3/disk-usage").ok()["largest"][0]["what"] == "unused images"
     watched.double.orders()
     wait_for_checks(watched)
     assert watched.get("/v1/jobs").ok() == jobs
+
+
+def test_a_cut_overlay_and_a_missing_ipvs_have_their_rows(watched):
+    watched.double.orders(quick=["overlay:w2", "no-ipvs:w3"], workloads={"services": [dict(WEB, running=2, balanced=True, published=True)]})
+    now = wait_for_checks(watched, "OverlayCut", "IpvsMissing")
+    assert [row["range"] for row in now["checks"]] == ["w2", "w3"] and now["checks"][0]["detail"].endswith("(UDP port 4789)")
+    watched.double.orders()
+    wait_for_checks(watched)
 
 
 @pytest.mark.full

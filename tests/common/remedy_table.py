@@ -14,6 +14,7 @@ RESTORE = "cure: clusterctl node decommission node1 --force * && clusterctl clus
 CLOSED_PORT = "INPUT -p tcp --dport 2377 -j REJECT --reject-with tcp-reset"
 ADD_NODE = "node add n1 --addr 192.0.2.50 --host-group service-worker"
 NO_SPACE = {"site": "fail-host:n1:docker:no space left on device"}
+PUBLISHED = {"services": [{"name": "web", "mode": "replicated", "running": 1, "wanted": 1, "balanced": True, "published": True}]}
 WORKING = {}  # These orders make the stand-ins work again.
 
 
@@ -92,6 +93,15 @@ TABLE = [
     Row("OutOfSwarm", "a manager's certificate is missing", THREE_MANAGERS, [restarted("node2", f"rm {SWARM}/certificates/swarm-node.crt")],
         "the node is not in a swarm", UPDATE + "node2"),
 
+    Elsewhere("OverlayCut", "a firewall drops the data port", "lab/test_requests.py::test_a_closed_data_port_is_named_with_its_nodes"),
+    Elsewhere("OverlayCut", "the way has a smaller MTU", "lab/test_requests.py::test_large_packets_that_get_lost_in_one_direction_name_the_two_nodes"),
+    Untested("OverlayCut", "a firewall drops ESP", "the lab's kernel may have no ESP"),
+    Row("IpvsMissing", "the module is blocked", STAND_IN, [step.start_looks, {"quick": ["no-ipvs:w1"], "workloads": PUBLISHED}], "the published ports of web",
+        "then: clusterctl node reboot w1", by_hand=[WORKING]),
+    Elsewhere("RegistryDown", "it is stopped", "lab/test_requests.py::test_a_stopped_registry_is_down_and_its_cure_starts_it"),
+    Elsewhere("RegistryDown", "its folder is gone", "lab/test_requests.py::test_a_folder_that_hangs_or_is_missing_is_named"),
+    Elsewhere("RegistryStorageDown", "S3 does not answer", "lab/test_requests.py::test_the_address_and_haproxy_leave_a_replica_whose_storage_hangs"),
+    Elsewhere("Slow", "the machine is overloaded", "lab/test_requests.py::test_services_that_get_little_processor_time_are_slow_and_get_no_restart"),
     Row("Unhealthy", "the head of tasks.db is damaged", THREE_MANAGERS, [restarted("node4", TASKS_HEAD)], "tasks.db is damaged", UPDATE + "node4"),
     Row("Unhealthy", "a manager's raft log is damaged", THREE_MANAGERS, [restarted("node2", overwritten(SWARM + "/raft/wal*/*.wal", 1200, 20))],
         "WAL", UPDATE + "node2"),
@@ -155,6 +165,8 @@ TABLE = [
     Row("HardwareFault", "a memory module has failed", STAND_IN, [step.add_domain, step.scan_with(faults=[("F0185", "major", "DIMM A1 is inoperable")])],
         "DIMM A1 is inoperable", "check: clusterctl bmc scan", by_hand=[step.repair_hardware]),
     Elsewhere("MachineInDoubt", "two BMCs claim it", "api/test_bmcs.py::test_a_doubtful_match_is_a_finding"),
+    Elsewhere("NodeFault", "a drop-in overrides a setting",
+              "lab/test_requests.py::test_overridden_settings_are_named_until_they_are_taken_out_and_the_node_is_rebooted"),
     Elsewhere("ScanFailed", "the BMC's password has changed", "api/test_bmcs.py::test_a_scan_goes_on_when_one_bmc_fails"),
     Row("CertificateEnds", "etcd's certificate has ended", STAND_IN,
         [{"verify": "certificate:m1:etcd:2020-01-01T00:00:00Z"}, "node verify m1", {"verify": "certificate:m1:etcd:2099-01-01T00:00:00Z"}],

@@ -79,7 +79,7 @@ def test_the_registry_asks_for_a_password_and_is_behind_haproxy(lab, c):
     curl = f"curl -s --noproxy '*' -o /dev/null -w '%{{http_code}}' --cacert /etc/docker/certs.d/{registry_vip(lab)}:5000/ca.crt"
     assert lab.sh("node6", f"{curl} https://{registry_vip(lab)}:5000/v2/") == "401"
     assert lab.sh("node6", f"{curl} https://{lab.vip}:5443/v2/") == "401"
-    assert states_in_haproxy(lab, "node4") == {"registry": "UP", "port-8080": "UP"}
+    assert states_in_haproxy(lab, "node4") == {"registry": "UP", "registry-storage": "UP", "port-8080": "UP"}
     assert states_in_haproxy(lab, "node2") == {"managers": "UP", "port-8080": "UP"}
     password = pathlib.Path(c.state, "pki/registry/password").read_text(encoding="utf-8").strip()
     assert not any(password in path.read_text(encoding="utf-8", errors="replace") for path in c.state.glob("runs/*/*") if path.is_file())
@@ -103,7 +103,7 @@ def test_a_replica_that_stops_gives_up_the_address(lab, c):
     [holder] = holders(lab)
     lab.sh(holder, "systemctl stop clusterctl-registry")
     c.until(lambda: holders(lab) not in ([], [holder], REPLICAS), 60, "the other replica holds the address")
-    c.until(lambda: checks(c).get("Unhealthy") == [holder], 360, "a look finds it")
+    c.until(lambda: checks(c).get("RegistryDown") == [holder], 360, "a look finds it")
     c.do("update", [holder])
 
 

@@ -6,6 +6,7 @@
 #include "controller/health/under_work.h"
 #include "controller/state/ssh_keys.h"
 #include "fleet/words.h"
+#include "health/finders.h"
 #include "look/login.h"
 #include "look/merge.h"
 #include "look/program.h"
@@ -18,9 +19,11 @@ constexpr std::chrono::seconds kAnswerLimit{15}, kLoginLimit{10};
 
 bool is_watched(const fleet::Node& node, const catalog::Catalog& catalog) {
   return plan::role_of(catalog, node) == fleet::Role::kManager ||
+         catalog.registry().carried(node.status.applied->capabilities) ||
          std::ranges::any_of(node.status.applied->services, [&](const std::string& name) {
            const catalog::Service* service = catalog.service(name);
-           return service && service->quorum_members && service->members_by_capability();
+           return service && (service->follows ||
+                              (service->quorum_members && service->members_by_capability()));
          });
 }
 
@@ -74,13 +77,14 @@ Result<std::unique_ptr<look::Session>> open_session(const Core& core, const flee
 std::vector<look::Target> look_targets(const State& state, const catalog::Catalog& catalog,
                                        const fleet::Looked& looked) {
   const UnderWork work = under_work(state);
+  const std::set<std::string> cut = health::in_overlay_trouble(looked);
   std::vector<look::Target> out;
   for (const auto& [id, node] : state.fleet->nodes) {
     if (!plan::serves(node)) continue;
     const auto sight = looked.sights.find(id);
     const bool wrong_clock = sight != looked.sights.end() && sight->second.clock_skew.count() != 0;
     out.push_back({id, login_digest(node), is_watched(node, catalog),
-                   wrong_clock || look::has_quick_finding(node),
+                   wrong_clock || cut.contains(id) || look::has_quick_finding(node),
                    node.status.presence == fleet::Presence::kDisappeared, work.busy.contains(id)});
   }
   return out;
@@ -112,6 +116,22 @@ Json look_request(const fleet::Snapshot& fleet, const catalog::Catalog& catalog,
       out["peers"][name] = peers_of(fleet, catalog, node, *service);
   }
   return out;
+}
+
+std::vector<look::OverlayPeer> ask_for_overlay(const State& state, const catalog::Catalog& catalog,
+                                               const fleet::Looked& looked, const std::string& id,
+                                               Json& request) {
+  const UnderWork work = under_work(state);
+  std::set<std::string> usable;
+  for (const auto& [other, node] : state.fleet->nodes) {
+    if (!work.busy.contains(other) && health::takes_traffic(node, catalog, looked))
+      usable.insert(usable.end(), other);
+  }
+  std::vector<look::OverlayPeer> peers = look::overlay_peers(*looked.overlay, id, usable);
+  Json& list = request["overlay"] = Json::array();
+  for (const look::OverlayPeer& peer : peers)
+    list.push_back({{"network", peer.network}, {"address", peer.address}});
+  return peers;
 }
 
 Result<look::Answer> ask_node(const Core& core, const fleet::Node& node, const Json& request,

@@ -8,6 +8,7 @@
 
 #include "controller/state/core.h"
 #include "look/answer.h"
+#include "look/overlay.h"
 #include "look/schedule.h"
 #include "look/session.h"
 
@@ -21,6 +22,11 @@ std::string scheduler_on(const fleet::Node& node, const catalog::Catalog& catalo
 // Returns the request of docs/look-contract.md, without its optional fields.
 Json look_request(const fleet::Snapshot& fleet, const catalog::Catalog& catalog,
                   const fleet::Node& node);
+
+// Adds the peers that the node shall try through the overlay networks to the request.
+std::vector<look::OverlayPeer> ask_for_overlay(const State& state, const catalog::Catalog& catalog,
+                                               const fleet::Looked& looked, const std::string& id,
+                                               Json& request);
 
 // Sends the request through `session`, which is opened first if it is null. It is null again after
 // an Error.

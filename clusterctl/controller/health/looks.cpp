@@ -1,5 +1,6 @@
 #include "controller/health/looks.h"
 
+#include <algorithm>
 #include <set>
 #include <utility>
 
@@ -101,6 +102,11 @@ void Looks::read_targets(look::Steady now) {
   republish(looked_,
             [&, round = schedule_.round(), behind = schedule_.catching_up()](fleet::Looked& l) {
               std::erase_if(l.sights, is_gone);
+              if (std::ranges::any_of(*l.overlay, is_gone)) {
+                auto rest = std::make_shared<fleet::Overlay>(*l.overlay);
+                std::erase_if(*rest, is_gone);
+                l.overlay = std::move(rest);
+              }
               l.round = round;
               l.catching_up = l.catching_up && behind;
             });
@@ -113,6 +119,7 @@ void Looks::visit(const std::string& id, Visit visit, const std::stop_token& sto
   if (node != fleet->nodes.end() && plan::serves(node->second)) {
     Json request = look_request(*fleet, core_.catalog(), node->second);
     if (request["role"] == "manager" && should_ask_for_workloads(id)) request["workloads"] = true;
+    const auto peers = ask_for_overlay(*core_.state(), core_.catalog(), *looked(), id, request);
     auto answer = ask_node(core_, node->second, request, visit.session, stop);
     if (stop.stop_requested()) return;
     if (answer) {
@@ -120,6 +127,7 @@ void Looks::visit(const std::string& id, Visit visit, const std::stop_token& sto
       const bool able = scheduler != answer->services.end() && scheduler->second.status.healthy;
       if (answer->workloads || (able && request.contains("workloads")))
         note_workloads(id, answer->workloads);
+      if (answer->overlay || !able) note_overlay(id, peers, *answer);
       outcome = take(id, std::move(*answer), visit);
     } else {
       const bool silent = answer.error().reason == look::kNoConnection;
@@ -207,6 +215,21 @@ void Looks::note_workloads(const std::string& id,
   }
   workloads_from_ = id;
   republish(looked_, [&](fleet::Looked& l) { look::take_workloads(l, std::move(workloads)); });
+}
+
+void Looks::note_overlay(const std::string& id, const std::vector<look::OverlayPeer>& peers,
+                         const look::Answer& answer) {
+  const Time now = core_.clock().now();
+  const MutexLock lock(mutex_);
+  auto overlay = std::make_shared<fleet::Overlay>(*looked_->overlay);
+  if (answer.overlay) {
+    for (const std::string& peer :
+         look::take_overlay(*overlay, id, peers, *answer.overlay, answer.asked, now))
+      schedule_.hurry(peer, std::chrono::steady_clock::now());
+  } else {
+    overlay->erase(id);
+  }
+  republish(looked_, [&](fleet::Looked& l) { l.overlay = std::move(overlay); });
 }
 
 void Looks::note_sight(const std::string& id, const fleet::Sight& sight) {

@@ -15,6 +15,7 @@
 #include "controller/state/core.h"
 #include "fleet/looked.h"
 #include "look/answer.h"
+#include "look/overlay.h"
 #include "look/schedule.h"
 #include "look/session.h"
 
@@ -55,6 +56,9 @@ class Looks {
   // `workloads` is null if a healthy manager has failed to report them.
   void note_workloads(const std::string& id, std::shared_ptr<const fleet::Workloads> workloads)
       EXCLUDES(mutex_);
+  // `answer` has no overlay if the node's scheduler is unhealthy.
+  void note_overlay(const std::string& id, const std::vector<look::OverlayPeer>& peers,
+                    const look::Answer& answer) EXCLUDES(mutex_);
   void note_sight(const std::string& id, const fleet::Sight& sight) EXCLUDES(mutex_);
 
   Core& core_;

@@ -42,11 +42,17 @@
           {{ 'the replica does not answer' if distribution_answer.failed else 'an image cannot be pushed and pulled' }}:
           {{ ansible_failed_result.stderr | default('') or 'it differs from what was pushed' }}
 
+- name: Find settings that are overridden
+  clusterctl_overridden:
+    units: [clusterctl-registry.service]
+    variables: REGISTRY_(STORAGE(_(FILESYSTEM|S3|DELETE|REDIRECT).*)?|AUTH.*|HEALTH.*|HTTP_(ADDR|SECRET|TLS.*))
+  register: distribution_overridden
+
 - name: Report
   ansible.builtin.set_fact:
     clusterctl_service_distribution: >-
       {{ distribution_unit | clusterctl_unit_fact([{'wrong': distribution_trouble, 'message': distribution_trouble, 'cause': 'trial_image'}])
-      | combine({'version': distribution_read.results[0].stdout | default(''), 'endpoint': registry_address,
+      | combine({'version': distribution_read.results[0].stdout | default(''), 'endpoint': registry_address, 'warnings': distribution_overridden.findings,
       'certificate_ends': distribution_read.results[1].stdout | default('') | replace('notAfter=', '') | replace(' ', 'T')}) }}
 
 - name: Look at the free space

@@ -12,12 +12,14 @@ from ansible.module_utils.clusterctl_dockerd import settings_path, unit_flags
 from ansible.module_utils.clusterctl_dockerd_trial import start_obstacle
 from ansible.module_utils.clusterctl_engine import Engine, EngineError
 from ansible.module_utils.clusterctl_notes import read_note
+from ansible.module_utils.clusterctl_overrides import running_unit
 from ansible.module_utils.clusterctl_problem import Problem, in_words
 from ansible.module_utils.docker_blockers import blocker_findings
 from ansible.module_utils.docker_disks import disk_findings
 from ansible.module_utils.docker_failures import CONTAINERD, engine_trouble, lacks_containerd
 from ansible.module_utils.docker_forwarding import Forwarding
 from ansible.module_utils.docker_in_effect import settings_findings
+from ansible.module_utils.docker_overridden import log_findings, proxy_findings
 from ansible.module_utils.docker_site_networks import network_findings, planned_findings
 from ansible.module_utils.docker_start_probe import start_findings
 
@@ -31,7 +33,8 @@ options:
     required: true
     choices: [check, verify, repair]
   data_root: {description: The wanted data folder of the engine., type: path, required: true}
-  options: {description: Settings that will be added to the engine's file (check)., type: dict, default: {}}
+  options: {description: Settings that will be added to the engine's file., type: dict, default: {}}
+  log_options: {description: The wanted limits of logs (verify)., type: dict, default: {}}
   marker: {description: A file which shows that clusterctl has set up the engine (check)., type: path, default: ""}
   node: {description: The fact C(clusterctl_node)., type: dict, default: {}}
   drifted: {description: Whether the engine has yet to be restarted with the wanted settings (verify)., type: bool, default: false}
@@ -84,6 +87,8 @@ def verify(module: Any) -> Dict[str, Any]:
     if not info.get("Driver"):
         found.append({"code": "storage_driver", "broken": True, "message": "the engine has no storage driver"})
     found += invalid_file_findings(module) if given["drifted"] else settings_findings(info, settings, given["data_root"])
+    unit = running_unit(module, UNIT)
+    found += unit.findings() + proxy_findings(unit, settings, given["options"], {} if given["drifted"] else info) + log_findings(unit, given["log_options"])
     if given["start_probe"] and not module.check_mode and not any(finding.get("broken") for finding in found):
         found += start_findings(engine)
     found += blocker_findings(module, carrying_interfaces(given["node"]).values())
@@ -108,7 +113,7 @@ ARGUMENTS = {
     "operation": {"type": "str", "required": True, "choices": list(OPERATIONS)}, "data_root": {"type": "path", "required": True},
     "options": {"type": "dict", "default": {}}, "marker": {"type": "path", "default": ""}, "node": {"type": "dict", "default": {}},
     "drifted": {"type": "bool", "default": False}, "min_free_mb": {"type": "int", "default": 0}, "start_probe": {"type": "bool", "default": False},
-    "wait": {"type": "int", "default": 0},
+    "wait": {"type": "int", "default": 0}, "log_options": {"type": "dict", "default": {}},
 }
 
 

@@ -1,12 +1,14 @@
 """Examines and repairs what the kernel needs to carry the traffic of containers: forwarding, and the engine's bridges and firewall rules."""
 
 import glob
+import os
 import re
 
 from typing import Any, Dict, List
 
 from ansible.module_utils.clusterctl_files import Files
 from ansible.module_utils.clusterctl_machine import processes, read_text
+from ansible.module_utils.clusterctl_overrides import overridden
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.docker_restart import Containers, containers_of_operator, deleted_by_restart, restart_refusal
 
@@ -27,6 +29,13 @@ def broken_bridges(networks: List[Dict[str, Any]]) -> Dict[str, str]:
              for network in networks if network["Name"] in usual and network.get("Driver") == "bridge"]
     flags = {name: read_text("%s/%s/flags" % (LINKS, name)).strip() for name in names}
     return {name: "down" if text else "gone" for name, text in flags.items() if not int(text or "0", 16) & 1}  # The lowest bit is IFF_UP.
+
+
+def later_files() -> List[Dict[str, Any]]:
+    """Names the files that turn forwarding off after the role's own. Of files with the same name, only the first counts."""
+    files = {os.path.basename(path): path for pattern in reversed(SYSCTL_FILES[1:]) for path in glob.glob(pattern)}
+    return [dict(overridden("net.ipv4.ip_forward", path), hint="take it out of %s, or the next reload of these files cuts the containers off" % path)
+            for name, path in sorted(files.items()) if name > os.path.basename(OVERRIDE) and TURNS_OFF.search(read_text(path))]
 
 
 class Forwarding:
@@ -59,6 +68,9 @@ class Forwarding:
         if read_text(SWITCH).strip() == "0":
             found.append({"code": "forwarding", "broken": not self.is_turned_off("ip-forward"), "hint": "take ip-forward out of the engine's settings",
                           "message": "forwarding is off (net.ipv4.ip_forward=0), so containers cannot reach other machines"})
+        contested = later_files()
+        if contested and not self.is_turned_off("ip-forward"):
+            found += contested
         missing = self.missing_rules(networks)
         if missing:
             found.append({"code": "firewall_rules", "broken": True,

@@ -17,6 +17,8 @@
   docker_health:
     operation: verify
     data_root: "{{ docker_data_root }}"
+    options: "{{ docker_daemon_options }}"
+    log_options: "{{ docker_log_options }}"
     node: "{{ clusterctl_node }}"
     drifted: "{{ docker_seen.changes | length > 0 }}"
     min_free_mb: "{{ docker_min_free_mb }}"

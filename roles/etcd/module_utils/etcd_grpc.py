@@ -86,6 +86,7 @@ class GrpcClient(Client):
         self.own, self.left = own, left
         self.statuses: Dict[str, Dict[str, Any]] = {}
         self.context: Optional[ssl.SSLContext] = None
+        self.timed_out = False  # The own member has taken too long.
 
     def tls(self) -> Optional[ssl.SSLContext]:
         if self.s["secure"] and not self.context:
@@ -100,6 +101,9 @@ class GrpcClient(Client):
     def ask(self, endpoint: str, method: str, message: bytes = b"") -> List[Tuple[int, Any]]:
         try:
             return list(protobuf_fields(call(endpoint, self.tls(), method, message, self.left(SECONDS))))
+        except socket.timeout:
+            self.timed_out = self.timed_out or endpoint == self.own
+            raise Problem("%s is silent" % endpoint) from None
         except ssl.SSLError:
             raise Problem("%s: TLS fails" % endpoint) from None
         except (OSError, ValueError, IndexError):

@@ -5,13 +5,15 @@ import time
 from typing import Any, Dict, List, Tuple
 
 from ansible.module_utils.clusterctl_network import host_of
+from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.etcd_applied import applied_places
 from ansible.module_utils.etcd_damage import member_trouble
 from ansible.module_utils.etcd_data import data_of
 from ansible.module_utils.etcd_grpc import GrpcClient
 from ansible.module_utils.etcd_names import port_of, url, with_paths
 from ansible.module_utils.etcd_verify import judged
-from ansible.module_utils.look_node import DISK_WARNINGS, Fact, Node, is_at_rest, stamp_of
+from ansible.module_utils.look_node import DISK_WARNINGS, Fact, Node, fact, is_at_rest, stamp_of
+from ansible.module_utils.look_progress import is_slow, note_answer
 
 UNITS = ("etcd.service",)
 FILES = tuple("/etc/etcd/" + name for name in ("etcd.yml", "etcdctl.env", "ca.crt", "member.crt", "member.key", "revoked.crl")) + (
@@ -57,7 +59,16 @@ class Member:
 def member_fact(node: Node, settings: Dict[str, Any], peers: List[Dict[str, str]]) -> Fact:
     member = Member(node, settings, peers)
     at_rest = is_at_rest(member.unit())
-    found = dict(judged(member, {}), covers=DISK_WARNINGS + ["quota_low"])
+    try:
+        found = dict(judged(member, {}), covers=DISK_WARNINGS + ["quota_low"])
+    except Problem:
+        if not member.client.timed_out:
+            raise
+        found = fact("the member has stopped answering", "stopped")
+    if not member.client.timed_out:
+        note_answer(node, member.s["unit"])
+    elif not found["healthy"] and found.get("cause") in (None, "stopped") and is_slow(node, member.s["unit"]):
+        return dict(found, cause="slow", message="%s runs, but does not answer in time" % member.s["unit"], patience=PATIENCE)
     if found.get("cause") == "not_member":  # Its id and its members are those of another cluster.
         found = {key: value for key, value in found.items() if key not in ("members", "member_id", "role")}
     trouble = member_trouble(node, member.s["unit"]) if found.get("cause") == "stopped" else None

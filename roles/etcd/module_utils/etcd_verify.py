@@ -10,6 +10,7 @@ from ansible.module_utils.clusterctl_certificate import X509, first_end
 from ansible.module_utils.clusterctl_disks import DataDisk
 from ansible.module_utils.clusterctl_machine import read_text
 from ansible.module_utils.clusterctl_network import host_of
+from ansible.module_utils.clusterctl_overrides import running_unit
 from ansible.module_utils.clusterctl_problem import Problem, still_wrong
 from ansible.module_utils.etcd_applied import use_applied_settings
 from ansible.module_utils.etcd_client import in_parallel
@@ -23,7 +24,9 @@ from ansible.module_utils.etcd_releases import hangs_up
 def verify(node):
     fact = {"v": 1, "version": "", "healthy": False, "message": ""}
     fact["changes"] = use_applied_settings(node)
-    return {"fact": judged(node, fact), "authority": read_text(node.s["ca"]), "changed": False}
+    judged(node, fact)
+    fact["warnings"] += running_unit(node.module, node.s["unit"]).findings()
+    return {"fact": fact, "authority": read_text(node.s["ca"]), "changed": False}
 
 
 def judged(node, fact: dict) -> dict:

@@ -8,6 +8,7 @@
     validate: "{{ item.validate | default(omit) }}"
   loop: "{{ haproxy_files }}"
   loop_control: {label: "{{ item.dest }}"}
+  diff: false
   register: haproxy_written
 
 # A handler would be lost if the run broke off. The unit notes when it has started, and this finds what has changed since.

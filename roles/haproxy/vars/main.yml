@@ -2,7 +2,7 @@
 haproxy_etc: /etc/clusterctl-haproxy
 haproxy_any: "{{ '::' if ':' in clusterctl_node.address else '0.0.0.0' }}"
 haproxy_files:
-  - {src: haproxy.cfg.j2, dest: "{{ haproxy_etc }}/haproxy.cfg", mode: "0644", validate: /usr/sbin/haproxy -c -q -f %s}
+  - {src: haproxy.cfg.j2, dest: "{{ haproxy_etc }}/haproxy.cfg", mode: "0600", validate: /usr/sbin/haproxy -c -q -f %s}
   - {src: clusterctl-haproxy.service.j2, dest: /etc/systemd/system/clusterctl-haproxy.service, mode: "0644"}
 
 # Every node has the agent. A row without nodes gets no listener.
@@ -32,6 +32,14 @@ haproxy_listeners:
     nodes: "{{ clusterctl_carriers.distribution }}"
     to: "{{ distribution_port | default(5000) }}"
     page: /
+    reads_storage: true
+
+# The replicas share their storage, so all have what the first one has pushed.
+haproxy_registry_layer: "{{ clusterctl_carriers.distribution[0].name | clusterctl_trial_layer }}"
+# Each engine has the same login.
+haproxy_registry_login: >-
+  {{ registry_username | default('clusterctl', true) }}:{{ registry_password | default('', true)
+  or (clusterctl_pki_dir ~ '/registry/password') | clusterctl_stored_secret }}
 
 # These are the ports that haproxy listens on, each with the variable that moves it.
 haproxy_used_listeners: "{{ haproxy_listeners | selectattr('nodes') | list }}"

@@ -26,9 +26,15 @@
   failed_when: false
   check_mode: false
 
+- name: Find settings that are overridden
+  clusterctl_overridden:
+    units: [clusterctl-registry-vip.service]
+  register: registry_vip_overridden
+
 - name: Report
   ansible.builtin.set_fact:
     clusterctl_service_registry_vip: >-
       {{ registry_vip_unit | clusterctl_unit_fact([{'wrong': registry_vip_answer.rc | default(1) != 0, 'cause': 'address_unheld',
       'message': 'no healthy replica answers for ' ~ registry_vip}])
-      | combine({'endpoint': registry_vip, 'role': 'holder' if registry_vip_held.stdout | default('') else 'backup'}) }}
+      | combine({'endpoint': registry_vip, 'warnings': registry_vip_overridden.findings,
+      'role': 'holder' if registry_vip_held.stdout | default('') else 'backup'}) }}

@@ -4,6 +4,7 @@ registry_vip_etc: /etc/clusterctl-registry-vip
 registry_vip_aside: /var/lib/clusterctl-node/registry-vip-aside
 registry_vip_health: >-
   {{ distribution_port | default(5000) ~ '/' if registry_provider | default('') == 'distribution' else dtr_https_port | default(443) ~ '/_ping' }}
+registry_vip_layer: "https://127.0.0.1:{{ distribution_port | default(5000) }}{{ inventory_hostname | clusterctl_trial_layer }}"
 registry_vip_id: "{{ registry_vip_router_id | int or registry_vip.split('.')[-1] | int or 255 }}"
 registry_vip_files:
   - {src: keepalived.conf.j2, dest: "{{ registry_vip_etc }}/keepalived.conf", mode: "0600"}

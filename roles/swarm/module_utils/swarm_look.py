@@ -7,6 +7,7 @@ from ansible.module_utils.clusterctl_network import with_port
 from ansible.module_utils.clusterctl_swarm import Swarm, probed_manager
 from ansible.module_utils.look_engine import LookEngine, answering_engine
 from ansible.module_utils.look_node import Fact, Fault, Node, fact, side_by_side
+from ansible.module_utils.swarm_overlay import try_overlay
 from ansible.module_utils.swarm_verdict import lacks_majority, own_word, verdict
 from ansible.module_utils.swarm_workloads import read_workloads
 
@@ -51,6 +52,14 @@ def without_leader(voters: List[Dict[str, Any]], said: str, **fields: Any) -> Fa
     return fact("the manager does not list the nodes", "stopped", PATIENCE, members=voters, **fields)
 
 
+def silent_manager(voters: List[Dict[str, Any]], own_id: str, is_slow: bool) -> Fact:
+    """A manager that is slow may miss its own probe too, and still counts."""
+    counted = [dict(one, reachable=True) if is_slow and one["id"] == own_id else one for one in voters]
+    if is_slow and not lacks_majority(counted):
+        return fact("the manager does not list the nodes in time", "slow", PATIENCE, members=counted, member_id=own_id)
+    return without_leader(counted, "", member_id=own_id)
+
+
 def is_elsewhere(node: Node, seen: Seen, remotes: List[Dict[str, str]]) -> bool:
     """Returns whether the node is in another swarm than the cluster's managers."""
     peers = [peer for peer in node.peers("swarm") if peer.get("id")]
@@ -81,12 +90,12 @@ def look(node: Node) -> Fact:
     engine, is_manager = answering_engine(node), node.request.get("role") == "manager"
     try:
         seen = status(engine)
-    except Fault:
+    except Fault as fault:
         if not is_manager:
             raise
         node.require_running("docker.service")
         own_id = (engine.kept.get("info", {}).get("Swarm") or {}).get("NodeID") or recorded_id(node)
-        return without_leader(probed_voters(node, own_id, []), "", member_id=own_id)
+        return silent_manager(probed_voters(node, own_id, []), own_id, fault.cause == "slow")
     remotes = (engine.info().get("Swarm") or {}).get("RemoteManagers") or []
     if seen["state"] == "active" and is_elsewhere(node, seen, remotes):
         return fact("the node is in another swarm than the cluster's managers", "not_member", inactive=True, version=seen["version"])
@@ -96,6 +105,10 @@ def look(node: Node) -> Fact:
         if waits or lacks_majority(voters):
             return without_leader(voters, seen["message"], member_id=seen["node_id"], version=seen["version"])
     return judged(node, seen)
+
+
+def overlay(node: Node) -> Dict[str, Any]:
+    return dict(try_overlay(node))
 
 
 def workloads(node: Node) -> Optional[Dict[str, Any]]:

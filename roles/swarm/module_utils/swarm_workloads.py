@@ -72,6 +72,13 @@ def summary(service: Dict[str, Any], tasks: List[Task], down: Set[str]) -> Dict[
             "reason": reason_of(telling[0])[:LONGEST_MESSAGE] if telling and running < wanted else "", "failing": any(map(has_failed, past))}
 
 
+def balancing(service: Dict[str, Any]) -> Dict[str, bool]:
+    """Returns what the service needs of the kernel's load balancer."""
+    endpoint = service.get("Endpoint") or {}
+    needs = {"balanced": endpoint.get("VirtualIPs"), "published": any(port.get("PublishMode") == "ingress" for port in endpoint.get("Ports") or [])}
+    return {name: True for name, is_needed in needs.items() if is_needed}
+
+
 def heaped_services(nodes: List[Task], services: List[Task], tasks: Dict[str, List[Task]]) -> Dict[str, str]:
     """Returns the id of the node for each service whose replicas all run there, although they need not."""
     places = {key: [task.get("NodeID", "") for task in own if task["DesiredState"] == "running"] for key, own in tasks.items()}
@@ -114,6 +121,7 @@ def read_workloads(engine: Any) -> Dict[str, Any]:
     tasks += history(engine, node=[node["ID"] for node in nodes if node["Spec"].get("Availability") == "drain"] + sorted(down))
     current, names = by_service(tasks), {service["ID"]: service["Spec"]["Name"] for service in services}
     rows = [summary(service, current[service["ID"]], down) for service in services]
+    rows = [dict(row, **balancing(service)) if row["running"] else row for row, service in zip(rows, services)]
     heaped = heaped_services(nodes, services, current)
     rows = [dict(row, heaped_on=heaped[row["name"]]) if row["name"] in heaped else row for row in rows]
     listed = [task_row(task, names.get(key, key)) for key, own in current.items()

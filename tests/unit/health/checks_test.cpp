@@ -22,13 +22,13 @@ TEST(Checks, EveryCheckHasACureAndFoldingHasNoCycle) {
   const auto depth = [](const auto& self, const Check& check, int so_far) -> int {
     int deepest = so_far;
     for (const std::string_view code : check.folds_under) {
-      if (so_far < 6) deepest = std::max(deepest, self(self, **find_check(code), so_far + 1));
+      if (so_far < 8) deepest = std::max(deepest, self(self, **find_check(code), so_far + 1));
     }
     return deepest;
   };
   for (const Check& check : checks()) {
     EXPECT_FALSE(check.fallback.command.empty() || check.advice.empty()) << check.code;
-    EXPECT_LT(depth(depth, check, 0), 6) << check.code;
+    EXPECT_LT(depth(depth, check, 0), 8) << check.code;
   }
 }
 

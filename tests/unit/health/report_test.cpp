@@ -31,14 +31,14 @@ TEST_F(HealthTest, AStoppedEngineIsOneRowWithAllThatFollowsFromIt) {
   set_condition(fleet_["m2"], fleet::condition::kNeedsVerification, "verify failed", "j1",
                 fleet::at(90));
   EXPECT_THAT(rows(), ElementsAre("EngineDown(MajorityAtRisk,NeedsVerification)"));
-  EXPECT_EQ(verdict(), "warning: m2: the engine is down");
+  EXPECT_EQ(verdict(), "warning: m2: the engine is down, so the majority is at risk");
 }
 
 TEST_F(HealthTest, AFullDiskExplainsTheServicesOfItsNode) {
   fail_service("m2", "docker", "disk_full");
   fail_service("m2", "etcd", "stopped");
   fleet_["m2"].status.warnings = {{"etcd", "disk_space", "little is free", "", "verify"}};
-  EXPECT_THAT(rows(), ElementsAre("DiskFull(Unhealthy/etcd,MajorityAtRisk,DiskLow)"));
+  EXPECT_THAT(rows(), ElementsAre("DiskFull(MajorityAtRisk,Unhealthy/etcd,DiskLow)"));
 }
 
 TEST_F(HealthTest, IsolationDoesNotHideALostMajority) {
