@@ -200,8 +200,13 @@ def test_nothing_is_uninstalled(node, more):
 
 
 def test_a_controller_that_leaves_is_waited_for(node):
-    made = node(FINE + [container("ucp-agent.n1.t1")], ["ucp-agent"])
+    made = node(FINE + [container("ucp-agent.n1.t1")], ["ucp-agent"], swarm={"ControlAvailable": False})
     assert "has not removed its controller" in ucp_leave.leave(made.node)["message"]
+
+
+def test_a_machine_that_still_manages_its_old_swarm_is_not_waited_for(node):
+    made = node(FINE + [container("ucp-agent.n1.t1")], ["ucp-agent"])
+    assert ucp_leave.leave(made.node) == {"message": ""}
 
 
 # ---- check and verify -------------------------------------------------------------------------

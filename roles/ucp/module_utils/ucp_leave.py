@@ -70,8 +70,10 @@ def controller_left(node: Node, alone: bool) -> str:
     """A manager was made a worker. UCP takes its databases out of those of the other controllers before it removes the controller here.
 
     A node that has left the swarm has nobody who would do that, and neither has one without an agent. `alone`: no agent will come any more.
+    Nor has a machine that returns after a restore, because it is still a manager of its old swarm.
     """
-    if node.info().get("LocalNodeState") != "active":
+    swarm = node.info()
+    if swarm.get("LocalNodeState") != "active" or (alone and swarm.get("ControlAvailable")):
         return ""
     found = node.containers()
     removes = agent_runs(found) or not alone
