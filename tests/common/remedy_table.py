@@ -105,7 +105,7 @@ TABLE = [
     Row("Unhealthy", "the head of tasks.db is damaged", THREE_MANAGERS, [restarted("node4", TASKS_HEAD)], "tasks.db is damaged", UPDATE + "node4"),
     Row("Unhealthy", "a manager's raft log is damaged", THREE_MANAGERS, [restarted("node2", overwritten(SWARM + "/raft/wal*/*.wal", 1200, 20))],
         "WAL", UPDATE + "node2"),
-    Row("Unhealthy", "the node's certificate has expired", THREE_MANAGERS, [restarted("node4", EXPIRED)], "certificate has expired", UPDATE + "node4"),
+    Row("Unhealthy", "the node's certificate has expired", THREE_MANAGERS, [restarted("node4", EXPIRED)], "not valid after", UPDATE + "node4"),
     Row("Unhealthy", "a manager is locked", THREE_MANAGERS,
         [On("node1", "docker swarm update --autolock=true"), step.lock("node3"), restarted("node3", "true")],
         "the manager is locked", "then: clusterctl node unlock node3", by_hand=[step.set_unlock_key],
