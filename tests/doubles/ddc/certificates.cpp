@@ -132,6 +132,9 @@ std::string sign_request(const Identity& authority, const std::string& request,
                                reinterpret_cast<const unsigned char*>(value.c_str()), -1, -1, 0);
   }
   make_leaf(certificate.get(), authority, names);
+  // An engine forces no new cluster with a certificate that outlasts its root.
+  constexpr long kNinetyDays = 90L * 24 * 3600;
+  X509_gmtime_adj(X509_getm_notAfter(certificate.get()), kNinetyDays);
   if (X509_sign(certificate.get(), read_key(authority.key).get(), EVP_sha256()) == 0)
     throw Fatal("cannot sign a certificate");
   return written([&](BIO* to) { PEM_write_bio_X509(to, certificate.get()); });
