@@ -78,6 +78,8 @@ Json commission(const Case& c) {
   const bool wanted = c.is_accepted() && c.node.spec.allocation == fleet::Allocation::kInService;
   if (!wanted || !c.may_change() || !next(c.node, fleet::Event::kCommission)) return {};
   Json out = c.request(plan::kind_name::kCommission);
+  // The machine still has the volumes of its applications, which a remedy must not delete.
+  if (has_condition(c.node.status, fleet::condition::kNotCleaned)) out["keep_existing"] = true;
   if (!c.job || !plan::kind_of(c.job->part_of(c.node.id)).joins ||
       !c.job->work.changes.count(c.node.id))
     return c.node.spec.host_group.empty() ? Json() : out;
