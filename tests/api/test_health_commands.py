@@ -28,7 +28,7 @@ def test_every_cure_is_understood(stopped):
     assert options == set(re.findall(r"--[a-z-]+", " ".join(CURES))) - {"--yes"}
     fallbacks = set(re.findall(r'", "clusterctl ([^"]+)", "', (TOP / "clusterctl/health/checks.cpp").read_text()))
     assert {"node disk {node}", "workload ls --short", "manager ls --refresh"} <= fallbacks
-    for cure in CURES + [one + " --yes" * one.startswith(("cluster rotate", "node patch")) for one in sorted(fallbacks)]:
+    for cure in CURES + [one + " --yes" * one.startswith(("cluster rotate", "node patch", "node prune")) for one in sorted(fallbacks)]:
         done = stopped.cli(*shlex.split(cure.format(node="w1", first="w1", nodes="'worker[1-3,7]' m2")))
         assert done.returncode == 69, (cure, done)
 

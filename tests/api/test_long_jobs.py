@@ -99,7 +99,8 @@ def test_a_patch_reboots_no_manager_while_another_is_in_maintenance(cluster):
     assert rebooted(cluster) == ["m1", "m2"]
 
 
-def test_a_patch_waits_for_the_reboot_of_another_manager_and_then_counts_again(cluster):
+@pytest.mark.full  # The job gives the cluster a minute to get well.
+def test_a_patch_waits_for_the_reboot_of_another_manager_and_stops_if_that_fails(cluster):
     patch = paused_after_the_first_manager(cluster)
     cluster.double.orders(reboot=["gate:go", "no-return:m3"], patch="updates:m2:linux-image")
     other = cluster.submit("reboot", nodes=["m3"])
@@ -108,7 +109,8 @@ def test_a_patch_waits_for_the_reboot_of_another_manager_and_then_counts_again(c
     wait_for_event(cluster, "waiting for job " + other["id"])
     cluster.double.orders(down=["m3"], patch="updates:m2:linux-image")
     cluster.double.open_gate("go")
-    assert cluster.wait(patch, "failed")["reason"] == "quorum_lost" and rebooted(cluster) == ["m1", "m3"]
+    job = cluster.wait(patch, "failed", seconds=180)
+    assert job["reason"] == "cluster_unhealthy" and "m3" in job["error"] and rebooted(cluster) == ["m1", "m3"]
     in_service(cluster, "m2")
 
 
