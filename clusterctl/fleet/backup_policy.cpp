@@ -58,7 +58,7 @@ Result<int> read_kept_backups(const Json& patch, const char* key) {
 BackupDestination patched_destination(BackupDestination to, const Json& patch, Problems& problems) {
   if (patch.contains("to")) {
     std::string url = turns_off(patch["to"]) ? "" : problems.take(get_string(patch, "to"));
-    if (patch["to"] == "")
+    if (patch["to"].is_string() && patch["to"].get_ref<const std::string&>().empty())
       problems.add(bad_policy("\"to\" is empty", "off ends the copies").value());
     while (url.size() > 1 && url.ends_with('/')) url.pop_back();
     if (url != to.url) to = {};

@@ -95,8 +95,8 @@ Result<plan::Plan> RequestHooks::make_plan(const State& now, const plan::Request
 std::unique_ptr<RequestHooks> request_hooks_of(std::string_view kind, Core& core,
                                                Adoptions& adoptions) {
   const auto row = std::ranges::find(kRequestHooks, kind, &HooksOfKind::kind);
-  return row == kRequestHooks.end() ? make_request_hooks<RequestHooks>(core, adoptions)
-                                    : row->make(core, adoptions);
+  if (row != kRequestHooks.end()) return row->make(core, adoptions);
+  return std::make_unique<RequestHooks>(core, adoptions);
 }
 
 }  // namespace clusterctl::controller
