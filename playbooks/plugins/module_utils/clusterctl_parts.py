@@ -117,6 +117,8 @@ class Parts:
         started = [unit for unit in wanted["units"] if unit["state"] != "stopped"]
         if not self.check:
             self.enable_and_reload(started)
+            for unit in started:  # A socket does not start while its service is masked.
+                units.unmask(unit["name"])
         for unit in wanted["units"]:
             if unit["state"] == "stopped" and files.reload and not self.check:
                 units.systemctl("reset-failed", "--", unit["name"])

@@ -78,6 +78,12 @@ class Units(object):
         self.changes += ["enabled %s" % name for name in names]
         self.must("enable", "--quiet", "--no-reload", "--", *names)
 
+    def unmask(self, name: str) -> None:
+        if self.show(name).get("LoadState") == "masked":
+            self.changes.append("unmasked %s" % name)
+            if not self.check:
+                self.must("unmask", "--quiet", "--", name)
+
     def start(self, unit, digest, newest):
         name = unit["name"]
         now = self.show(name)
@@ -86,10 +92,7 @@ class Units(object):
                 self.changes.append("started %s" % name)
                 return
             raise Problem("there is no unit %s" % name)
-        if now.get("LoadState") == "masked":
-            self.changes.append("unmasked %s" % name)
-            if not self.check:
-                self.must("unmask", "--quiet", "--", name)
+        self.unmask(name)
         if unit["enabled"] and now.get("UnitFileState") in ("disabled", "enabled-runtime", "masked", "linked"):
             self.changes.append("enabled %s" % name)
             if not self.check:
