@@ -63,7 +63,7 @@ class CopyRound {
  private:
   fleet::CopyProgress progress() const { return fleet::backups_of(*core_.fleet()).policy.copy; }
 
-  // What this round has learned does not hold for a destination that was set meanwhile.
+  // Stores the progress of this round. It refuses if the destination has changed meanwhile.
   Status update(const std::function<void(fleet::CopyProgress&, Change&)>& change) const {
     Edit edit(core_, Caller::daemon("backups"));
     const fleet::BackupPolicy before = fleet::backups_of(*edit.fleet()).policy;
