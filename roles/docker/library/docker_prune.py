@@ -5,7 +5,7 @@ DOCUMENTATION = r"""
 module: docker_prune
 short_description: Delete unused images, the build cache, and the containers of tasks that have ended
 description:
-  - An image stays if a container or a service needs it, if it could not be pulled again, or if it was there before the commission.
+  - An image stays if a container or a service needs it, if it has a tag and could not be pulled again, or if it was there before the commission.
 options:
   needed: {description: "The images of all services and their rollbacks. Without this list, no image is deleted.", type: list, elements: str}
   preview: {description: Only say what would be deleted., type: bool, default: false}
