@@ -21,6 +21,8 @@ BLANKS = ["", " ", "\t", "\r\n", ",", " , ", "\u00a0"]
 EMPTIES = [None, [], {}, [None], *BLANKS, *([blank] for blank in BLANKS)]
 SAMPLES = ["w1", "rack=a", "service-worker", "etcd", "dom1", "Unallocated"]
 NAME = re.compile(r"\b(?:[mwn]\[?\d|dom\d)\b")
+# These parameters choose no nodes. "job" takes a part of a random id, which may happen to hold one of SAMPLES.
+NO_CHOICES = ("after", "fields", "limit", "job")
 # A kind or a command is refused without these.
 NEEDED_FIELDS = {"service-upgrade": {"services": ["docker"], "version": "26.1"}, "unlock": {"vars": {"swarm_unlock_key": "SWMKEY-1-x"}}}
 NEEDED_WORDS = {"node maintenance": "enter", "node power": "cycle", "node label": "a=b", "node allocate": "--as spare", "cluster rotate": "ssh-key",
@@ -114,7 +116,7 @@ def test_no_empty_filter_widens_a_list(site):
         return names_in(answer.json) if answer.status == 200 else set()
 
     filters = [(path, one["name"]) for method, path, operation in operations() for one in map(resolved, operation.get("parameters", []))
-               if method == "GET" and "{" not in path and one["in"] == "query" and one["name"] not in ("after", "fields", "limit")]
+               if method == "GET" and "{" not in path and one["in"] == "query" and one["name"] not in NO_CHOICES]
     choices = [(path, name) for path, name in filters
                if path == "/v1/nodes" or any(set() < listed(path, **{name: word}) < listed(path) for word in SAMPLES)]
     assert set(choices) >= {("/v1/nodes", "selector"), ("/v1/jobs", "node"), ("/v1/audit", "node")}
