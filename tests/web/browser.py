@@ -86,6 +86,7 @@ class Page:
                 return found and not found.click()
             except StaleElementReferenceException:
                 return False
+        self.next_frame()  # A drawing that is due could move the element from under the click.
         self.until(attempt, "%r in %s" % (label, within))
 
     def fill(self, **values):

@@ -165,6 +165,13 @@ def test_records_are_changed_and_removed(page, cluster):
     cluster.get("/v1/nodes/extra").problem(404)
 
 
+def test_the_notice_of_a_change_needs_no_later_frame(page, cluster):
+    page.open(cluster, "/nodes/spare?do=label&nodes=spare&labels=rack=z9").find(START)
+    page.run("window.requestAnimationFrame = () => 0")
+    page.find(START).click()
+    page.shows("Done: Label spare", ".notice")
+
+
 def test_a_lost_response_starts_nothing_twice(page, cluster, proxy):
     page.open(cluster, "/?do=verify", base=proxy.base).find(START)
     proxy.loses_responses = True

@@ -40,6 +40,18 @@ export function redraw(change) {
 }
 
 /**
+ * Shows the notice together with the next view. A frame later, it would move what is being clicked.
+ * @param {string} notice
+ */
+export function noticeOnArrival(notice) {
+  const show = () => {
+    state.notice = notice;
+    drawNow();
+  };
+  addEventListener("hashchange", show, { once: true });
+}
+
+/**
  * Selects the nodes, or deselects them if all are selected.
  * @param {string[]} names
  */

@@ -1,6 +1,6 @@
 // Loads what only the open view needs. A job is polled, which keeps the browser at one stream.
 import { address, href } from "../address.js";
-import { redraw, state } from "../state.js";
+import { noticeOnArrival, redraw, state } from "../state.js";
 import { mayReadLog } from "../work/rights.js";
 import { get, getText, jobPath, nodePath, problemOf } from "./requests.js";
 
@@ -53,8 +53,7 @@ async function loadLog(path, known = { results: [] }) {
 
 /** @param {string} id */
 function goOnTo(id) {
-  const notice = "A new leader resumed the interrupted job as this one.";
-  addEventListener("hashchange", () => redraw({ notice }), { once: true });
+  noticeOnArrival("A new leader resumed the interrupted job as this one.");
   location.replace(href(`/jobs/${id}`, { as: address().query.as }));
 }
 

@@ -3,7 +3,7 @@ import { address, replaceQuery, viewHref } from "../address.js";
 import { lookUp } from "../collections.js";
 import { problemOf } from "../daemon/requests.js";
 import { refreshNow } from "../daemon/sync.js";
-import { redraw, state } from "../state.js";
+import { noticeOnArrival, redraw, state } from "../state.js";
 import { someNames } from "../text.js";
 import { ACTIONS } from "./actions.js";
 import { badInput, FIELDS, parseInput } from "./fields.js";
@@ -137,8 +137,7 @@ function finish(open, started) {
   const nodeIsGone = view === "nodes" && id && ["rm", "rename"].includes(open.kind);
   state.selection.clear();
   if (started && started.id !== id) return location.replace(`#/jobs/${started.id}`);
-  const notice = started ? "" : `Done: ${titleOf(open)}.`;
-  addEventListener("hashchange", () => redraw({ notice }), { once: true });
+  noticeOnArrival(started ? "" : `Done: ${titleOf(open)}.`);
   if (nodeIsGone) location.replace("#/nodes");
   else closeForm();
 }
