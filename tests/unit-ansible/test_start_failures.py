@@ -1,5 +1,6 @@
 """The reason why the engine or etcd does not start decides on the repair, so data counts as lost only if the program says so."""
 
+import contextlib
 import json
 import os
 import time
@@ -8,6 +9,7 @@ import types
 import pytest
 
 from ansible.module_utils import docker_failures, docker_obstacles, etcd_damage, swarm_lost_log
+from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.swarm_verdict import state_problem
 
 LOST_RAFT = ('time="2026-01-02T03:04:05Z" level=panic msg="tocommit(41) is out of range [lastIndex(0)]. Was the raft log corrupted, truncated, or lost?"'
@@ -74,6 +76,21 @@ def test_a_manager_leaves_its_swarm_only_while_the_others_have_the_majority(tmp_
     monkeypatch.setattr(docker_obstacles, "answers_tls", lambda host, _port: int(host[1:]) < answering)
     assert bool(docker_obstacles.get_past_swarm_files(machine(LOST_RAFT))) == leaves
     assert (tmp_path / "swarm/docker-state.json").exists() != leaves
+
+
+@pytest.mark.parametrize("later, ends", [({"ActiveState": "active", "InvocationID": "a"}, False), ({"ActiveState": "activating", "InvocationID": "a"}, True),
+                                         ({"ActiveState": "active", "InvocationID": "b"}, True)], ids=["follows", "restarting", "restarted"])
+def test_a_started_manager_is_watched_until_it_follows_a_leader(tmp_path, monkeypatch, later, ends):
+    (tmp_path / "swarm").mkdir()
+    (tmp_path / "swarm/state.json").write_text(json.dumps([{"node_id": f"m{n}", "addr": f"m{n}:2377"} for n in range(3)]))
+    states, follows = [{"ActiveState": "active", "InvocationID": "a"}] * 2 + [later], [False, not ends]
+    monkeypatch.setattr(docker_obstacles.dockerd, "configured_root", lambda: str(tmp_path))
+    for name, stand_in in {"own_id": lambda _folder: "m0", "answers_tls": lambda *_: True, "show": lambda *_: (states.pop(0), None),
+                           "follows_a_leader": lambda: follows.pop(0)}.items():
+        monkeypatch.setattr(docker_obstacles, name, stand_in)
+    with pytest.raises(Problem, match="ended just after its start.*raft log") if ends else contextlib.nullcontext():
+        docker_obstacles.require_first_heartbeat(machine(LOST_RAFT))
+    assert not states
 
 
 @pytest.mark.parametrize("authority_is_older, joined, lost", [(3600, "05.004", True), (1, "05.004", False), (-3600, "05.004", False), (3600, "09", False)],

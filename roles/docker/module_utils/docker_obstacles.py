@@ -3,14 +3,18 @@
 import contextlib
 import json
 import os
+import time
 
 from typing import Any, List
 
 from ansible.module_utils import clusterctl_dockerd as dockerd
 from ansible.module_utils.clusterctl_engine import Engine, EngineError
 from ansible.module_utils.clusterctl_failures import cause_of, last_failure
+from ansible.module_utils.clusterctl_journal import why_it_failed
 from ansible.module_utils.clusterctl_machine import read_text
+from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import answers_tls
+from ansible.module_utils.clusterctl_systemd import show
 from ansible.module_utils.clusterctl_units import Units
 from ansible.module_utils.docker_failures import CONTAINERD, SIGNS, is_about_tasks, lacks_containerd
 from ansible.module_utils.docker_found import SERVICE
@@ -18,6 +22,7 @@ from ansible.module_utils.swarm_folder import SwarmFolder
 from ansible.module_utils.swarm_verdict import DAMAGED_TASKS
 
 PID_FILE = "/run/docker.pid"
+LEADER_WAIT = 30  # seconds
 
 
 def start_containerd(module: Any) -> List[str]:
@@ -71,6 +76,29 @@ def other_managers_have_majority(folder: SwarmFolder) -> bool:
         return False
     others = [address for node_id, address in addresses.items() if node_id != own_id(folder)]
     return 2 * sum(answers_tls(host.strip("[]"), port) for host, _colon, port in others) > len(addresses)
+
+
+def follows_a_leader() -> bool:
+    try:
+        swarm = Engine(timeout=2).info().get("Swarm") or {}
+    except EngineError:
+        return False
+    return swarm.get("LocalNodeState") not in ("active", "pending") or bool(swarm.get("Managers"))
+
+
+def require_first_heartbeat(module: Any) -> None:
+    """A manager without its raft log reports that it is ready, and ends when the leader first reaches it. That raises Problem."""
+    folder = SwarmFolder(dockerd.configured_root())
+    if own_id(folder) not in [manager["id"] for manager in folder.managers()] or not other_managers_have_majority(folder):
+        return
+    started, end = show(module, SERVICE)[0].get("InvocationID"), time.monotonic() + LEADER_WAIT
+    while True:
+        follows, now = follows_a_leader(), show(module, SERVICE)[0]
+        if now.get("ActiveState") != "active" or now.get("InvocationID") != started:
+            raise Problem("%s has ended just after its start: %s" % (SERVICE, why_it_failed(module, SERVICE, time.time() - 2 * LEADER_WAIT)))
+        if follows or time.monotonic() > end:
+            return
+        time.sleep(0.2)
 
 
 def get_past_swarm_files(module: Any) -> List[str]:

@@ -11,6 +11,7 @@ from ansible.module_utils import clusterctl_dockerd_trial as dockerd_trial
 from ansible.module_utils import docker_obstacles as obstacles
 from ansible.module_utils import docker_settings as settings
 from ansible.module_utils.clusterctl_before import FOLDER, Before, attributes_of, has_traces, spared
+from ansible.module_utils.clusterctl_failures import last_failure
 from ansible.module_utils.clusterctl_files import Files
 from ansible.module_utils.clusterctl_late_disks import compare_disk, require_disk
 from ansible.module_utils.clusterctl_machine import read_bytes, read_text
@@ -198,8 +199,11 @@ class Service:
         is_ours = os.path.exists(self.params["marker"])
         if is_ours:
             self.changes += obstacles.start_containerd(self.module) + ([] if runs else obstacles.remove_stale_pid_file())
+        is_in_doubt = is_ours and (not runs or last_failure(self.module, SERVICE))
         try:
             self.apply(parts, runs)
+            if is_in_doubt:
+                obstacles.require_first_heartbeat(self.module)
             return parts
         except Problem:
             repairs = obstacles.get_past_swarm_files(self.module) if is_ours else []
