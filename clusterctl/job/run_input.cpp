@@ -130,6 +130,7 @@ class InputBuilder {
       in.stage_vars["clusterctl_records"] = plan::records_variable(*fleet_, context_.catalog);
     if (job_.request.no_reboot) in.stage_vars["clusterctl_no_reboot"] = true;
     if (job_.request.with_services) in.stage_vars["clusterctl_with_services"] = true;
+    if (job_.request.unasked) in.stage_vars["clusterctl_unasked"] = true;
     in.run_id = run_id;
     in.cluster_name = fleet_->cluster.name;
     in.controller_id = fleet_->cluster.id;

@@ -52,3 +52,4 @@ def test_the_daemon_tells_the_load_balancers_of_a_new_node(balanced):
     assert last_job(balanced)["request"]["services"] == ["haproxy"] and reasons(balanced, "Drifted") == {}
     inventory = (balanced.double.calls("site")[-1]["dir"] / "inventory.json").read_text()
     assert [node["name"]["__ansible_unsafe"] for node in json.loads(inventory)["all"]["vars"]["clusterctl_carriers"]["haproxy_agent"]] == ALL + ["w9"]
+    assert json.loads(inventory)["all"]["vars"]["clusterctl_unasked"]

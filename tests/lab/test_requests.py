@@ -162,6 +162,14 @@ def test_the_address_and_haproxy_leave_a_replica_whose_storage_hangs(lab, c):
         assert (row["severity"], row["detail"]) == ("warning", "the replica cannot read from s3://images")
 
 
+def test_only_the_operators_update_adds_the_storage_check_to_older_settings(lab, c):
+    settings = "/etc/clusterctl-haproxy/haproxy.cfg"
+    lab.sh("node1", f"sed -i -e '/use_backend registry-storage/d' -e '/^backend registry-storage/,$d' {settings}")
+    for unasked, checks in ((True, "0"), (False, "1")):
+        c.do("update", ["node1"], services=["haproxy"], unasked=unasked)
+        assert lab.sh("node1", f"grep -c '^backend registry-storage' {settings}", check=False) == checks
+
+
 def test_the_address_stays_while_the_storage_of_all_replicas_hangs(lab, c):
     with broken(lab, c, ["node6"], "systemctl kill --signal STOP s3", "systemctl kill --signal CONT s3"):
         assert named(c, "RegistryStorageDown", REPLICAS)["severity"] == "critical"

@@ -1,5 +1,14 @@
 ---
 # The door compare runs these tasks in check mode.
+- name: Read the settings in use, before an update that the daemon has started
+  ansible.builtin.command:
+    argv: [grep, -x, -e, listen registry, -e, backend registry-storage, "{{ haproxy_etc }}/haproxy.cfg"]
+  register: haproxy_sections
+  changed_when: false
+  failed_when: false
+  check_mode: false
+  when: clusterctl_unasked | default(false)
+
 - name: Write the service's files
   ansible.builtin.template:
     src: "{{ item.src }}"

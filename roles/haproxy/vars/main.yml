@@ -32,7 +32,8 @@ haproxy_listeners:
     nodes: "{{ clusterctl_carriers.distribution }}"
     to: "{{ distribution_port | default(5000) }}"
     page: /
-    reads_storage: true
+    # A registry that an earlier release has set up gets this check only from an update that the operator starts.
+    reads_storage: "{{ haproxy_sections.stdout_lines | default([]) != ['listen registry'] }}"
 
 # The replicas share their storage, so all have what the first one has pushed.
 haproxy_registry_layer: "{{ clusterctl_carriers.distribution[0].name | clusterctl_trial_layer }}"
