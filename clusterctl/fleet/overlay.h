@@ -2,6 +2,7 @@
 // These are plain values. Threads share them as immutable copies.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <string>
@@ -21,6 +22,10 @@ struct OverlayEndpoint {
   Time made{};
   Time tried{};    // when another node has last sent to it
   Time reached{};  // when a packet has last gone there and back, in either direction
+  Time missed{};   // when its own look has last missed several peers
+
+  // A node that was reached for a moment since `time` may be cut off again.
+  bool reaches_nobody_since(Time time) const { return reached < std::max(time, missed); }
 };
 
 // The way in which packets to a peer get lost.

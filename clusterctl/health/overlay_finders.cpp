@@ -32,7 +32,7 @@ struct ProvenCut {
   const fleet::OverlayCut* cut;
   CutEnd from, to;
 
-  bool is_lone(const CutEnd& end) const { return end.endpoint->reached < cut->first; }
+  bool is_lone(const CutEnd& end) const { return end.endpoint->reaches_nobody_since(cut->first); }
 };
 
 const fleet::Node* sound_node(const Facts& facts, const std::string& id) {
@@ -137,6 +137,10 @@ std::set<std::string> in_overlay_trouble(const fleet::Looked& looked) {
     if (!node.cuts.empty() || !node.failure.empty() || (published && node.without_ingress) ||
         (balanced && node.lacks_ipvs))
       out.insert(id);
+    // Only the peer's own look can show that it reaches nobody.
+    for (const fleet::OverlayCut& cut : node.cuts) {
+      if (!cut.had_lone_end) out.insert(cut.peer);
+    }
   }
   return out;
 }

@@ -42,6 +42,7 @@ void take_own_facts(OverlayNode& node, const SeenOverlay& seen, Time asked) {
     if (known == before.end()) continue;
     endpoint.tried = known->second.tried;
     endpoint.reached = known->second.reached;
+    endpoint.missed = known->second.missed;
   }
   node.seen = asked;
   node.lacks_ipvs = seen.lacks_ipvs;
@@ -112,6 +113,7 @@ std::vector<std::string> take_overlay(fleet::Overlay& overlay, const std::string
   take_own_facts(node, seen, asked);
   const std::vector<OverlayCut> before = std::exchange(node.cuts, {});
   std::vector<OverlayCut> fresh;
+  std::map<std::string, int> losses;  // by network
   for (const OverlayPeer& peer : peers) {
     fleet::OverlayEndpoint* here = endpoint_of(overlay, id, peer.network);
     fleet::OverlayEndpoint* there = endpoint_of(overlay, peer.node, peer.network);
@@ -124,6 +126,7 @@ std::vector<std::string> take_overlay(fleet::Overlay& overlay, const std::string
       there->reached = std::max(there->reached, asked);
       continue;
     }
+    if (++losses[peer.network] > 1) here->missed = asked;  // A success at `asked` outweighs it.
     const OverlayCut* known = cut_to(before, peer);
     const bool goes_on = known && asked - known->last <= fleet::kManagersAge;
     (goes_on ? node.cuts : fresh)
@@ -133,8 +136,8 @@ std::vector<std::string> take_overlay(fleet::Overlay& overlay, const std::string
   if (!fresh.empty()) add_cuts(overlay, node, std::move(fresh), asked);
   std::vector<std::string> unseen;
   for (OverlayCut& cut : node.cuts) {
-    cut.had_lone_end = std::min(endpoint_of(overlay, id, cut.network)->reached,
-                                endpoint_of(overlay, cut.peer, cut.network)->reached) < cut.first;
+    cut.had_lone_end = endpoint_of(overlay, id, cut.network)->reaches_nobody_since(cut.first) ||
+                       endpoint_of(overlay, cut.peer, cut.network)->reaches_nobody_since(cut.first);
     if (overlay.at(cut.peer).seen <= cut.first) unseen.push_back(cut.peer);
   }
   return unseen;

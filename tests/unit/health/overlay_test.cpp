@@ -99,6 +99,26 @@ TEST_F(OverlayTest, ANodeThatIsCutOffIsNamedAloneWithThePortUntilItIsReachedAgai
   EXPECT_TRUE(in_overlay_trouble(looked_).empty());
 }
 
+TEST_F(OverlayTest, ANodeThatComesBackForAMomentIsStillNamedAlone) {
+  cut_off("w7");
+  look_for(40);
+  for (const char* lucky : {"w7", "m1", "w7"}) {
+    cut_off("");
+    look_at(lucky);
+    cut_off("w7");
+    look_for(20);
+    EXPECT_EQ(verdict(), "critical: w7: the overlay network is cut") << lucky;
+  }
+}
+
+TEST_F(OverlayTest, ACutThatRemainsOfALargerOneNamesItsTwoEnds) {
+  cut_off("w7");
+  look_for(40);
+  is_cut_ = [](Name a, Name b, Name) { return a == "w7" && b == "m1"; };
+  look_for(60);
+  EXPECT_EQ(verdict(), "critical: m1, w7: the overlay network is cut");
+}
+
 TEST_F(OverlayTest, ACutBetweenTwoNodesNamesBoth) {
   is_cut_ = [](Name a, Name b, Name) { return a == "w2" && b == "m1"; };
   look_for(120);
