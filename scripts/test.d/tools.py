@@ -5,7 +5,8 @@ import pathlib
 import shutil
 import subprocess
 
-PACKAGES = {"weed": "seaweedfs"}
+# SeaweedFS 4.12 to 4.20 keep a processor busy while they are idle.
+PACKAGES = {"weed": "seaweedfs=4.09"}
 
 
 def provide(program: str) -> str:
@@ -13,7 +14,7 @@ def provide(program: str) -> str:
     if shutil.which(program):
         return ""
     package = PACKAGES[program]
-    folder = pathlib.Path("build/tools", package).absolute()
+    folder = pathlib.Path("build/tools", package.replace("=", "-")).absolute()
     if not (folder / "bin" / program).exists():
         if not shutil.which("micromamba"):
             return f"{program} is missing; put it on the PATH, or install micromamba, which fetches {package} from conda-forge"
