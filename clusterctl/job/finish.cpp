@@ -377,25 +377,6 @@ std::vector<NodeChange> nodes_done(Job& job, const std::vector<const NodeOutcome
   return out;
 }
 
-void note_replaced(const Job& job, const fleet::Snapshot& fleet, std::vector<NodeChange>& changes) {
-  if (plan::kind_of(job.kind).targets != plan::Targets::kPair) return;
-  const auto old = fleet.find(job.request.nodes[0]);
-  const auto joined = std::find_if(changes.begin(), changes.end(), [&](const NodeChange& c) {
-    return plan::kind_of(job.part_of(c.id)).joins;
-  });
-  if (!old || joined == changes.end()) return;
-  const fleet::Node& heir = fleet.nodes.at(joined->id);
-  auto change = std::find_if(changes.begin(), changes.end(),
-                             [&](const NodeChange& c) { return c.id == (*old)->id; });
-  if (change == changes.end()) {
-    changes.emplace_back().id = (*old)->id;
-    change = changes.end() - 1;
-  }
-  change->successor = heir.id;
-  change->set_condition(fleet::condition::kReplaced, heir.name + " has taken its place", job.id,
-                        Time{});
-}
-
 std::vector<NodeChange> finish_job(Job& job, const fleet::Snapshot& fleet,
                                    const catalog::Catalog& catalog, Time now) {
   return Finish(job, fleet, catalog, now).run();

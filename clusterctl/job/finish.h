@@ -15,10 +15,6 @@ namespace clusterctl::job {
 std::vector<NodeChange> nodes_done(Job& job, const std::vector<const NodeOutcome*>& nodes,
                                    const fleet::Snapshot& fleet, const catalog::Catalog& catalog);
 
-// Marks the old node of a replacement as Replaced as soon as the new one has succeeded. It can then
-// not be replaced twice, and a resume starts from this point.
-void note_replaced(const Job& job, const fleet::Snapshot& fleet, std::vector<NodeChange>& changes);
-
 // Sets the job's final state and returns the changes to its nodes.
 std::vector<NodeChange> finish_job(Job& job, const fleet::Snapshot& fleet,
                                    const catalog::Catalog& catalog, Time now);

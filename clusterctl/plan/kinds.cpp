@@ -1,6 +1,5 @@
 #include "plan/kinds.h"
 
-#include <algorithm>
 #include <array>
 
 #include "fleet/conditions.h"
@@ -388,45 +387,6 @@ constexpr std::array kTable{
 
 std::span<const Kind> kinds() {
   return kTable;
-}
-
-const std::vector<std::string>& kind_names() {
-  static const std::vector<std::string> kNames = [] {
-    std::vector<std::string> out;
-    for (const Kind& kind : kTable) out.emplace_back(kind.name);
-    return out;
-  }();
-  return kNames;
-}
-
-const Kind& kind_of(std::string_view name) {
-  static constexpr Kind kUnknown{};
-  const auto it =
-      std::find_if(kTable.begin(), kTable.end(), [&](const Kind& k) { return k.name == name; });
-  return it == kTable.end() ? kUnknown : *it;
-}
-
-bool reassigns(const Request& request) {
-  const Kind& kind = kind_of(request.kind);
-  return kind.makes || (kind.regroups && !request.nodes.empty() &&
-                        (!request.host_group.empty() || !request.capabilities.empty()));
-}
-
-bool changes_spec(const Kind& kind) {
-  return kind.events || kind.sets || kind.targets == Targets::kPair ||
-         kind.targets == Targets::kHeirs;
-}
-
-std::optional<fleet::Lifecycle> busy_state(const Kind& kind) {
-  if (!kind.events) return std::nullopt;
-  for (const fleet::Transition& t : fleet::transitions()) {
-    if (t.event == kind.events->start) return t.to;
-  }
-  return std::nullopt;
-}
-
-bool is_for_reboot(const fleet::Maintenance& stay) {
-  return kind_of(stay.kind).maintenance == MaintenanceAction::kReboot;
 }
 
 }  // namespace clusterctl::plan
