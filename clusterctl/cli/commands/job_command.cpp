@@ -120,6 +120,13 @@ void JobCommand::selector(Options& o) {
         "select nodes by label instead of by name: k=v,k2!=v2");
 }
 
+void JobCommand::selection(Options& o) {
+  names(o);
+  selector(o);
+  value(o, "host_group", "-g,--host-group", "GROUP",
+        "select all nodes in this host group instead of naming them");
+}
+
 void JobCommand::capabilities(Options& o, std::string help) {
   list(o, "capabilities", "--capabilities,--capability", "NAMES", std::move(help));
 }

@@ -47,6 +47,7 @@ class JobCommand : public Command {
   void names(Options& o, std::string argument = "NAMES",
              std::string help = "names or ids of the nodes");
   void selector(Options& o);
+  void selection(Options& o);  // names, a selector, or a host group that only selects
   void capabilities(Options& o, std::string help);
   void machines_in_use(Options& o);  // --keep-existing and --wipe
   bool wipes() const;

@@ -30,10 +30,7 @@ class StandardJobCommand final : public JobCommand {
     details = job_help(std::string(kind.details));
   }
   void options(Options& o) override {
-    names(o);
-    selector(o);
-    value(o, "host_group", "-g,--host-group", "GROUP",
-          "select all nodes in this host group instead of naming them");
+    selection(o);
     common(o);
   }
 };

@@ -15,12 +15,7 @@ class OutOfService : public JobCommand {
   using JobCommand::JobCommand;
 
  protected:
-  void targets(Options& o) {
-    names(o);
-    selector(o);
-    value(o, "host_group", "-g,--host-group", "GROUP",
-          "select all nodes in this host group instead of naming them");
-  }
+  void targets(Options& o) { selection(o); }
   void leaving(Options& o) {
     value(o, "reason", "--reason", "TEXT", "reason for the maintenance, visible to all users");
     value(o, "owner", "--owner", "NAME", "person responsible for the maintenance; default: you");

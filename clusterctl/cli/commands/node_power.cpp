@@ -13,12 +13,7 @@ class SwitchCommand : public JobCommand {
   using JobCommand::JobCommand;
 
  protected:
-  void targets(Options& o) {
-    names(o);
-    selector(o);
-    value(o, "host_group", "-g,--host-group", "GROUP",
-          "select all nodes in this host group instead of naming them");
-  }
+  void targets(Options& o) { selection(o); }
 
   void general(Options& o) {
     reason(o);

@@ -13,17 +13,14 @@ class NodePrune final : public JobCommand {
     details = job_help(
         "Without names, prunes every commissioned node. It deletes no volume, and no image that a\n"
         "container, a service or its rollback needs.\n\n"
-        "docker: Unused images, the build cache, and the containers of tasks that have ended.\n\n"
+        "docker: Unused images from a registry, and the containers of ended tasks.\n\n"
         "etcd: The history and free pages of a large database. It ends the alarm NOSPACE.\n\n"
         "distribution: The registry's images without a tag. Pushes fail meanwhile; pulls go on.\n\n"
         "Example:\n"
         "  clusterctl node prune --plan");
   }
   void options(Options& o) override {
-    names(o);
-    selector(o);
-    value(o, "host_group", "-g,--host-group", "GROUP",
-          "select all nodes in this host group instead of naming them");
+    selection(o);
     list(o, "services", "--services", "A,B", "prune only these: docker, etcd or distribution");
     common(o);
   }

@@ -13,10 +13,7 @@ class Scheduling : public JobCommand {
 
  protected:
   void targets(Options& o) {
-    names(o);
-    selector(o);
-    value(o, "host_group", "-g,--host-group", "GROUP",
-          "select all nodes in this host group instead of naming them");
+    selection(o);
     keep_on_failure(o, "leave a failed node as it is, without restoring its availability");
   }
   void general(Options& o) {

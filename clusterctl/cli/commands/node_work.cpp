@@ -111,10 +111,7 @@ class Decommission final : public JobCommand {
         "power it off and pass --force --i-have-powered-it-off.");
   }
   void options(Options& o) override {
-    names(o);
-    selector(o);
-    value(o, "host_group", "-g,--host-group", "GROUP",
-          "select all nodes in this host group instead of naming them");
+    selection(o);
     removal(o);
     flag(o, "wipe", "--wipe", "also delete the containers and volumes of adopted nodes");
     force(o);
