@@ -22,22 +22,31 @@ seconds: {description: an ample time for the deletion; 0 without garbage, type: 
 ends: {description: when the deletion has to end by the node's monotonic clock, type: float, returned: by set_timer}
 """
 
+import collections
 import time
 
 from typing import Any, Dict, List
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_problem import Problem, in_words
-from ansible.module_utils.clusterctl_pruning import Notice, counted, deleted, digest_in, megabytes, named
-from ansible.module_utils.distribution_garbage import Collector, Garbage
+from ansible.module_utils.clusterctl_pruning import MOST_NAMES, Notice, counted, deleted, digest_in, megabytes, named
+from ansible.module_utils.distribution_garbage import Collector, Garbage, Manifest
 from ansible.module_utils.distribution_uploads import Uploads
 
 FIND_SECONDS = 4 * 3600
 MARGIN = 45  # The timers of the replicas are set within so many seconds of each other.
 
 
+def images_in_words(manifests: List[Manifest]) -> str:
+    """Many images are counted by their repository."""
+    if len(manifests) <= MOST_NAMES:
+        return str(named(["%s@%s" % (name, digest[:19]) for name, digest in manifests], "untagged image"))
+    counts = ["%s: %d" % pair for pair in collections.Counter(name for name, _digest in manifests).items()]
+    return "%s in %s" % (counted(len(manifests), "untagged image"), named(counts, "repo"))
+
+
 def in_notices(garbage: Garbage, preview: bool) -> List[Notice]:
-    parts = [named(["%s@%s" % (name, digest[:19]) for name, digest in garbage.manifests], "untagged image")] if garbage.manifests else []
+    parts = [images_in_words(garbage.manifests)] if garbage.manifests else []
     parts += ["%s in %s" % (megabytes(sum(garbage.blobs.values())), counted(len(garbage.blobs), "blob"))] if garbage.blobs else []
     return list(deleted("distribution", preview, parts))
 

@@ -1,6 +1,7 @@
 """Stops and resumes the uploads of one replica without failing a pull.
 
-The registry reads this setting only when it starts. A timer on the node ends the read-only mode even if nobody comes back to do so.
+The registry reads this setting only when it starts. The read-only mode outlasts a reboot, because another replica may still be deleting.
+A timer on the node ends it even if nobody comes back to do so. After a reboot that timer starts anew, so no clock has to be right.
 """
 
 import contextlib
@@ -9,17 +10,19 @@ import re
 import socket
 import time
 
-from typing import Any, List
+from typing import Any
 
 from ansible.module_utils.clusterctl_machine import read_text
+from ansible.module_utils.clusterctl_notes import sync_paths
 from ansible.module_utils.clusterctl_problem import Problem
 
 UNIT = "clusterctl-registry.service"
 CONFIG = "/etc/clusterctl-registry/config.yml"
-FOLDER = "/run/systemd/system/%s.d" % UNIT
-DROP_IN = FOLDER + "/read-only.conf"
-READ_ONLY = "# Written by clusterctl for a prune.\n[Service]\nEnvironment='REGISTRY_STORAGE_MAINTENANCE={readonly: {enabled: true}}'\n"
-TIMER = "clusterctl-registry-writable"
+UNITS = "/etc/systemd/system"
+DROP_IN = "%s/%s.d/read-only.conf" % (UNITS, UNIT)
+READ_ONLY = "[Service]\nEnvironment='REGISTRY_STORAGE_MAINTENANCE={readonly: {enabled: true}}'\n"
+TIMER = "clusterctl-registry-writable.timer"
+TIMER_FILES = (UNITS + "/timers.target.wants/" + TIMER, UNITS + "/" + TIMER, UNITS + "/" + TIMER.replace(".timer", ".service"))
 ESTABLISHED = "01"
 QUIET_SECONDS, HELD_SECONDS, START_SECONDS = 20, 3, 30
 
@@ -45,6 +48,14 @@ def await_no_connections(port: int, seconds: float) -> None:
         if not any(row[3] == ESTABLISHED and int(row[1].partition(":")[2], 16) == port for row in rows):
             return
         time.sleep(0.02)
+
+
+def write_unit(path: str, text: str) -> None:
+    """The file is on the disk when this returns."""
+    os.makedirs(os.path.dirname(path), exist_ok=True)
+    with open(path, "w", encoding="utf-8") as file:
+        file.write("# Written by clusterctl for a prune.\n" + text)
+    sync_paths(path, os.path.dirname(path), UNITS)
 
 
 class Uploads:
@@ -75,19 +86,25 @@ class Uploads:
                 pass
 
     def cancel_timer(self) -> None:
-        self.module.run_command(["systemctl", "stop", TIMER + ".timer"])
+        self.module.run_command(["systemctl", "stop", TIMER])
+        for path in filter(os.path.lexists, TIMER_FILES):
+            os.remove(path)
 
     def set_timer(self, seconds: int) -> None:
-        self.cancel_timer()
-        steps: List[str] = ["(iptables -w -D %s || true)" % self.hold, "rm " + DROP_IN, "systemctl daemon-reload", "systemctl try-restart " + UNIT]
-        # After a reload, systemd 252 has put a backslash before each semicolon of a transient unit.
-        self.must("systemd-run", "--collect", "--quiet", "--unit=" + TIMER, "--on-active=%d" % seconds, "--timer-property=AccuracySec=1s",
-                  "sh", "-c", " && ".join(steps))
+        """The timer's service removes its own file, so it has only one command."""
+        link, timer, service = TIMER_FILES
+        steps = ["iptables -w -D " + self.hold, "systemctl stop " + TIMER, "rm -f " + " ".join((DROP_IN,) + TIMER_FILES), "rmdir " + os.path.dirname(DROP_IN),
+                 "systemctl daemon-reload", "systemctl try-restart " + UNIT, "true"]
+        write_unit(service, "[Service]\nType=oneshot\nExecStart=/bin/sh -c '%s'\n" % "; ".join(steps))
+        write_unit(timer, "[Timer]\nOnActiveSec=%d\nAccuracySec=1s\n[Install]\nWantedBy=timers.target\n" % seconds)
+        self.must("systemctl", "enable", TIMER)
+        sync_paths(os.path.dirname(link))
+        self.must("systemctl", "restart", TIMER)
 
     def stop(self) -> bool:
-        os.makedirs(FOLDER, exist_ok=True)
-        with open(DROP_IN, "w", encoding="utf-8") as file:
-            file.write(READ_ONLY)
+        if not os.path.exists(TIMER_FILES[0]):
+            raise Problem("the time for the registry's garbage is over; prune again")
+        write_unit(DROP_IN, READ_ONLY)
         self.restart()
         return True
 
@@ -96,6 +113,8 @@ class Uploads:
         was_read_only = os.path.exists(DROP_IN)
         if was_read_only:
             os.remove(DROP_IN)
+            with contextlib.suppress(OSError):  # The operator may have files there too.
+                os.rmdir(os.path.dirname(DROP_IN))
             self.restart()
         self.cancel_timer()
         return was_read_only

@@ -15,6 +15,21 @@
     msg: the registry keeps its garbage, because a replica could not be made read-only
   when: distribution_replicas | map('extract', hostvars) | rejectattr('distribution_read_only', 'defined') | list | length > 0
 
+# Since the first answer, a deploy may have used an image and a push may have taken its tag.
+- name: Ask the scheduler again which images its services need
+  ansible.builtin.include_role:
+    name: "{{ distribution_scheduler }}"
+    tasks_from: needed_images
+  vars:
+    clusterctl_asker: "{{ distribution_collector }}"
+  loop: "{{ clusterctl_services | clusterctl_schedulers }}"
+  loop_control: {loop_var: distribution_scheduler}
+
+- name: Require that answer
+  ansible.builtin.fail:
+    msg: the registry keeps its garbage, because no manager tells which images the services need
+  when: not clusterctl_scheduler_answered
+
 - name: Delete the garbage
   distribution_prune:
     op: delete
