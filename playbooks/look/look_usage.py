@@ -135,7 +135,7 @@ def image_rows(walk: Walk, folders: List[str]) -> List[Row]:
         return [("images, build cache and files of containers", size, PRUNE)]
     walk.counted.update(folders)
     return [("images", used.get("LayersSize") or 0, PRUNE),
-            ("build cache", sum(one.get("Size", 0) for one in used.get("BuildCache") or [] if not one.get("Shared")), PRUNE),
+            ("build cache", sum(one.get("Size", 0) for one in used.get("BuildCache") or [] if not one.get("Shared")), "docker builder prune --all"),
             ("files that containers have written", sum(one.get("SizeRw") or 0 for one in used.get("Containers") or []), "")]
 
 

@@ -3,9 +3,10 @@
 
 DOCUMENTATION = r"""
 module: docker_prune
-short_description: Delete unused images, the build cache, and the containers of tasks that have ended
+short_description: Delete unused images and the containers of tasks that have ended
 description:
-  - An image stays if a container or a service needs it, if it has a tag and could not be pulled again, or if it was there before the commission.
+  - An image stays if a container or a service needs it, if it could not be pulled again, or if it was there before the commission.
+  - The build cache stays, because neither clusterctl nor the swarm makes one.
 options:
   needed: {description: "The images of all services and their rollbacks. Without this list, no image is deleted.", type: list, elements: str}
   preview: {description: Only say what would be deleted., type: bool, default: false}
@@ -46,10 +47,10 @@ def digests_of(image: Item) -> List[str]:
 
 
 def can_be_pulled(image: Item, all_have_digests: bool) -> bool:
-    """The classic store gives only pulled and pushed images a digest. That of containerd gives one to all, so there the name must tell."""
+    """The classic store gives only pulled and pushed images a digest. That of containerd gives one to each tag, even if it was never pushed."""
     sources = {one.partition("@")[0] for one in digests_of(image)}
     names = [tag.rpartition(":")[0] for tag in tags_of(image)]
-    return all(name in sources and (not all_have_digests or re.match(r"[^/]*[.:][^/]*/", name)) for name in names)
+    return bool(sources) and not (names and all_have_digests) and sources.issuperset(names)
 
 
 def unused_images(images: List[Item], in_use: Set[str], needed: List[str], all_have_digests: bool) -> List[Item]:
@@ -88,7 +89,7 @@ def delete_image(engine: Any, image: Item) -> bool:
 
 
 def name_of(image: Item) -> str:
-    return str((tags_of(image) + [re.sub(r"(@sha256:.{12}).*", r"\1", one) for one in digests_of(image)] + [image["Id"][7:19]])[0])
+    return str((tags_of(image) + [re.sub(r"(@sha256:.{12}).*", r"\1", one) for one in digests_of(image)])[0])
 
 
 def prune(engine: Any, needed: Optional[List[str]], preview: bool) -> List[Notice]:
@@ -99,13 +100,8 @@ def prune(engine: Any, needed: Optional[List[str]], preview: bool) -> List[Notic
     all_have_digests = "io.containerd.snapshotter" in str(engine.info().get("DriverStatus"))
     images = [] if needed is None else unused_images(engine.get("/images/json"), in_use, needed, all_have_digests)
     images = [image for image in images if preview or delete_image(engine, image)]
-    if preview:
-        cache = sum(one.get("Size", 0) for one in engine.get("/system/df", {"type": "build-cache"}).get("BuildCache") or [] if not one.get("InUse"))
-    else:
-        cache = (engine.post("/build/prune", query={"all": "true"}) or {}).get("SpaceReclaimed") or 0
     parts = ["%s of up to %s" % (named([name_of(one) for one in images], "unused image"), megabytes(sum(one["Size"] for one in images)))] if images else []
     parts += ["the containers of " + counted(len(gone), "ended task")] if gone else []
-    parts += [megabytes(cache) + " of build cache"] if cache else []
     unknown = notice("docker", "not_pruned", "no image is deleted, because no manager tells which ones the services need", "repair the swarm first")
     return list(deleted("docker", preview, parts)) + ([unknown] if needed is None else [])
 

@@ -110,5 +110,5 @@ argument_specs:
     short_description: Note how the engine was found, so that an update leaves it running
     options: {}
   prune:
-    short_description: Delete unused images, the build cache, and the containers of ended tasks
+    short_description: Delete unused images and the containers of ended tasks
     options: *options
