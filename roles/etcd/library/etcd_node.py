@@ -56,6 +56,7 @@ options:
   release: {type: dict, default: {}, description: "The version and checksum of the release archive, if etcd comes from one (C(check), C(prepare), C(compare))."}
   cold: {type: bool, default: false, description: The member may be stopped or lack a majority (C(save)).}
   preview: {type: bool, default: false, description: Change nothing (C(prune)).}
+  followers_only: {type: bool, default: false, description: A leader that is due only returns C(leads) (C(prune)).}
   snapshot: {type: dict, default: {}, description: "The path, sha256 and version of a snapshot on the node (C(restore))."}
   level: {type: str, default: state, choices: [membership, state, packages, images]}
 author: [clusterctl]
@@ -133,6 +134,7 @@ ARGUMENTS = dict(
     release=dict(type="dict", default={}),
     cold=dict(type="bool", default=False),
     preview=dict(type="bool", default=False),
+    followers_only=dict(type="bool", default=False),
     snapshot=dict(type="dict", default={}),
     level=dict(type="str", default="state", choices=["membership", "state", "packages", "images"]),
 )

@@ -6,6 +6,7 @@ from ansible.module_utils.clusterctl_machine import free_mb
 from ansible.module_utils.clusterctl_problem import Problem, still_wrong
 from ansible.module_utils.clusterctl_pruning import megabytes, notice
 from ansible.module_utils.etcd_applied import use_applied_settings
+from ansible.module_utils.etcd_converge import before_restart
 from ansible.module_utils.etcd_quota import NEARLY_FULL, applied_quota, has_no_space
 
 Item = Dict[str, Any]
@@ -39,6 +40,7 @@ def shrink(node: Any, status: Item, compacts: bool) -> None:
     room, needed = free_mb(node.s["data_dir"])[0], own_status(node)["used"] >> 20
     if room < needed + 64:
         raise Problem("a defragmentation copies the %d MB that are in use, and its disk has only %d MB free" % (needed, room))
+    before_restart(node)  # A leader hands over, or all members would wait for it.
     run_etcdctl(node, "defrag")
     node.changes.append("defragmented the member")
     wrong = still_wrong(lambda: "" if node.client.status(node.endpoint).get("leader") else "it has no leader", node.s["wait"], 1)
@@ -59,6 +61,8 @@ def prune(node: Any) -> Item:
     if preview:
         work = "would %sdefragment its database of %s" % ("drop its history and " if compacts else "", megabytes(before["size"]))
         return {"notices": [notice("etcd", "would_free", "etcd " + (work if due else "has nothing to delete"))]}
+    if due and before["leader"] == before["member"] and node.module.params["followers_only"]:
+        return {"notices": [], "leads": True}
     notices = []
     if due:
         shrink(node, before, compacts)
