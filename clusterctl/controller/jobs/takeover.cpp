@@ -7,6 +7,7 @@
 #include "controller/jobs/job_queue.h"
 #include "controller/state/core.h"
 #include "plan/plan.h"
+#include "plan/stage_types.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -18,6 +19,12 @@ std::optional<std::string> place_of_loss(const job::Job& job) {
   if (job.state != job::State::kInterrupted || stage == job.stages.end() || !stage->orphaned)
     return std::nullopt;
   return stage->def.name + " " + (stage->nodes.empty() ? "" : std::ranges::min(stage->nodes));
+}
+
+// The lead may have been lost with the power, and then the machines have just been switched on.
+bool shuts_cluster_down(const job::Job& job) {
+  return std::ranges::any_of(
+      job.stages, [](const job::StageStatus& stage) { return type_of(stage.def).begins_shutdown; });
 }
 
 // The later steps of an applied plan wait for the continuation, instead of being cancelled.
@@ -76,7 +83,10 @@ void resume_if_orphaned(Edit& edit, const std::string& job_id) {
   const auto warn = [&job](const std::string& why, const std::string& hint) {
     job.warnings.push_back({"not_resumed", "the job was not resumed by itself: " + why, hint, ""});
   };
-  if (job.continuation.resumed_at.contains(*place)) {
+  if (shuts_cluster_down(job)) {
+    warn("it might switch off machines that have just been switched on",
+         "`clusterctl job resume` goes on with the shutdown");
+  } else if (job.continuation.resumed_at.contains(*place)) {
     warn("a leader was lost at the same place before",
          "find out whether the job brings controllers down");
   } else if (auto put = put_continuation(edit, job_id, *place); !put) {

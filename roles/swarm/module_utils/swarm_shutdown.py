@@ -52,6 +52,24 @@ def obstacle_of(service: Service, nodes: List[Item], may_change: bool) -> str:
     return "%s has data on its node and needs a constraint until the start, but %s (%s)" % (service.name, why, cure)
 
 
+def needs_paused_node(service: Service, nodes: List[Item]) -> bool:
+    """A paused node keeps its tasks, but starts none."""
+    paused = {node["ID"] for node in nodes if node["Spec"]["Availability"] == "pause"}
+    if not any(task["NodeID"] in paused for task in service.healthy):
+        return False
+    constraints = at(service.spec, "TaskTemplate.Placement.Constraints") or []
+    others = [node for node in nodes if node["Spec"]["Availability"] == "active" and all(satisfies(node, one) for one in constraints)]
+    return not service.replicated or bool(written_data(service)) or not others
+
+
+def staying_down(services: List[Service], nodes: List[Item]) -> List[Item]:
+    ending = [one.name for one in services if one.replicated and one.healthy and at(one.spec, "TaskTemplate.RestartPolicy.Condition") == "none"]
+    held = [one.name for one in services if needs_paused_node(one, nodes)]
+    rows = ((ending, "these services have the restart condition none, so they will not start again: ", "docker service update --force starts each afterwards"),
+            (held, "these services have a task that needs a paused node, so it will not start again: ", "clusterctl node activate lets it start"))
+    return [finding("stays_down", text + listing(names), hint) for names, text, hint in rows if names]
+
+
 class Shutdown(Manager):
     def tasks(self) -> List[Item]:
         return list(self.engine.get("/tasks", timeout=60))
@@ -88,9 +106,7 @@ class Shutdown(Manager):
         found = (["%s (%s)" % (lock["message"], lock["hint"])] if lock else []) + self.obstacles(services)
         if found:
             raise Problem("%s; --force shuts the cluster down anyway" % "; ".join(found[:5]))
-        ending = [one.name for one in services if one.replicated and one.healthy and at(one.spec, "TaskTemplate.RestartPolicy.Condition") == "none"]
-        return {"findings": [finding("stays_down", "these services have the restart condition none, so they will not start again: " + listing(ending),
-                                     "docker service update --force starts each afterwards")] if ending else []}
+        return {"findings": staying_down(services, self.nodes())}
 
     def stop(self) -> Item:
         """All nodes are paused first, so that the tasks of a drained one find no other."""
