@@ -194,6 +194,7 @@ struct Job {
   std::set<std::string> moved;    // the swarm's services whose tasks its drains have moved
   std::vector<Problem> problems;  // findings of the check stage, per node
   std::vector<Problem> warnings;
+  std::vector<Problem> freed;  // what a prune has deleted, per node and service
   Time created{};
   std::optional<Time> started, ended;
   uint64_t resource_version = 1;

@@ -92,6 +92,7 @@ Json to_json(const Job& job, const fleet::Snapshot& fleet, const std::optional<C
   out["stages"] = Json::array();
   for (const StageStatus& stage : job.stages)
     out["stages"].push_back(stage_view(stage, job, fleet));
+  if (!job.freed.empty()) out["freed"] = problems_json(job.freed);
   if (!job.work.later.empty()) out["later"] = job.work.later.size();
   out["nodes"] = Json::array();
   for (const NodeOutcome& n : job.nodes) out["nodes"].push_back(outcome_view(n));

@@ -332,6 +332,7 @@ Job decode(const Json& j) {
   if (j.contains("troubles")) job.troubles_before = j.at("troubles").get<std::set<std::string>>();
   job.problems = problems_from(j.at("problems"));
   job.warnings = problems_from(j.at("warnings"));
+  if (j.contains("freed")) job.freed = problems_from(j.at("freed"));
   job.created = time_from(j.at("created")).value_or(Time{});
   job.started = time_from(j.at("started"));
   job.ended = time_from(j.at("ended"));
@@ -372,6 +373,7 @@ Json to_record(const Job& job) {
   if (job.troubles_before) j["troubles"] = *job.troubles_before;
   if (!job.work.basis.empty()) j["basis"] = job.work.basis;
   if (job.held_batch != 0) j["held_batch"] = job.held_batch ? Json(*job.held_batch) : Json();
+  if (!job.freed.empty()) j["freed"] = problem_rows(job.freed);
   if (!job.moved.empty()) j["moved"] = job.moved;
   if (!job.work.parts.empty()) j["parts"] = job.work.parts;
   if (!job.work.later.empty()) j["later"] = job.work.later;

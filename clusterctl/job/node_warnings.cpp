@@ -15,6 +15,7 @@ namespace {
 constexpr size_t kMaxWarningsOfService = 10;
 constexpr size_t kMaxWarningsOfJob = 20;
 constexpr size_t kMaxNotices = 60;
+constexpr size_t kMaxFreed = 200;
 constexpr size_t kMaxWarningBytes = 500;
 
 std::string warning_text(const Json& entry, const char* key) {
@@ -74,10 +75,14 @@ void add_notices(Job& job, const StageStatus& stage, const ansible::RunResult& r
     const Json* listed = result.fact(node.name, "clusterctl_warnings");
     if (!listed || !listed->is_array() || !targets.contains(node.node)) continue;
     for (const Json& entry : *listed) {
-      if (!is_notice(entry) || job.warnings.size() >= kMaxNotices) continue;
+      if (!is_notice(entry)) continue;
       const Problem notice{warning_text(entry, "code"), warning_text(entry, "message"),
                            warning_text(entry, "hint"), node.name};
-      if (std::ranges::count(job.warnings, notice) == 0) job.warnings.push_back(notice);
+      const bool is_result = notice.code == "freed";
+      std::vector<Problem>& list = is_result ? job.freed : job.warnings;
+      if (list.size() < (is_result ? kMaxFreed : kMaxNotices) &&
+          std::ranges::count(list, notice) == 0)
+        list.push_back(notice);
     }
   }
 }

@@ -19,7 +19,7 @@ fleet::WarningReport verify_warnings(const Json& fact, const Json* listed,
 fleet::WarningReport check_warnings(const Json* listed, const std::string& service);
 
 // Adds a stage's warnings that are marked `once` to the job. They say what this job does with a
-// node, so the node does not keep them.
+// node, so the node does not keep them. Those with the code `freed` are results.
 void add_notices(Job& job, const StageStatus& stage, const ansible::RunResult& result);
 
 // Fails the nodes that have a warning marked `fault`, if verifying is all that the job does.

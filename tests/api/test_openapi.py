@@ -136,6 +136,8 @@ def tour_of_work(daemon):
     daemon.get("/v1/services?limit=1").ok()
     daemon.send("POST", "/v1/jobs", {"kind": "update", "nodes": ["w3", "w4"], "max_unavailable": 2, "dry_run": True}).ok()
     daemon.send("POST", "/v1/jobs", {"kind": "patch", "nodes": ["w3"], "max_unavailable": 2, "dry_run": True}).ok()
+    daemon.double.orders(prune="garbage:w3:docker:2 images")
+    daemon.wait(daemon.submit("prune", nodes=["w3"])["id"], "succeeded")
     daemon.double.orders(verify=["offered:docker:24.0.7-1", "installed:docker:20.10.24-3"])
     daemon.wait(daemon.submit("verify")["id"], "succeeded")
     assert daemon.get("/v1/services").ok()["services"][1]["offered"] and daemon.node("w3")["status"]["services"]["base"]["offered"]

@@ -9,7 +9,10 @@ def test_the_plan_names_what_would_go_and_the_job_what_has_gone(cluster):
     assert "m1, w1: docker would delete 2 images." in plan and "m2: etcd would delete its history." in plan
     assert not cluster.double.calls("prune")
     done = cluster.cli("node", "prune", "--services", "etcd", "--yes")
-    assert done.returncode == 0 and "etcd has deleted its history" in said(done) and "images" not in said(done), said(done)
+    assert done.returncode == 0 and "Freed: m2: etcd has deleted its history" in said(done), said(done)
+    assert "images" not in said(done) and "warning" not in said(done)
+    job = cluster.restart().job("last")
+    assert ([one["node"] for one in job["freed"]], job["warnings"]) == (["m2"], [])
     assert told(cluster, "prune")["clusterctl_pruned"] == {name: ["etcd"] for name in ("m1", "m2", "m3")}
 
 

@@ -34,7 +34,7 @@ ELSEWHERE = {
     **{code: (WARNING, '"%s"' % code) for code in ("audit_altered", "audit_missing", "audit_anchor")},
     "destination_failed": ("409", "backup::destination_failed("),
     # Roles report these.
-    "freed": (WARNING, '"would_free"'), "not_pruned": (WARNING, '"would_free"'),
+    "not_pruned": (WARNING, '"would_free"'),
     "displaced": (WARNING, "note_displaced"), "label_taken": (WARNING, "note_displaced"), "labels_not_sent": (WARNING, "sends_labels"),
 }
 

@@ -278,6 +278,7 @@ interface Job {
   causes: { line: string; hint: string }[];
   problems: Reason[];
   warnings: Reason[];
+  freed?: Reason[];
 }
 
 interface Period {

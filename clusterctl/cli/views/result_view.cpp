@@ -189,6 +189,13 @@ std::vector<Remark> differences_of_job(const Json& job) {
   return out;
 }
 
+std::vector<Remark> freed_by_job(const Json& job) {
+  std::vector<Remark> out;
+  for (const Json& one : field(job, "freed"))
+    out.push_back({text(one, "node"), text(one, "message")});
+  return out;
+}
+
 }  // namespace
 
 bool shows_result_table(const Viewport& viewport) {
@@ -204,6 +211,7 @@ void add_result(FittedText& out, const Json& job) {
   add_remark_list(out, "Not undone:", group_remarks(failed_undo_steps(job)), 0, "failed undo");
   add_remark_list(out, "Found:", group_remarks(further_findings(job)), 2, "finding");
   add_remark_list(out, "Differences:", group_remarks(differences_of_job(job)), 8, "difference");
+  add_remark_list(out, "Freed:", group_remarks(freed_by_job(job)), 4, "deletion");
 }
 
 std::string result_counts(const Json& job) {

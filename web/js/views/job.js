@@ -125,6 +125,7 @@ export function jobView() {
     !job.ended && remaining(log),
     causes(job),
     warnings(job.warnings),
+    job.freed?.map(one => h("p.note", `${one.node}: ${one.message}`)),
     timeline && job.started ? timelineChart(job, timeline, log) : progress(job),
     jobLog(job, log, output),
     results(job),
