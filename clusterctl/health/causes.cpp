@@ -154,6 +154,7 @@ Findings causes_of_loss(const Finding& lost_majority, const Findings& so_far) {
       cause.advice = "free some space on the full disk";
       cause.remedies = {fleet::Remedy::kUpdate};
       cause.by_hand = true;
+      cause.request = {};  // Without a majority, a prune deletes no image.
     }
     // A member that is only missed says nothing about the cause.
     if (!cause.remedies ||

@@ -82,6 +82,8 @@ struct Check {
   // An outage is notified at once, and all outages of a node are one incident. Anything else is
   // notified when it has lasted for a while.
   bool outage = false;
+  // Its cure may succeed and not be enough. It is then not offered again, and the fallback stays.
+  bool cure_may_fall_short = false;
 };
 
 namespace code {

@@ -27,6 +27,10 @@ const fleet::Sight& sight_of(const Facts& facts, const fleet::Node& node) {
 }
 
 // Judges the services of one node after another.
+void offer_prune(Finding& finding) {
+  finding.request = {{"kind", "prune"}};
+}
+
 class ServiceJudge {
  public:
   explicit ServiceJudge(const Facts& facts)
@@ -66,6 +70,8 @@ class ServiceJudge {
         const std::string_view code = code_of(*service, status);
         out.push_back({code, &node, status.message, subject_of(code, *service), name});
         explain(status.cause, out.back());
+        // Only the engine can be pruned on a full disk, because etcd needs room for a copy.
+        if (code == code::kDiskFull && service->disrupts == "node") offer_prune(out.back());
       }
     }
   }
@@ -271,6 +277,9 @@ void find_warnings(const Facts& facts, Findings& out) {
                      std::ranges::find(kChecksOfWarnings, w.code, &WarningCheck::warning);
                  row != std::end(kChecksOfWarnings)) {
         finding.code = row->check;
+        // The role knows whose disk it is.
+        if (finding.code == code::kDiskLow && w.hint.find("node prune") != std::string::npos)
+          offer_prune(finding);
       } else if (w.code == fleet::kDriftedWarning && !drift_is_told) {
         finding.code = fleet::condition::kDrifted;
       } else {

@@ -35,14 +35,15 @@ def test_managers_that_list_no_members_have_still_been_observed(cluster):
 
 
 def test_the_cures_for_disk_and_clock_reach_every_node_of_their_row(workers, tmp_path):
-    start_looking(workers).double.orders(quick=["disk:w1:low", "disk:w3:low", "clock:w2:300", "clock:w4:300"])
+    start_looking(workers).double.orders(quick=["disk:w1:low", "disk:w3:root", "clock:w2:300", "clock:w4:300"])
     wanted = {"DiskLow": ["w1", "w3"], "ClockOff": ["w2", "w4"]}
     wait_for(lambda: {row["code"]: row["nodes"] for row in health(workers)["checks"]} == wanted, "both rows", 120)
     rows = health(workers)["checks"]
     for name in ("clusterctl", "ssh"):
         (tmp_path / name).write_text('#!/bin/sh\necho "$@"\n')
         (tmp_path / name).chmod(0o755)
-    called = [subprocess.run(["/bin/sh", "-c", row["remedies"][0]["command"]], env={"PATH": str(tmp_path)}, capture_output=True, text=True,
+    called = [subprocess.run(["/bin/sh", "-c", row["remedies"][-1]["command"]], env={"PATH": str(tmp_path)}, capture_output=True, text=True,
                              check=True).stdout.splitlines() for row in rows]
+    assert rows[0]["remedies"][0]["command"] == "clusterctl node prune w1", "it cannot help the root disk of w3"
     assert called == [["node disk w1", "node disk w3"],
                       [workers.node(name)["spec"]["addr"] + " sudo timedatectl set-ntp true" for name in ("w2", "w4")]]

@@ -55,7 +55,7 @@ def test_workloads_a_full_disk_and_a_mute(cluster):
     assert "looks are turned off" in cluster.cli("workload", "ls", "-q").stderr
     start_looking(cluster).double.orders(quick=["disk:w1:full"], workloads=WORKLOADS)
     wait_for_checks(cluster, "DiskFull", "ReplicasMissing")
-    disk, short = (shown(cluster, *shlex.split(cure)) for cure in re.findall(r"show: clusterctl (.*)", shown(cluster, "status")))
+    disk, short = (shown(cluster, *shlex.split(cure)) for cure in re.findall(r"show: +clusterctl (.*)", shown(cluster, "health", code=1)))
     assert re.search(r"11.7 GB +unused images +docker image prune -a", disk) and "Nothing was deleted" in disk
     assert re.search(r"db +replicated +0 of 1 +postgres:16", short) and "db: " + NO_PLACE in short and "web" not in short
     assert "db.1 (pending): " + NO_PLACE in shown(cluster, "workload", "ps", "db")

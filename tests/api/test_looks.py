@@ -92,7 +92,7 @@ def test_each_fault_of_a_node_has_its_row_and_starts_no_job(watched):
     watched.double.orders(quick=["stopped:w1:docker", "left:w2", "disk:w3:full", "disk:w4:low", "clock:w4:300", "stopped:m3:etcd"], workloads=WORKLOADS)
     now = wait_for_checks(watched, "Unhealthy", "DiskFull", "EngineDown", "OutOfSwarm", "ReplicasMissing", "DiskLow", "ClockOff")
     assert [(row["range"], row["remedies"][0]["command"]) for row in now["checks"][:5]] == [
-        ("m3", "clusterctl node update m3"), ("w3", "clusterctl node disk w3"), ("w1", "clusterctl node update w1"), ("w2", "clusterctl node update w2"),
+        ("m3", "clusterctl node update m3"), ("w3", "clusterctl node prune w3"), ("w1", "clusterctl node update w1"), ("w2", "clusterctl node update w2"),
         ("", "clusterctl workload ls --short")]
     assert [folded["code"] for folded in now["checks"][0]["folded"]] == ["MajorityAtRisk"]
     assert now["verdict"] == "warning"

@@ -33,7 +33,12 @@ def preview(playbook: Any, host: str) -> None:
 def prune(playbook: Any) -> None:
     playbook.events.play("Prune", playbook.targets)
     hosts = playbook.begin(playbook.targets)
-    playbook.service_task(hosts, "docker", "prune", lambda host: True)
+
+    def delete_images(host: str) -> bool:
+        playbook.cluster.change(lambda nodes: nodes[host].update(pruned=True))
+        return True
+
+    playbook.service_task([host for host in hosts if "docker" in playbook.given.vars["clusterctl_pruned"][host]], "docker", "prune", delete_images)
     for host in playbook.alive(hosts):
         notices(playbook, host, pruned(playbook, host, "freed", "has deleted"))
 

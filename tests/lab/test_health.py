@@ -73,7 +73,7 @@ def test_a_full_disk_and_an_edited_file_are_found_in_the_round(lab, watchers, c)
     lab.sh("node4", "sed -i 's/max-file\": \"[0-9]*/max-file\": \"77/' /etc/docker/daemon.json")
     lab.sh("node5", "head -c 9G /dev/zero >/var/lib/docker/filler || true")
     print("\ndisk full:", watchers.seconds_until_named("DiskFull", "a disk is full", time.monotonic(), 600))
-    shown = watchers.run_command(watchers.health()["checks"][0]["remedies"][0]["command"]).stdout
+    shown = watchers.run_command(watchers.health()["checks"][0]["remedies"][-1]["command"]).stdout
     print(shown)
     assert "filler" in shown and lab.sh("node5", "ls /var/lib/docker/filler")
     lab.sh("node5", f"{STOP_ENGINE}; umount -R /var/lib/docker; systemctl start docker")

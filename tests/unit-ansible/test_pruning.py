@@ -8,7 +8,7 @@ from swarm_world import Swarm, definition
 from ansible.module_utils.clusterctl_disks import DataDisk
 from ansible.module_utils.distribution_garbage import garbage_in, read_marks
 from ansible.module_utils.etcd_quota import quota_findings
-from ansible.module_utils.swarm_shutdown import nodes_without_data, obstacle_of
+from ansible.module_utils.swarm_shutdown import nodes_without_data, obstacle_of, staying_down
 from ansible.module_utils.swarm_stock import filling_networks
 
 DRY_RUN = """app
@@ -35,13 +35,19 @@ def test_the_registry_keeps_platforms_signatures_and_what_services_name_by_diges
 
 
 @pytest.mark.parametrize("tags, digests, needed, containerd, goes", [
-    (["nginx:1"], ["nginx@sha256:a"], [], False, True), ([], [], [], False, True), ([], ["r:5000/web@sha256:a"], ["r:5000/web:1@sha256:b"], False, True),
+    (["nginx:1"], ["nginx@sha256:a"], [], False, True), ([], [], [], False, False), ([], ["r:5000/web@sha256:a"], ["r:5000/web:1@sha256:b"], False, True),
     ([], ["r:5000/web@sha256:a"], ["r:5000/web:1@sha256:a"], False, False), (["nginx:latest"], ["nginx@sha256:a"], ["docker.io/library/nginx"], False, False),
     (["built:1"], [], [], False, False), (["nginx:1", "mine:1"], ["nginx@sha256:a"], [], False, False), (["built:1"], ["built@sha256:a"], [], True, False),
-    (["r:5000/web:1"], ["r:5000/web@sha256:a"], [], True, True), (["mirantis/ucp-agent:3"], ["mirantis/ucp-agent@sha256:a"], [], False, False)])
+    (["r:5000/web:1"], ["r:5000/web@sha256:a"], [], True, False), ([], ["r:5000/web@sha256:a"], [], True, True),
+    ([], ["<none>@<none>"], [], False, False), (["mirantis/ucp-agent:3"], ["mirantis/ucp-agent@sha256:a"], [], False, False)])
 def test_an_engine_loses_only_images_that_nobody_needs_and_that_can_be_pulled_again(plugin, tags, digests, needed, containerd, goes):
     unused, image = plugin("modules", "docker_prune").unused_images, {"Id": "sha256:i", "RepoTags": tags, "RepoDigests": digests}
     assert bool(unused([image], set(), needed, containerd)) is goes and not unused([image], {"sha256:i"}, needed, containerd)
+
+
+def test_many_untagged_images_are_counted_by_their_repository(plugin):
+    manifests = [("app", "sha256:%d" % number) for number in range(8)] + [("web", "sha256:9")]
+    assert plugin("modules", "distribution_prune").images_in_words(manifests) == "9 untagged images in 2 repos (app: 8, web: 1)"
 
 
 def with_volume(source="db", **mount):
@@ -60,6 +66,16 @@ def test_a_shutdown_keeps_a_service_off_the_nodes_that_lack_its_data(template, p
     assert nodes_without_data(service, nodes) == others and obstacle in found and bool(found) == bool(obstacle)
 
 
+@pytest.mark.parametrize("template, place, named", [
+    ({}, "a", False), (with_volume(), "a", True), (with_volume(), "b", False), ({"Placement": {"Constraints": ["node.hostname==a"]}}, "a", True),
+    ({"replicas": 0}, "a", True)])
+def test_a_shutdown_names_the_services_that_need_a_paused_node(template, place, named):
+    swarm = Swarm("a", "b")
+    swarm.nodes["a"]["Spec"]["Availability"] = "pause"
+    found = staying_down([swarm.create(definition(**{"replicas": 1, **template}), place)], list(swarm.nodes.values()))
+    assert ["paused node" in one["message"] for one in found] == [True] * named
+
+
 def test_the_ingress_network_counts_nodes_services_and_running_tasks():
     network = {"Id": "n", "Name": "ingress", "Driver": "overlay", "Ingress": True, "IPAM": {"Config": [{"Subnet": "10.0.0.0/24"}]}}
     services = [{"Endpoint": {"VirtualIPs": [{"NetworkID": "n"}]}}] * 50
@@ -76,3 +92,8 @@ def test_etcd_warns_from_four_fifths_of_its_quota():
 def test_few_inodes_are_a_warning_before_they_are_a_fault(tmp_path, monkeypatch, inodes, free, codes):
     monkeypatch.setattr(os, "statvfs", lambda path: os.statvfs_result((4096, 4096, 10 ** 7, 10 ** 7, 10 ** 7, inodes, free, free, 0, 255)))
     assert [one["code"] for one in DataDisk("none.service", str(tmp_path)).findings(1)] == codes
+
+
+@pytest.mark.parametrize("unit, offered", [("docker.service", True), ("etcd.service", True), ("clusterctl-volplugin-etcd.service", False)])
+def test_the_hint_for_little_space_names_a_prune_only_for_its_services(tmp_path, unit, offered):
+    assert ("node prune" in DataDisk(unit, str(tmp_path)).little_space(1 << 40)[0]["hint"]) is offered

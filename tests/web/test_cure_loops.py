@@ -2,7 +2,7 @@
 
 
 def test_the_page_of_a_node_shows_only_its_own_command(page, watched):
-    watched.double.orders(quick=["disk:m2:full", "disk:w1:full"])
+    watched.double.orders(quick=["disk:m2:root", "disk:w1:root"])
     page.open(watched).lists(".cure code", ["for n in m2 w1; do clusterctl node disk $n; done"])
     page.go("/nodes/w1")
     page.lists(".cure code", ["clusterctl node disk w1"])

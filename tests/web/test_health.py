@@ -68,7 +68,7 @@ def test_a_full_disk_is_examined_and_muted(page, watched):
     page.go("/account")
     page.click("Sign out")
     page.sign_in(new_token(watched, read_only=True))
-    page.lists(".cure code", ["clusterctl node disk w1"])
+    page.lists(".cure code", ["clusterctl node prune w1"])
     assert not page.texts(".problems .act")
 
 

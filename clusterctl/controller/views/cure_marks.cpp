@@ -66,6 +66,16 @@ const job::Job* FailedRemedies::job_of(const Json& remedy, const fleet::Node* no
   return is_marked || last.ended >= since - kSameProblem ? &last : nullptr;
 }
 
+bool FailedRemedies::was_tried(const std::string& kind, const fleet::Node& node,
+                               const std::string& service, Time since) const {
+  const auto found = last_.find({node.id, kind});
+  if (found == last_.end()) return false;
+  const job::Job& last = *found->second;
+  return (last.state == job::State::kSucceeded || last.state == job::State::kFailed) &&
+         (last.request.services.empty() || contains(last.request.services, service)) &&
+         last.ended >= since - kSameProblem;
+}
+
 std::string step_after_failure(const job::Job& failed, const fleet::Node* node) {
   const job::NodeOutcome* outcome = node ? failed.outcome(node->id) : nullptr;
   std::string hint = outcome ? outcome->hint : failed.hint;

@@ -23,6 +23,10 @@ class FailedRemedies {
   // Returns the job in which the remedy has failed against a problem that began at `since`, or
   // null. `node` is null for a problem of the whole cluster.
   const job::Job* job_of(const Json& remedy, const fleet::Node* node, Time since) const;
+  // Returns true if a job of this kind has worked on the service of the node, and the problem has
+  // outlasted it.
+  bool was_tried(const std::string& kind, const fleet::Node& node, const std::string& service,
+                 Time since) const;
 
  private:
   // The last job that has ended, by node id and kind. The node "" has that of the whole cluster.

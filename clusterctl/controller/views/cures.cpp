@@ -140,6 +140,10 @@ class RowCures {
 
   void add_request(const health::Finding& finding) {
     if (!finding.node || !finding.request.is_object()) return;
+    if (row_.check->cure_may_fall_short &&
+        failed_.was_tried(plain_text(finding.request["kind"]), *finding.node, finding.item,
+                          row_.since))
+      return;
     // A request may name other nodes. The row shows only the advice of its first finding.
     if (!finding.request.contains("nodes")) {
       add(offer_of(finding.request), finding);
@@ -234,8 +238,11 @@ Json cures_of(const health::Row& row, const Remedies& remedies, const FailedReme
   }
   add_commands(out, row);
   // Nobody should be led to declare a machine dead just because no other cure fits at the moment.
-  if (out.empty() || out[0].value("request", Json::object()).contains("powered_off"))
+  if (out.empty() || out[0].value("request", Json::object()).contains("powered_off")) {
     out.insert(out.begin(), fallback_cure(row, failed));
+  } else if (row.check->cure_may_fall_short) {
+    out.push_back(fallback_cure(row, failed));
+  }
   for (Json& one : out) {
     if (only_shows(one)) one["only_shows"] = true;
   }

@@ -16,6 +16,7 @@ ENABLED_MOUNT_UNITS = "/etc/systemd/system/*.*s/*.mount"  # The folders end in .
 FULL_MB = 32
 FULL_INODES = 256
 AMPLE_INODES = 100000
+PRUNED_UNITS = ("docker.service", "containerd.service", "etcd.service")
 
 
 def unescaped(field: str) -> str:
@@ -57,6 +58,8 @@ class DataDisk:
     def __init__(self, unit: str, folder: str) -> None:
         self.folder = os.path.realpath(folder)
         self.note = os.path.join(RECORDS, unit + ".disk.json")
+        # The daemon offers a prune for a warning whose hint names it.
+        self.first_step = "run clusterctl node prune, " if unit in PRUNED_UNITS else ""
 
     def remember(self) -> None:
         """Notes the mount point, so that its absence is found even if no file of the node names it."""
@@ -90,14 +93,15 @@ class DataDisk:
         if volume.f_favail >= min(AMPLE_INODES, volume.f_files // 20):
             return []
         return [{"code": "disk_space", "message": "less than 5%% of the inodes are free in %s" % self.folder,
-                 "hint": "remove files there, or mount a bigger file system"}]
+                 "hint": self.first_step + "remove files there, or mount a bigger file system"}]
 
     def little_space(self, wanted_mb: int) -> List[Dict[str, Any]]:
         free = free_mb(self.folder)[0]
         hint = "free some space there, or mount a bigger file system"
         if free < FULL_MB:
             return [{"code": "disk_full", "broken": True, "message": "the disk of %s is full: less than %d MB are free" % (self.folder, FULL_MB), "hint": hint}]
-        return [{"code": "disk_space", "message": "less than %d MB are free in %s" % (wanted_mb, self.folder), "hint": hint}] if free < wanted_mb else []
+        low = {"code": "disk_space", "message": "less than %d MB are free in %s" % (wanted_mb, self.folder), "hint": self.first_step + hint}
+        return [low] if free < wanted_mb else []
 
     def findings(self, wanted_mb: int) -> List[Dict[str, Any]]:
         return (self.lost_mount() or self.unmounted()) + (self.few_inodes() or self.little_space(wanted_mb) or self.scarce_inodes())
