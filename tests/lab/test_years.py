@@ -174,7 +174,7 @@ def test_a_prune_deletes_only_garbage_while_requests_go_on_and_a_replica_reboots
         lab.sh("node5", "systemctl stop clusterctl-registry-vip; sleep 4; systemctl start clusterctl-registry-vip")
 
     plan = said(c.cli("node", "prune", "node3", "node4", "--plan"))
-    assert "2 untagged images" in plan and f"app@{garbage[:19]}" in plan and f"{registry(lab)}/app:latest" in plan
+    assert "would delete 2 untagged" in plan and f"app@{garbage[:19]}" in plan and f"{registry(lab)}/app:latest" in plan
     with under_load(lab, Pulls(lab, "node2", "multi:all")):
         hold(lab, "find", "delete")
         job = c.submit("prune", ["node1", "node3", "node4"])
