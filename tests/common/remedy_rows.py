@@ -75,9 +75,9 @@ class Operator:
         assert not check or done.returncode == 0, f"{command}\n{done.stdout[-3000:]}{done.stderr[-3000:]}\n{self.run('clusterctl health', False)}"
         return done.stdout
 
-    def rows(self, options=""):
+    def rows(self):
         """Returns (check, text) of each row of `status`, with its wrapped lines joined."""
-        shown = re.sub(r"( \\)?\n    ", " ", self.run("clusterctl status " + options))
+        shown = re.sub(r"( \\)?\n    ", " ", self.run("clusterctl status"))
         return [(found[1], found[0]) for found in re.finditer(r"(?m)^([A-Z][A-Za-z_]+)  \S.*\n(?:  .*\n)+", shown)]
 
     def until(self, condition, what):
@@ -113,9 +113,8 @@ class Operator:
     def prove(self, row):
         with self.stand_ins:
             self.take(row.fault)
-            command = self.read(row.check, row.says, row.offers)[1]
-            if not row.offers.startswith("cure: "):  # A full screen leaves the hints out.
-                assert re.search(r"(?m)^  (first|hint): ", dict(self.rows("-o wide"))[row.check]), "it says what the operator has to do"
+            shown, command = self.read(row.check, row.says, row.offers)
+            assert row.offers.startswith("cure: ") or re.search(r"(?m)^  (first|hint): ", shown), "it says what the operator has to do"
             self.take(row.by_hand)
             self.run(command)
             self.until(lambda: not [text for code, text in self.rows() if code == row.check and row.says in text], "the row to go")

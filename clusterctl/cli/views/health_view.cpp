@@ -54,9 +54,14 @@ Lines whole_row(const Json& row, Time now, int width, bool color) {
   add("found:", text(row, "detail"));
   for (const Json& finding : field(row, "folded")) add("also:", folded_finding_text(finding));
   add("job:", width > 0 ? short_ulid(text(row, "job")) : text(row, "job"));
-  add("advice:", text(row, "advice"));
+  const Json& remedies = field(row, "remedies");
+  const auto repeats_advice = [&](const Json& one) {
+    return text(one, "after") == text(row, "advice");
+  };
+  if (std::none_of(remedies.begin(), remedies.end(), repeats_advice))
+    add("advice:", text(row, "advice"));
   bool has_cure = false;
-  for (const Json& remedy : field(row, "remedies")) {
+  for (const Json& remedy : remedies) {
     add("first:", text(remedy, "after"));
     std::string_view label = label_of_remedy(remedy);
     if (label == "cure:" && std::exchange(has_cure, true)) label = "or:";

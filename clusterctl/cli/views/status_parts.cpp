@@ -163,11 +163,11 @@ StatusRow status_row(const Json& row, Time now, int width, bool color) {
   append_wording(out.related, sentence_wording("  also: ", folded_in_brief(row, width), width));
   const Json& remedies = field(row, "remedies");
   if (!remedies.is_array() || remedies.empty()) return out;
-  out.cure = cure_lines(remedies[0], width);
   // A command that only examines or shows something leaves the repair to the operator.
   if (field(remedies[0], "only_shows") == true ||
       (!field(remedies[0], "request").is_object() && text(remedies[0], "after").empty()))
-    out.advice = sentence_wording("  hint: ", text(row, "advice"), width).whole;
+    out.cure = sentence_wording("  hint: ", text(row, "advice"), width).whole;
+  append_lines(out.cure, cure_lines(remedies[0], width));
   return out;
 }
 

@@ -16,7 +16,7 @@ namespace {
 
 // Each member says how many of the first rows or entries get that part.
 struct Allowance {
-  size_t rows, advice, whole_texts, related, details, cures;
+  size_t rows, whole_texts, related, details, cures;
   size_t running, failed, whole_jobs, warnings, whole_warnings;
   size_t gaps = 1, quorums = 1, overview = 1, list_titles = 1;
 };
@@ -27,15 +27,14 @@ struct Saving {
   size_t floor;
 };
 constexpr Saving kSavings[] = {
-    {&Allowance::whole_warnings, 0}, {&Allowance::warnings, 0},    {&Allowance::whole_jobs, 0},
-    {&Allowance::failed, 1},         {&Allowance::running, 2},     {&Allowance::advice, 1},
-    {&Allowance::whole_texts, 1},    {&Allowance::gaps, 0},        {&Allowance::failed, 0},
-    {&Allowance::running, 0},        {&Allowance::advice, 0},      {&Allowance::whole_texts, 0},
-    {&Allowance::related, 1},        {&Allowance::quorums, 0},     {&Allowance::details, 1},
-    {&Allowance::cures, 3},          {&Allowance::rows, 3},        {&Allowance::cures, 1},
-    {&Allowance::rows, 1},           {&Allowance::list_titles, 0}, {&Allowance::overview, 0},
-    {&Allowance::related, 0},        {&Allowance::details, 0},     {&Allowance::cures, 0},
-    {&Allowance::rows, 0},
+    {&Allowance::whole_warnings, 0}, {&Allowance::warnings, 0}, {&Allowance::whole_jobs, 0},
+    {&Allowance::failed, 1},         {&Allowance::running, 2},  {&Allowance::whole_texts, 1},
+    {&Allowance::gaps, 0},           {&Allowance::failed, 0},   {&Allowance::running, 0},
+    {&Allowance::whole_texts, 0},    {&Allowance::related, 1},  {&Allowance::quorums, 0},
+    {&Allowance::details, 1},        {&Allowance::cures, 3},    {&Allowance::rows, 3},
+    {&Allowance::cures, 1},          {&Allowance::rows, 1},     {&Allowance::list_titles, 0},
+    {&Allowance::overview, 0},       {&Allowance::related, 0},  {&Allowance::details, 0},
+    {&Allowance::cures, 0},          {&Allowance::rows, 0},
 };
 
 class StatusPage {
@@ -58,7 +57,7 @@ class StatusPage {
   Allowance everything() const {
     const size_t rows = rows_.size(), warnings = warnings_.entries.size();
     const size_t running = running_.entries.size(), failed = failed_.entries.size();
-    return {rows,     rows,    rows, rows, rows, rows, running, failed, std::max(running, failed),
+    return {rows,     rows,    rows, rows, rows, running, failed, std::max(running, failed),
             warnings, warnings};
   }
 
@@ -95,7 +94,6 @@ class StatusPage {
       append_lines(out, row.head);
       if (i < allowed.details) append_lines(out, row.detail.*form);
       if (i < allowed.related) append_lines(out, row.related.*form);
-      if (i < allowed.advice) append_lines(out, row.advice);
       if (i < allowed.cures) append_lines(out, row.cure);
     }
     if (allowed.rows < rows_.size())

@@ -129,6 +129,19 @@ TEST(StatusView, FitsTheScreenWithWholeWordsAndAWholeCure) {
   EXPECT_THAT(whole, Not(HasSubstr("…")));
 }
 
+TEST(StatusView, AFullScreenKeepsTheHintOfEachCommandThatOnlyShows) {
+  Json status = status_of_a_bad_day(5);
+  for (Json& row : status["health"]["checks"]) row["remedies"][0]["only_shows"] = true;
+  for (const int height : {12, 23, 40}) {
+    const Lines lines = split(status_text(status, {80, height}, false), '\n');
+    const auto starting = [&](std::string_view lead) {
+      return std::ranges::count_if(lines, [&](const auto& one) { return one.starts_with(lead); });
+    };
+    EXPECT_GT(starting("  check: "), 0) << height;
+    EXPECT_EQ(starting("  hint: "), starting("  check: ")) << height;
+  }
+}
+
 TEST(StatusView, ACommandThatIsTooLongIsLeftOutRatherThanCut) {
   const Json row = health_row("Drifted", "it has drifted", scattered_workers(500, 2));
   const std::string shown = status_text(status_with({row}), {80, 23}, false);
