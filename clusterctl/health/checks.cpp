@@ -73,7 +73,7 @@ const std::vector<Check> kOutages{
    .remedies = {kVerify}, .fallback = kInspect, .find = find_overlay,
    .folds_under = {kDisappeared, kEngineDown, kOutOfSwarm}, .outage = true},
   {.code = kIpvsMissing, .title = "the kernel lacks ip_vs",
-   .meaning = "A service has a virtual address or a port in the routing mesh, and a node cannot load the kernel module that carries both.",
+   .meaning = "A service has a virtual address or a port in the routing mesh, and a node cannot load the kernel module that carries both. An engine that has missed it once does without it until it restarts.",
    .advice = "install the kernel's modules, or take ip_vs out of /etc/modprobe.d; then reboot the nodes",
    .fallback = {"Reboot", "clusterctl node reboot {nodes}", "reboot"}, .outage = true},
   {.code = kRegistryDown, .title = "{} is down",

@@ -24,6 +24,7 @@ MOST_NETWORKS = 16
 SECONDS = 2  # The kernel repeats a connection's first packet after 1 s.
 IPVS_TABLE = "/proc/net/ip_vs"
 MODULES_DISABLED = "/proc/sys/kernel/modules_disabled"
+NO_IPVS = "Could not get ipvs family information"
 DEFAULTS = {"swarm_data_port": 4789, "swarm_gossip_port": 7946}
 
 Entry = Dict[str, Any]
@@ -36,12 +37,20 @@ def sandboxes(node: Node) -> Dict[str, str]:
     return {key: found[key] for key in sorted(found, key=lambda key: (key != INGRESS, key))[:MOST_NETWORKS]}
 
 
-def lacks_ipvs(node: Node) -> bool:
-    """The engine loads the module for the first service that needs it, so it is enough that it can be loaded."""
-    if os.path.exists(IPVS_TABLE):
-        return False
+def cannot_load_ipvs(node: Node) -> bool:
     code, steps, _error = node.run_command(["modprobe", "--dry-run", "--verbose", "ip_vs"])
     return code != 0 or bool(re.search(r"^install \S*\b(true|false)\b", steps, re.M)) or read_text(MODULES_DISABLED).strip() == "1"
+
+
+def lacks_ipvs(node: Node) -> bool:
+    """The engine loads the module for the first service that needs it. It tries only once, so a failure lasts until it restarts."""
+    is_loaded = os.path.exists(IPVS_TABLE)
+    if is_loaded and "ipvs" not in node.memory:
+        return False
+    start = node.states.get(UNIT, {}).get("InvocationID", "")
+    is_blocked = not is_loaded and cannot_load_ipvs(node)
+    search = ["journalctl", "--quiet", "--output", "cat", "--grep", NO_IPVS, "_SYSTEMD_INVOCATION_ID=" + start]
+    return bool(node.remembered("ipvs", (start, is_blocked), lambda: is_blocked or NO_IPVS in node.run_command(search)[1]))
 
 
 def network_of(node: Node, key: str) -> Entry:
