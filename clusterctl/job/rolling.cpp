@@ -77,6 +77,34 @@ std::string hint_to_continue(const Job& job, const NodeOutcome& first) {
   return fmt::format("`clusterctl job resume {}` continues once the cause is fixed", job.id);
 }
 
+// A restore may reuse the machine of the only manager. Its record then becomes that of a node that
+// was removed without a cleanup, from which a failed job can go on.
+std::vector<NodeChange> remove_before_joining(const Job& job, const StageStatus& cleanup,
+                                              const fleet::Snapshot& fleet, Time now) {
+  std::vector<NodeChange> out;
+  for (const std::string& id : cleanup.nodes) {
+    const auto node = fleet.nodes.find(id);
+    if (node == fleet.nodes.end() || !node->second.status.applied ||
+        !plan::kind_of(job.part_of(id)).joins)
+      continue;
+    NodeChange change;
+    change.id = id;
+    change.event = fleet::Event::kDecommission;
+    out.push_back(change);
+    change.event = fleet::Event::kDecommissioned;
+    change.applied = std::optional<fleet::Applied>();
+    change.maintenance = std::optional<fleet::Maintenance>();
+    change.adopted = false;
+    change.clear_services = true;
+    change.reach(fleet::Milestone::kWorkSucceeded);
+    change.reach(fleet::Milestone::kMaintenanceEnded);
+    change.set_condition(fleet::condition::kNotCleaned, "the restore on it has not finished",
+                         job.id, now);
+    out.push_back(std::move(change));
+  }
+  return out;
+}
+
 }  // namespace
 
 std::optional<Stop> too_many_failures(const Job& job) {
@@ -164,6 +192,8 @@ std::vector<std::string> worked_on(const StageStatus& stage) {
 std::vector<NodeChange> begin_nodes(Job& job, const StageStatus& stage,
                                     const fleet::Snapshot& fleet, Time now) {
   if (type_of(stage.def).begins_shutdown) return begin_shutdown(job, fleet, now);
+  if (cleans(stage.def) && plan::kind_of(job.kind).gives_up_managers)
+    return remove_before_joining(job, stage, fleet, now);
   std::vector<NodeChange> out;
   if (stage.def.batch == 0 || counts_members(stage.def)) return out;
   // Take the whole batch now, while it fits the budget.

@@ -44,7 +44,14 @@ class RestorePlanner {
       if (context_.is_member(*node) || contains_node(parties_.lost, node))
         gone.targets.push_back(node->id);
     }
-    return fleet_after(context_.snapshot(), catalog_, gone);
+    if (parties_.reused) gone.targets.push_back(parties_.reused->id);
+    fleet::Snapshot out = fleet_after(context_.snapshot(), catalog_, gone);
+    if (parties_.reused) {  // The job makes the same record of it (job/rolling.cpp).
+      Node& node = out.nodes.edit(parties_.reused->id);
+      node.spec.availability = parties_.reused->spec.availability;
+      fleet::set_condition(node.status, fleet::condition::kNotCleaned, "", "", {});
+    }
+    return out;
   }
 
   static bool contains_node(const NodeList& nodes, const Node* node) {
@@ -129,6 +136,7 @@ class RestorePlanner {
 
   // A second try builds on what the first has restored, unless a machine holds an older cluster.
   bool needs_cleanup() const {
+    if (parties_.reused) return true;
     return !parties_.restores() || std::ranges::any_of(parties_.fresh, [](const Node* node) {
       return has_condition(node->status, fleet::condition::kNotCleaned);
     });

@@ -11,7 +11,9 @@
 #include "fleet/conditions.h"
 #include "fleet/input_checks.h"
 #include "fleet/recognize.h"
+#include "fleet/service_causes.h"
 #include "fleet/words.h"
+#include "plan/recovery.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -58,12 +60,27 @@ std::string nodes_to_remove(const Context& context, const Node& node) {
   return another_answers ? node.name : name_arguments(names_of(managers));
 }
 
+// The job cleans this machine, so no old manager is left that would have to be switched off.
+bool is_only_manager_without_data(const Context& context, const Node& node) {
+  namespace cause = fleet::cause;
+  const auto has_lost_data = [](const auto& entry) {
+    const std::string& why = entry.second.cause;
+    return why == cause::kDataLost || why == cause::kNotMember || why == cause::kBadIdentity;
+  };
+  return serves(node) && managers_in_cluster(context) == NodeList{&node} &&
+         node.status.presence != fleet::Presence::kDisappeared &&
+         std::ranges::any_of(node.status.services, has_lost_data);
+}
+
 void sort_named_for_restore(const Context& context, RestoreParties& out,
                             fleet::Problems& problems) {
   for (const Node* node : context.named(problems)) {
     const bool manages = role_of(context.catalog(), *node) == fleet::Role::kManager;
     if (!node->status.applied) {
       out.fresh.push_back(node);
+    } else if (is_only_manager_without_data(context, *node)) {
+      out.fresh.push_back(node);
+      out.reused = node;
     } else if (manages && serves(*node) && !was_saved_as_member(*out.backup, *node) &&
                context.is_usable_peer(*node)) {
       out.serving.push_back(node);
@@ -169,15 +186,23 @@ void check_no_other_try(const Context& context, const RestoreParties& parties,
 void note_restored_data(const Context& context, const RestoreParties& parties, Plan& plan) {
   const fleet::Backup& backup = *parties.backup;
   const auto saved = backup.services.find(scheduler_of_restore(context));
-  plan.notes.push_back(fmt::format(
-      "The cluster returns to {}. All later changes are lost. The volumes of an old manager are "
-      "not in it, and stay on that machine if it returns with --keep-existing.",
-      fleet::describe_backup(backup)));
-  plan.notes.push_back(fmt::format(
-      "{} takes the place of {}, and the join tokens are replaced. Each old manager gets its node "
-      "labels back when it joins again, and services that need them wait until then.",
-      context.snapshot().nodes.at(plan.targets[0]).name,
-      saved == backup.services.end() ? "the manager that was saved" : saved->second.node));
+  if (parties.reused) {
+    plan.notes.push_back(fmt::format(
+        "The cluster returns to {}. All later changes are lost, because {} first leaves its swarm "
+        "and deletes its data of etcd. It keeps its volumes, and its tasks restart.",
+        fleet::describe_backup(backup), parties.reused->name));
+  } else {
+    plan.notes.push_back(fmt::format(
+        "The cluster returns to {}. All later changes are lost. The volumes of an old manager are "
+        "not in it, and stay on that machine if it returns with --keep-existing.",
+        fleet::describe_backup(backup)));
+    plan.notes.push_back(fmt::format(
+        "{} takes the place of {}, and the join tokens are replaced. Each old manager gets its "
+        "node "
+        "labels back when it joins again, and services that need them wait until then.",
+        context.snapshot().nodes.at(plan.targets[0]).name,
+        saved == backup.services.end() ? "the manager that was saved" : saved->second.node));
+  }
   if (saved != backup.services.end() && get_bool(saved->second.facts, "autolock").value_or(false)) {
     plan.notes.push_back(fmt::format(
         "The unlock key is again the one from the time of the backup. If it was rotated since, set "
@@ -288,6 +313,14 @@ void check_restore(const Context& context, const RestoreParties& parties,
                          "make sure of that, and add --i-have-powered-it-off",
                          "",
                          {"powered_off"}});
+  }
+  if (parties.reused && !context.request().keep_existing) {
+    problems.add(Code::kConflict,
+                 Problem{"in_use",
+                         fmt::format("{} has the volumes of its services", parties.reused->name),
+                         "add --keep-existing, which keeps them",
+                         parties.reused->name,
+                         {"keep_existing"}});
   }
   check_backup_fits(context, *parties.backup, problems);
   check_no_other_try(context, parties, problems);

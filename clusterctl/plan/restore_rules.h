@@ -17,6 +17,8 @@ struct RestoreParties {
   NodeList lost;     // These managers are given up.
   NodeList workers;  // These are brought to the new managers.
   NodeList absent;   // These workers cannot be reached.
+  // The only manager, if it has lost its data and is restored where it is. It is among `fresh`.
+  const Node* reused = nullptr;
 
   // Returns false if the data is back already, and the job only finishes an earlier try.
   bool restores() const { return serving.empty(); }

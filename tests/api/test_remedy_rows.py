@@ -3,6 +3,7 @@
 import pytest
 
 from harness import BINARY
+from looking import start_looking
 from remedy_rows import STAND_IN, Operator, name_of
 from remedy_table import rows_for
 
@@ -40,3 +41,20 @@ def test_an_update_that_its_check_has_refused_is_no_cure_either(operator):
     operator.take(["global set etcd_log_level=warn", {"check": "problem:m1:etcd:port 2379 is in use"}, "node update m1"])
     operator.read("Drifted", "first: remove what made it fail", "then: clusterctl node update m1")
     assert "cure:   clusterctl node update 'm[2-3]'" in operator.run("clusterctl health", check=False)
+
+
+def test_the_only_manager_is_restored_by_one_command_and_a_failure_is_resumed(daemon):
+    daemon.add("m1", "service-master")
+    daemon.add("w1", "service-worker")
+    daemon.commission("m1", "w1")
+    operator = Operator(BINARY, start_looking(daemon))
+    operator.take(["cluster backup", {"quick": ["left:m1"]}])
+    command = operator.read("DataLost", "later changes are lost", "cure: clusterctl cluster recover --from-backup * m1 --keep-existing")[1]
+    operator.take([{"quick": ["left:m1"], "restore": "fail-host:m1:swarm:the disk is full"}, command.removeprefix("clusterctl ")])
+    assert "former" not in daemon.node("m1")["status"]
+    command = operator.read("Dirty", "first: remove what made it fail", "then: clusterctl job resume *")[1]
+    assert "node commission" not in operator.run("clusterctl health", check=False), "that would found an empty cluster"
+    operator.take([{}])
+    operator.run(command)
+    operator.until(lambda: not operator.rows(), "all rows to go")
+    assert daemon.lifecycle("m1") == "Allocated" and sorted(daemon.double.members()) == ["m1", "w1"]

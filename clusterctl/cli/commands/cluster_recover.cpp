@@ -61,6 +61,7 @@ class ClusterRecover final : public JobCommand {
         "workers' containers stay. It is refused while the majority answers.\n\n"
         "--from-backup rebuilds the cluster on the named machines if no manager is left. If\n"
         "the controller has lost that backup, it fetches the copy from its destination.\n\n"
+        "With --keep-existing, an only manager that has lost its data may be named.\n\n"
         "With only machines of DTR as names, it brings back just that registry.\n\n"
         "Both ask for confirmation unless you pass --yes. Wipe the dead managers before you\n"
         "switch them on again, because together they are still the old majority.\n\n"
@@ -120,6 +121,8 @@ class ClusterRecover final : public JobCommand {
     if (!restores && !given("from") && (powered_off_ || cut_power_))
       return usage("name the survivor with --from", "clusterctl cluster recover shows which one");
     if (powered_off_ || cut_power_ || only_plans() || (!restores && !given("from"))) return {};
+    // The only manager may be restored on its own machine. The daemon knows whether others exist.
+    if (restores && has_flag("keep_existing")) return {};
     return usage("a recovery is only safe if the dead managers stay switched off",
                  restores ? "power them off, and confirm that with --i-have-powered-it-off"
                           : "add --cut-power if BMCs know their machines; or power them off, and "

@@ -69,6 +69,7 @@ class JobCommand : public Command {
   bool only_plans() const { return plan_; }
   const std::vector<std::string>& nodes() const;
   bool given(const std::string& field) const;  // for values and lists, not flags
+  bool has_flag(const std::string& field) const { return flags_.at(field); }
   const std::string& given_value(const std::string& field) const;
   // Returns true if no nodes are named and none of the selecting `fields` is set.
   bool selects_no_nodes(const std::vector<std::string>& fields) const;

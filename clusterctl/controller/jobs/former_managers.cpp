@@ -33,7 +33,8 @@ void give_up_managers(Edit& edit, const job::Job& job) {
   for (auto& [id, node] : edit.change.nodes) {
     const auto before = fleet->nodes.find(id);
     if (before == fleet->nodes.end() || !before->second.status.applied || node.status.applied ||
-        plan::role_of(catalog, before->second) != fleet::Role::kManager)
+        plan::role_of(catalog, before->second) != fleet::Role::kManager ||
+        plan::kind_of(job.part_of(id)).joins)
       continue;
     fleet::FormerManager former;
     former.job = job.continuation.order.empty() ? job.id : job.continuation.order;

@@ -48,7 +48,8 @@ void put_node_changes(Edit& edit, const job::Proposal& proposal, const job::Job&
   for (const job::NodeChange& c : proposal.nodes) {
     const auto it = now->fleet->nodes.find(c.id);
     if (it == now->fleet->nodes.end()) continue;
-    fleet::Node node = it->second;
+    const auto changed = edit.change.nodes.find(c.id);  // A node may take two steps at once.
+    fleet::Node node = changed == edit.change.nodes.end() ? it->second : changed->second;
     if (auto done = apply(node, c, edit.now()); !done) {
       // This is a bug in the controller, but the job must still reach its end.
       log::error("job {}: node {}: {}", job.id, node.name, done.error().line());

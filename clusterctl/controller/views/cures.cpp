@@ -111,6 +111,7 @@ class RowCures {
 
   std::vector<Cure> collect() {
     add_resumes(cures_, row_, remedies_);
+    for (const health::Finding& finding : row_.findings) add_recovery(finding);
     for (const health::Finding& finding : row_.findings) add_request(finding);
     for (const fleet::Remedy candidate : candidates()) {
       for (const health::Finding& finding : row_.findings) add_candidate(candidate, finding);
@@ -136,6 +137,18 @@ class RowCures {
       }
     }
     return out;
+  }
+
+  // No other work finishes a recovery or a restore.
+  void add_recovery(const health::Finding& finding) {
+    const job::Job* job = finding.node ? remedies_.recovery_to_resume(finding.job) : nullptr;
+    const job::NodeOutcome* outcome = job ? job->outcome(finding.node->id) : nullptr;
+    if (!outcome || outcome->state == job::OutcomeState::kSucceeded) return;
+    Json offer{{"label", "Resume job"}, {"action", "resume"}};
+    if (job->state == job::State::kFailed)
+      offer["after"] =
+          steps_.try_emplace(job, step_after_failure(*job, finding.node)).first->second;
+    add_cure(cures_, std::move(offer), finding, job->id);
   }
 
   void add_request(const health::Finding& finding) {

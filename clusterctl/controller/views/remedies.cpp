@@ -77,6 +77,10 @@ Json update_again(const Case& c) {
 Json commission(const Case& c) {
   const bool wanted = c.is_accepted() && c.node.spec.allocation == fleet::Allocation::kInService;
   if (!wanted || !c.may_change() || !next(c.node, fleet::Event::kCommission)) return {};
+  // In the place of a restore, it would found an empty cluster.
+  if (c.job && !c.job->request.from_backup.empty() &&
+      plan::kind_of(c.job->part_of(c.node.id)).joins)
+    return {};
   Json out = c.request(plan::kind_name::kCommission);
   // The machine still has the volumes of its applications, which a remedy must not delete.
   if (has_condition(c.node.status, fleet::condition::kNotCleaned)) out["keep_existing"] = true;
@@ -239,6 +243,14 @@ const job::Job* Remedies::removal_of(const fleet::Node& node) const {
 std::string Remedies::removal_to_resume(const fleet::Node& node) const {
   const job::Job* job = removal_of(node);
   return job && job::is_final(job->state) && Resumable(state_).check(*job) ? job->id : "";
+}
+
+const job::Job* Remedies::recovery_to_resume(const std::string& job_id) const {
+  const auto found = state_.jobs.find(job_id);
+  if (found == state_.jobs.end()) return nullptr;
+  const job::Job& job = *found->second;
+  const bool fits = plan::kind_of(job.kind).gives_up_managers && job::is_final(job.state);
+  return fits && Resumable(state_).check(job) ? &job : nullptr;
 }
 
 Json Remedies::offer(const std::vector<fleet::Remedy>& candidates, const fleet::Node& node,

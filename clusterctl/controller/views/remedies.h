@@ -28,6 +28,8 @@ class Remedies {
 
   // Returns the job that has cut the node's power to remove it and can be resumed, or "".
   std::string removal_to_resume(const fleet::Node& node) const;
+  // Returns the job if it is a recovery or a restore that can be resumed, or else null.
+  const job::Job* recovery_to_resume(const std::string& job_id) const;
 
  private:
   const job::Job* removal_of(const fleet::Node& node) const;

@@ -125,6 +125,24 @@ TEST_F(RestoreTest, ASecondTryKeepsWhatTheFirstHasRestored) {
   EXPECT_THAT(steps(accepted(restore())), testing::StartsWith("cleanup n1 n2; check"));
 }
 
+TEST_F(RestoreTest, TheOnlyManagerIsRestoredOnItsOwnMachineOnceItsDataIsLost) {
+  fleet_.manager("m1");
+  fleet_.worker("w1");
+  fleet_.report();
+  const Json in_place = restore({"m1"}, {{"powered_off", false}, {"keep_existing", true}});
+  EXPECT_THAT(refused(in_place), testing::SizeIs(1));
+  fleet_["m1"].status.services["etcd"].cause = "data_lost";
+  EXPECT_EQ(refused(restore({"m1"})), Codes{"in_use"}) << "its volumes would be deleted";
+  const Plan p = accepted(in_place);
+  ASSERT_EQ(steps(p),
+            "cleanup m1; check m1; engine m1; redirect w1; load-backup m1; site m1; verify m1; "
+            "reconnect w1; site w1; verify w1");
+  EXPECT_EQ(p.stages[0].vars.cleanup_level, "membership");
+  EXPECT_THAT(p.notes, Contains(HasSubstr("It keeps its volumes")));
+  fleet_.manager("m2");
+  EXPECT_THAT(refused(in_place), testing::SizeIs(1)) << "another manager has the data";
+}
+
 TEST_F(RestoreTest, OnceTheManagersServeOnlyTheRestIsDone) {
   fleet_.manager("m4");
   fleet_.worker("w1");
