@@ -22,6 +22,14 @@ inline constexpr std::string_view kDataLost = "data_lost";
 inline constexpr std::string_view kBadIdentity = "bad_identity";
 inline constexpr std::string_view kLocked = "locked";
 inline constexpr std::string_view kDataDisk = "data_disk";
+inline constexpr std::string_view kCorrupt = "corrupt";
+inline constexpr std::string_view kCorruptPeer = "corrupt_peer";
+inline constexpr std::string_view kCorruptDisputed = "corrupt_disputed";
+
+// Returns true if the service refuses all requests, because the data of its members differs.
+constexpr bool is_corruption(std::string_view cause) {
+  return cause == kCorrupt || cause == kCorruptPeer || cause == kCorruptDisputed;
+}
 
 // Returns true if the service itself has said why it does not start.
 constexpr bool prevents_start(std::string_view cause) {

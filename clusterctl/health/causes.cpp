@@ -24,6 +24,8 @@ struct KnownCause {
 
 constexpr std::string_view kClosedPort = "port_closed";
 constexpr std::string_view kPlanRecovery = "clusterctl cluster recover --plan";
+constexpr std::string_view kReplaceCorrupt =
+    "an update replaces each member whose data differs from the majority's, and ends the alarm";
 
 // The first row that fits counts.
 const std::vector<KnownCause>& known_causes() {
@@ -39,6 +41,11 @@ const std::vector<KnownCause>& known_causes() {
      .command = kPlanRecovery},
     {.words = {kDataLost, kBadIdentity},
      .advice = "an update lets it join anew, with its volumes and labels", .remedies = {kUpdate, kVerify}},
+    {.words = {kCorrupt}, .advice = kReplaceCorrupt, .remedies = {kUpdate}},
+    {.words = {kCorruptPeer}, .advice = kReplaceCorrupt},
+    {.words = {kCorruptDisputed},
+     .advice = "start the missing members; if no majority then has the same data, restore a backup as docs/recovery.md says",
+     .command = "clusterctl cluster backups"},
     {.words = {kStartFailed},
      .advice = "an update repairs what it needs and starts it", .remedies = {kUpdate, kVerify}},
     {.words = {kStartBlocked},
@@ -78,8 +85,6 @@ Others other_members(const std::vector<fleet::View>& views, const std::string& s
   return others >= fleet::majority(count.total) ? Others::kAny : Others::kTooFew;
 }
 
-// A restore takes only machines that are not commissioned. The removal as dead changes nothing on
-// the machine, and --keep-existing keeps its volumes.
 void advise_restore(const fleet::Snapshot& fleet, const catalog::Catalog& catalog,
                     const std::string& service, Finding& finding) {
   finding.code = code::kDataLost;
@@ -92,10 +97,8 @@ void advise_restore(const fleet::Snapshot& fleet, const catalog::Catalog& catalo
     finding.advice =
         fmt::format("return the cluster to {}; later changes are lost, and volumes stay",
                     fleet::describe_backup(*backup));
-    finding.command = fmt::format(
-        "clusterctl node decommission {0} --force --i-have-powered-it-off && clusterctl cluster "
-        "recover --from-backup {1} {0} --keep-existing --i-have-powered-it-off",
-        finding.node->name, backup->id);
+    finding.command = fmt::format("clusterctl cluster recover --from-backup {} {} --keep-existing",
+                                  backup->id, finding.node->name);
     return;
   }
   finding.advice =
@@ -130,6 +133,7 @@ void explain_cause(const fleet::Snapshot& fleet, const catalog::Catalog& catalog
     finding.remedies.emplace();
     return advise_restore(fleet, catalog, owner, finding);
   }
+  if (word::is_corruption(cause)) finding.level = Level::kCritical;
   const bool is_cut_off = cause.empty() || cause == word::kNotReached || cause == word::kNoMajority;
   if (is_cut_off && has_closed_port(finding)) cause = kClosedPort;
   for (const KnownCause& row : known_causes()) {

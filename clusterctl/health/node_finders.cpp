@@ -107,6 +107,7 @@ class ServiceJudge {
                            status.cause == cause::kDataDisk || status.cause == cause::kQuotaFull ||
                            cause::prevents_start(status.cause) || status.cause == cause::kStorage ||
                            status.cause == cause::kStorageEmpty ||
+                           status.cause == cause::kCorrupt ||
                            (status.cause == cause::kSlow && !stumbling_);
     // Whatever builds on the cluster fails on the sound nodes too, until a leader is elected.
     return !own_fault && (stumbling_ || !lost_.empty()) &&

@@ -32,7 +32,8 @@ bool needs_full_look(const ServiceStatus& status) {
   using namespace fleet::cause;
   constexpr std::array kSeenQuickly{kStopped,   kNotMember,     kNoMajority,   kDiskFull,
                                     kQuotaFull, kAddressUnheld, kAddressShared};
-  if (prevents_start(status.cause) || status.cause == kLocked) return false;
+  if (prevents_start(status.cause) || is_corruption(status.cause) || status.cause == kLocked)
+    return false;
   return !status.healthy && !status.looked && std::ranges::count(kSeenQuickly, status.cause) == 0;
 }
 

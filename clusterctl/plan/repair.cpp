@@ -94,6 +94,15 @@ NodeList starting_together(const Context& context, const NodeList& managers) {
   return out;
 }
 
+void expect_no_majority(const Context& context, Stage& stage) {
+  constexpr int kSeconds = 2;
+  const auto is_lost = [&](const fleet::View& view) {
+    return !view.members.empty() && shortfall(context, view) > 0;
+  };
+  if (kind_of(context.request().kind).compares && std::ranges::any_of(context.views(), is_lost))
+    stage.vars.own["clusterctl_look_wait"] = kSeconds;
+}
+
 std::vector<Problem> warn_of_short_repair(const Context& context, const NodeList& managers) {
   std::vector<Problem> out;
   for (const fleet::View& view : context.views()) {

@@ -33,4 +33,7 @@ std::vector<Problem> warn_of_short_repair(const Context& context, const NodeList
 // Returns the sorted names of the members that are down on machines that answer.
 std::vector<std::string> stopped_members(const Context& context);
 
+// Keeps a stage that comes before the repair from waiting for a majority that is known to be lost.
+void expect_no_majority(const Context& context, Stage& stage);
+
 }  // namespace clusterctl::plan

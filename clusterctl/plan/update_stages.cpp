@@ -43,11 +43,13 @@ void UpdateStages::begin(const NodeList& targets) {
   plan_.stages.push_back(stage(stage_name::kCheck, targets));
   const bool every_node = request_.always || request_.drain == "always";
   plan_.stages.back().vars.compare = kind_of(request_.kind).compares && !every_node;
+  expect_no_majority(context_, plan_.stages.back());
   const catalog::Service* upgraded =
       request_.version.empty() ? nullptr : context_.catalog().service(request_.services[0]);
   if (upgraded && upgraded->fetches && is_first_plan)
     plan_.stages.push_back(stage(stage_name::kFetch, targets));
   plan_.stages.push_back(stage(stage_name::kObserve, context_.managers()));
+  expect_no_majority(context_, plan_.stages.back());
 }
 
 // Returns what the job's comparison has found, unless it cannot tell what a converge will restart.

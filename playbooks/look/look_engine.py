@@ -20,7 +20,7 @@ PATIENCE = 15
 
 def silence(node: Node, error: Exception) -> Fault:
     """An engine with too many waiting connections refuses the next one with EAGAIN."""
-    if isinstance(error, (socket.timeout, BlockingIOError)) and is_slow(node, UNIT):
+    if isinstance(error, (socket.timeout, BlockingIOError)) and is_slow(node, UNIT, stopped_hangs=True):
         return Fault("the engine runs, but does not answer in time", "slow", PATIENCE)
     return Fault("the engine does not answer", "stopped", PATIENCE)
 

@@ -12,6 +12,20 @@ def lock(node):
     return wait
 
 
+def raise_corrupt(node):
+    """etcdctl cannot raise an alarm, and 3.4 has no gateway without a flag. So curl sends the request in gRPC."""
+    def send(operator):
+        settings = "set -a; . /etc/etcd/etcdctl.env;"
+        member = int(operator.lab.sh(node, settings + "etcdctl endpoint status").split(", ")[1], 16)
+        varint = [member >> shift & 127 | (128 if shift < 63 else 0) for shift in range(0, 64, 7)]
+        request = [8, 1, 16, *varint, 24, 2]  # ACTIVATE, the member, CORRUPT
+        body = "".join(f"\\{byte:03o}" for byte in [0, 0, 0, 0, len(request), *request])
+        operator.lab.sh(node, f"{settings} printf '{body}' | curl -sS --http2 --cacert $ETCDCTL_CACERT --cert $ETCDCTL_CERT --key $ETCDCTL_KEY -o /dev/null "
+                              "-H 'content-type: application/grpc' --data-binary @- $ETCDCTL_ENDPOINTS/etcdserverpb.Maintenance/Alarm;"
+                              "etcdctl alarm list | grep CORRUPT")
+    return send
+
+
 def set_unlock_key(operator):
     key = operator.lab.sh("node1", "docker swarm unlock-key -q")
     operator.daemon.rest("PATCH", "/v1/globals", {"vars": {"swarm_unlock_key": key}}, status=200)

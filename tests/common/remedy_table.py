@@ -10,8 +10,10 @@ from remedy_rows import ONE_MANAGER, STAND_IN, THREE_MANAGERS, Elsewhere, Follow
 SWARM, MEMBER = "/var/lib/docker/swarm", "/var/lib/etcd/clusterctl/member"
 STOP_ENGINE = "systemctl stop docker.socket docker"
 UPDATE = "cure: clusterctl node update "
-RESTORE = "cure: clusterctl node decommission node1 --force * && clusterctl cluster recover --from-backup * node1 --keep-existing *"
+RESTORE = "cure: clusterctl cluster recover --from-backup * node1 --keep-existing"
 CLOSED_PORT = "INPUT -p tcp --dport 2377 -j REJECT --reject-with tcp-reset"
+CLOSED_PEER_PORT = "for chain in INPUT OUTPUT; do for end in s d; do iptables {} $chain -p tcp --${{end}}port 2380 -j DROP; done; done"
+ETCDCTL = "set -a; . /etc/etcd/etcdctl.env; etcdctl"
 ADD_NODE = "node add n1 --addr 192.0.2.50 --host-group service-worker"
 NO_SPACE = {"site": "fail-host:n1:docker:no space left on device"}
 PUBLISHED = {"services": [{"name": "web", "mode": "replicated", "running": 1, "wanted": 1, "balanced": True, "published": True}]}
@@ -41,6 +43,9 @@ EXPIRED = (f"cd {SWARM}/certificates; grep -v -e '^[a-z-]*: ' -e '^$' swarm-node
            "openssl x509 -in swarm-node.crt -signkey /tmp/key -days -1 -out /tmp/crt; cat /tmp/crt >swarm-node.crt")
 # In its first seconds, a swarm with a new log cannot be told from a new swarm.
 SWARM_IS_NOT_NEW = On("node1", f"until [ -z \"$(find {SWARM}/certificates/swarm-root-ca.crt -newermt '-16 seconds')\" ]; do sleep 1; done")
+# A member that returns causes an election, which the impatient verify of these tests would not wait for.
+SWARM_HAS_SETTLED = "until [ \"$(docker node ls | grep -cE 'Ready.*(Leader|Reachable)')\" = 3 ]; do sleep 1; done"
+ETCD_HAS_SETTLED = f"until {ETCDCTL} endpoint health --cluster; do sleep 1; done"
 
 TABLE = [
     Row("DataLost", "the only manager's raft folder is gone", ONE_MANAGER, ["cluster backup", SWARM_IS_NOT_NEW, restarted("node1", f"rm -r {SWARM}/raft")],
@@ -49,6 +54,7 @@ TABLE = [
         "the node is not in a swarm", RESTORE),
     Row("DataLost", "the only member's database of etcd is damaged", ONE_MANAGER,
         ["cluster backup", etcd_restarted("node1", overwritten(MEMBER + "/snap/db", 0, 8192))], "invalid database", RESTORE),
+    Row("DataLost", "the only member of etcd has the alarm CORRUPT", ONE_MANAGER, ["cluster backup", step.raise_corrupt("node1")], "alarm CORRUPT", RESTORE),
     Row("MajorityLost", "two of three managers are stopped", THREE_MANAGERS, [On("node2 node3", STOP_ENGINE + " etcd")],
         "has 1 of 3 members", UPDATE + "'node[2-3]'"),
     Row("MajorityLost", "the only manager's daemon.json is broken", ONE_MANAGER, [restarted("node1", BROKEN_SETTINGS)],
@@ -88,6 +94,9 @@ TABLE = [
     Row("EngineDown", "pages of tasks.db are damaged", THREE_MANAGERS, [restarted("node4", TASKS_PAGES)], "tasks.db is damaged", UPDATE + "node4"),
     Row("EngineDown", "a manager's raft folder is gone", THREE_MANAGERS, [restarted("node3", f"rm -r {SWARM}/raft")],
         "Was the raft log corrupted, truncated, or lost?", UPDATE + "node3"),
+    Row("EngineDown", "a signal has stopped it", THREE_MANAGERS,
+        [On("node4", "kill -STOP $(cat /run/docker.pid)")], "the engine does not answer", UPDATE + "node4"),
+    Untested("EngineDown", "it is in a deadlock", "no command causes one; an update restarts no engine that still works, so the operator does"),
     Untested("EngineDown", "the kernel has killed it for lack of memory", "the lab's nodes share the memory of their host"),
     Row("OutOfSwarm", "the node has left", THREE_MANAGERS, [On("node4", "docker swarm leave")], "the node is not in a swarm", UPDATE + "node4"),
     Row("OutOfSwarm", "the node was removed", THREE_MANAGERS, [On("node1", "docker node rm --force node4")], "node4: out of the swarm", UPDATE + "node4",
@@ -119,11 +128,21 @@ TABLE = [
         "the write-ahead log in /var/lib/etcd/clusterctl is damaged", UPDATE + "node3"),
     Row("Unhealthy", "etcd's data is gone", THREE_MANAGERS, [On("node2", f"systemctl stop etcd; rm -r {MEMBER}")], "holds no etcd data", UPDATE + "node2"),
     Row("Unhealthy", "etcd's member was removed", THREE_MANAGERS,
-        [On("node1", "set -a; . /etc/etcd/etcdctl.env; etcdctl member remove $(etcdctl member list | grep node3 | cut -d, -f1)")],
+        [On("node1", ETCDCTL + " member remove $(etcdctl member list | grep node3 | cut -d, -f1)")],
         "is not a member of the cluster any more", UPDATE + "node3"),
     Row("Unhealthy", "etcd's certificate is missing", THREE_MANAGERS, [On("node2", "rm /etc/etcd/member.crt")], "member.crt is missing", UPDATE + "node2"),
     Elsewhere("Unhealthy", "forwarding or the engine's firewall rules are gone", "roles/test_lab_health.py::test_forwarding_and_firewall_rules_are_repaired"),
-    Untested("Unhealthy", "etcd has raised the alarm CORRUPT", "clusterctl does not turn etcd's check on, and no update clears the alarm"),
+    Row("Unhealthy", "etcd's alarm CORRUPT blames the wrong member", THREE_MANAGERS,
+        [On("node3", ETCDCTL + " put key original-value"), etcd_restarted("node3", f"LC_ALL=C sed -i s/original-value/tampered-value/g {MEMBER}/snap/db"),
+         On("node3", f"until {ETCDCTL} get key | grep tampered-value; do sleep 1; done"), step.raise_corrupt("node2")],
+        "the data of node3 differs", UPDATE + "node3", tidy=[On("node3", ETCDCTL + " get key | grep original-value && etcdctl del key")]),
+    Elsewhere("Unhealthy", "etcd has the alarm CORRUPT, and equal members",
+              "unit-ansible/test_etcd_corruption.py::test_an_alarm_among_equal_members_ends_without_a_removal"),
+    Untested("Unhealthy", "no majority of etcd has the same data", "the operator has to judge the members' data; no member is replaced"),
+    Row("Unhealthy", "etcd hangs", THREE_MANAGERS, [On("node2", "systemctl kill --signal STOP etcd")], "etcd.service does not answer", UPDATE + "node2"),
+    Row("NodeFault", "a firewall parts a member from etcd", THREE_MANAGERS,
+        [On("node2", CLOSED_PEER_PORT.format("-I")), Follow("Unhealthy", "has no leader", "check: clusterctl node verify node2")],
+        "2380", "check: clusterctl node verify *", by_hand=[On("node2", CLOSED_PEER_PORT.format("-D")), On("node2", ETCD_HAS_SETTLED)]),
     Elsewhere("MajorityAtRisk", "a manager's repair has failed", "lab/test_remedies.py::test_a_failed_repair_hides_no_risk_and_is_not_offered_unchanged"),
     Row("ReplicasMissing", "no node fits a constraint", THREE_MANAGERS, [step.create_pinned_service], "db runs 0 of 1: no suitable node",
         "show: clusterctl workload ls --short", by_hand=[On("node1", "docker service update --detach --constraint-rm node.labels.disk==ssd db")],
@@ -137,6 +156,7 @@ TABLE = [
     Row("Interrupted", "the controller has lost power", STAND_IN, [step.cut_power_in_update, WORKING], "w1: a job was interrupted", UPDATE + "w1"),
     Row("Dirty", "a failed commission was kept", STAND_IN, [ADD_NODE, NO_SPACE, "node commission n1 --keep-on-failure"], "--keep-on-failure",
         "then: clusterctl node commission n1 --host-group service-worker", by_hand=[WORKING]),
+    Elsewhere("Dirty", "a restore has failed", "api/test_remedy_rows.py::test_the_only_manager_is_restored_by_one_command_and_a_failure_is_resumed"),
     Row("NotCleaned", "a cleanup has failed", STAND_IN, [{"cleanup": "fail-host:w1:docker:a volume is in use"}, "node decommission w1"], "a volume is in use",
         "then: clusterctl node decommission w1", by_hand=[WORKING]),
     Row("IdentityConflict", "another machine was seen at its address", STAND_IN, [step.report("discovered", "w1", name="other", serial="OTHER")],
@@ -163,7 +183,7 @@ TABLE = [
     Elsewhere("ControllersDiffer", "a setting differs", "api/test_controllers.py::test_a_missing_standby_and_one_that_differs_are_health_checks"),
     Row("NodeFault", "a firewall closes a manager's port", THREE_MANAGERS,
         [On("node3", "iptables -I " + CLOSED_PORT), Follow("Unhealthy", "a verify tries its ports", "check: clusterctl node verify node3")],
-        "2377", "check: clusterctl node verify node3", by_hand=[On("node3", "iptables -D " + CLOSED_PORT)]),
+        "2377", "check: clusterctl node verify node3", by_hand=[On("node3", "iptables -D " + CLOSED_PORT), On("node3", SWARM_HAS_SETTLED)]),
     Row("HardwareFault", "a memory module has failed", STAND_IN, [step.add_domain, step.scan_with(faults=[("F0185", "major", "DIMM A1 is inoperable")])],
         "DIMM A1 is inoperable", "check: clusterctl bmc scan", by_hand=[step.repair_hardware]),
     Elsewhere("MachineInDoubt", "two BMCs claim it", "api/test_bmcs.py::test_a_doubtful_match_is_a_finding"),

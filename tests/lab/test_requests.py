@@ -184,10 +184,16 @@ def test_a_stopped_registry_is_down_and_its_cure_starts_it(lab, c):
     c.cli("node", "update", "node[4-5]", "--yes")
 
 
+def both_are_slow(found):
+    titles = sorted(row["title"] for row in found)
+    assert "etcd is unhealthy" not in titles
+    return titles == ["etcd is slow", "the engine is slow"]
+
+
 def test_services_that_get_little_processor_time_are_slow_and_get_no_restart(lab, c):
     starve = "systemd-run --unit starve sh -c 'pids=$(pidof dockerd etcd); while kill -STOP $pids; do sleep 12; kill -CONT $pids; sleep 0.001; done'"
     with broken(lab, c, ["node2"], starve, "systemctl stop starve; kill -CONT $(pidof dockerd etcd)"):
-        found = wait_for(c, "both are slow", lambda found: sorted(row["title"] for row in found) == ["etcd is slow", "the engine is slow"])
+        found = wait_for(c, "both are slow", both_are_slow)
         print(c.cli("health", code=None).stdout)
         assert not any("request" in remedy for row in found for remedy in row["remedies"])
 

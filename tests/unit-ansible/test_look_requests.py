@@ -78,6 +78,38 @@ def test_a_member_of_etcd_that_answers_late_is_slow(world, monkeypatch, late):
     assert (fact["cause"], fact["message"]) == ("slow", "etcd.service runs, but does not answer in time")
 
 
+def silence(monkeypatch, address, error):
+    in_time = etcd_grpc.call
+
+    def call(endpoint, *more):
+        if address in endpoint:
+            raise error()
+        return in_time(endpoint, *more)
+
+    monkeypatch.setattr(etcd_grpc, "call", call)
+
+
+@pytest.mark.usefixtures("store")
+def test_a_member_that_is_stopped_for_a_moment_is_slow_at_the_first_look(world, process, monkeypatch):
+    assert world.look("etcd")["healthy"]
+    silence(monkeypatch, "127.0.0.1", socket.timeout)
+    process.send_signal(signal.SIGSTOP)
+    os.waitpid(process.pid, os.WUNTRACED)
+    assert world.look("etcd").get("cause") == "slow"
+    world.session.memory["silence", "etcd.service"][1]["moved"] -= look_progress.STILL_SECONDS
+    assert world.look("etcd")["cause"] == "stopped"
+
+
+@pytest.mark.parametrize("error, at_first", [(socket.timeout, True), (etcd_grpc.NoConnection, False)], ids=["late", "dead"])
+@pytest.mark.usefixtures("store")
+def test_the_others_miss_a_late_member_only_after_its_own_look_has_had_time(world, monkeypatch, error, at_first):
+    assert world.look("etcd")["healthy"]
+    silence(monkeypatch, "127.0.0.3", error)
+    assert world.look("etcd")["members"][2]["reachable"] is at_first
+    world.session.troubled_since["etcd"] = float("-inf")
+    assert not world.look("etcd")["members"][2]["reachable"]
+
+
 @pytest.fixture(name="wire")
 def two_namespaces():
     """Two namespaces are joined by a pair of interfaces, and have no way to anything else."""
@@ -110,11 +142,28 @@ def test_real_packets_tell_a_peer_that_answers_from_one_that_loses_all_or_the_la
     (0, "insmod /lib/modules/6.1/ip_vs.ko \n", False), (1, "", True), (127, "", True), (0, "insmod a.ko\ninstall /bin/true \n", True),
     (0, "install /usr/bin/false\n", True)])
 def test_ipvs_is_missing_if_it_cannot_be_loaded(tmp_path, monkeypatch, code, steps, lacks):
-    node = types.SimpleNamespace(run_command=lambda _words: (code, steps, ""))
+    node = look_node.Node({}, {}, [], 10)
+    node.run_command = lambda _words: (code, steps, "")
     for name in ("IPVS_TABLE", "MODULES_DISABLED"):
         monkeypatch.setattr(swarm_overlay, name, str(tmp_path / name))
     assert swarm_overlay.lacks_ipvs(node) is lacks
     (tmp_path / "IPVS_TABLE").touch()
+    assert not swarm_overlay.lacks_ipvs(node)
+
+
+@pytest.mark.parametrize("loaded_by_hand", [False, True])
+def test_an_engine_that_has_missed_ipvs_lacks_it_until_it_restarts(tmp_path, monkeypatch, loaded_by_hand):
+    answers = {"ip_vs": (1, "", ""), "_SYSTEMD_INVOCATION_ID=a": (0, f'level=error msg="{swarm_overlay.NO_IPVS} from the kernel."', "")}
+    node = look_node.Node({}, {}, [], 10)
+    node.run_command, node.states = lambda words: answers.get(words[-1], (0, "", "")), {"docker.service": {"InvocationID": "a"}}
+    for name in ("IPVS_TABLE", "MODULES_DISABLED"):
+        monkeypatch.setattr(swarm_overlay, name, str(tmp_path / name))
+    assert swarm_overlay.lacks_ipvs(node)
+    del answers["ip_vs"]
+    if loaded_by_hand:
+        (tmp_path / "IPVS_TABLE").touch()
+    assert swarm_overlay.lacks_ipvs(node)
+    node.states["docker.service"]["InvocationID"] = "b"
     assert not swarm_overlay.lacks_ipvs(node)
 
 

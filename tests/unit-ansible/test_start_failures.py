@@ -3,6 +3,8 @@
 import contextlib
 import json
 import os
+import signal
+import subprocess
 import time
 import types
 
@@ -10,6 +12,7 @@ import pytest
 
 from ansible.module_utils import docker_failures, docker_obstacles, etcd_damage, swarm_lost_log
 from ansible.module_utils.clusterctl_problem import Problem
+from ansible.module_utils.clusterctl_systemd import stays_down
 from ansible.module_utils.swarm_verdict import state_problem
 
 LOST_RAFT = ('time="2026-01-02T03:04:05Z" level=panic msg="tocommit(41) is out of range [lastIndex(0)]. Was the raft log corrupted, truncated, or lost?"'
@@ -103,3 +106,21 @@ def test_an_empty_swarm_is_told_from_a_new_or_restored_one(tmp_path, monkeypatch
     monkeypatch.setattr(swarm_lost_log, "configured_root", lambda: str(tmp_path))
     engine = types.SimpleNamespace(get=lambda _path: {"CreatedAt": f"2026-01-02T03:04:{joined}Z"})
     assert swarm_lost_log.has_lost_its_log(engine, {"CreatedAt": begun}, [{"id": "m1", "voter": True}]) == lost
+
+
+@pytest.mark.parametrize("state, job, stays", [("inactive", "", True), ("failed", "", True), ("inactive", "71", False), ("activating", "", False)])
+def test_nobody_waits_for_a_unit_that_systemd_will_not_start(state, job, stays):
+    module = types.SimpleNamespace(run_command=lambda _words: (0, f"ActiveState={state}\nJob={job}\n", ""))
+    assert stays_down(module, ["etcd.service"]) is stays
+
+
+def test_an_engine_that_a_signal_has_stopped_is_continued():
+    with subprocess.Popen(["cat"], stdin=subprocess.PIPE) as process:
+        try:
+            assert not docker_obstacles.continue_engine(str(process.pid))
+            process.send_signal(signal.SIGSTOP)
+            os.waitpid(process.pid, os.WUNTRACED)
+            assert docker_obstacles.continue_engine(str(process.pid))
+            assert os.WIFCONTINUED(os.waitpid(process.pid, os.WCONTINUED)[1])
+        finally:
+            process.kill()

@@ -21,15 +21,15 @@ def in_words(error, place="file"):
     return to_native(error)
 
 
-def still_wrong(look, seconds, pause=0.5):
-    """Looks again until nothing is wrong or the time is over: what `look` says is wrong then, or ""."""
+def still_wrong(look, seconds, pause=0.5, is_final=lambda: False):
+    """Looks again until nothing is wrong, the time is over or `is_final` says that nothing will change. Returns what `look` says last."""
     until = time.time() + seconds
     while True:
         try:
             wrong = look()
         except Problem as problem:
             wrong = to_native(problem)
-        if not wrong or time.time() >= until:
+        if not wrong or time.time() >= until or is_final():
             return wrong
         time.sleep(pause)
 

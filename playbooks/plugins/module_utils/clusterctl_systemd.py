@@ -10,7 +10,7 @@ import time
 from ansible.module_utils.clusterctl_notes import read_note, write_note
 
 RECORDS = "/var/lib/clusterctl-node/units"
-PROPERTIES = "LoadState,ActiveState,SubState,UnitFileState,InvocationID,ActiveEnterTimestampMonotonic,NeedDaemonReload,NRestarts,Type,MainPID"
+PROPERTIES = "LoadState,ActiveState,SubState,UnitFileState,InvocationID,ActiveEnterTimestampMonotonic,NeedDaemonReload,NRestarts,Type,MainPID,Job"
 
 
 def show(module, name):
@@ -25,6 +25,15 @@ def show_all(module, names: list) -> tuple:
     blocks = out.split("\n\n") + [""] * len(names)
     states = {name: dict(line.split("=", 1) for line in block.splitlines() if "=" in line) for name, block in zip(names, blocks)}
     return states, error.strip() if code != 0 else None
+
+
+def is_down_for_good(state: dict) -> bool:
+    """Returns whether a unit is down and systemd has no order to start it, so that waiting is useless."""
+    return state.get("ActiveState") in ("inactive", "failed") and state.get("Job") in ("", "0")
+
+
+def stays_down(module, names: list) -> bool:
+    return any(map(is_down_for_good, show_all(module, names)[0].values()))
 
 
 def replaced(state):

@@ -3,6 +3,7 @@
 import contextlib
 import json
 import os
+import signal
 import time
 
 from typing import Any, List
@@ -31,6 +32,14 @@ def start_containerd(module: Any) -> List[str]:
     units = Units(module, [CONTAINERD], 0)
     units.start({"name": CONTAINERD, "state": "started", "enabled": None, "restart": False}, "", 0)
     return list(units.changes)
+
+
+def continue_engine(pid: str) -> List[str]:
+    """An engine that a signal has stopped goes on without a restart, which spares its containers."""
+    if "\nState:\tT" not in read_text("/proc/%s/status" % pid):
+        return []
+    os.kill(int(pid), signal.SIGCONT)
+    return ["continued the engine, which a signal had stopped"]
 
 
 def remove_stale_pid_file() -> List[str]:

@@ -182,6 +182,7 @@ class Service:
         else:
             self.prepare(parts, wanted, runs)
             if runs:
+                self.changes += obstacles.continue_engine(parts.units.show(SERVICE).get("MainPID", "0"))
                 self.restart_without_damaged_tasks()
                 self.refuse_loss(wanted)
             for unit, folder in folders.items():

@@ -115,7 +115,12 @@ class Client(object):
         if answer is None:
             raise Problem("alarms cannot be read: %s" % reason)
         kinds = {1: "NOSPACE", 2: "CORRUPT"}
-        return [(a["memberID"], kinds.get(a.get("alarm"), a.get("alarm"))) for a in answer.get("alarms") or []]
+        return [(a.get("memberID", 0), kinds.get(a.get("alarm"), a.get("alarm"))) for a in answer.get("alarms") or []]
+
+    def hash_of_keys(self, endpoint: str, seconds: int) -> tuple:
+        """Returns a value that members with the same keys and history share, or ()."""
+        answer = None if self.listening(endpoint) else self.call(endpoint, ["endpoint", "hashkv"], timeout=seconds)[0]
+        return (answer[0]["HashKV"]["header"].get("revision"), answer[0]["HashKV"].get("hash")) if answer else ()
 
     def members(self, endpoint):
         answer, reason = self.call(endpoint, ["member", "list"])

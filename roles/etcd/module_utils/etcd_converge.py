@@ -10,6 +10,7 @@ from ansible.module_utils.clusterctl_network import host_of
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.etcd_cluster import look_at_peers, others_have_majority
 from ansible.module_utils.etcd_config import outdated, remember, write_files
+from ansible.module_utils.etcd_corruption import end_corruption, is_corrupt
 from ansible.module_utils.etcd_damage import member_trouble
 from ansible.module_utils.etcd_data import DamagedLog
 from ansible.module_utils.etcd_join import bootstrap, join, promote
@@ -51,6 +52,9 @@ def run_member(node):
         data = node.data()
         views, others, errors = look_at_peers(node)
         view = views[0] if views else None
+        alarmed = [one for one in others if is_corrupt(one) and not one["learner"] and (not data or one["cluster"] == data["cluster"])]
+        if alarmed and not view and end_corruption(node, alarmed[0]["endpoint"]):
+            continue
         if data:
             if view and view.cluster != data["cluster"]:
                 if node.founding.read() and node.client.healthy(node.endpoint):
@@ -83,6 +87,11 @@ def update_peer_url(node, endpoint, entry):
         node.changes.append("changed the peer address in the member list")
 
 
+def hangs(node) -> bool:
+    """A member that waits for its majority may be silent too, so the caller has to rule that out."""
+    return not node.client.listening(node.endpoint) and "error" in node.client.status(node.endpoint)
+
+
 def keep(node, data, view):
     """The data directory belongs to a member: run it."""
     if view:
@@ -91,7 +100,7 @@ def keep(node, data, view):
         update_peer_url(node, view.endpoint, entry)
     if not node.runs():
         start(node)
-    elif outdated(node):
+    elif outdated(node) or ((view or not node.peers) and hangs(node)):
         before_restart(node)
         start(node, "restart")
     try:

@@ -23,6 +23,10 @@ END_STREAM, ACK, END_HEADERS = 1, 1, 4
 SECONDS = 3
 
 
+class NoConnection(socket.timeout):
+    """Not even the member's kernel has answered."""
+
+
 def frame(kind: int, flags: int, stream: int, payload: bytes = b"") -> bytes:
     return len(payload).to_bytes(3, "big") + struct.pack("!BBI", kind, flags, stream) + payload
 
@@ -61,7 +65,10 @@ def response(channel: socket.socket) -> bytes:
 
 def call(endpoint: str, context: Optional[ssl.SSLContext], method: str, message: bytes, seconds: float) -> bytes:
     with contextlib.ExitStack() as stack:
-        channel = stack.enter_context(socket.create_connection((host_of(endpoint), port_of(endpoint)), seconds))
+        try:
+            channel = stack.enter_context(socket.create_connection((host_of(endpoint), port_of(endpoint)), seconds))
+        except socket.timeout:
+            raise NoConnection() from None
         channel.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         if context:
             channel = stack.enter_context(context.wrap_socket(channel, server_hostname=host_of(endpoint)))
@@ -87,6 +94,7 @@ class GrpcClient(Client):
         self.statuses: Dict[str, Dict[str, Any]] = {}
         self.context: Optional[ssl.SSLContext] = None
         self.timed_out = False  # The own member has taken too long.
+        self.peer_is_late = False  # Another one has accepted the connection, and then taken too long.
 
     def tls(self) -> Optional[ssl.SSLContext]:
         if self.s["secure"] and not self.context:
@@ -101,8 +109,11 @@ class GrpcClient(Client):
     def ask(self, endpoint: str, method: str, message: bytes = b"") -> List[Tuple[int, Any]]:
         try:
             return list(protobuf_fields(call(endpoint, self.tls(), method, message, self.left(SECONDS))))
-        except socket.timeout:
-            self.timed_out = self.timed_out or endpoint == self.own
+        except socket.timeout as error:
+            if endpoint == self.own:
+                self.timed_out = True
+            elif not isinstance(error, NoConnection):
+                self.peer_is_late = True
             raise Problem("%s is silent" % endpoint) from None
         except ssl.SSLError:
             raise Problem("%s: TLS fails" % endpoint) from None
@@ -137,6 +148,13 @@ class GrpcClient(Client):
     def alarms(self, endpoint: str) -> List[Tuple[int, str]]:
         found = re.findall(r"(?:memberID:\s*(\d+)\s+)?alarm:\s*(\w+)", "\n".join(self.status(endpoint)["errors"]))
         return sorted((int(member or 0), kind) for member, kind in found)
+
+    def hash_of_keys(self, endpoint: str, seconds: int) -> Tuple[Any, ...]:
+        try:
+            value = {} if "error" in self.status(endpoint) else dict(self.ask(endpoint, "Maintenance/HashKV"))
+        except Problem:
+            return ()
+        return (protobuf(value[1]).get(3), value.get(2)) if 1 in value else ()
 
     def members(self, endpoint: str) -> List[Dict[str, Any]]:
         entries = [protobuf_fields(value) for key, value in self.ask(endpoint, "Cluster/MemberList") if key == 2]

@@ -11,7 +11,7 @@ from ansible.module_utils.etcd_damage import member_trouble
 from ansible.module_utils.etcd_data import data_of
 from ansible.module_utils.etcd_grpc import GrpcClient
 from ansible.module_utils.etcd_names import port_of, url, with_paths
-from ansible.module_utils.etcd_verify import judged
+from ansible.module_utils.etcd_verify import certificate_problem, judged
 from ansible.module_utils.look_node import DISK_WARNINGS, Fact, Node, fact, is_at_rest, stamp_of
 from ansible.module_utils.look_progress import is_slow, note_answer
 
@@ -21,6 +21,7 @@ FILES = tuple("/etc/etcd/" + name for name in ("etcd.yml", "etcdctl.env", "ca.cr
 DEFAULTS = {"etcd_address": "", "etcd_client_port": 2379, "etcd_data_dir": "/var/lib/etcd/clusterctl", "etcd_cert_min_days": 30, "etcd_min_free_mb": 1024}
 PLACE = {"unit": UNITS[0], "own_unit": False, "secure": True, "config_dir": "/etc/etcd"}
 PATIENCE = 10  # An election takes up to 5 s.
+PEER_PATIENCE = 30  # By then, the own look of a silent member has said whether it is only slow.
 
 
 class Member:
@@ -68,7 +69,10 @@ def member_fact(node: Node, settings: Dict[str, Any], peers: List[Dict[str, str]
     if not member.client.timed_out:
         note_answer(node, member.s["unit"])
     elif not found["healthy"] and found.get("cause") in (None, "stopped") and is_slow(node, member.s["unit"]):
-        return dict(found, cause="slow", message="%s runs, but does not answer in time" % member.s["unit"], patience=PATIENCE)
+        patience = 0 if "error" in member.client.status(member.endpoint) else PATIENCE  # An election holds up only reads.
+        return dict(found, cause="slow", message="%s runs, but does not answer in time" % member.s["unit"], patience=patience)
+    if found["healthy"] and member.client.peer_is_late:
+        return dict(found, patience=PEER_PATIENCE)
     if found.get("cause") == "not_member":  # Its id and its members are those of another cluster.
         found = {key: value for key, value in found.items() if key not in ("members", "member_id", "role")}
     trouble = member_trouble(node, member.s["unit"]) if found.get("cause") == "stopped" else None
@@ -78,7 +82,8 @@ def member_fact(node: Node, settings: Dict[str, Any], peers: List[Dict[str, str]
     if not passing or at_rest:
         return found
     if found.get("cause") == "stopped":  # A unit that keeps ending is now active and now activating.
-        found["message"] = "%s does not answer at %s" % (member.s["unit"], member.endpoint)
+        wrong = certificate_problem(member) if member.s["secure"] else []
+        found["message"] = "; ".join(wrong + ["%s does not answer at %s" % (member.s["unit"], member.endpoint)])
     return dict(found, patience=PATIENCE)
 
 

@@ -46,7 +46,7 @@ def cluster_version(settings: Dict[str, Any], endpoint: str) -> str:
 def releases(node: Any) -> Dict[str, Any]:
     """{"cluster": version, "members": {name: version}} through the member on this node; {} when there is none."""
     version = cluster_version(node.s, node.loopback)
-    if not version:
+    if not version or not node.client.status(node.loopback).get("leader"):  # Without one, etcdctl waits in vain for the member list.
         return {}
     try:
         members = node.client.members(node.loopback)

@@ -12,9 +12,11 @@ from ansible.module_utils.clusterctl_machine import read_text
 from ansible.module_utils.clusterctl_network import host_of
 from ansible.module_utils.clusterctl_overrides import running_unit
 from ansible.module_utils.clusterctl_problem import Problem, still_wrong
+from ansible.module_utils.clusterctl_systemd import stays_down
 from ansible.module_utils.etcd_applied import use_applied_settings
 from ansible.module_utils.etcd_client import in_parallel
 from ansible.module_utils.etcd_cluster import peer_endpoints
+from ansible.module_utils.etcd_corruption import corruption_problem, is_corrupt
 from ansible.module_utils.etcd_data import DamagedLog
 from ansible.module_utils.etcd_names import hexadecimal
 from ansible.module_utils.etcd_quota import applied_quota, has_no_space, quota_findings
@@ -33,7 +35,8 @@ def judged(node, fact: dict) -> dict:
     """Completes the fact with the findings about the member and its disk."""
     disk = DataDisk(node.s["unit"], node.s["data_dir"]).findings(node.s["min_free_mb"])
     fact["warnings"] = [finding for finding in disk if not finding.get("broken")]
-    wrong = still_wrong(lambda: examine(node, fact), node.s["verify_wait"], min(1, node.s["retry_delay"]))
+    wrong = still_wrong(lambda: examine(node, fact), node.s["verify_wait"], min(1, node.s["retry_delay"]),
+                        lambda: stays_down(node.module, [node.s["unit"]]))
     wrong = "; ".join([finding["message"] for finding in disk if finding.get("broken")] + ([wrong] if wrong else []))
     fact["healthy"], fact["message"] = not wrong, wrong
     fact.update([("cause", finding["code"]) for finding in disk if finding.get("broken")][:1])
@@ -91,11 +94,14 @@ def serving_problem(node, fact: dict, state: dict, mine: dict, wrong: list) -> s
     if mine["learner"]:
         fact["role"] = "learner"
         return "; ".join(["the member is a learner and was not promoted"] + wrong)
+    if is_corrupt(mine) and mine["leader"] and not majority_problem(fact):
+        message, fact["cause"] = corruption_problem(node, mine, fact["members"])
+        return "; ".join([message] + wrong)
     if has_no_space(mine) and not majority_problem(fact):
         fact["cause"] = "quota_full"
         return "; ".join(alarm_problem(node, fact) + wrong)
     reason = node.client.healthy(node.endpoint)
-    if reason and majority_problem(fact):
+    if reason and (majority_problem(fact) or not mine["leader"]):  # The members may answer clients, and not reach each other.
         fact["cause"] = "no_majority"
     if reason:
         return "; ".join([majority_problem(fact) or "not healthy: %s" % reason] + wrong)
@@ -135,7 +141,7 @@ def membership_problem(node, mine, data, peers, fact):
     if stranger:
         return "this member is in another etcd cluster (%x) than %s (%x)" % (cluster, host_of(stranger["endpoint"]), stranger["cluster"])
     for peer in peers:
-        if peer["cluster"] == cluster and not peer["learner"] and not node.client.healthy(peer["endpoint"]):
+        if peer["cluster"] == cluster and not peer["learner"] and peer["leader"] and not node.client.healthy(peer["endpoint"]):
             if not any(m["id"] == number for m in node.client.members(peer["endpoint"])):
                 return "%x is not a member of the cluster any more (member list of %s)" % (number, host_of(peer["endpoint"]))
             break

@@ -12,6 +12,7 @@ import time
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_network import host_of
 from ansible.module_utils.clusterctl_problem import Problem
+from ansible.module_utils.clusterctl_systemd import is_down_for_good
 from ansible.module_utils.swarm_lost_log import LOST_LOG, has_lost_its_log
 
 
@@ -60,6 +61,15 @@ def engine_has_failed() -> bool:
         return False
 
 
+def engine_stays_down() -> bool:
+    """Returns whether the engine is stopped or has failed, and systemd has no order to start it."""
+    try:
+        shown = subprocess.run(["systemctl", "show", "-p", "ActiveState,Job", "docker.service"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, check=False)
+    except OSError:
+        return False
+    return is_down_for_good(dict(line.split("=", 1) for line in shown.stdout.decode().splitlines() if "=" in line))
+
+
 def probed_manager(remote):
     """A manager that the engine remembers. Without a leader nobody lists the members, so its port has to tell whether it runs."""
     host, port = host_of(remote["Addr"]), remote["Addr"].rsplit(":", 1)[-1]
@@ -88,8 +98,8 @@ class Swarm(object):
             found["ingress_subnets"] = self.ingress_subnets() if found["control"] else None
             own = next((m for m in found["members"] if m["id"] == found["node_id"]), None)
             fine = found["state"] == "active" and (own["reachable"] if own else not found["control"]) and found["ingress_subnets"] != []
-            # Waiting does not help a node that is in no swarm, is locked, or whose engine has failed.
-            gone = found["state"] in ("inactive", "locked") if found["answers"] else engine_has_failed()
+            # Waiting does not help a node that is in no swarm, is locked, or whose engine stays down.
+            gone = found["state"] in ("inactive", "locked") if found["answers"] else engine_stays_down()
             if fine or gone or time.time() >= until:
                 if found["state"] in ("active", "pending") and not found["members"] and found["control"]:
                     found["probed"] = self.probed_managers(found["node_id"])

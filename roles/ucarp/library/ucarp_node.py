@@ -42,7 +42,7 @@ import socket
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_machine import read_text
 from ansible.module_utils.clusterctl_problem import Problem, in_words, still_wrong
-from ansible.module_utils.clusterctl_systemd import show, show_all
+from ansible.module_utils.clusterctl_systemd import show, show_all, stays_down
 from ansible.module_utils.ucarp_check import problems
 from ansible.module_utils.ucarp_handover import new_connections_held, pass_on_with_ucarp
 from ansible.module_utils.ucarp_network import Finding, ask, carriers, links, place
@@ -87,7 +87,7 @@ class Node(object):
         self.p = dict(self.p, **other)
         fact = {"v": 1, "version": "", "healthy": False, "message": "", "endpoint": self.p["vip"], "changes": ["wrote " + CONFIG] if other else []}
         fact["version"] = package_version(self.module, self.provider.name)
-        wrong = still_wrong(lambda: self.wrong(fact), self.p["wait"], pause=0.1)
+        wrong = still_wrong(lambda: self.wrong(fact), self.p["wait"], 0.1, lambda: stays_down(self.module, list(UNITS)))
         fact["message"], fact["healthy"] = wrong, not wrong
         return {"fact": fact}
 

@@ -59,6 +59,16 @@ TEST_F(HealthTest, SlowMembersAreNeitherDownNorALostMajority) {
   EXPECT_THAT(rows(), ElementsAre("Slow/etcd(MajorityAtRisk)"));
 }
 
+TEST_F(HealthTest, CorruptionIsCriticalAndOnlyTheDamagedMemberGetsAnUpdate) {
+  for (const std::string name : {"m1", "m2", "m3"}) {
+    service(name, "etcd").healthy = false;
+    service(name, "etcd").cause = name == "m3" ? "corrupt" : "corrupt_peer";
+  }
+  ASSERT_EQ(verdict(), "critical: m[1-3]: etcd is unhealthy");
+  for (const Finding& finding : report_.rows[0].findings)
+    EXPECT_EQ(finding.remedies.value().empty(), finding.node->name != "m3");
+}
+
 TEST_F(HealthTest, TheRiskToTheMajorityComesFirst) {
   fail_service("w1", "docker", "stopped");
   fail_service("m2", "etcd", "stopped");

@@ -134,6 +134,18 @@ TEST_F(GuardsTest, MembersStartTogetherIfOneIsNoMajority) {
             std::string::npos);
 }
 
+TEST_F(GuardsTest, OnlyTheStagesAfterARepairWaitForTheLostMajority) {
+  const auto is_hurried = [](const Stage& s) {
+    return s.vars.own.contains("clusterctl_look_wait");
+  };
+  stop("m2", "etcd");
+  EXPECT_TRUE(std::ranges::none_of(accepted(work("update", {"m2"})).stages, is_hurried));
+  stop("m3", "etcd");
+  const Plan p = accepted(work("update", {"m2", "m3"}));
+  EXPECT_TRUE(is_hurried(*stage(p, "check")) && is_hurried(*stage(p, "observe")));
+  EXPECT_EQ(std::ranges::count_if(p.stages, is_hurried), 2);
+}
+
 TEST_F(GuardsTest, ANodeThatIsNoMemberIsNotDrained) {
   EXPECT_NE(stage(after_comparison({"w1"}, {}, {"swarm"}), "drain"), nullptr);
   EXPECT_EQ(stage(after_comparison({"w1"}, {"swarm"}), "drain"), nullptr);
