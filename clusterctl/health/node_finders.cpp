@@ -26,11 +26,11 @@ const fleet::Sight& sight_of(const Facts& facts, const fleet::Node& node) {
   return it == facts.looked.sights.end() ? kInOrder : it->second;
 }
 
-// Judges the services of one node after another.
 void offer_prune(Finding& finding) {
   finding.request = {{"kind", "prune"}};
 }
 
+// Judges the services of one node after another.
 class ServiceJudge {
  public:
   explicit ServiceJudge(const Facts& facts)

@@ -83,6 +83,7 @@ export const CLUSTER_ACTIONS = {
     command: "cluster recover",
     required: ["from_backup", "nodes"],
     fields: ["identity", "passphrase", "powered_off"],
+    more: ["keep_existing"],
     danger: true,
   },
   shutdown: {
