@@ -100,10 +100,6 @@ class WholeCluster {
   NodeList nodes_;
 };
 
-bool runs_a_controller(const fleet::OwnHost& own, const Node& node) {
-  return runs_this_controller(own, node) || (own.standbys && runs_a_standby(own.standbys(), node));
-}
-
 bool can_be_shut_down(const Node& node) {
   return !OutagePlanner::is_lost(node) && !fleet::identity_block(node, false);
 }
@@ -126,9 +122,15 @@ void add_stop_of_tasks(const Context& context, const WholeCluster& cluster, cons
 
 void add_halts(const Context& context, const WholeCluster& cluster, const NodeList& targets,
                Plan& plan) {
+  const fleet::OwnHost& own = context.snapshot().own_host;
+  const fleet::Standbys standbys = own.standbys ? own.standbys() : fleet::Standbys{};
+  // If too few standbys report, the group owes its majority to an etcd that may be on any node.
+  const bool is_unknown = standbys.spare < 0;
   NodeList early, last;
-  for (const Node* node : targets)
-    (runs_a_controller(context.snapshot().own_host, *node) ? last : early).push_back(node);
+  for (const Node* node : targets) {
+    const bool is_needed = runs_this_controller(own, *node) || runs_a_standby(standbys, *node);
+    (is_needed || is_unknown ? last : early).push_back(node);
+  }
   for (const bool managers : {false, true}) {
     const NodeList nodes = cluster.with_role(early, managers);
     if (nodes.empty()) continue;
@@ -140,8 +142,8 @@ void add_halts(const Context& context, const WholeCluster& cluster, const NodeLi
   plan.stages.back().vars.own["clusterctl_halts_later"] = true;
   plan.warnings.push_back(
       {"own_machine",
-       fmt::format("clusterctl runs on {}, which will switch off just after the job has ended",
-                   some_names(last)),
+       fmt::format("clusterctl {} on {}, which will switch off just after the job has ended",
+                   is_unknown ? "may run" : "runs", some_names(last)),
        "you will have to switch that on yourself before the start", ""});
 }
 

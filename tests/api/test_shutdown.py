@@ -1,6 +1,10 @@
 """`cluster shutdown` and `cluster start` switch the whole cluster off and on in the right order."""
 
+import pytest
+
+import group
 from hardware import UcsManager, add_bmc, blades
+from harness import wait_for
 from test_maintenance import availability, conditions, in_service
 from working import do, outcomes, plan_of, said, stages_run, told, warnings_of
 
@@ -36,6 +40,43 @@ def test_a_shutdown_is_quiet_and_the_start_gives_each_node_back_its_state(cluste
     assert [availability(cluster, name) for name in ALL] == ["active", "pause", "active", "drain"] and not shut_down(cluster)
     assert cluster.get("/v1/nodes/w1").ok()["status"]["maintenance"]["reason"] == "a new fan"
     cluster.send("POST", "/v1/jobs", {"kind": "start"}).problem(409, "not_shut_down")
+
+
+@pytest.mark.full
+def test_a_group_on_the_managers_goes_last_and_resumes_no_shutdown_when_the_power_returns():
+    with group.prepared(lease_seconds=6) as three:
+        for number, standby in enumerate(three.controllers[1:], 2):
+            standby.address = f"127.0.0.{number}"
+            standby.config["listen"]["tcp"] = f"{standby.address}:{standby.port}"
+        three.start().add("m1", "service-master", labels={"controller-host": "true"})
+        for name, standby in zip(("m2", "m3"), three.controllers[1:]):
+            three.add(name, "service-master", addr=standby.address)
+        three.add("w1", "service-worker")
+        three.send("PATCH", "/v1/globals", {"vars": {"service_vip": "192.0.2.100"}}).ok()
+        do(three, "commission", *ALL)
+        assert steps(plan_of(three, "shutdown"))[2:] == [("halt", ["w1"]), ("halt-later", ["m1", "m2", "m3"])]
+
+        three.double.orders(halt="gate:go")
+        first = three.submit("shutdown")["id"]
+        three.double.wait_gate("go")
+        leader, standbys = three.leader(), three.standbys()
+        for standby in standbys:
+            standby.kill()  # Its etcd goes on voting.
+        wait_for(lambda: steps(plan_of(three, "shutdown"))[2:] == [("halt-later", ALL)], "a plan that keeps all machines on", 60)
+        leader.power_cut()
+        for standby in standbys:
+            standby.end_processes()
+        three.double.orders()
+        for controller in three.controllers:
+            controller.start()
+        three.wait_whole()
+        ended = three.wait(first, "interrupted")
+        assert "resumed_by" not in ended and warnings_of(ended, "not_resumed") and warnings_of(ended, "shut_down")
+
+        assert three.cli("job", "resume", first, "--yes").returncode == 0
+        assert stages_run(three.job("last"))[-1] == "halt-later" and shut_down(three) == ALL
+        do(three, "start")
+        assert not shut_down(three) and {availability(three, name) for name in ALL} == {"active"}
 
 
 def test_a_dead_node_holds_up_neither_the_shutdown_nor_the_start(cluster):
