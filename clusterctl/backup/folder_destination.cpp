@@ -53,7 +53,7 @@ Status check_other_disk(const fs::path& top, const std::vector<fs::path>& own_di
   for (const fs::path& path : own_disks) {
     if (::stat(path.c_str(), &own) != 0 || own.st_dev != there.st_dev) continue;
     return destination_failed(
-        fmt::format("{} is on the controller's own disk", top.string()),
+        fmt::format("{} is on the controller's own disk or in its memory", top.string()),
         "mount the share there; if another program takes the files away, add --allow-same-disk");
   }
   return {};

@@ -76,7 +76,8 @@ backup::DestinationSettings destination_settings(const Core& core,
                                                  const fleet::BackupDestination& to,
                                                  const std::string& secret) {
   backup::DestinationSettings out{to.url, to.region, to.access_key, secret, to.ca};
-  if (!to.allow_same_disk) out.own_disks = {"/", core.settings().backups_dir.parent_path()};
+  if (!to.allow_same_disk)
+    out.own_disks = {"/", "/tmp", "/run", "/dev/shm", core.settings().backups_dir.parent_path()};
   out.patience = kPatienceOfARequest;
   return out;
 }
