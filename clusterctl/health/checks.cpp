@@ -221,7 +221,7 @@ const std::vector<ConditionWords> kConditionWords{
   {fleet::condition::kFailed, "a job has failed", "remove the cause, then repeat the job", {kDataLost}},
   {fleet::condition::kInterrupted, "a job was interrupted", "repeat the job"},
   {fleet::condition::kDirty, "a failed job has left parts behind", "commission the node again, or clean it up"},
-  {fleet::condition::kNotCleaned, "removed without a cleanup", "clean the machine when it answers again, or remove its record", {kOldMajority}},
+  {fleet::condition::kNotCleaned, "removed without a cleanup", "when it answers, commission it with --keep-existing, which keeps its volumes, or decommission it; if it is gone for good, remove its record", {kOldMajority}},
   {fleet::condition::kIdentityConflict, "two machines claim one node", "see docs/identity.md"},
   {fleet::condition::kHardwareReplaced, "the hardware has changed", "confirm it if that was meant"},
   {fleet::condition::kHostKeyChanged, "the host key has changed", "forget the old key if the machine was reinstalled"},

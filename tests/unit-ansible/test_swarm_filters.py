@@ -81,6 +81,13 @@ def copied(**more):
     return known
 
 
+def test_the_manager_whose_id_a_restore_has_reused_is_not_called_a_copy(plugin):
+    old = dict(COPY, node_id="id-m1", addr="10.0.0.29", control=True)
+    for here, code in ((old, "old_manager"), (dict(old, state="pending"), "old_manager"), (dict(old, addr="10.0.0.1"), "copied_disk")):
+        problem, = plugin("filter", "clusterctl_swarm").swarm_problems(here, copied(), "w9", [2377])
+        assert problem["code"] == code and ("commission w9 --keep-existing" in problem["hint"]) == (code == "old_manager")
+
+
 def test_a_copy_of_another_disk_is_found(plugin):
     swarm = plugin("filter", "clusterctl_swarm")
     found = swarm.swarm_problems(COPY, copied(), "w9", [2377])

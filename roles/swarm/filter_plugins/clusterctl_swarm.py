@@ -118,6 +118,11 @@ def swarm_problems(here, hostvars, host, ports):
     existing = mine.get("clusterctl_existing")
     if existing == "wipe":
         pass
+    elif owner and here.get("control") and here.get("addr") and not swarm_moved(dict(here, state="active"), mine.get("clusterctl_node")):
+        found.append({
+            "service": "swarm", "code": "old_manager", "message": "the machine is an old manager whose member id %s has taken over in a restore" % owner,
+            "hint": "`clusterctl node commission %s --keep-existing` ends that membership and keeps its volumes" % host,
+        })
     elif owner or stranger and set(theirs) & set(managers) and swarm_moved(here, mine.get("clusterctl_node")):
         found.append({
             "service": "swarm", "code": "copied_disk",
