@@ -17,6 +17,8 @@ MANAGERS, NODES = ["node1", "node2"], ["node1", "node2", "node3"]
 SERVICE = ("docker service create --detach --no-resolve-image --endpoint-mode dnsrr --stop-grace-period 1s --restart-delay 0s "
            "--mount source=data,target=/data --name db-{0} --constraint node.labels.disk=={0} box:1 "
            "/busybox sh -c 'echo db-{0} >>/data/users; exec /busybox sleep 100000'")
+LOOSE = ("docker service create --detach --no-resolve-image --endpoint-mode dnsrr --stop-grace-period 1s --mount source=loose,target=/data --name loose "
+         "--constraint node.role==manager --replicas 2 --replicas-max-per-node 1 box:1 /busybox sleep 100000")
 
 lab = product.running_lab("restorelived", nodes=3, releases="trixie")
 controller = product.running_controller(imported=False)
@@ -30,6 +32,11 @@ def saved_and_other_manager(c):
 def labels(lab, on):
     rows = lab.sh(on, "docker node inspect -f '{{.Description.Hostname}} {{.Spec.Labels}}' $(docker node ls -q)")
     return sorted(rows.splitlines())
+
+
+def left_data(job):
+    said, = (warning["message"] for warning in job["warnings"] if warning["code"] == "data_stays")
+    return said.partition(": ")[2]
 
 
 def assert_own_data(lab, c, on, nodes):
@@ -52,6 +59,8 @@ def test_a_swarm_is_made_by_hand_adopted_and_saved(lab, c):
     c.cli("cluster", "adopt", lab.address("node1"), "--yes")
     lab.sh("node1", "docker node update --label-add hand=set node1; docker node update --label-add hand=set node2")
     assert_own_data(lab, c, "node1", NODES)
+    lab.sh("node1", LOOSE)
+    c.until(lambda: all(lab.sh(node, "docker ps -q -f name=loose") for node in MANAGERS), 120, "each manager has a task that is not pinned")
     c.cli("cluster", "backup")
 
 
@@ -73,11 +82,13 @@ def test_a_restore_on_the_other_manager_gives_each_machine_its_own_labels(lab, c
     assert_own_data(lab, c, other, [other, "node3"])
     said, = (warning["message"] for warning in job["warnings"] if warning["code"] == "labels_wait")
     assert f"{saved} (disk={saved}, hand=set)" in said
+    assert left_data(job) == "loose (volume loose on node1), loose (volume loose on node2)"
 
 
 def test_the_saved_manager_returns_with_its_labels_and_its_volume(lab, c):
     saved, other = saved_and_other_manager(c)
     lab.run("start", saved)
+    assert "commission %s --keep-existing" % saved in c.cli("node", "check", saved, code=None).stdout
     c.do("commission", [saved], keep_existing=True)
     assert_own_data(lab, c, other, NODES)
     assert swarm(lab, "node1")["node3"] == ("Active", "worker")
@@ -85,9 +96,11 @@ def test_the_saved_manager_returns_with_its_labels_and_its_volume(lab, c):
 
 
 def test_a_manager_that_a_recovery_removes_returns_with_its_labels_and_its_volume(lab, c):
+    c.until(lambda: lab.sh("node2", "docker ps -q -f name=loose"), 120, "node2 has a task that is not pinned")
     lab.run("kill", "node2")
     c.cli("manager", "ls", "--refresh", code=None)
     c.cli("cluster", "recover", "--from", "node1", "--i-have-powered-it-off", "--yes")
+    assert left_data(c.rest("GET", "/v1/jobs/" + c.rest("GET", "/v1/jobs?kind=recover&limit=1")["jobs"][0]["id"])) == "loose (volume loose on node2)"
     lab.run("start", "node2")
     c.do("commission", ["node2"], keep_existing=True)
     assert_own_data(lab, c, "node1", NODES)

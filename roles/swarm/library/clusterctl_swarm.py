@@ -210,6 +210,7 @@ demoted: {description: ids of the given members that are listed and have no vote
 stays: {description: true, type: bool, returned: by leave if the node stays in the operator's swarm}
 operators: {description: whether the swarm was there before the cluster, type: bool, returned: by ask}
 labels_wait: {description: whether a recovery has kept labels for the node, type: bool, returned: by ask}
+notices: {description: services that may start without their data, type: list, elements: dict, returned: by remove with O(keep_labels)}
 known: {description: whether the cluster knows the node, type: bool, returned: by ask}
 slots: {description: places of services that the member holds, type: list, elements: str, returned: by schedule}
 findings: {description: tasks of the member that cannot move or that leave data behind, type: list, elements: dict, returned: by before_drain}

@@ -13,6 +13,7 @@ from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import Swarm
 from ansible.module_utils.swarm_changes import Changes
 from ansible.module_utils.swarm_kept_labels import keep_labels, kept_labels
+from ansible.module_utils.swarm_left_data import left_data_notices, running_on
 from ansible.module_utils.swarm_lost_log import LOST_LOG, has_lost_its_log
 
 
@@ -199,7 +200,7 @@ class Manager(Swarm):
 
     def remove(self):
         """Removes members by their ids. Those that only have the name and the address are told: they may belong to another machine."""
-        alike = []
+        alike, told = [], {"notices": self.left_data()} if self.params.get("keep_labels") else {}
         for wanted in self.params["members"]:
             entries = self.find(wanted)
             ids = [m["id"] for m in entries if m["id"] in (wanted.get("ids") or [])]
@@ -213,4 +214,9 @@ class Manager(Swarm):
                 self.drop(entry)
             if ids and not self.check:
                 self.wait_for("%s to disappear from the members" % wanted.get("name"), lambda: not any(m["id"] in ids for m in self.members()))
-        return {"alike": alike}
+        return dict(told, alike=alike)
+
+    def left_data(self) -> list:
+        listed = {entry["id"] for entry in self.members()}
+        names = {key: wanted["name"] for wanted in self.params["members"] for key in wanted.get("ids") or [] if key in listed}
+        return left_data_notices(self.engine, running_on(self.engine, list(names)), names)

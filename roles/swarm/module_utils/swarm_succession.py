@@ -15,6 +15,7 @@ from ansible.module_utils.clusterctl_swarm import member
 from ansible.module_utils.clusterctl_swarm_manager import Manager
 from ansible.module_utils.swarm_changes import Changes
 from ansible.module_utils.swarm_kept_labels import Labels, keep_labels
+from ansible.module_utils.swarm_left_data import left_data_notices, running_on
 from ansible.module_utils.swarm_records import Records
 
 Item = Dict[str, Any]
@@ -31,6 +32,7 @@ class Succession(Manager):
         self.records = Records(about.get("records", {}), params["records"])
         self.kept: Dict[str, Labels] = {}
         self.notices: List[Item] = []
+        self.saved_tasks: List[Item] = []  # These ran on the saved manager.
 
     def recorded_name(self, node_id: str) -> str:
         return next((str(lost["name"]) for lost in self.params["members"] if node_id in lost["ids"]), "")
@@ -44,6 +46,7 @@ class Succession(Manager):
 
         def changed() -> bool:
             node = self.engine.get(path)
+            self.saved_tasks = self.saved_tasks or running_on(self.engine, [self.own_id])
             if self.is_saved_machine():
                 return self.renew(node)
             self.kept.setdefault(self.saved_name or self.about.get("addr") or self.own_id, self.records.labels_of(node))
@@ -115,6 +118,7 @@ class Succession(Manager):
         for node in sorted(old, key=lambda node: str(node["CreatedAt"])):
             self.kept[self.recorded_name(node["ID"]) or member(node)["name"]] = self.records.labels_of(node)
         keep_labels(self.engine, dict(self.kept))
+        self.name_left_data(old)
         for node in old:
             self.drop(member(node))
         lost = {one["name"] for one in self.params["members"]}
@@ -125,6 +129,13 @@ class Succession(Manager):
             shown = ["%s (%s)" % (name, ", ".join("%s=%s" % label for label in chosen[name])) for name in waiting]
             self.notices.append({"code": "labels_wait", "message": "services that need the labels of these lost managers wait for them: " + listing(shown),
                                  "hint": "commission the machine again with --keep-existing, or copy its volumes to another node and give that one the labels"})
+
+    def name_left_data(self, old: List[Item]) -> None:
+        if self.is_saved_machine() and len(self.nodes()) == 1:
+            return
+        names = {node["ID"]: self.recorded_name(node["ID"]) or member(node)["name"] for node in old}
+        tasks = self.saved_tasks + running_on(self.engine, list(names))
+        self.notices += left_data_notices(self.engine, tasks, {**names, self.own_id: self.saved_name or self.about.get("addr") or self.own_id})
 
     def pin_by_name(self) -> None:
         """A constraint on the member id would now choose this machine."""

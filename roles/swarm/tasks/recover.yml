@@ -14,6 +14,11 @@
   vars:
     swarm_may_return: true
 
+- name: Report the services whose data is on the lost members
+  ansible.builtin.set_fact:
+    clusterctl_warnings: "{{ clusterctl_warnings | default([]) + swarm_removed.notices }}"
+  when: swarm_removed.notices | default([]) | length > 0
+
 - name: Remove dead managers that were never adopted
   clusterctl_swarm:
     op: remove
