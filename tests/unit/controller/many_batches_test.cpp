@@ -45,7 +45,7 @@ TEST_F(ManyBatches, AreOneJob) {
 }
 
 // What is still to be planned is planned on what is true then.
-TEST_F(ManyBatches, WhatWentAwayMeanwhileHasFailed) {
+TEST_F(ManyBatches, WhatWentAwayMeanwhileIsLeftOut) {
   const std::string last_of_the_first_piece = name(99), lost = node(name(101)).id;
   runs_.on_begin = [&](const run::RunSpec& spec) {
     if (spec.stage != "site" || runs_.targets(spec).front() != last_of_the_first_piece) return;
@@ -55,11 +55,10 @@ TEST_F(ManyBatches, WhatWentAwayMeanwhileHasFailed) {
     EXPECT_TRUE(c().presence().record({gone}));
   };
   const auto job = run(update_);
-  EXPECT_EQ(job.state, job::State::kFailed);
-  EXPECT_THAT(job.error, HasSubstr("no further worker may go down"));
-  EXPECT_EQ(state_of(job, name(99)), "succeeded");
-  EXPECT_EQ(state_of(job, name(100)), "untouched");
-  EXPECT_EQ(state_of(job, name(101)), "failed");
+  EXPECT_EQ(job.state, job::State::kSucceeded) << job.error;
+  EXPECT_EQ(state_of(job, name(100)), "succeeded");
+  EXPECT_EQ(state_of(job, name(101)), "untouched");
+  EXPECT_EQ(state_of(job, name(102)), "succeeded");
   EXPECT_THAT(job.outcome(lost)->message, HasSubstr("does not answer"));
 }
 
