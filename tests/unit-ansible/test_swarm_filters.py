@@ -88,6 +88,13 @@ def test_the_manager_whose_id_a_restore_has_reused_is_not_called_a_copy(plugin):
         assert problem["code"] == code and ("commission w9 --keep-existing" in problem["hint"]) == (code == "old_manager")
 
 
+def test_the_ports_of_a_member_whose_engine_hangs_do_not_count_as_taken(plugin):
+    def codes(**more):
+        known = copied(clusterctl_node={"listening": [7946]}, **more)
+        return [one["code"] for one in plugin("filter", "clusterctl_swarm").swarm_problems({"answers": False, "state": "inactive"}, known, "w9", [7946])]
+    assert codes() == ["port_taken"] and codes(clusterctl_recorded={"swarm": "id-w9"}) == []
+
+
 def test_a_copy_of_another_disk_is_found(plugin):
     swarm = plugin("filter", "clusterctl_swarm")
     found = swarm.swarm_problems(COPY, copied(), "w9", [2377])

@@ -136,7 +136,8 @@ def swarm_problems(here, hostvars, host, ports):
             "message": "the node is a member of another swarm (managers %s)" % ", ".join(theirs),
             "hint": "remove it there, then run `docker swarm leave` on it, which ends its tasks of that swarm",
         })
-    if here.get("state", "inactive") == "inactive":
+    is_silent_member = recorded and not here.get("answers", True)  # An engine that hangs still holds its ports.
+    if here.get("state", "inactive") == "inactive" and not is_silent_member:
         taken = [port for port in ports if port in (mine.get("clusterctl_node") or {}).get("listening", [])]
         if taken:
             found.append({
