@@ -88,7 +88,7 @@ def test_a_place_that_does_not_work_is_refused_and_changes_nothing(daemon, s3, k
             (65, "create the bucket", [s3.url + "x", *good]), (65, "bucket's region", [s3.url, *good, "--region", "x"]),
             (65, "--keep-copies all", [s3.url, *good, "--keep", "3"]), (64, "needs an access key", [s3.url]),
             (64, "cannot be read", [s3.url, *good[:3], "hunter2"]), (64, "must not hold keys", [s3.url.replace("//", "//a:hunter2@")]),
-            (65, "own disk", [place]), (65, "in its memory", ["/dev/shm", "--plan"]),
+            (65, "own disk", [place]), (65, "in its memory", ["/dev/shm"]),
             (65, "No such file", [place / "none", "--allow-same-disk"]), (64, "full path", ["here"])]:
         said = run(daemon, code, *POLICY, *recipient(key), "--to", *options)
         assert words in said and "hunter2" not in said
