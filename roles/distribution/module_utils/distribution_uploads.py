@@ -19,7 +19,7 @@ from ansible.module_utils.clusterctl_problem import Problem
 UNIT = "clusterctl-registry.service"
 CONFIG = "/etc/clusterctl-registry/config.yml"
 UNITS = "/etc/systemd/system"
-DROP_IN = "%s/%s.d/read-only.conf" % (UNITS, UNIT)
+DROP_IN = "%s/%s.d/clusterctl-prune.conf" % (UNITS, UNIT)
 READ_ONLY = "[Service]\nEnvironment='REGISTRY_STORAGE_MAINTENANCE={readonly: {enabled: true}}'\n"
 TIMER = "clusterctl-registry-writable.timer"
 TIMER_FILES = (UNITS + "/timers.target.wants/" + TIMER, UNITS + "/" + TIMER, UNITS + "/" + TIMER.replace(".timer", ".service"))
