@@ -100,6 +100,12 @@ def local_data(task: Item) -> List[str]:
     return found
 
 
+def written_mounts(template: Optional[Item]) -> List[Item]:
+    """Returns the mounts through which a task leaves data on its node for the next one."""
+    mounts = at(template, "ContainerSpec.Mounts") or []
+    return [one for one in mounts if one.get("Source") and not one.get("ReadOnly") and local_data({"Spec": {"ContainerSpec": {"Mounts": [one]}}})]
+
+
 class Room:
     """A node that may take tasks, and what the tasks on it use."""
 

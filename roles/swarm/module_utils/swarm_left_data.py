@@ -4,7 +4,7 @@ import json
 
 from typing import Any, Dict, List
 
-from ansible.module_utils.clusterctl_placement import at, listing, local_data, names_one_node, satisfies
+from ansible.module_utils.clusterctl_placement import at, listing, local_data, names_one_node, satisfies, written_mounts
 
 Item = Dict[str, Any]
 
@@ -16,8 +16,7 @@ def running_on(engine: Any, ids: List[str]) -> List[Item]:
 
 
 def written_places(task: Item) -> List[str]:
-    mounts = [one for one in at(task, "Spec.ContainerSpec.Mounts") or [] if one.get("Source") and not one.get("ReadOnly")]
-    return list(local_data({"Spec": {"ContainerSpec": {"Mounts": mounts}}}))
+    return list(local_data({"Spec": {"ContainerSpec": {"Mounts": written_mounts(task["Spec"])}}}))
 
 
 def may_move(task: Item, nodes: List[Item]) -> bool:

@@ -6,7 +6,7 @@ import time
 from typing import Any, Dict, List, Set, Tuple
 
 from ansible.module_utils.clusterctl_engine import EngineError
-from ansible.module_utils.clusterctl_placement import at, listing, local_data, satisfies
+from ansible.module_utils.clusterctl_placement import at, listing, satisfies, written_mounts
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm_lock import restart_problem
 from ansible.module_utils.clusterctl_swarm_manager import Manager, entries_of
@@ -26,9 +26,7 @@ def finding(code: str, message: str, hint: str = "") -> Item:
 
 
 def written_data(service: Service) -> List[Item]:
-    """Returns the mounts through which a task leaves data on its node for the next one."""
-    mounts = at(service.spec, "TaskTemplate.ContainerSpec.Mounts") or []
-    return [one for one in mounts if one.get("Source") and not one.get("ReadOnly") and local_data({"Spec": {"ContainerSpec": {"Mounts": [one]}}})]
+    return list(written_mounts(service.spec.get("TaskTemplate")))
 
 
 def nodes_without_data(service: Service, nodes: List[Item]) -> List[str]:
