@@ -10,6 +10,7 @@
 #include "backup/save_process.h"
 #include "cli/app.h"
 #include "lead/etcd_process.h"
+#include "run/held_start.h"
 #include "run/runs.h"
 #include "scan/dialogue.h"
 #include "serve.h"
@@ -24,11 +25,12 @@ struct Subcommand {
 
 // An internal command that the daemon starts for each playbook run.
 int run_shim(int argc, char** argv) {
-  if (argc != 3) {
+  const bool ahead = argc == 4 && std::string_view(argv[3]) == clusterctl::run::kAheadOption;
+  if (argc != 3 && !ahead) {
     std::fprintf(stderr, "usage: clusterctl run-shim DIR\n");
     return clusterctl::kExitUsage;
   }
-  return clusterctl::run::run_shim(argv[2]);
+  return clusterctl::run::run_shim(argv[2], ahead);
 }
 
 // An internal command that the unit clusterctl-etcd or the daemon starts.

@@ -133,7 +133,6 @@
         clusterctl_joining: "{{ clusterctl_of_turn }}"
         clusterctl_turns: "{{ hostvars | clusterctl_worker_turns(ansible_play_hosts_all) }}"
 
-# The controller asks for the verification to save the start of another run. It fails no host: whatever is not reported healthy is verified again.
 - name: Verify in the same run
   hosts: clusterctl_targets
   strategy: linear
@@ -142,26 +141,8 @@
   any_errors_fatal: false
   ignore_unreachable: true
   environment: {CLUSTERCTL_RUN_ID: "{{ clusterctl_run_id | default('') }}"}
+  vars:
+    clusterctl_outlasts_cancel: true  # The nodes have converged, and must not count as left halfway.
   tasks:
-    - name: Sync
-      ansible.builtin.import_tasks: tasks/sync.yml
-
-    - name: End unless this is asked for and all hosts have converged
-      ansible.builtin.meta: end_play
-      when: not clusterctl_verify | default(false) | bool or ansible_play_hosts | length < groups.clusterctl_targets | length
-
-    - name: Verify without failing
-      block:
-        - name: Gather the facts again if the node may have been renamed
-          ansible.builtin.include_tasks: tasks/greet.yml
-          when: clusterctl_hardware.host_name != inventory_hostname
-
-        - name: Verify
-          ansible.builtin.import_tasks: tasks/verify_doors.yml
-          vars:
-            clusterctl_nothing_follows: true
-            clusterctl_looked_at: "{{ clusterctl_services | clusterctl_select(clusterctl_only_services | default([])) }}"
-      rescue:
-        - name: Give up verifying
-          ansible.builtin.debug:
-            msg: This node has to be verified by a run of its own.
+    - name: Sync and verify
+      ansible.builtin.import_tasks: tasks/verify_within.yml

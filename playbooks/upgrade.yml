@@ -8,6 +8,8 @@
   become: true
   any_errors_fatal: false
   environment: {CLUSTERCTL_RUN_ID: "{{ clusterctl_run_id | default('') }}"}
+  vars:
+    clusterctl_selected: "{{ clusterctl_services | clusterctl_select(clusterctl_only_services | default([])) }}"
   tasks:
     - name: Begin
       clusterctl_node:
@@ -19,20 +21,33 @@
       ansible.builtin.set_fact:
       args: "{{ clusterctl_begun.facts }}"
 
-    - name: Install packages
-      ansible.builtin.include_role:
-        name: "{{ clusterctl_machine_role }}"
-        tasks_from: packages
+    - name: Install packages and upgrade the bundled services
+      clusterctl_doors:
+        doors: >-
+          {{ [clusterctl_machine_role] | clusterctl_door('packages') + clusterctl_selected | clusterctl_door('upgrade')
+          + clusterctl_services | clusterctl_schedulers | clusterctl_door('unlock') }}
+        in_order: true
+        last: true
+      register: clusterctl_bundled
 
-    - name: Upgrade
-      ansible.builtin.include_role:
-        name: "{{ clusterctl_service }}"
-        tasks_from: upgrade
-      loop: "{{ clusterctl_services | clusterctl_select(clusterctl_only_services | default([])) }}"
-      loop_control: {loop_var: clusterctl_service}
+    - name: Keep the results
+      ansible.builtin.set_fact:
+      args: "{{ clusterctl_bundled.facts }}"
 
-    - name: Unlock
-      ansible.builtin.import_tasks: tasks/unlock.yml
+    - name: Upgrade what could not be bundled
+      ansible.builtin.include_tasks: tasks/finish_upgrade.yml
+      when: clusterctl_doors_left | length > 0
 
-    - name: Sync
-      ansible.builtin.import_tasks: tasks/sync.yml
+- name: Verify in the same run
+  hosts: clusterctl_targets
+  strategy: linear
+  gather_facts: false
+  become: true
+  any_errors_fatal: false
+  ignore_unreachable: true
+  environment: {CLUSTERCTL_RUN_ID: "{{ clusterctl_run_id | default('') }}"}
+  vars:
+    clusterctl_outlasts_cancel: true  # The nodes have converged, and must not count as left halfway.
+  tasks:
+    - name: Sync and verify
+      ansible.builtin.import_tasks: tasks/verify_within.yml

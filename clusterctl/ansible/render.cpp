@@ -117,6 +117,7 @@ Json host_vars(const Host& host, const RunInput& input) {
   const Connection connection{host.id, input.private_key, input.run_dir + "/known_hosts", &host.ssh,
                               input.other_keys};
   out["ansible_ssh_common_args"] = unsafe_text(common_args(connection));
+  out["ansible_control_path"] = unsafe_text(control_path(connection));
   out["ansible_host_key_checking"] =
       true;  // else Ansible would put StrictHostKeyChecking=no before our arguments
   // Without it a host that does not answer costs two timeouts: Ansible looks for Python first.
@@ -149,7 +150,8 @@ Json all_vars(const RunInput& input) {
   if (!input.vars.initiator.empty()) out["clusterctl_initiator"] = input.vars.initiator;
   if (!input.vars.peer.empty()) out["clusterctl_peer"] = input.vars.peer;
   if (!input.vars.endpoint.empty()) out["clusterctl_endpoint"] = unsafe_text(input.vars.endpoint);
-  if (!input.vars.only_services.empty()) out["clusterctl_only_services"] = input.vars.only_services;
+  if (const auto& only = input.vars.services_of_run(); !only.empty())
+    out["clusterctl_only_services"] = only;
   if (input.vars.compare) out["clusterctl_compare"] = true;
   if (input.also_verify) out["clusterctl_verify"] = true;
   if (input.undo) out["clusterctl_undo"] = true;

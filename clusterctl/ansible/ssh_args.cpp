@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/digest.h"
 #include "base/names.h"
 #include "base/ssh_key.h"
 #include "base/strings.h"
@@ -102,6 +103,11 @@ std::string common_args(const Connection& connection) {
   std::vector<std::string> words = connection_words(connection);
   for (std::string& word : words) word = shell_word(word);
   return join(words, " ");
+}
+
+std::string control_path(const Connection& connection) {
+  const std::string way = connection.ssh->jump + "\n" + join(connection.ssh->extra_args, "\n");
+  return fmt::format("%(directory)s/{}.{}.%%C", connection.id, sha256_hex(way).substr(0, 6));
 }
 
 std::string shell_word(std::string_view text) {

@@ -28,6 +28,9 @@ Status check_connection(std::string_view who, std::string_view addr, std::string
 std::vector<std::string> connection_words(const Connection& connection);
 // Returns the same as the value of ansible_ssh_common_args.
 std::string common_args(const Connection& connection);
+// Returns the value of ansible_control_path. Two nodes never share a connection, even if they have
+// the same address, and a node that is reached in another way gets a new one.
+std::string control_path(const Connection& connection);
 // Quotes the text so that a POSIX shell and Python's shlex read it as one word.
 std::string shell_word(std::string_view text);
 

@@ -167,6 +167,16 @@ void doubt_old_comparison(NodeOutcome& n, const fleet::Snapshot& fleet,
     n.comparison->differences.try_emplace("", "its variables have changed since the check");
 }
 
+void widen_if_outdated(const Job& job, StageStatus& stage) {
+  const auto is_current = [&](const std::string& id) {
+    const NodeOutcome* n = job.outcome(id);
+    const auto now = job.rendered.find(id);
+    return n && n->comparison && now != job.rendered.end() &&
+           short_digest(now->second) == n->comparison->variables;
+  };
+  if (!std::ranges::all_of(stage.nodes, is_current)) stage.def.vars.due_services.clear();
+}
+
 bool plan_differing(Job& job, const fleet::Snapshot& fleet, const catalog::Catalog& catalog) {
   std::vector<const fleet::Node*> nodes;
   for (NodeOutcome& n : job.nodes) {

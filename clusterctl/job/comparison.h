@@ -32,6 +32,10 @@ bool plan_differing(Job& job, const fleet::Snapshot& fleet, const catalog::Catal
 void doubt_old_comparison(NodeOutcome& n, const fleet::Snapshot& fleet,
                           const catalog::Catalog& catalog);
 
+// Lets a stage that is being prepared converge all services, if the variables of one of its nodes
+// have changed since the comparison.
+void widen_if_outdated(const Job& job, StageStatus& stage);
+
 // Returns the job's request with the findings that the planner needs.
 plan::Request request_after_comparison(const Job& job);
 

@@ -10,6 +10,7 @@
 #include "base/strings.h"
 #include "fleet/words.h"
 #include "job/causes.h"
+#include "job/early_verify.h"
 #include "job/node_warnings.h"
 #include "job/run_hosts.h"
 
@@ -262,6 +263,7 @@ class Evaluation {
         if (!counts_members(stage_.def)) {
           change.warnings.push_back(
               verify_warnings(*fact, result_.fact(name, "clusterctl_warnings"), service));
+          if (!tries_ports(stage_)) change.warnings.back().unseen.emplace_back("port_closed");
         }
       }
     }
@@ -274,7 +276,7 @@ class Evaluation {
   }
 
   void require_health(const std::string& id, const std::string& name, const NodeChange& change) {
-    const auto& only = stage_.def.vars.only_services;
+    const auto& only = stage_.def.vars.services_of_run();
     for (const std::string& service : services_of(id)) {
       if (!only.empty() && std::find(only.begin(), only.end(), service) == only.end()) continue;
       const auto seen = change.services.find(service);

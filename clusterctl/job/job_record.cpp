@@ -90,6 +90,7 @@ Json vars_json(const plan::RunVars& v) {
            {"level", v.cleanup_level},
            {"only", v.only_services},
            {"drain_deadline", v.drain_deadline ? Json(*v.drain_deadline) : Json()}};
+  if (!v.due_services.empty()) out["due"] = v.due_services;
   if (v.compare) out["compare"] = true;
   if (!v.own.empty()) out["own"] = v.own;
   return out;
@@ -104,6 +105,7 @@ plan::RunVars vars_from(const Json& j) {
   v.leaving = j.at("leaving");
   v.cleanup_level = j.at("level");
   v.only_services = j.at("only");
+  v.due_services = j.value("due", std::vector<std::string>());
   v.compare = j.value("compare", false);
   v.own = j.value("own", Json::object());
   if (const Json deadline = j.value("drain_deadline", Json()); !deadline.is_null())

@@ -116,6 +116,7 @@ class InputBuilder {
     in.vars = stage_.def.vars;
     in.also_verify = verify_within(job_, stage_).has_value();
     in.stage_vars = drain_vars(job_, stage_.def);
+    if (in.also_verify && tries_ports(stage_)) in.stage_vars["clusterctl_verify_ports"] = true;
     in.stage_vars.update(variables_of_moves(context_.surroundings, job_, stage_));
     in.stage_vars.update(stage_.def.vars.own);
     if (Json reports = earlier_reports(job_, stage_, *fleet_); !reports.empty())

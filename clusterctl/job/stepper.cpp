@@ -31,6 +31,7 @@ namespace clusterctl::job {
 void Stepper::run(std::stop_token stop) {
   run_stages(stop);
   if (refused_ && break_off(stop)) run_stages(stop);
+  c_.runs.release(job_.id);
 }
 
 void Stepper::run_stages(std::stop_token stop) {
@@ -145,6 +146,7 @@ Stepper::Next Stepper::step(StageStatus& stage, std::stop_token stop) {
       return Next::kDetached;
   }
   if (cancel_reaches(stage)) (void)c_.runs.cancel(stage.run, job_.cancel_now);
+  start_next_ahead(stage);
   return follow(stage, stop);
 }
 
@@ -184,11 +186,13 @@ Stepper::Next Stepper::prepare(StageStatus& stage) {
     return Next::kContinue;
   }
   c_.surroundings.renew_keys(c_.defaults);
-  stage.run = c_.ids.ulid();
+  stage.run = c_.runs.id_ahead(job_.id, stage.def.name, stage.def.playbook);
+  if (stage.run.empty()) stage.run = c_.ids.ulid();
   stage.fences = fence_runs(c_, job_, stage);
   if (reboots_own_machine(stage.def, *c_.surroundings.fleet()))
     stage.own_boot = c_.defaults.boot_id;
   note_rendered(job_, stage, *c_.surroundings.fleet(), c_.catalog);
+  widen_if_outdated(job_, stage);
   auto input = make_run_input(c_, job_, stage, stage.run);
   Status prepared;
   if (!input) {
@@ -201,6 +205,7 @@ Stepper::Next Stepper::prepare(StageStatus& stage) {
     spec.stage = stage.def.name;
     spec.playbook = stage.def.playbook;
     spec.secret_values = input->secret_values;
+    spec.shares_connections = true;
     auto files = ansible::render(*input);
     if (files) {
       spec.files = std::move(*files);

@@ -32,6 +32,7 @@ class Stepper {
   std::optional<Next> take_out(const StageStatus& stage);
   bool choose_work(StageStatus& stage);
   Next prepare(StageStatus& stage);
+  void start_next_ahead(const StageStatus& running);
   Next follow(StageStatus& stage, std::stop_token stop);
   Next follow_orphan(StageStatus& stage, std::stop_token stop);
   Next end_stage(StageStatus& stage, const run::RunState& state, const ansible::RunResult& result);

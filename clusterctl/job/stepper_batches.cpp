@@ -87,6 +87,7 @@ std::optional<Stepper::Next> Stepper::take_locks(int batch, std::stop_token stop
 // Says once what the job waits for, and lets a moment pass.
 Stepper::Next Stepper::wait_for(const std::string& what, std::stop_token stop) {
   c_.surroundings.rest(job_.id);
+  c_.runs.release(job_.id);
   if (std::exchange(awaited_, what) != what && !propose({}, "job.stage", "waiting for " + what))
     return Next::kDetached;
   return pause_for(std::chrono::milliseconds(250), stop) ? Next::kContinue : Next::kDetached;

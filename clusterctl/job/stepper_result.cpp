@@ -1,7 +1,10 @@
 // Follows a run to its end, judges it, and stores what its stage has shown and changed.
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "base/log.h"
+#include "job/conditional.h"
 #include "job/early_verify.h"
 #include "job/evaluate.h"
 #include "job/gate.h"
@@ -13,6 +16,21 @@
 #include "run/output_log.h"
 
 namespace clusterctl::job {
+
+// A wrong guess costs only processor time. What follows a comparison is not known yet, and a patch
+// or a reboot of the controller's own machine may replace or end Ansible.
+void Stepper::start_next_ahead(const StageStatus& running) {
+  if (running.def.vars.compare || type_of(running.def).patches || !running.own_boot.empty() ||
+      job_.cancel_requested)
+    return;
+  const size_t own = static_cast<size_t>(&running - job_.stages.data());
+  for (size_t i = verify_within(job_, running).value_or(own) + 1; i < job_.stages.size(); ++i) {
+    const plan::Stage& next = job_.stages[i].def;
+    const auto is_due = [&](const std::string& id) { return meets_condition(job_, next, id); };
+    if (!is_final(job_.stages[i].state) && std::ranges::any_of(next.nodes, is_due))
+      return c_.runs.start_ahead(job_.id, next.name, next.playbook, c_.ids);
+  }
+}
 
 Stepper::Next Stepper::follow(StageStatus& stage, std::stop_token stop) {
   ansible::RunResult result;
@@ -46,19 +64,27 @@ Stepper::Next Stepper::end_stage(StageStatus& stage, const run::RunState& state,
   stage.orphaned = stage.orphaned || state.lease_lost;
   if (!conclude(stage, state, result)) return Next::kDetached;
   if (!job_.reason.empty() && !stage.added_to_undo) skip_planned();
+  // Nothing that was kept from before a failure is trusted.
+  if (stage.state != StageState::kSucceeded) {
+    c_.runs.release(job_.id);
+  } else if (type_of(stage.def).ends_logins) {
+    c_.runs.log_out(job_.id, stage.nodes);
+  }
   return conclude_early_verify(stage, state, result) ? Next::kContinue : Next::kDetached;
 }
 
-// Ends the verify stage after `site` if that run has shown all nodes to be healthy. Returns false
-// if this could not be stored.
+// Ends the verify stage after a converge if that run has shown all nodes to be healthy. Returns
+// false if this could not be stored.
 bool Stepper::conclude_early_verify(const StageStatus& site, const run::RunState& state,
                                     const ansible::RunResult& result) {
   const auto index = verify_within(job_, site);
-  if (!index || site.state != StageState::kSucceeded || cancel_wanted() || pause_wanted())
+  if (!index || site.state != StageState::kSucceeded || cancel_reaches(job_.stages[*index]) ||
+      (site.def.batch == 0 && pause_wanted()))
     return true;
   const Time now = c_.clock.now();
   StageStatus verify = job_.stages[*index];
   verify.nodes = site.nodes;
+  verify.def.vars.due_services = site.def.vars.due_services;
   const auto fleet = c_.surroundings.fleet();
   StageOutcome outcome =
       evaluate({verify, *fleet, result, state, "", now, c_.defaults.hints.get()});

@@ -99,6 +99,11 @@ struct StageType {
   bool leaves_silent = false;
   // The cluster no longer counts as shut down if the stage has succeeded.
   bool ends_shutdown = false;
+  // The job logs in to the targets again afterwards. Their connections may be dead, or the stage
+  // may have broken their sshd, which the next stage then finds out.
+  bool ends_logins = false;
+  // The run tries the ports between the nodes.
+  bool tries_ports = false;
   // The usual duration on servers, for the estimate of a plan. Most of a reboot is their self-test.
   int seconds = 5;
 };

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "base/strings.h"
 #include "fleet/conditions.h"
@@ -57,6 +58,35 @@ const Compared* UpdateStages::comparison_of(const Node& node) const {
   if (!request_.compared || !request_.compared->contains(node.id)) return nullptr;
   const Compared& found = request_.compared->at(node.id);
   return found.differing.contains("") ? nullptr : &found;
+}
+
+// Returns the services that differ on a node of the batch, and those that need them. It returns
+// none if every service has to be converged, as on a node that is not in order or loses a service.
+std::vector<std::string> UpdateStages::due_services(const NodeList& batch) const {
+  const catalog::Catalog& catalog = context_.catalog();
+  std::set<std::string> due;
+  bool spares = false;
+  for (const Node* node : batch) {
+    const Compared* found = comparison_of(*node);
+    const auto services = services_.after(*node);
+    if (!found || found->differing.empty() || !is_intact(node) ||
+        !context_.leftover_services(*node, services).empty())
+      return {};
+    const Json vars = services_.vars(*node);
+    std::set<std::string> own = found->differing;
+    const auto is_due = [&](const std::string& name) { return own.contains(name); };
+    for (const std::string& name : services) {  // Each follows the services that it needs.
+      // The record of a service that was last seen unhealthy has to be renewed.
+      const auto seen = node->status.services.find(name);
+      if (seen == node->status.services.end() || !seen->second.healthy ||
+          std::ranges::any_of(catalog.needs_of(*catalog.service(name), vars), is_due))
+        own.insert(name);
+      if (!services_.covers(name)) continue;
+      if (is_due(name)) due.insert(name);
+      spares = spares || !is_due(name);
+    }
+  }
+  return spares ? std::vector(due.begin(), due.end()) : std::vector<std::string>();
 }
 
 // Before the comparison, this is assumed if an updated service may disrupt the whole node, and the
@@ -209,7 +239,9 @@ void UpdateStages::add_batch(const NodeList& batch, bool observe_first) {
     s.vars.leaving = {node->name};
     add(std::move(s), number);
   }
-  add(convergence(batch), number);
+  Stage converge = convergence(batch);
+  converge.vars.due_services = due_services(batch);
+  add(std::move(converge), number);
   add(stage(stage_name::kVerify, batch), number);
   WayBack back = reverse_of(context_, way);
   for (const Node* node : way.drained) back.availability[node->id] = last_availability(*node);

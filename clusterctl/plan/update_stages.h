@@ -34,6 +34,7 @@ class UpdateStages {
   void add(Stage stage, int batch);
   int next_batch() const { return plan_.stages.empty() ? 1 : plan_.stages.back().batch + 1; }
   const Compared* comparison_of(const Node& node) const;
+  std::vector<std::string> due_services(const NodeList& batch) const;
   bool stops_tasks(const Node& node) const;
   bool should_drain(const Node& node) const;
   bool restarts_a_service(const Node& node) const;

@@ -14,7 +14,9 @@
 #include "base/process.h"
 #include "base/strings.h"
 #include "base/time.h"
+#include "run/connections.h"
 #include "run/follower.h"
+#include "run/job_shares.h"
 #include "run/lease_watch.h"
 #include "run/playbook_copies.h"
 #include "run/processes.h"
@@ -25,6 +27,7 @@ namespace clusterctl::run {
 namespace {
 
 constexpr const char* kPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+constexpr const char* kTurnPlugin = "plugins/inventory/clusterctl_turn.py";
 constexpr std::chrono::milliseconds kStartTimeout{30000};
 constexpr std::chrono::milliseconds kFollowTick{50};
 constexpr std::chrono::milliseconds kLeftoverGrace{2000};
@@ -35,12 +38,6 @@ std::string home() {
   std::string buffer(16384, '\0');
   ::getpwuid_r(::geteuid(), &entry, buffer.data(), buffer.size(), &found);
   return found && found->pw_dir ? found->pw_dir : "/";
-}
-
-// The path must be short: ssh adds 11 to 28 characters, and a socket path holds at most 107.
-fs::path new_control_dir() {
-  const bool run = ::geteuid() == 0 && ::access("/run", W_OK) == 0;
-  return fs::path(run ? "/run" : "/tmp") / ("cc-" + random_hex(6));
 }
 
 bool valid_id(std::string_view id) {
@@ -68,23 +65,37 @@ class FileRuns final : public Runs {
   Status scrub(const std::string& id) override;
   Result<std::string> read_known_hosts(const std::string& id) const override;
   fs::path dir(const std::string& id) const override { return at(id).path; }
+  void start_ahead(const std::string& job, const std::string& stage, const std::string& playbook,
+                   Ids& ids) override;
+  std::string id_ahead(const std::string& job, const std::string& stage,
+                       const std::string& playbook) override {
+    return shares_.id_ahead(job, stage, playbook);
+  }
+  void log_out(const std::string& job, const std::vector<std::string>& node_ids) override {
+    if (const auto dir = shares_.control_dir(job))
+      end_connections(*dir, {node_ids.begin(), node_ids.end()});
+  }
+  void release(const std::string& job) override { shares_.release(job); }
 
  private:
   // An invalid id maps to a folder that never exists.
   RunDir at(const std::string& id) const {
     return RunDir{settings_.runs_dir / (valid_id(id) ? id : std::string("-"))};
   }
-  Result<RunRecord> record_of(const RunSpec& spec, const RunDir& dir) const;
-  Status fill(const RunSpec& spec, const RunDir& dir) const;
+  Result<RunRecord> record_of(const RunSpec& spec, const RunDir& dir);
+  Status create(const RunSpec& spec, const RunDir& dir) const;
+  Status fill(const RunSpec& spec, const RunDir& dir, bool has_record);
+  ProcessSpec shim_for(const RunDir& dir) const;
   void end_leftovers_of(const RunDir& dir) const;
   tl::unexpected<Error> unknown(const std::string& id) const {
     return fail(Code::kNotFound, "no_such_run", fmt::format("there is no run {}", one_line(id)));
   }
 
   const Settings settings_;
+  JobShares shares_;
 };
 
-Result<RunRecord> FileRuns::record_of(const RunSpec& spec, const RunDir& dir) const {
+Result<RunRecord> FileRuns::record_of(const RunSpec& spec, const RunDir& dir) {
   fs::path playbooks = settings_.playbooks, config = settings_.ansible_config;
   if (settings_.copies) {
     const auto copy = settings_.copies->for_job(spec.job, dir.path);
@@ -96,6 +107,12 @@ Result<RunRecord> FileRuns::record_of(const RunSpec& spec, const RunDir& dir) co
       spec.id, spec.job, spec.stage,        spec.playbook,        format_time(SystemClock().now()),
       {},      {},       new_control_dir(), settings_.kill_after, settings_.max_log_bytes};
   out.lease_file = settings_.lease_file;
+  out.shares_connections = spec.shares_connections;
+  if (spec.shares_connections) {
+    const auto shared = shares_.control_dir(spec.job);
+    if (!shared) return fail(shared.error());
+    out.control_dir = *shared;
+  }
   out.argv = {settings_.ansible_playbook, "-i", dir.inventory().string()};
   out.argv.push_back((playbooks / spec.playbook).string());
   out.env = base_environment(settings_.extra_env);
@@ -113,14 +130,13 @@ Result<RunRecord> FileRuns::record_of(const RunSpec& spec, const RunDir& dir) co
   return out;
 }
 
-Status FileRuns::prepare(const RunSpec& spec) {
+Status FileRuns::create(const RunSpec& spec, const RunDir& dir) const {
   if (!valid_id(spec.id))
     return fail(Code::kInternal, "bad_run_id",
                 fmt::format("\"{}\" is not a valid run id", one_line(spec.id)));
   if (!valid_playbook(spec.playbook))
     return fail(Code::kInternal, "bad_playbook",
                 fmt::format("\"{}\" is not a valid playbook name", one_line(spec.playbook)));
-  const RunDir dir = at(spec.id);
   if (auto ok = make_dirs(settings_.runs_dir, 0700); !ok) return ok;
   std::error_code error;
   if (!fs::create_directory(dir.path, error)) {
@@ -130,19 +146,43 @@ Status FileRuns::prepare(const RunSpec& spec) {
                 fmt::format("cannot create {}: {}", dir.path.string(), error.message()),
                 "is the state directory full?");
   }
-  Status ok = fill(spec, dir);
+  fs::permissions(dir.path, fs::perms::owner_all, error);
+  return {};
+}
+
+Status FileRuns::prepare(const RunSpec& spec) {
+  const RunDir dir = at(spec.id);
+  const bool ahead = shares_.is_ahead(spec.id);
+  if (auto ok = ahead ? Status() : create(spec, dir); !ok) return ok;
+  Status ok = fill(spec, dir, ahead);
   if (!ok) {
-    fs::remove_all(dir.path, error);
+    std::error_code ignored;
+    fs::remove_all(dir.path, ignored);
     return ok;
   }
   return sync_dir(settings_.runs_dir);
 }
 
-Status FileRuns::fill(const RunSpec& spec, const RunDir& dir) const {
+// Playbooks of earlier releases cannot hold Ansible. After any error, the run starts as usual.
+void FileRuns::start_ahead(const std::string& job, const std::string& stage,
+                           const std::string& playbook, Ids& ids) {
+  if (!id_ahead(job, stage, playbook).empty()) return;
+  const RunSpec spec{ids.ulid(), job, stage, playbook, {}, {}, true};
+  const RunDir dir = at(spec.id);
+  if (!create(spec, dir)) return;
+  const auto record = record_of(spec, dir);
+  if (record && path_exists(fs::path(record->argv.back()).parent_path() / kTurnPlugin) &&
+      write_run_record(dir, *record)) {
+    if (auto held = HeldStart::spawn(shim_for(dir), kStartTimeout))
+      return shares_.keep(job, {spec.id, stage, playbook, std::move(*held)});
+  }
+  std::error_code ignored;
+  fs::remove_all(dir.path, ignored);
+}
+
+Status FileRuns::fill(const RunSpec& spec, const RunDir& dir, bool has_record) {
   const auto record = record_of(spec, dir);
   if (!record) return fail(record.error());
-  std::error_code error;
-  fs::permissions(dir.path, fs::perms::owner_all, error);
   Status ok = create_file(dir.inventory(), spec.files.inventory, 0600);
   if (ok) ok = create_file(dir.known_hosts(), spec.files.known_hosts, 0600);
   if (ok && !spec.secret_values.empty())
@@ -150,26 +190,35 @@ Status FileRuns::fill(const RunSpec& spec, const RunDir& dir) const {
   if (ok) ok = create_file(dir.events(), "", 0600);
   if (ok) ok = create_file(dir.output(), "", 0600);
   // Last: without run.json there is no run.
-  if (ok) ok = write_run_record(dir, *record);
+  if (ok && !has_record) ok = write_run_record(dir, *record);
   return ok ? sync_dir(dir.path) : ok;
 }
 
-Status FileRuns::start(const std::string& id) {
-  const RunDir dir = at(id);
-  const Phase phase = read_state(dir).phase;
-  if (phase == Phase::kUnknown) return unknown(id);
-  if (phase != Phase::kPrepared) return {};
+ProcessSpec FileRuns::shim_for(const RunDir& dir) const {
   ProcessSpec spec;
   spec.argv = {settings_.self.string(), "run-shim", fs::absolute(dir.path).string()};
   spec.env = {{"PATH", kPath}, {"LANG", "C.UTF-8"}};
   spec.cwd = "/";
-  const auto output = run_process(std::move(spec), kStartTimeout, 4096);
+  return spec;
+}
+
+Status FileRuns::start(const std::string& id) {
+  const auto not_started = [&](const std::string& why) {
+    return fail(Code::kUnavailable, "run_not_started",
+                fmt::format("the run {} could not be started: {}", id, one_line(trim(why))));
+  };
+  const RunDir dir = at(id);
+  if (auto held = shares_.take(id)) {
+    const std::string answer = held->give_turn(kStartTimeout);
+    if (!answer.empty() && answer != "ok") return not_started(answer);
+  }
+  const Phase phase = read_state(dir).phase;
+  if (phase == Phase::kUnknown) return unknown(id);
+  if (phase != Phase::kPrepared) return {};
+  const auto output = run_process(shim_for(dir), kStartTimeout, 4096);
   if (!output) return fail(output.error());
   if (output->status.ok() && !output->timed_out) return {};
-  const std::string why =
-      output->timed_out ? "its shim did not answer" : one_line(trim(output->text));
-  return fail(Code::kUnavailable, "run_not_started",
-              fmt::format("the run {} could not be started: {}", id, why));
+  return not_started(output->timed_out ? "its shim did not answer" : output->text);
 }
 
 RunState FileRuns::follow(const std::string& id, std::stop_token stop,
@@ -239,7 +288,7 @@ Status FileRuns::scrub(const std::string& id) {
   std::error_code ignored;
   fs::remove(dir.known_hosts(), ignored);
   if (phase != Phase::kPrepared) fs::remove(dir.exit_reserve(), ignored);
-  return remove_temporaries(dir, record ? record->control_dir : fs::path());
+  return remove_temporaries(dir, record.value_or(RunRecord()));
 }
 
 Result<std::string> FileRuns::read_known_hosts(const std::string& id) const {

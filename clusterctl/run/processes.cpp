@@ -70,18 +70,37 @@ std::vector<pid_t> children_of(pid_t parent) {
   return out;
 }
 
+std::string command_line_of(pid_t pid) {
+  return proc_text(pid, "cmdline");
+}
+
+// The title of a master is "ssh: PATH [mux]".
+std::string socket_of_master(pid_t pid, const fs::path& control_dir) {
+  const std::string title = command_line_of(pid), folder = control_dir.string() + "/";
+  const size_t at = title.find(folder);
+  if (control_dir.empty() || !title.starts_with("ssh: ") || at == std::string::npos) return "";
+  const size_t name = at + folder.size();
+  return title.substr(name, title.find(' ', name) - name);
+}
+
+std::vector<std::pair<pid_t, std::string>> masters_of(const fs::path& control_dir) {
+  std::vector<std::pair<pid_t, std::string>> out;
+  each_process([&](pid_t pid) {
+    std::string socket = socket_of_master(pid, control_dir);
+    if (!socket.empty()) out.emplace_back(pid, std::move(socket));
+  });
+  return out;
+}
+
 std::vector<pid_t> processes_of_run(const fs::path& child_dir, const fs::path& control_dir) {
   const std::string entry = "CLUSTERCTL_RUN_DIR=" + child_dir.string();
-  const std::string sockets = control_dir.string() + "/";
   std::vector<pid_t> out;
   each_process([&](pid_t pid) {
     if (pid == ::getpid()) return;
     char state = 0;
     pid_t parent = 0;
     if (!state_and_parent(pid, state, parent) || state == 'Z') return;
-    const std::string title = proc_text(pid, "cmdline");
-    const bool master = !control_dir.empty() && title.rfind("ssh: ", 0) == 0 &&
-                        title.find(sockets) != std::string::npos;
+    const bool master = !socket_of_master(pid, control_dir).empty();
     if (master || has_entry(proc_text(pid, "environ"), entry)) out.push_back(pid);
   });
   return out;

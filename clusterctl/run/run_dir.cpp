@@ -1,10 +1,14 @@
 #include "run/run_dir.h"
 
 #include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
+#include <cerrno>
 #include <system_error>
 
 #include "base/json.h"
+#include "run/connections.h"
 
 namespace clusterctl::run {
 namespace {
@@ -24,6 +28,17 @@ bool path_exists(const fs::path& path) {
   return fs::exists(path, ignored);
 }
 
+Status make_private_dir(const fs::path& path) {
+  if (::mkdir(path.c_str(), 0700) == 0) return {};
+  struct stat info{};
+  if (errno == EEXIST && ::lstat(path.c_str(), &info) == 0 && S_ISDIR(info.st_mode) &&
+      info.st_uid == ::geteuid() && (info.st_mode & 077) == 0) {
+    return {};
+  }
+  errno = errno == 0 ? EEXIST : errno;
+  return fail(errno_error("create", path));
+}
+
 Status write_run_record(const RunDir& dir, const RunRecord& record) {
   const Json json = {{"format", kFormat},
                      {"id", record.id},
@@ -36,7 +51,8 @@ Status write_run_record(const RunDir& dir, const RunRecord& record) {
                      {"control_dir", record.control_dir.string()},
                      {"kill_after_ms", record.kill_after.count()},
                      {"max_log_bytes", record.max_log_bytes},
-                     {"lease_file", record.lease_file.string()}};
+                     {"lease_file", record.lease_file.string()},
+                     {"shares_connections", record.shares_connections}};
   return create_file(dir.run_json(), dump_json(json, 1) + "\n", 0600);
 }
 
@@ -63,6 +79,7 @@ Result<RunRecord> read_run_record(const RunDir& dir) {
     out.kill_after = std::chrono::milliseconds(json->value("kill_after_ms", int64_t{10000}));
     out.max_log_bytes = json->value("max_log_bytes", size_t{256 << 20});
     out.lease_file = json->value("lease_file", "");
+    out.shares_connections = json->value("shares_connections", false);
   } catch (const Json::exception& e) {
     return fail(Code::kInternal, "run_format",
                 fmt::format("{} is damaged: {}", dir.run_json().string(), e.what()));
@@ -114,7 +131,9 @@ RunState read_state(const RunDir& dir) {
   return {path_exists(dir.run_json()) ? Phase::kPrepared : Phase::kUnknown, std::nullopt};
 }
 
-Status remove_temporaries(const RunDir& dir, const fs::path& control_dir) {
+Status remove_temporaries(const RunDir& dir, const RunRecord& record) {
+  if (record.shares_connections) end_unless_held(record.control_dir);
+  const fs::path control_dir = record.shares_connections ? fs::path() : record.control_dir;
   Status out;
   for (const fs::path& path :
        {dir.inventory(), dir.vars(), dir.secrets(), dir.temporary(), dir.child(), control_dir}) {

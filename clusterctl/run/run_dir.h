@@ -14,6 +14,8 @@
 namespace clusterctl::run {
 
 bool path_exists(const fs::path& path);
+// Creates a private folder. Accepts an existing one only if it is ours and private.
+Status make_private_dir(const fs::path& path);
 
 struct RunDir {
   fs::path path;
@@ -34,6 +36,9 @@ struct RunDir {
   // The playbook's CLUSTERCTL_RUN_DIR. In it, `events.jsonl` is a pipe to the shim and `cancel` is
   // a link to the run's cancel file.
   fs::path child() const { return path / "child"; }
+  // An Ansible that is started ahead waits on this pipe, and then reads the inventory by this link.
+  fs::path turn() const { return child() / "turn"; }
+  fs::path held_inventory() const { return child() / "inventory.json"; }
 };
 
 // The content of run.json, from which the shim starts the run.
@@ -45,6 +50,7 @@ struct RunRecord {
   std::chrono::milliseconds kill_after{10000};
   size_t max_log_bytes = 256 << 20;
   fs::path lease_file = {};
+  bool shares_connections = false;  // The control folder belongs to the job (connections.h).
 };
 Status write_run_record(const RunDir& dir, const RunRecord& record);
 Result<RunRecord> read_run_record(const RunDir& dir);
@@ -57,6 +63,6 @@ RunState read_state(const RunDir& dir);
 
 // Removes the inventory, variables, secrets, temporary files and control sockets, which only an
 // active run needs. Missing files are ignored.
-Status remove_temporaries(const RunDir& dir, const fs::path& control_dir);
+Status remove_temporaries(const RunDir& dir, const RunRecord& record);
 
 }  // namespace clusterctl::run

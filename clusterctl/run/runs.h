@@ -17,6 +17,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/files.h"
+#include "base/ids.h"
 
 namespace clusterctl::run {
 
@@ -25,6 +26,7 @@ struct RunSpec {
   std::string playbook;  // "site.yml"
   ansible::RunFiles files;
   std::vector<std::string> secret_values;  // replaced by *** in output.log and events.jsonl
+  bool shares_connections = false;         // with the other runs of its job, until `release`
 };
 
 struct Exit {
@@ -68,6 +70,21 @@ class Runs {
   virtual Status scrub(const std::string& id) = 0;
   virtual Result<std::string> read_known_hosts(const std::string& id) const = 0;
   virtual fs::path dir(const std::string& id) const = 0;
+
+  // The rest only saves time between the runs of a job.
+
+  // Starts Ansible for the stage that the job expects next. It does nothing until its run starts.
+  virtual void start_ahead(const std::string& /*job*/, const std::string& /*stage*/,
+                           const std::string& /*playbook*/, Ids& /*ids*/) {}
+  // Returns the id under which this stage has to be prepared to get that Ansible, or "".
+  virtual std::string id_ahead(const std::string& /*job*/, const std::string& /*stage*/,
+                               const std::string& /*playbook*/) {
+    return "";
+  }
+  // Makes the job's next run log in to these nodes again.
+  virtual void log_out(const std::string& /*job*/, const std::vector<std::string>& /*node_ids*/) {}
+  // Ends what was started ahead. The job's connections end now, or with the run that uses them.
+  virtual void release(const std::string& /*job*/) {}
 };
 
 class PlaybookCopies;
@@ -90,7 +107,8 @@ std::map<std::string, std::string> base_environment(std::map<std::string, std::s
 
 std::unique_ptr<Runs> make_runs(Settings settings);
 
-// Implements `clusterctl run-shim DIR`. Returns the exit code of the shim, not of the run.
-int run_shim(const fs::path& dir);
+// Implements `clusterctl run-shim DIR [--ahead]`. Returns the exit code of the shim, not of the
+// run.
+int run_shim(const fs::path& dir, bool ahead = false);
 
 }  // namespace clusterctl::run

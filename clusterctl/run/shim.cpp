@@ -8,7 +8,9 @@
 
 #include <cerrno>
 #include <string>
+#include <system_error>
 
+#include "run/held_start.h"
 #include "run/supervisor.h"
 
 namespace clusterctl::run {
@@ -32,15 +34,31 @@ void tell(Fd& ready, std::string_view text) {
   ready.reset();
 }
 
-[[noreturn]] void shim(const RunDir& dir, Fd ready) {
+// Returns false if the daemon has withdrawn the run, or has ended.
+bool await_turn(const RunDir& dir, Supervisor& supervisor, const Fd& daemon) {
+  supervisor.start_ahead();
+  char byte = 0;
+  ssize_t n = 0;
+  while ((n = ::read(daemon.get(), &byte, 1)) < 0 && errno == EINTR) {
+  }
+  if (n == 1) return true;
+  supervisor.drop_held_child();
+  // A prepared run may be committed, and then the next daemon starts it.
+  std::error_code ignored;
+  if (!path_exists(dir.events())) fs::remove_all(dir.path, ignored);
+  return false;
+}
+
+[[noreturn]] void shim(const RunDir& dir, Fd ready, bool ahead) {
   detach();
-  {
-    Supervisor supervisor(dir);
+  Supervisor supervisor(dir);
+  if (!ahead || await_turn(dir, supervisor, ready)) {
     std::string problem;
     switch (supervisor.begin(problem)) {
       case Supervisor::Begin::kStarted:
         tell(ready, "ok");
         supervisor.run();
+        supervisor.watch_connections();
         break;
       case Supervisor::Begin::kRanAlready:
         tell(ready, "ok");
@@ -50,16 +68,27 @@ void tell(Fd& ready, std::string_view text) {
         break;
     }
   }
+  supervisor.drop_held_child();
   ::_exit(0);
+}
+
+// The daemon gets the shim's answer through its own socket, when it gives the run its turn.
+int fork_ahead(const fs::path& dir) {
+  ::close_range(kTurnDescriptor + 1, ~0U, 0);
+  if (::fcntl(kTurnDescriptor, F_SETFD, FD_CLOEXEC) != 0) return kExitUsage;
+  const pid_t pid = ::fork();
+  if (pid == 0) shim(RunDir{dir}, Fd(kTurnDescriptor), true);
+  return pid < 0 ? kExitInternal : kExitOk;
 }
 
 }  // namespace
 
-int run_shim(const fs::path& dir) {
+int run_shim(const fs::path& dir, bool ahead) {
   if (!dir.is_absolute()) {
     fmt::print(stderr, "run-shim needs the absolute path of a run directory\n");
     return kExitUsage;
   }
+  if (ahead) return fork_ahead(dir);
   ::close_range(3, ~0U, 0);
   int ends[2];
   if (::pipe2(ends, O_CLOEXEC) != 0) return kExitInternal;
@@ -68,7 +97,7 @@ int run_shim(const fs::path& dir) {
   if (pid < 0) return kExitInternal;
   if (pid == 0) {
     reader.reset();
-    shim(RunDir{dir}, std::move(writer));
+    shim(RunDir{dir}, std::move(writer), false);
   }
   writer.reset();
   std::string answer;

@@ -17,6 +17,7 @@
 #include "base/clock.h"
 #include "base/json.h"
 #include "base/time.h"
+#include "run/connections.h"
 #include "run/processes.h"
 
 namespace clusterctl::run {
@@ -25,8 +26,6 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
-constexpr milliseconds kTick{200};          // how soon `cancel` and a lost lease are seen
-constexpr milliseconds kOrphanTick{20};     // while leftover processes are being ended
 constexpr milliseconds kOrphanGrace{2000};  // between TERM and KILL for what the child left behind
 constexpr milliseconds kGiveUp{10000};      // after KILL: such a process is stuck in the kernel
 constexpr size_t kChunk = 64 << 10;
@@ -45,18 +44,6 @@ Result<std::vector<std::string>> read_secrets(const RunDir& dir) {
   return get_strings(*json, "values");
 }
 
-// Creates a private folder. Accepts an existing one only if it is ours and private.
-Status make_private_dir(const fs::path& path) {
-  if (::mkdir(path.c_str(), 0700) == 0) return {};
-  struct stat info{};
-  if (errno == EEXIST && ::lstat(path.c_str(), &info) == 0 && S_ISDIR(info.st_mode) &&
-      info.st_uid == ::geteuid() && (info.st_mode & 077) == 0) {
-    return {};
-  }
-  errno = errno == 0 ? EEXIST : errno;
-  return fail(errno_error("create", path));
-}
-
 }  // namespace
 
 Supervisor::Begin Supervisor::begin(std::string& problem) {
@@ -66,7 +53,7 @@ Supervisor::Begin Supervisor::begin(std::string& problem) {
     return Begin::kFailed;
   }
   if (ran_already) return Begin::kRanAlready;
-  Status ok = open_all();
+  Status ok = open_logs();
   if (ok && path_exists(dir_.cancel())) {  // asked to end before it began
     finish(Exit{kCancelledByPlugin, 0, true, false, false, ""});
     return Begin::kRanAlready;
@@ -77,7 +64,10 @@ Supervisor::Begin Supervisor::begin(std::string& problem) {
     finish(Exit{kCannotStart, 0, false, false, false, "", true});
     return Begin::kRanAlready;
   }
-  if (ok) ok = start_child();
+  if (ok) ok = hold_connections();
+  if (ok && release_child()) return Begin::kStarted;
+  if (ok) ok = open_channels();
+  if (ok) ok = start_child(record_.argv);
   if (ok) return Begin::kStarted;
   problem = ok.error().line();
   if (log_) log_->write(problem + "\n");
@@ -127,17 +117,27 @@ Status Supervisor::claim(bool& ran_already) {
   return created;
 }
 
-Status Supervisor::open_all() {
+Status Supervisor::open_logs() {
   log_ = std::make_unique<OutputLog>(dir_.output(), record_.max_log_bytes);
   const auto secrets = read_secrets(dir_);
   if (!secrets) return fail(secrets.error());
   redactor_ = std::make_unique<Redactor>(*secrets);
   events_.reset(::open(dir_.events().c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
   if (!events_.valid()) return fail(errno_error("open", dir_.events()));
+  return {};
+}
+
+Status Supervisor::hold_connections() {
+  if (record_.control_dir.empty()) return {};
+  auto hold = hold_control_dir(record_.control_dir);
+  if (!hold) return fail(hold.error());
+  hold_ = std::move(*hold);
+  return {};
+}
+
+// It replaces those of a child that was started ahead, and so drops what that child has written.
+Status Supervisor::open_channels() {
   if (auto ok = make_private_dir(dir_.temporary()); !ok) return ok;
-  if (!record_.control_dir.empty()) {
-    if (auto ok = make_private_dir(record_.control_dir); !ok) return ok;
-  }
   if (auto ok = make_child_dir(); !ok) return ok;
   int ends[2];
   if (::pipe2(ends, O_CLOEXEC) != 0) return fail(errno_error("create", "pipe"));
@@ -156,6 +156,8 @@ Status Supervisor::open_all() {
 }
 
 Status Supervisor::make_child_dir() {
+  std::error_code ignored;
+  fs::remove_all(dir_.child(), ignored);
   if (auto ok = make_private_dir(dir_.child()); !ok) return ok;
   const fs::path pipe = dir_.child() / "events.jsonl";
   if (::mkfifo(pipe.c_str(), 0600) != 0) return fail(errno_error("create", pipe));
@@ -167,13 +169,13 @@ Status Supervisor::make_child_dir() {
   return {};
 }
 
-Status Supervisor::start_child() {
+Status Supervisor::start_child(std::vector<std::string> argv) {
   int ends[2];
   if (::pipe2(ends, O_CLOEXEC) != 0) return fail(errno_error("create", "pipe"));
   Fd error_reader(ends[0]), error_writer(ends[1]);
   child_ = ::fork();
   if (child_ < 0) return fail(errno_error("start", record_.argv[0]));
-  if (child_ == 0) become_child(error_writer.get());
+  if (child_ == 0) become_child(argv, error_writer.get());
   ::setpgid(child_, child_);
   error_writer.reset();
   output_writer_.reset();
@@ -189,7 +191,7 @@ Status Supervisor::start_child() {
   return fail(std::move(out));
 }
 
-void Supervisor::become_child(int error_fd) {
+void Supervisor::become_child(std::vector<std::string>& words, int error_fd) {
   const pid_t shim = ::getppid();
   ::setpgid(0, 0);
   // Should the shim be killed, nobody would drain the output or record the end: the playbook must
@@ -205,7 +207,7 @@ void Supervisor::become_child(int error_fd) {
   std::vector<std::string> env;
   for (const auto& [key, value] : record_.env) env.push_back(key + "=" + value);
   std::vector<char*> argv, envp;
-  for (std::string& arg : record_.argv) argv.push_back(arg.data());
+  for (std::string& arg : words) argv.push_back(arg.data());
   for (std::string& entry : env) envp.push_back(entry.data());
   argv.push_back(nullptr);
   envp.push_back(nullptr);
@@ -221,8 +223,8 @@ void Supervisor::become_child(int error_fd) {
 }
 
 void Supervisor::run() {
-  while (!(ended_ && (childless_ || gave_up_))) {
-    poll_inputs();
+  while (!(ended_ && (childless_ || only_connections_ || gave_up_))) {
+    poll_inputs(ended_ || kill_at_ ? kOrphanTick : kTick);
     check_lease();
     pump_output(16 * kChunk);
     pump_events(16 * kChunk);
@@ -241,10 +243,9 @@ void Supervisor::run() {
               events_lost_ || !waiting_.empty(), "", lease_lost_ && ended_->signal == SIGKILL});
 }
 
-void Supervisor::poll_inputs() {
+void Supervisor::poll_inputs(milliseconds tick) {
   pollfd fds[] = {
       {output_reader_.get(), POLLIN, 0}, {pipe_.get(), POLLIN, 0}, {signals_.get(), POLLIN, 0}};
-  const auto tick = ended_ || kill_at_ ? kOrphanTick : kTick;
   ::poll(fds, 3, static_cast<int>(tick.count()));
   signalfd_siginfo info;
   while (::read(signals_.get(), &info, sizeof info) > 0) {
@@ -367,13 +368,20 @@ void Supervisor::end_orphans() {
   const milliseconds grace = ending_now_ ? record_.kill_after : kOrphanGrace;
   const bool kill = lease_lost_ || now - *orphans_since_ >= grace;
   if (now - *orphans_since_ >= grace + kGiveUp) gave_up_ = true;
-  // Ends ControlPersist masters and stray background jobs. We inherit their children, which the
-  // next pass ends.
-  for (const pid_t pid : children_of(::getpid())) ::kill(pid, kill ? SIGKILL : SIGTERM);
+  // Ends stray background jobs, and ssh masters that are not shared. We inherit their children,
+  // which the next pass ends.
+  std::vector<pid_t> orphans = children_of(::getpid());
+  if (keeps_connections()) {
+    orphans = without_connections(std::move(orphans), record_.control_dir);
+    only_connections_ = orphans.empty();
+  }
+  for (const pid_t pid : orphans) ::kill(pid, kill ? SIGKILL : SIGTERM);
 }
 
 void Supervisor::finish(Exit exit) {
-  (void)!remove_temporaries(dir_, record_.control_dir);
+  drop_held_child();
+  hold_.reset();
+  (void)!remove_temporaries(dir_, record_);
   if (exit.lease_lost && lease_lost_)
     log_->write(fmt::format("\n[clusterctl: the run was stopped: {}]\n", *lease_lost_));
   exit.truncated = log_ && log_->truncated();

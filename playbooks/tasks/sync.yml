@@ -2,7 +2,6 @@
 # The kernel keeps new files in memory for half a minute, and neither Ansible's modules nor the scripts of packages sync theirs.
 # A power cut after a finished job would leave them empty. A plain `sync` would hang on a share whose server is down.
 - name: Write the changes to the disk
-  ansible.builtin.command:
-    argv: [sync, --file-system, /etc, /usr/local, /var/lib, /boot]
-  changed_when: false
-  failed_when: false  # A node may lack one of the folders.
+  clusterctl_sync:
+    folders: [/etc, /usr/local, /var/lib, /boot]
+  failed_when: false

@@ -209,7 +209,7 @@ class Playbook(AdoptionMixin):
 
     def warnings(self, order, host):
         return [{"service": words[1], "code": words[2], "message": ":".join(words[3:]), "hint": "take it out of control.json",
-                 "verified": words[2] == "verified", "fault": words[2] == "fault"} for words in self.orders.all(order) if words[0] == host]
+                 "verified": words[2] in ("verified", "port_closed"), "fault": words[2] == "fault"} for words in self.orders.all(order) if words[0] == host]
 
     def verify_doors(self, name, hosts, ignore_unreachable, quorum_only):
         self.events.play(name, hosts)
@@ -279,6 +279,9 @@ class Playbook(AdoptionMixin):
                     if service not in first:
                         self.service_task([h for h in hosts if service in self.services(h)], service, "main",
                                           lambda host: self.converge(host, service))
+        self.verify_within()
+
+    def verify_within(self):
         if self.given.vars.get("clusterctl_verify") and self.orders.has("verify") and not self.failed:
             self.verify_doors("Verify in the same run", self.targets, True, False)
 
@@ -288,6 +291,7 @@ class Playbook(AdoptionMixin):
         for service in self.ordered(hosts):
             self.service_task([h for h in hosts if service in self.services(h)], service, "upgrade",
                               lambda host: self.cluster.upgrade(host, service, self.var(host, service + "_version"), everywhere))
+        self.verify_within()
 
     def handover(self):
         self.events.play("Handover", self.targets)
@@ -505,6 +509,11 @@ def main():
     if "--version" in sys.argv:
         print("ansible-playbook [core %s]\n  config file = None\n  python version = 3.11.2" % VERSION)
         return 0
+    for word in sys.argv:
+        if word == os.path.join(os.environ.get("CLUSTERCTL_RUN_DIR", ""), "turn"):  # It was started ahead of its run.
+            with open(word, "rb") as turn:
+                turn.read()
+            del sys.argv[sys.argv.index(word):sys.argv.index(word) + 2]
     given = Given(sys.argv, os.environ)
     folder = os.environ.get("CLUSTERCTL_DOUBLE_DIR")
     if not folder:

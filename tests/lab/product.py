@@ -84,7 +84,7 @@ class UnixConnection(http.client.HTTPConnection):
 class Product:
     """A daemon with its state, and the command line that talks to it."""
 
-    def __init__(self, lab, directory, playbooks=ROOT / "playbooks", name="labtest", ansible_playbook="ansible-playbook"):
+    def __init__(self, lab, directory, playbooks=ROOT / "playbooks", name="labtest", ansible_playbook="ansible-playbook", **settings):
         self.directory = pathlib.Path(directory)
         self.socket = self.directory / "c.sock"
         self.state = self.directory / "state"
@@ -96,6 +96,7 @@ class Product:
             "cluster_name": name,
             "ansible": {"playbooks": str(playbooks), "playbook_program": ansible_playbook},
             "ssh": {"user": lab.settings["LAB_SSH_USER"], "private_key": lab.settings["LAB_SSH_KEY"]},
+            **settings,
         }))
         self.process = None
 
@@ -259,11 +260,11 @@ def running_lab(name, nodes=4, releases=RELEASE):
     return lab_of_module
 
 
-def running_controller(imported=True, commission=()):
+def running_controller(imported=True, commission=(), **settings):
     """A fixture: a controller for the fixture `lab`. It knows the nodes when they are `imported`, and those in `commission` are in service."""
     @pytest.fixture(scope="module", name="c")
     def controller_of_module(lab, tmp_path_factory):
-        controller = Product(lab, tmp_path_factory.mktemp("c"))
+        controller = Product(lab, tmp_path_factory.mktemp("c"), **settings)
         controller.start()
         if imported:
             controller.cli("inventory", "import", lab.settings["LAB_INVENTORY"])

@@ -8,6 +8,7 @@ import json
 import pytest
 
 import product
+from costs import Costs, run_within
 from real_cluster import both_say, carries_no_manager_part, create, give_image, tasks
 
 ALL = ["node1", "node2", "node3", "node4"]
@@ -18,7 +19,7 @@ lab = product.running_lab("rolling", releases="bookworm bookworm bookworm trixie
 
 @pytest.fixture(scope="module", name="c")
 def running_daemon(lab, tmp_path_factory):
-    daemon = product.Product(lab, tmp_path_factory.mktemp("c"), ansible_playbook=lab.ansible_of("trixie"))
+    daemon = product.Product(lab, tmp_path_factory.mktemp("c"), ansible_playbook=lab.ansible_of("trixie"), looks={"enabled": False})
     daemon.start()
     yield daemon
     daemon.stop()
@@ -28,13 +29,27 @@ def availability(lab, node):
     return lab.sh("node1", "docker node inspect --format '{{.Spec.Availability}}' " + node)
 
 
-def test_a_drain_moves_what_runs(lab, c):
+def test_a_commission_with_the_newer_ansible_costs_no_more_than_before(lab, c):
     c.cli("inventory", "import", lab.settings["LAB_INVENTORY"])
-    job = c.do("commission", ["node1", "node4"])
+    job = run_within(Costs(runs=2, logins=1, modules=63), lab, c, "commission", ["node1", "node4"])
     versions = {event["ansible"] for event in c.events(job["id"]) if event["event"] == "start"}
     assert versions and all(version.startswith("2.19.") for version in versions), versions
     assert [lab.sh(node, ". /etc/os-release; echo $VERSION_ID") for node in ("node1", "node4")] == ["12", "13"]
     assert "[DEPRECATION WARNING]" not in c.rest("GET", f"/v1/jobs/{job['id']}/log")
+
+
+def test_an_update_with_nothing_to_do_costs_no_more_than_before(lab, c):
+    run_within(Costs(runs=1, logins=1, modules=1), lab, c, "update", ["node1", "node4"], allow_outage=True)
+
+
+def test_an_update_of_one_setting_costs_no_more_than_before(lab, c):
+    c.cli("global", "set", "docker_log_max_files=4")
+    job = run_within(Costs(runs=8, logins=1, modules=1), lab, c, "update", ["node1", "node4"], allow_outage=True)
+    assert c.changed(job["id"]) == {"node1": {"docker"}, "node4": {"docker"}}
+    assert not c.conditions("node1") and not c.conditions("node4")
+
+
+def test_a_drain_moves_what_runs(lab, c):
     give_image(lab, "node1", "node4")
     create(lab, "web", "--replicas 2")
     c.until(lambda: tasks(lab, "web") == ["node1", "node4"], 180, "a replica on each node")

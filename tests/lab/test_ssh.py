@@ -5,6 +5,7 @@ import pathlib
 import pytest
 
 import product
+from site_server import Site
 
 pytestmark = pytest.mark.full
 
@@ -13,7 +14,7 @@ KNOWN = pathlib.Path("/etc/ssh/ssh_known_hosts")  # where the host key of a jump
 lab = product.running_lab("ssh", 2)
 
 
-controller = product.running_controller()
+controller = product.running_controller(looks={"enabled": False})  # They would count as logins.
 
 
 @pytest.fixture(name="jump_is_known")
@@ -73,3 +74,25 @@ def test_a_changed_host_key_is_named_at_once_and_can_be_learnt_anew(lab, c):
     for _ in range(2):
         c.do("check", ["node1"])
     assert c.node("node1")["spec"]["ssh"]["host_key"] == new
+
+
+@pytest.mark.usefixtures("jump_is_known")
+def test_a_job_logs_in_once_through_a_jump_host_and_sudo_and_leaves_no_connection(lab, c):
+    c.rest("PATCH", "/v1/nodes/node2", {"spec": {"ssh": {"jump": "root@" + lab.address("node1"), "user": "ops"}}}, status=200)
+    before = {node: len(logins(lab, node)) for node in ("node1", "node2")}
+    c.do("commission", ["node2"])
+    assert {node: len(logins(lab, node)) - count for node, count in before.items()} == {"node1": 1, "node2": 1}
+    c.until(lambda: not product.processes_with(str(c.state)), 30, "the shims end with their connections")
+
+
+def test_a_patch_that_breaks_sshd_fails(lab, c):
+    """The connection of the job would go on working, so the job has to log in again."""
+    c.rest("PATCH", "/v1/nodes/node2", {"spec": {"ssh": {"jump": ""}}}, status=200)
+    site = Site(lab, "node1")
+    site.serve_packages()
+    site.make_known("node2")
+    site.offer_own("lockout", "1")
+    lab.sh("node2", "apt-get -qq update && apt-get -qq install -y lockout")
+    site.offer_own("lockout", "2", "echo 'DenyUsers *' >/etc/ssh/sshd_config.d/lockout.conf; kill -HUP $(cat /run/sshd.pid)")
+    row, = c.do("patch", ["node2"], state="failed", allow_outage=True, no_reboot=True)["nodes"]
+    assert row["stage"] == "verify" and "lockout" in lab.sh("node2", "ls /etc/ssh/sshd_config.d"), row

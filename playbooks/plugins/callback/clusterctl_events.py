@@ -149,6 +149,7 @@ class CallbackModule(CallbackBase):
         self.task_began = 0.0
         self.began = {}
         self.failures = 0
+        self.outlasts_cancel = False
 
     def note_failure(self, where, error):
         self.failures += 1
@@ -203,6 +204,7 @@ class CallbackModule(CallbackBase):
 
     @quiet
     def v2_playbook_on_play_start(self, play):
+        self.outlasts_cancel = bool(getattr(play, "vars", {}).get("clusterctl_outlasts_cancel"))
         manager = play.get_variable_manager() if hasattr(play, "get_variable_manager") else None
         inventory = getattr(manager, "_inventory", None)
         hosts = [host.name for host in inventory.get_hosts(play.hosts, order=play.order)] if inventory is not None else []
@@ -219,7 +221,7 @@ class CallbackModule(CallbackBase):
         self.note_task(task)
 
     def cancel_is_asked(self) -> bool:
-        return bool(self.directory) and os.path.exists(os.path.join(self.directory, "cancel"))
+        return bool(self.directory) and not self.outlasts_cancel and os.path.exists(os.path.join(self.directory, "cancel"))
 
     def cancel_if_asked(self):
         if not self.cancel_is_asked():

@@ -138,7 +138,7 @@ class Engine(object):
             except EngineError as error:
                 if error.status or time.time() >= until:
                     raise
-            time.sleep(0.5)
+            time.sleep(0.1)
 
 
 def segment(text):

@@ -1,3 +1,3 @@
 ---
 # The action clusterctl_doors may run these doors (docs/run-contract.md, "Bundled doors").
-doors: [check, main, verify, compare, survey, describe, adopt]
+doors: [check, main, upgrade, verify, compare, survey, describe, adopt]

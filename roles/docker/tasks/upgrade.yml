@@ -1,3 +1,3 @@
 ---
 - name: Converge
-  ansible.builtin.include_tasks: main.yml
+  ansible.builtin.import_tasks: main.yml

@@ -15,6 +15,7 @@ from ansible.module_utils.clusterctl_swarm_lock import restart_problem
 from ansible.module_utils.clusterctl_swarm_manager import Manager, entries_of
 from ansible.module_utils.clusterctl_tasks import blockers, excerpt, held_slots, in_one_line, is_live, slot_of
 from ansible.module_utils.swarm_changes import Changes
+from ansible.module_utils.swarm_mover import pause_after
 from ansible.module_utils.swarm_service import idle_nodes, services_of
 from ansible.module_utils.swarm_ways import forecast
 
@@ -121,5 +122,5 @@ class Scheduler(Manager):
                 raise Problem("not drained after %d s: %s" % (self.params["wait"], in_one_line(lines)))
             if reported is not None and time.time() - began >= REPORT_PAUSE and excerpt(lines) != reported:
                 return {"left": excerpt(lines)}
-            time.sleep(1)
+            time.sleep(pause_after(began))
         return {}

@@ -23,6 +23,11 @@ STOP_PATIENCE = 20  # seconds within which swarm has to notice that a container 
 MOST_FILTERED = 200  # A longer list of ids would not fit into a request.
 
 
+def pause_after(began: float) -> float:
+    """Returns the seconds until the next look. Most waits are short, and a long one must not load the manager."""
+    return min(max(0.1, (time.time() - began) / 20), PAUSE)
+
+
 class Mover(Manager):
     """`state` is handed from one call of the module to the next."""
 
@@ -108,7 +113,7 @@ class Mover(Manager):
             left = {host: excerpt(lines) for host, lines in self.lines.items()}
             if self.params["reported"] is not None and time.time() - called >= REPORT_PAUSE and (left != self.params["reported"] or time.time() - called > 10):
                 return {"state": self.state, "left": left}
-            time.sleep(PAUSE)
+            time.sleep(pause_after(self.state["began"]))
 
     def undo_before_giving_up(self) -> None:
         try:

@@ -18,6 +18,8 @@ USUAL_PYTHON = "/usr/bin/python3"
 # Later runs keep the Python that the first one used, so an unasked choice has to suit every supported Ansible.
 OLDEST_USUAL_PYTHON = [3, 9]
 OLDEST_PYTHON = [3, 6]
+# Each host needs a session of its own on a delegate, whose sshd allows ten by default.
+MOST_DELEGATING_HOSTS = 3
 
 
 class BundlingAction(ActionBase):  # type: ignore[misc]  # pylint: disable=abstract-method
@@ -49,11 +51,13 @@ class BundlingAction(ActionBase):  # type: ignore[misc]  # pylint: disable=abstr
         chosen = self._templar.template(of_node.get("ansible_python_interpreter")) or internals.get("config.get_config_value")("INTERPRETER_PYTHON")
         python, oldest = (USUAL_PYTHON, OLDEST_USUAL_PYTHON) if chosen.startswith("auto") else (chosen, OLDEST_PYTHON)
         command = ("%s %s" % (self._compute_environment_string(), shlex.quote(python))).strip()
+        is_crowded = self._task.delegate_to and len(variables["ansible_play_hosts_all"]) > MOST_DELEGATING_HOSTS
         with contextlib.ExitStack() as restore:
-            if not self._task.delegate_to and ssh.needs_no_password(self._connection):
+            if not is_crowded and ssh.needs_no_password(self._connection):
                 try:
                     return payload.results_in(*self._session(command, variables).run(payload.request(calls, oldest)), len(calls))
                 except session.Lost:  # Ansible tries again, and words the error.
+                    self._connection.reset()  # An earlier run may have opened it, before the node died.
                     restore.enter_context(ssh.one_attempt_less(self._connection))
             done = self._low_level_execute_command(command + " -I", in_data=payload.program(calls, oldest))
         return payload.results_in(done["stdout"], done["stderr"], len(calls))

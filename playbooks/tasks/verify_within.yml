@@ -1,0 +1,28 @@
+---
+# The controller asks for the verification to save the start of another run. It fails no host: whatever is not reported healthy is verified again.
+- name: Sync
+  ansible.builtin.import_tasks: sync.yml
+
+- name: End unless this is asked for and all hosts have converged
+  ansible.builtin.meta: end_play
+  when: not clusterctl_verify | default(false) | bool or ansible_play_hosts | length < groups.clusterctl_targets | length
+
+- name: Verify without failing
+  block:
+    - name: Gather the facts again if the node may have been renamed
+      ansible.builtin.include_tasks: greet.yml
+      when: clusterctl_hardware.host_name != inventory_hostname
+
+    - name: Try the ports
+      ansible.builtin.include_tasks: ports.yml
+      when: clusterctl_verify_ports | default(false) | bool is true
+
+    - name: Verify
+      ansible.builtin.import_tasks: verify_doors.yml
+      vars:
+        clusterctl_nothing_follows: true
+        clusterctl_looked_at: "{{ clusterctl_services | clusterctl_select(clusterctl_only_services | default([])) }}"
+  rescue:
+    - name: Give up verifying
+      ansible.builtin.debug:
+        msg: This node has to be verified by a run of its own.
