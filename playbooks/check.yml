@@ -27,6 +27,7 @@
     - name: Check the bundled services
       ansible.builtin.import_tasks: tasks/examine.yml
       vars:
+        clusterctl_compared: "{{ [clusterctl_machine_role, clusterctl_selected] if clusterctl_compare | default(false) | bool and not clusterctl_problems else [] }}"
         clusterctl_comparing_doors: >-
           {{ clusterctl_selected | clusterctl_door('verify', may_fail=true)
           + [clusterctl_machine_role] | clusterctl_door('compare_packages', may_fail=true, optional=true)
@@ -38,11 +39,19 @@
     - name: End if there is nothing more to check or to report
       ansible.builtin.meta: end_play
       when: >-
-        not hostvars | clusterctl_any(ansible_play_hosts, 'clusterctl_doors_left', 'clusterctl_problems', 'clusterctl_warnings', 'clusterctl_compare',
+        not hostvars | clusterctl_any(ansible_play_hosts, 'clusterctl_doors_left', 'clusterctl_problems', 'clusterctl_warnings', 'clusterctl_differences',
         'clusterctl_restart_problem')
 
-    - name: Check the other services and report
+    - name: Check the other services and report problems
       ansible.builtin.include_tasks: tasks/finish_check.yml
-      when: >-
-        (clusterctl_doors_left + clusterctl_problems + clusterctl_warnings) | length > 0 or clusterctl_compare | default(false) | bool is true
-        or clusterctl_restart_problem is defined
+      when: (clusterctl_doors_left + clusterctl_problems) | length > 0 or clusterctl_restart_problem is defined
+
+    - name: Show warnings
+      ansible.builtin.debug:
+        var: clusterctl_warnings
+      when: clusterctl_warnings | length > 0
+
+    - name: Show differences
+      ansible.builtin.debug:
+        var: clusterctl_differences
+      when: clusterctl_differences | default([]) | length > 0

@@ -18,8 +18,3 @@
 - name: Report differences
   ansible.builtin.set_fact:
     clusterctl_differences: "{{ hostvars[inventory_hostname] | clusterctl_differences(clusterctl_selected) }}"
-
-- name: Show differences
-  ansible.builtin.debug:
-    var: clusterctl_differences
-  when: clusterctl_differences | length > 0

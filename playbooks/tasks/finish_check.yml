@@ -12,10 +12,10 @@
   ansible.builtin.include_tasks: refuse_restart.yml
   when: clusterctl_restart_problem is defined and clusterctl_problems | length == 0
 
-- name: Show warnings
+- name: Show the warnings of a node that is refused
   ansible.builtin.debug:
     var: clusterctl_warnings
-  when: clusterctl_warnings | length > 0
+  when: clusterctl_warnings | length > 0 and clusterctl_problems | length > 0
 
 - name: Report problems
   ansible.builtin.fail:

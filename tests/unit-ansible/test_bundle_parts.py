@@ -13,7 +13,7 @@ from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
 LIB = pathlib.Path(__file__).resolve().parents[2] / "playbooks/plugins/lib"
 sys.path.append(str(LIB))
-from clusterctl_bundle import compiled, node_main, payload, plugin_cache
+from clusterctl_bundle import compiled, node_main, payload, plugin_cache, preload
 from clusterctl_bundle.node_arguments import Declined, validated
 
 SPEC = {"name": {"type": "str", "required": True, "choices": ["a", "b"]}, "wait": {"type": "int", "default": 3}, "pause": {"type": "float"},
@@ -65,14 +65,15 @@ def test_our_bundled_doors_need_ansible_only_for_known_tasks(top):
     """Any other such task would silently make every run slower."""
     names = [path.parents[1].name for path in top.glob("roles/*/meta/bundle.yml")]
     doors = json.loads(in_ansible(top, "import json; from clusterctl_bundle.role import find_role\n"
-                                       f"print(json.dumps([(name, door, tasks) for name in {names} for door, tasks in find_role(name).tasks.items()]))"))
+                                       f"print(json.dumps([(name, door, find_role(name).tasks_of(door)) for name in {names} "
+                                       "for door in find_role(name).bundled_doors]))"))
     assert {(name, fields["name"]) for name, _door, tasks in doors for action, fields in tasks if not action} == {
         ("base", "Ask whether the node knows the operator's packages of the engine"), ("base", "Know the operator's packages of the engine"),
         ("base", "Install the operator's archive of etcd"),
         ("base", "Compare the operator's packages of the engine"), ("etcd", "Ask the cluster for the versions of its members"), ("swarm", "Ask a manager")}
     for name, door, tasks in doors:
         waits = sum(action == "ansible.builtin.meta" for action, _fields in tasks)
-        assert waits <= {"found": 4, "main": 0, "packages": 0}.get(door, 1), (name, door)
+        assert waits <= {"found": 4, "main": 0, "packages": 0, "handover": 0}.get(door, 1), (name, door)
 
 
 @pytest.mark.parametrize("folder, compilations", [(".", 2), ("missing", 4)])
@@ -86,6 +87,10 @@ def test_workers_share_compiled_templates_if_they_can_write_them(tmp_path, monke
     for worker in (compiled.shared(compile_template), compiled.shared(compile_template)):
         assert [worker(source).co_consts[0] for source in "aba"] == ["a", "b", "a"]
     assert len(sources) == compilations
+
+
+def test_a_run_preloads_only_the_doors_of_its_playbook(top):
+    assert [preload.doors_in([top / "playbooks" / name]) for name in ("handover.yml", "verify.yml", "sync.yml")] == [{"handover"}, {"verify"}, set()]
 
 
 def test_a_plugin_is_searched_again_only_after_a_folder_was_added():

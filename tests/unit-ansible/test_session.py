@@ -25,7 +25,7 @@ def ask(tmp_path, monkeypatch):
                           f"def main():\n    value = None\n    {statements}\n    AnsibleModule({{}}).exit_json(pid=os.getpid(), value=value)\n")
         request = json.loads(payload.request([], [3, 6]))
         request["calls"] = [payload.Call("probe", {})._asdict()]
-        request["files"]["ansible.modules.probe"] = payload.packed_file.__wrapped__(source)
+        request["files"]["ansible.modules.probe"] = payload.pack_file(str(source))
         command = [b"sh", b"-c", f"echo Welcome; {python} {session.PYTHON_ARGUMENTS}; echo Goodbye".encode()]
         return payload.results_in(*session.Session("node1", command, timeout).run(json.dumps(request)), 1)[0]
 

@@ -3,6 +3,7 @@
 doors:     [{service, door, optional?, may_fail?}]. An optional door is left out if the role lacks it. Without this argument the task continues
            the doors that waited for the other hosts (`meta: noop`) in the previous one.
 in_order:  a door starts only when those before it are done.
+read_only: the doors change nothing. A door then goes on while the module of another one still waits.
 leading:   only the doors before the first one that cannot be bundled are run.
 last:      no further task continues these doors. The result has `facts` for set_fact, among them `clusterctl_doors_left` for include_role.
 
@@ -23,6 +24,7 @@ from ansible.errors import AnsibleConnectionFailure
 sys.path.append(os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "lib"))
 from clusterctl_bundle.action import BundlingAction
 from clusterctl_bundle.door import DONE, FAILED, LEFT_TO_ANSIBLE, READY, WAITING, Door, Progress
+from clusterctl_bundle.node_module import RUNNING
 from clusterctl_bundle.payload import Call
 from clusterctl_bundle.report import Report
 from clusterctl_bundle.role import Role, find_role, has_door
@@ -38,9 +40,15 @@ def failure_in(progress: List[Progress]) -> List[str]:
     return [door.failure for door in progress if door.state == FAILED and not door.may_fail]
 
 
+def in_order_of_doors(findings: List[Any], progress: List[Progress]) -> List[Any]:
+    """The order in which doors end differs from run to run."""
+    places = {door.service: place for place, door in reversed(list(enumerate(progress)))}
+    return sorted(findings, key=lambda finding: places.get(finding.get("service"), -1))
+
+
 class ActionModule(BundlingAction):
     TRANSFERS_FILES = False
-    _VALID_ARGS = frozenset(("doors", "in_order", "leading", "last"))
+    _VALID_ARGS = frozenset(("doors", "in_order", "read_only", "leading", "last"))
 
     def run(self, tmp: Any = None, task_vars: Any = None) -> Dict[str, Any]:
         result: Dict[str, Any] = super().run(tmp, task_vars)
@@ -52,11 +60,13 @@ class ActionModule(BundlingAction):
         progress = self._start(True) if "doors" in self._task.args else self._resume(task_vars, variables)
         # A door is READY only if _start has found its role.
         doors = [Door(one, cast(Role, find_role(one.service)), variables, report) for one in progress if one.state == READY]
-        while not failure_in(progress) and not report.cancelled():
-            due = self._due_calls(doors, progress)
-            if not due or failure_in(progress):
+        running: Dict[Door, Call] = {}
+        while True:
+            due = [] if failure_in(progress) or report.cancelled() else self._due_calls([door for door in doors if door not in running], progress)
+            due = [] if failure_in(progress) else due
+            if not due and not running:
                 break
-            self._run_calls(due, task_vars, report)
+            running = self._run_calls(due, running, task_vars, report)
         result["changed"] = report.changed
         if failure_in(progress):
             return dict(result, failed=True, msg=failure_in(progress)[0])
@@ -64,6 +74,8 @@ class ActionModule(BundlingAction):
 
     def _outcome(self, progress: List[Progress], assigned: Dict[str, Any], secret_names: List[str]) -> Dict[str, Any]:
         public = {name: value for name, value in assigned.items() if name not in secret_names}
+        if self._task.args.get("read_only"):
+            public.update({name: in_order_of_doors(public[name], progress) for name in ("clusterctl_problems", "clusterctl_warnings") if name in public})
         # Without no_log, Ansible prints this result with -v.
         state = {"doors": [dataclasses.asdict(one) for one in progress], "variables": assigned if self._task.no_log else public, "secret_names": secret_names}
         left = [{"service": one.service, "door": one.door} for one in progress if one.state not in (DONE, FAILED)]
@@ -102,12 +114,14 @@ class ActionModule(BundlingAction):
             if any(one.service == door.progress.service and one.state == LEFT_TO_ANSIBLE for one in earlier):
                 continue
             call = door.next_call(bool(self._task.check_mode))
-            due += [(door, call)] if call else []
+            due += [(door, call._replace(ticket=os.urandom(8).hex()) if self._task.args.get("read_only") else call)] if call else []
         return due
 
-    def _run_calls(self, due: List[Tuple[Door, Call]], task_vars: Dict[str, Any], report: Report) -> None:
+    def _run_calls(self, due: List[Tuple[Door, Call]], running: Dict[Door, Call], task_vars: Dict[str, Any], report: Report) -> Dict[Door, Call]:
+        """Returns the calls that are still running."""
         for door, _call in due:
             report.began(door.step)
+        due, running = [*running.items(), *due], {}
         on_node = {door: call for door, call in due if not call.on_control_host}
         with ThreadPoolExecutor() as pool:
             local = {door: pool.submit(self.call_on_control_host, call) for door, call in due if call.on_control_host}
@@ -116,10 +130,13 @@ class ActionModule(BundlingAction):
             except AnsibleConnectionFailure as error:
                 report.ended(next(iter(on_node)).step._replace(no_log=False), "unreachable", {"msg": str(error)}, bool(self._task.ignore_unreachable))
                 raise
-        for door, _call in due:
+        for door, call in due:
             result = local[door].result() if door in local else results[door]
             if result is None:
                 report.ended(door.step, "ok", {})
                 door.progress.state = LEFT_TO_ANSIBLE
+            elif call.ticket and result.get(RUNNING):
+                running[door] = call
             else:
                 door.finish_task(result)
+        return running

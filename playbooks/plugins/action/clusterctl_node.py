@@ -8,6 +8,7 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import collections
+import contextlib
 import importlib.util
 import os
 import re
@@ -31,6 +32,8 @@ def load_filters():
 
 
 filters = load_filters()
+with contextlib.suppress(Exception):  # The task reports a broken catalog.
+    filters.read_catalog()
 preload()  # Every playbook begins with this action.
 
 

@@ -317,8 +317,11 @@ def packages_of(service, family, edition="", roles=None, variable=lambda name: N
     path = os.path.join(roles or os.path.join(TOP, "roles"), service, "vars", "%s.yml" % family)
     if not os.path.exists(path):
         return None, []
-    with open(path) as handle:
-        known = yaml.load(handle, SAFE_LOADER) or {}
+    stamp = os.stat(path).st_mtime_ns
+    if _cache.get(path, (None,))[0] != stamp:
+        with open(path) as handle:
+            _cache[path] = (stamp, yaml.load(handle, SAFE_LOADER) or {})
+    known = _cache[path][1]
     usual = {"packages": known.get(service + "_packages", []), "version_package": known.get(service + "_version_package")}
     chosen = (known.get(service + "_editions") or {}).get(variable(known.get(service + "_edition_variable", "")) or edition, usual)
     pinned = chosen["version_package"] or []

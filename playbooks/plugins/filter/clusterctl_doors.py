@@ -1,12 +1,12 @@
 """Filters that name the doors to run and sum up what they found."""
 
-from typing import Any, Callable, Dict, List, Mapping
+from typing import Any, Callable, Dict, List, Mapping, Optional
 
 # Modules word their changes as done, even in check mode.
 IMPERATIVES = {"wrote": "write", "made": "make", "removed": "remove", "emptied": "empty", "started": "start", "restarted": "restart",
                "stopped": "stop", "enabled": "enable", "disabled": "disable", "unmasked": "unmask", "loaded": "load", "installed": "install",
                "uploaded": "upload", "gave": "give", "joined": "join", "reconfigured": "reconfigure", "upgraded": "upgrade", "closed": "close",
-               "opened": "open"}
+               "opened": "open", "reloaded": "reload"}
 # These changes show that a service does not work, or will not after a reboot. All others are drift.
 FAULTS = {"started": "%s is not running", "enabled": "%s is not enabled for boot", "unmasked": "%s is masked"}
 
@@ -54,6 +54,13 @@ def clusterctl_differences(variables: Mapping[str, Any], services: List[str]) ->
     return found
 
 
+def clusterctl_with_differences(facts: Dict[str, Any], machine_role: str = "", services: Optional[List[str]] = None) -> Dict[str, Any]:
+    """Adds `clusterctl_differences` to the facts of a bundle that has compared these services, unless the check has more to do or refuses the host."""
+    if services is None or any(facts.get("clusterctl_" + name) for name in ("doors_left", "problems", "restart_problem")):
+        return facts
+    return dict(facts, clusterctl_differences=clusterctl_differences(dict(facts, clusterctl_machine_role=machine_role), services))
+
+
 def clusterctl_verify_warnings(variables: Mapping[str, Any]) -> List[Dict[str, str]]:
     """Returns the warnings of a host, with those in its verify facts."""
     found = [dict(warning, service=service) for service in variables["clusterctl_services"]
@@ -86,4 +93,5 @@ class FilterModule:
     def filters(self) -> Dict[str, Callable[..., Any]]:
         return {"clusterctl_door": clusterctl_door, "clusterctl_differences": clusterctl_differences, "clusterctl_unfounded": clusterctl_unfounded,
                 "clusterctl_any": clusterctl_any, "clusterctl_verify_warnings": clusterctl_verify_warnings, "clusterctl_with_drift": clusterctl_with_drift,
-                "clusterctl_restarts": clusterctl_restarts, "clusterctl_with_warnings": clusterctl_with_warnings}
+                "clusterctl_restarts": clusterctl_restarts, "clusterctl_with_warnings": clusterctl_with_warnings,
+                "clusterctl_with_differences": clusterctl_with_differences}

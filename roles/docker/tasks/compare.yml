@@ -1,4 +1,7 @@
 ---
+- name: Wait for the door verify
+  ansible.builtin.meta: noop
+
 # The door verify already reports everything else that main would write or restart.
 - name: Report the units that do not wait for their disk
   ansible.builtin.set_fact:

@@ -8,6 +8,7 @@ from typing import Any, Dict
 
 from ansible.module_utils.clusterctl_network import host_of
 from ansible.module_utils.clusterctl_problem import Problem
+from ansible.module_utils.etcd_grpc import GrpcClient
 from ansible.module_utils.etcd_names import port_of
 
 
@@ -46,11 +47,12 @@ def cluster_version(settings: Dict[str, Any], endpoint: str) -> str:
 def releases(node: Any) -> Dict[str, Any]:
     """{"cluster": version, "members": {name: version}} through the member on this node; {} when there is none."""
     version = cluster_version(node.s, node.loopback)
-    if not version or not node.client.status(node.loopback).get("leader"):  # Without one, etcdctl waits in vain for the member list.
+    client = GrpcClient(node.s, node.loopback, lambda _usual: node.s["command_timeout"])  # Each start of etcdctl would cost more than all these calls.
+    if not version or not client.status(node.loopback).get("leader"):  # Without one, the member list may never come.
         return {}
     try:
-        members = node.client.members(node.loopback)
+        members = client.members(node.loopback)
     except Problem:
         return {}
-    answers = node.client.of_members(members)
+    answers = client.of_members(members)
     return {"cluster": version, "members": dict((m["name"], a["version"]) for m, a in zip(members, answers) if a.get("version"))}

@@ -29,7 +29,7 @@ class Progress:
 class Door:
     def __init__(self, progress: Progress, role: Role, variables: Variables, report: Report) -> None:
         self.progress, self._role, self._variables, self._report = progress, role, variables, report
-        self._tasks = role.tasks[progress.door]
+        self._tasks = role.tasks_of(progress.door)
 
     @property
     def _task(self) -> Task:
@@ -99,7 +99,11 @@ class Door:
         options = self._role.specs.get(self.progress.door, {}).get("options") or {}
         visible = self._variables.enter(self._role, {})
         given = self._variables.evaluate({name: visible[name] for name in options if name in visible})
-        return not ArgumentSpecValidator(options).validate(given).error_messages
+        # The doors of a role usually share their options.
+        if (options, given) not in self._variables.validated and ArgumentSpecValidator(options).validate(given).error_messages:
+            return False
+        self._variables.validated.append((options, given))
+        return True
 
     def _run_builtin(self, task: Task) -> Dict[str, Any]:
         given = task.fields[task.action] or {}

@@ -11,7 +11,7 @@ import sys
 import time
 import zlib
 
-from typing import Any, Dict
+from typing import Any, Dict, Optional
 
 STARTED = "clusterctl-bundle-started"
 READY = "clusterctl-bundle-ready"
@@ -46,7 +46,7 @@ class Importer:
             exec(marshal.loads(data) if self.same_python else compile(data, name, "exec"), module.__dict__)  # pylint: disable=exec-used
 
 
-def main(text: str) -> None:
+def main(text: str, running: Optional[Dict[str, Any]] = None) -> None:
     request = json.loads(text)
     if list(sys.version_info[:2]) < request["oldest_python"]:
         return
@@ -55,7 +55,7 @@ def main(text: str) -> None:
     api = importlib.import_module("clusterctl_bundle.node_module")
     sys.modules.update(dict.fromkeys(REPLACED, api))
     print(STARTED, flush=True)
-    print(json.dumps(api.run_side_by_side(request["calls"])))
+    print(json.dumps(api.run_side_by_side(request["calls"], running)))
     # The next request gets fresh modules. Only Python's own library stays loaded.
     sys.meta_path.remove(importer)
     for name in [*importer.files, *PACKAGES, *REPLACED]:
@@ -88,6 +88,7 @@ def next_request(requests: Any) -> str:
 
 def serve() -> None:
     """Answers one request a line. An empty line only asks whether the session is still there."""
+    running: Dict[str, Any] = {}
     with os.fdopen(os.dup(0), encoding="utf-8") as requests, open(os.devnull, "rb") as nothing:
         os.dup2(nothing.fileno(), 0)  # A program that a module starts must not read the requests.
         while True:
@@ -96,4 +97,4 @@ def serve() -> None:
             if not line.endswith("\n") or line == END + "\n" or python_was_replaced() or is_superseded():
                 return
             if line.strip():
-                main(line)
+                main(line, running)

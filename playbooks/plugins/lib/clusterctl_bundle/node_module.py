@@ -12,6 +12,9 @@ from typing import Any, Dict, List, Optional, Tuple
 
 from clusterctl_bundle.node_arguments import Declined, validated
 
+RUNNING = "clusterctl_running"
+PAUSE_SECONDS = 0.15
+
 current = threading.local()  # Each module runs in its own thread, which holds its `call` and its `secrets`.
 
 
@@ -90,17 +93,42 @@ def result_of(call: Dict[str, Any], module: Any) -> Any:
     return masked(dict(result, clusterctl_ms=int((time.monotonic() - began) * 1000)), current.secrets)
 
 
-def run_side_by_side(calls: List[Dict[str, Any]]) -> List[Any]:
-    """Returns the result of each call, or None for one that was declined."""
-    modules = [importlib.import_module("ansible.modules." + call["module"]) for call in calls]
-    results: List[Any] = [None] * len(calls)
+class Work(threading.Thread):
+    """One call of a module."""
 
-    def work(index: int) -> None:
-        results[index] = result_of(calls[index], modules[index])
+    def __init__(self, call: Dict[str, Any]) -> None:
+        super().__init__()
+        self.call, self.code = call, importlib.import_module("ansible.modules." + call["module"])
+        self.result: Any = None
 
-    threads = [threading.Thread(target=work, args=(index,)) for index in range(len(calls))]
-    for thread in threads:
-        thread.start()
-    for thread in threads:
-        thread.join()
-    return results
+    def run(self) -> None:
+        self.result = result_of(self.call, self.code)
+
+
+def await_pause(works: List[Work]) -> None:
+    """Returns when all have ended, or when some have and the others take longer."""
+    ended, since = 0, time.monotonic()
+    while ended < len(works) and (not ended or time.monotonic() - since < PAUSE_SECONDS):
+        next((work for work in works if work.is_alive()), works[0]).join(PAUSE_SECONDS / 4)
+        now = sum(not work.is_alive() for work in works)
+        ended, since = now, since if now == ended else time.monotonic()
+
+
+def run_side_by_side(calls: List[Dict[str, Any]], running: Optional[Dict[str, Work]]) -> List[Any]:
+    """Returns the result of each call, or None for one that was declined.
+
+    In a session, a slow call with a ticket stays in `running`, and its result is RUNNING. A later call with that ticket goes on waiting for it.
+    """
+    works = [running.pop(call["ticket"]) if running and call["ticket"] in running else Work(call) for call in calls]
+    for work in works:
+        if work.ident is None:
+            work.start()
+    may_stay = running is not None and all(call["ticket"] for call in calls)
+    if may_stay:
+        await_pause(works)
+    for work in works:
+        work.join(0 if may_stay else None)
+    left = {work.call["ticket"]: work for work in works if work.is_alive()}
+    if running is not None:
+        running.update(left)
+    return [{RUNNING: True} if work.call["ticket"] in left else work.result for work in works]

@@ -5,18 +5,19 @@ import functools
 import importlib.util
 import json
 import marshal
+import os
 import pathlib
 import re
 import zlib
 
-from typing import Any, Dict, List, NamedTuple, Optional
+from typing import Any, Dict, List, NamedTuple, Optional, Tuple
 
-from clusterctl_bundle import internals, node_main
+from clusterctl_bundle import compiled, internals, node_main
 
 HERE = pathlib.Path(__file__).resolve().parent
 TOP = HERE.parents[3]
-NODE_FILES = {"clusterctl_bundle." + name: HERE / (name + ".py") for name in ("node_arguments", "node_module")}
-IMPORT = re.compile(r"^\s*from ansible\.module_utils(?:\.| import )([\w.]+)", re.M)
+NODE_FILES = {"clusterctl_bundle." + name: str(HERE / (name + ".py")) for name in ("node_arguments", "node_module")}
+IMPORT = re.compile(r"^[ \t]*from ansible\.module_utils(?:\.| import )([\w.]+)", re.M)
 STEERING_KEYS = ("ansible_", "_ansible_", "add_host", "add_group")  # A node may neither set variables nor steer Ansible.
 API_USE = re.compile(r"\bmodule\.([a-z_]+)")
 API = {"params", "check_mode", "exit_json", "fail_json", "get_bin_path", "run_command"}
@@ -27,42 +28,54 @@ class Call(NamedTuple):
     arguments: Dict[str, Any]
     check_mode: bool = False
     on_control_host: bool = False
+    ticket: str = ""  # Only a call that may be repeated has one. A session can then answer the other calls before it has ended.
 
 
-def find_module_util(name: str) -> Optional[pathlib.Path]:
+def find_module_util(name: str) -> Optional[str]:
     """The loader's own search cannot be used: it shares its cache with the modules, and some have the same name."""
-    paths = (pathlib.Path(folder, name + ".py") for folder in internals.get("module_utils_loader._get_paths")(subdirs=False))
-    return next((path for path in paths if path.is_file()), None)
+    paths = ("%s/%s.py" % (folder, name) for folder in internals.get("module_utils_loader._get_paths")(subdirs=False))
+    return next((path for path in paths if os.path.isfile(path)), None)
 
 
 @functools.lru_cache(maxsize=None)
-def files_of(module: str) -> Optional[Dict[str, pathlib.Path]]:
+def file_of(name: str) -> Optional[Tuple[str, List[str]]]:
+    """Returns the path for an import name and the names that this file imports, or None if a bundle cannot run it."""
+    _, kind, stem = name.split(".", 2)
+    found = "." not in stem and (internals.get("module_loader.find_plugin")(stem, ".py") if kind == "modules" else find_module_util(stem))
+    if not found or not os.path.realpath(found).startswith(os.path.join(TOP, "")):
+        return None
+    source = pathlib.Path(found).read_text(encoding="utf-8")
+    if set(API_USE.findall(source)) - API or (kind == "modules" and 'if __name__ == "__main__":\n    main()' not in source):
+        return None
+    if "ansible_facts" in source:  # A bundle would drop them.
+        return None
+    return str(found), ["ansible.module_utils." + imported for imported in IMPORT.findall(source)]
+
+
+@functools.lru_cache(maxsize=None)
+def files_of(module: str) -> Optional[Dict[str, str]]:
     """Returns the files of a module by import name, or None if it needs more of Ansible than node_module.py offers."""
-    files: Dict[str, pathlib.Path] = {}
+    files: Dict[str, str] = {}
     pending = ["ansible.modules." + module]
     while pending:
         name = pending.pop()
         if name in files or name in node_main.REPLACED:
             continue
-        _, kind, stem = name.split(".", 2)
-        found = "." not in stem and (internals.get("module_loader.find_plugin")(stem, ".py") if kind == "modules" else find_module_util(stem))
-        if not found or TOP not in pathlib.Path(found).resolve().parents:
+        found = file_of(name)
+        if not found:
             return None
-        files[name] = pathlib.Path(found)
-        source = files[name].read_text(encoding="utf-8")
-        if set(API_USE.findall(source)) - API or (kind == "modules" and 'if __name__ == "__main__":\n    main()' not in source):
-            return None
-        if "ansible_facts" in source:  # A bundle would drop them.
-            return None
-        pending += ["ansible.module_utils." + imported for imported in IMPORT.findall(source)]
+        files[name] = found[0]
+        pending += found[1]
     return files
 
 
-@functools.lru_cache(maxsize=None)
-def packed_file(path: pathlib.Path) -> Dict[str, str]:
-    source = path.read_bytes()
-    forms = {"source": source, "bytecode": marshal.dumps(compile(source, path.name, "exec", dont_inherit=True, optimize=0))}
+def pack_file(path: str) -> Dict[str, str]:
+    source = pathlib.Path(path).read_bytes()
+    forms = {"source": source, "bytecode": marshal.dumps(compile(source, os.path.basename(path), "exec", dont_inherit=True, optimize=0))}
     return {form: base64.b64encode(zlib.compress(data, 1)).decode() for form, data in forms.items()}
+
+
+packed_file = compiled.shared(pack_file, "module")
 
 
 def packed_files(modules: List[str]) -> Dict[str, Dict[str, str]]:

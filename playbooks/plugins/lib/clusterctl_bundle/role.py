@@ -57,25 +57,44 @@ def has_plain_layout(path: pathlib.Path) -> bool:
 
 
 class Role:
+    """It reads each file when that is first needed."""
+
     def __init__(self, path: pathlib.Path) -> None:
         self.path = path
+        self._doors: Dict[str, List[Task]] = {}
         self.bundled_doors: List[str] = (read_yaml(path / "meta/bundle.yml") or {}).get("doors", [])
         if not self.bundled_doors or not has_plain_layout(path):
             self.bundled_doors = []
             return
         internals.get("add_all_plugin_dirs")(str(path))
-        self.defaults: Dict[str, Any] = read_yaml(path / "defaults/main.yml") or {}
-        self.variables: Dict[str, Any] = read_yaml(path / "vars/main.yml") or {}
-        self.specs: Dict[str, Any] = (read_yaml(path / "meta/argument_specs.yml") or {}).get("argument_specs", {})
-        self.tasks = {door: self._read_tasks(door + ".yml") for door in self.bundled_doors}
 
-    def _read_tasks(self, name: str) -> List[Task]:
+    @functools.cached_property
+    def defaults(self) -> Dict[str, Any]:
+        return read_yaml(self.path / "defaults/main.yml") or {}
+
+    @functools.cached_property
+    def variables(self) -> Dict[str, Any]:
+        return read_yaml(self.path / "vars/main.yml") or {}
+
+    @functools.cached_property
+    def specs(self) -> Dict[str, Any]:
+        return dict((read_yaml(self.path / "meta/argument_specs.yml") or {}).get("argument_specs", {}))
+
+    def tasks_of(self, door: str) -> List[Task]:
+        if door not in self._doors:
+            self._doors[door] = self._read_tasks(door + ".yml", {})
+        return self._doors[door]
+
+    def _read_tasks(self, name: str, inherited: Dict[str, Any]) -> List[Task]:
         listed = read_yaml(self.path / "tasks" / name)
         if not isinstance(listed, list):
             return [Task("", {})]  # Ansible reports what is wrong with the file.
         tasks: List[Task] = []
         for fields in listed:
-            tasks += self._read_tasks(fields[IMPORT]) if set(fields) == {"name", IMPORT} else [Task(action_of(fields), fields)]
+            if set(fields) - {"check_mode"} == {"name", IMPORT}:
+                tasks += self._read_tasks(fields[IMPORT], {**inherited, **{key: fields[key] for key in fields if key == "check_mode"}})
+            else:
+                tasks.append(Task(action_of({**inherited, **fields}), {**inherited, **fields}))
         return tasks
 
 

@@ -1,9 +1,9 @@
 """The variables of one host while its doors run, with Ansible's order of precedence."""
 
-from typing import Any, Dict, List
+from typing import Any, Dict, List, Tuple
 
 from clusterctl_bundle.role import Role
-from clusterctl_bundle.versions import as_data, compile_templates_once, holds
+from clusterctl_bundle.versions import as_data, as_variables, compile_templates_once, holds
 
 
 class Variables:
@@ -11,6 +11,7 @@ class Variables:
         self.host: str = task_vars["inventory_hostname"]
         self.assigned: Dict[str, Any] = {}  # by `register` and `set_fact`
         self.secret_names: List[str] = []
+        self.validated: List[Tuple[Any, Any]] = []  # The options of doors, each with values that fit them.
         self._task_vars, self._extra_vars, self._templar = task_vars, manager.extra_vars, templar
         # Variables from an earlier `set_fact`, `register` or `include_vars` beat those of a role and of a task.
         self._set_earlier = {*manager._nonpersistent_fact_cache.get(self.host, ()), *manager._vars_cache.get(self.host, ())}
@@ -41,7 +42,7 @@ class Variables:
         """Selects and returns the variables that `evaluate` and `all_hold` see."""
         of_role = {"role_name": role.path.name, "role_path": str(role.path), "ansible_search_path": [str(role.path)]}
         own = {name: value for name, value in {**role.variables, **of_task}.items() if name not in self._set_earlier}
-        visible = {**role.defaults, **self._task_vars, **own, **self.assigned, **self._extra_vars, **of_role}
+        visible = as_variables({**role.defaults, **self._task_vars, **own, **self.assigned, **self._extra_vars, **of_role})
         self._templar.available_variables = visible
         return visible
 

@@ -2,7 +2,7 @@
 
 import pathlib
 
-from typing import Any
+from typing import Any, Dict
 
 from clusterctl_bundle import compiled, internals
 from clusterctl_bundle.internals import MARKS_TRUST
@@ -11,6 +11,16 @@ from clusterctl_bundle.internals import MARKS_TRUST
 def as_data(value: Any) -> Any:
     """Returns the value in a form whose strings are never evaluated."""
     return value if MARKS_TRUST else internals.get("wrap_var")(value)
+
+
+class Shallow(Dict[str, Any]):
+    def __deepcopy__(self, _copied: Any) -> Dict[str, Any]:
+        return dict(self)
+
+
+def as_variables(values: Dict[str, Any]) -> Dict[str, Any]:
+    """Up to 2.18, the lookup `template` makes a deep copy of all variables only to add a few. That would take longer than the template."""
+    return values if MARKS_TRUST else Shallow(values)
 
 
 def read_yaml(path: pathlib.Path) -> Any:
