@@ -19,8 +19,21 @@
       args: "{{ clusterctl_begun.facts }}"
 
     - name: Hand over, or take part again
+      clusterctl_doors:
+        doors: >-
+          {{ clusterctl_services | clusterctl_marked('hands_over', 'withdraws') | clusterctl_select(clusterctl_only_services | default([]))
+          | clusterctl_door('handover') }}
+        in_order: true
+        last: true
+      register: clusterctl_bundled
+
+    - name: End if everything was bundled
+      ansible.builtin.meta: end_host
+      when: clusterctl_bundled.facts.clusterctl_doors_left | length == 0
+
+    - name: Open the doors that could not be bundled
       ansible.builtin.include_role:
         name: "{{ clusterctl_service }}"
         tasks_from: handover
-      loop: "{{ clusterctl_services | clusterctl_marked('hands_over', 'withdraws') | clusterctl_select(clusterctl_only_services | default([])) }}"
+      loop: "{{ clusterctl_bundled.facts.clusterctl_doors_left | map(attribute='service') | list }}"
       loop_control: {loop_var: clusterctl_service}

@@ -20,16 +20,21 @@ ANSIBLE_PLAYBOOK = os.environ.get("CLUSTERCTL_TEST_ANSIBLE", "/usr/bin/ansible-p
 MODULE = '''#!/usr/bin/python
 import os
 import pathlib
+import time
 from ansible.module_utils.basic import AnsibleModule
 
 
 def main():
     module = AnsibleModule(supports_check_mode=True, argument_spec={
         "text": {"type": "str", "default": ""}, "number": {"type": "int", "default": 1}, "secret": {"type": "str", "no_log": True},
-        "touch": {"type": "path"}, "fails": {"type": "bool", "default": False}})
+        "touch": {"type": "path"}, "awaits": {"type": "path"}, "fails": {"type": "bool", "default": False}})
     given = module.params
     if given["touch"]:
         pathlib.Path(given["touch"]).touch()
+    until = time.monotonic() + 20
+    while given["awaits"] and not os.path.exists(given["awaits"]):
+        assert time.monotonic() < until
+        time.sleep(0.01)
     if given["fails"]:
         module.fail_json(msg="refused %s" % given["secret"])
     module.exit_json(changed=True, text=given["text"], share=12 // given["number"], pid=os.getpid(), dry=module.check_mode,
@@ -229,6 +234,16 @@ def test_a_run_starts_python_once_on_a_node_unless_sudo_needs_a_password(play, b
     assert sorted((tmp_path / "connections").read_text().split()) == ["a"] + ["b"] * 4  # facts, ports and the two tasks
 
 
+def test_a_door_goes_on_while_another_waits_and_the_findings_keep_the_order_of_the_doors(play, by_ssh, tmp_path):
+    def warn(service):
+        return {"name": "Warn", "ansible.builtin.set_fact": {"clusterctl_warnings": "{{ clusterctl_warnings + [{'service': '%s'}] }}" % service}}
+
+    doors = {"slow/check": [ask(awaits=str(tmp_path / "late")), warn("slow")], "fast/check": [ask(), warn("fast"), ask(touch=str(tmp_path / "late"))]}
+    run = play(doors, "--limit", "a", playbook="check", **by_ssh)
+    assert run.code == 0 and run.facts["a", "warnings"] == [{"service": "slow"}, {"service": "fast"}]
+    assert sorted(e["service"] for e in run.events if e.get("changed")) == ["fast", "fast", "slow"]
+
+
 @pytest.mark.full
 def test_a_host_that_is_down_is_tried_twice_and_is_unreachable(play, by_ssh, tmp_path):
     (tmp_path / "down-b").touch()
@@ -314,3 +329,22 @@ def test_a_comparison_counts_what_it_cannot_tell_as_a_difference(play):
     assert run.code == 0 and run.facts["a", "differences"] == run.facts["b", "differences"]
     assert {found["service"]: found["message"] for found in run.facts["a", "differences"]} == {
         "edited": "to do: write /etc/x", **dict.fromkeys(["silent", "broken"], "its role cannot tell what an update would change")}
+
+
+def test_a_comparison_that_was_all_bundled_reports_its_differences_without_further_tasks(play):
+    doors = {"base/check": [report("base")], "base/verify": [report("base")], "base/main": [ask("written")],
+             "base/compare_packages": [{"name": "Assign", "ansible.builtin.set_fact": {"clusterctl_package_changes": []}}],
+             "base/compare": [{"name": "Try", "ansible.builtin.import_tasks": "main.yml", "check_mode": True},
+                              {"name": "Assign", "ansible.builtin.set_fact": {"clusterctl_changes_base": "{{ [] if written.dry else ['wrote /etc/x'] }}"}}]}
+    run = play(doors, "--limit", "a", playbook="check", clusterctl_compare=True)
+    assert run.code == 0 and run.facts["a", "differences"] == []
+    assert [e["task"] for e in run.events if e["event"] == "result"][-1] == "Keep the findings"
+
+
+@pytest.mark.full
+def test_a_handover_runs_its_doors_in_order_and_stops_at_a_failure(play):
+    doors = {"ucarp/handover": [ask(fails="{{ refuses | default(false) }}")], "registry_vip/handover": [{"name": "Say", "ansible.builtin.debug": {}}, ask()],
+             "haproxy_agent/handover": [ask()]}
+    run = play(doors, playbook="handover", of_b={"refuses": True}, clusterctl_carriers={})
+    assert run.bundled == [("a", "ucarp"), ("b", "ucarp")] and list(run.causes) == ["b"]
+    assert [(e["host"], e["service"]) for e in run.events if e.get("changed")] == [("a", "ucarp"), ("a", "registry_vip"), ("a", "haproxy_agent")]

@@ -65,6 +65,18 @@ def test_variables_that_cannot_be_meant(check):
     assert ours == {"fine": [], "alone": [], "wrong": ["daemon_option", "daemon_option", "address_pools", "etcd_version"]}
 
 
+@pytest.mark.full
+def test_variables_of_the_registry_the_load_balancer_and_the_slices(check, tmp_path):
+    (tmp_path / "used").mkdir()
+    (tmp_path / "used/letter").touch()
+    fine = {"clusterctl_carriers": dict.fromkeys(["haproxy_agent", "ucp", "dtr", "distribution"], []), "distribution_directory": str(tmp_path / "new")}
+    found = check(["slices", "distribution", "haproxy_agent", "haproxy"], {
+        "fine": fine, "wrong": dict(fine, slices_cpu_weight=0, distribution_directory=str(tmp_path / "used"), distribution_users={"a b": "c"},
+                                    haproxy_agent_port=8404, haproxy_ports={"80": 80})})
+    assert {name: [code for code in codes if code != "port_taken"] for name, codes in found.items()} == {
+        "fine": [], "wrong": ["slices_settings", "distribution_storage", "distribution_users", "haproxy_ports", "haproxy_ports"]}
+
+
 def test_a_sole_manager_is_told_about_its_etcd_and_the_archive(check):
     found = check(["etcd"], {"old": {"etcd_version": "3.3"}, "no_file": {"etcd_version": "3.5.21", "etcd_archive": "/nowhere/etcd-v{version}.tar.gz"}})
     assert {name: [code for code in codes if code in ("etcd_version", "etcd_archive")] for name, codes in found.items()} == {

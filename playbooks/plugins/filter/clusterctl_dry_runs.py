@@ -1,6 +1,8 @@
-"""Turns registered results into what the doors `compare` and `verify` report."""
+"""Turns registered results into what the doors `check`, `compare` and `verify` report."""
 
 from typing import Any, Callable, Dict, List, Mapping, Sequence
+
+from ansible.module_utils.parsing.convert_bool import boolean
 
 
 def clusterctl_would_change(results: Sequence[Mapping[str, Any]]) -> List[str]:
@@ -15,7 +17,7 @@ def clusterctl_would_change(results: Sequence[Mapping[str, Any]]) -> List[str]:
 
 
 def clusterctl_would_write(results: Sequence[Mapping[str, Any]]) -> List[str]:
-    """Lists the files that Ansible's own modules file, copy and template would change, also in a loop."""
+    """Lists the files that Ansible's own modules file, copy and template would change, also in a loop. Operators' roles use this."""
     found = []
     for result in (one for task in results for one in task.get("results", [task]) if one.get("changed")):
         arguments = (result.get("invocation") or {}).get("module_args") or {}
@@ -26,7 +28,7 @@ def clusterctl_would_write(results: Sequence[Mapping[str, Any]]) -> List[str]:
 
 
 def clusterctl_unit_fact(unit: Mapping[str, Any], faults: Sequence[Mapping[str, Any]] = ()) -> Dict[str, Any]:
-    """Makes a verify fact from a result of Ansible's module systemd, and from the first of the `faults` {wrong, message, cause?} that holds."""
+    """Makes a verify fact from a result of clusterctl_overridden or systemd, and from the first of the `faults` {wrong, message, cause?} that holds."""
     status, name = unit.get("status") or {}, unit.get("name", "the service")
     faults = [{"wrong": status.get("ActiveState") not in ("active", "reloading"), "message": "%s is not running" % name, "cause": "stopped"},
               {"wrong": status.get("UnitFileState") != "enabled", "message": "%s is not enabled for boot" % name}, *faults]
@@ -34,7 +36,12 @@ def clusterctl_unit_fact(unit: Mapping[str, Any], faults: Sequence[Mapping[str, 
     return {"v": 1, "version": "", "healthy": not fault, "message": fault.get("message", ""), "cause": fault.get("cause", "")}
 
 
+def clusterctl_broken_rules(rules: Sequence[Mapping[str, Any]], service: str) -> List[Dict[str, Any]]:
+    """Returns a problem for each of the rules {wrong, code, message, hint} whose `wrong` is true."""
+    return [{"service": service, "code": rule["code"], "message": rule["message"], "hint": rule["hint"]} for rule in rules if boolean(rule["wrong"])]
+
+
 class FilterModule:
     def filters(self) -> Dict[str, Callable[..., Any]]:
         return {"clusterctl_would_change": clusterctl_would_change, "clusterctl_would_write": clusterctl_would_write,
-                "clusterctl_unit_fact": clusterctl_unit_fact}
+                "clusterctl_unit_fact": clusterctl_unit_fact, "clusterctl_broken_rules": clusterctl_broken_rules}

@@ -10,6 +10,7 @@ options:
   service: {description: The service that the problems name., type: str, required: true}
   unit: {description: Its systemd unit., type: str, required: true}
   ports: {description: Each port with the variable that moves it., type: dict, required: true}
+  wait: {description: Seconds to wait until no port is missing or one is taken., type: int, default: 0}
 author: [clusterctl]
 """
 
@@ -21,6 +22,7 @@ missing: {description: the ports on which the unit does not listen, type: list, 
 import contextlib
 import glob
 import os
+import time
 
 from typing import Any, Dict, List, NamedTuple, Set
 
@@ -37,13 +39,14 @@ class Listener(NamedTuple):
     is_own: bool
 
 
-def holders(inodes: Set[str]) -> Dict[str, List[str]]:
-    """Returns the folders in /proc of the processes that have each of these sockets open."""
+def holders(inodes: Set[str], processes: List[str]) -> Dict[str, List[str]]:
+    """Returns those of the folders in /proc whose processes have each of these sockets open."""
     targets = {"socket:[%s]" % inode: inode for inode in inodes}
     found: Dict[str, List[str]] = {inode: [] for inode in inodes}
-    for link in glob.iglob("/proc/[0-9]*/fd/*") if inodes else []:
-        with contextlib.suppress(OSError, KeyError):
-            found[targets[os.readlink(link)]].append(link.partition("/fd/")[0])
+    for process in processes if inodes else []:
+        for link in glob.iglob(process + "/fd/*"):
+            with contextlib.suppress(OSError, KeyError):
+                found[targets[os.readlink(link)]].append(process)
     return found
 
 
@@ -52,11 +55,14 @@ def is_in_unit(process: str, unit: str) -> bool:
 
 
 def listeners(ports: Set[int], unit: str) -> List[Listener]:
+    """The open files of all processes are searched only for a socket that the unit does not have."""
     sockets = [one for one in listening_sockets() if one[1] in ports]
-    held = holders({inode for _address, _port, inode in sockets})
-    still_open = set(listening_sockets())  # The unit may have closed a socket meanwhile, which then has no process.
-    return [Listener(address, port, read_text(held[inode][-1] + "/comm").strip() if held[inode] else "",
-                     any(is_in_unit(process, unit) for process in held[inode]))
+    processes = glob.glob("/proc/[0-9]*") if sockets else []
+    own = holders({inode for _address, _port, inode in sockets}, [process for process in processes if is_in_unit(process, unit)])
+    others = holders({inode for inode, found in own.items() if not found}, glob.glob("/proc/[0-9]*"))
+    still_open = listening_sockets() if others else sockets  # The unit may have closed a socket meanwhile, which then has no process.
+    return [Listener(address, port, read_text(others[inode][-1] + "/comm").strip() if others.get(inode) else "",
+                     bool(own[inode]) or any(is_in_unit(process, unit) for process in others[inode]))
             for address, port, inode in sockets if (address, port, inode) in still_open]
 
 
@@ -76,10 +82,16 @@ def judge(found: List[Listener], service: str, ports: Dict[int, str]) -> Dict[st
 
 def main() -> None:
     text = {"type": "str", "required": True}
-    module = AnsibleModule(argument_spec={"service": text, "unit": text, "ports": {"type": "dict", "required": True}}, supports_check_mode=True)
+    module = AnsibleModule(argument_spec={"service": text, "unit": text, "ports": {"type": "dict", "required": True}, "wait": {"type": "int", "default": 0}},
+                           supports_check_mode=True)
     # The door check of the role reports what is no port.
     ports = {int(port): variable for port, variable in module.params["ports"].items() if str(port).isdecimal()}
-    module.exit_json(changed=False, **judge(listeners(set(ports), module.params["unit"]), module.params["service"], ports))
+    until = time.monotonic() + module.params["wait"]
+    while True:
+        found = judge(listeners(set(ports), module.params["unit"]), module.params["service"], ports)
+        if found["problems"] or not found["missing"] or time.monotonic() >= until:
+            module.exit_json(changed=False, **found)
+        time.sleep(0.2)
 
 
 if __name__ == "__main__":

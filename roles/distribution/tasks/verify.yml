@@ -1,60 +1,29 @@
 ---
-- name: Ask systemd about the service
-  ansible.builtin.systemd:
-    name: clusterctl-registry.service
-  register: distribution_unit
-  failed_when: false
-
-- name: Read the version and the end of the certificate
-  ansible.builtin.command:
-    argv: "{{ item }}"
-  loop:
-    - [dpkg-query, --show, "--showformat=${Version}", docker-registry]
-    - [openssl, x509, -noout, -enddate, -dateopt, iso_8601, -in, "{{ distribution_etc }}/server.crt"]
-  register: distribution_read
-  changed_when: false
-  failed_when: false
-  check_mode: false
-
-- name: Assume that the replica works
-  ansible.builtin.set_fact:
-    distribution_trouble: ""
-
-- name: Try the replica
-  when: distribution_unit.status.ActiveState | default('') == 'active'
-  block:
-    - name: Log in
-      ansible.builtin.command:
-        argv: "{{ distribution_curl + [distribution_url ~ '/v2/'] }}"
-      changed_when: false
-      register: distribution_answer
-      until: distribution_answer is succeeded
-      retries: "{{ clusterctl_look_wait | default(distribution_wait) }}"
-      delay: 1
-
-    - name: Push and pull an image
-      ansible.builtin.include_tasks: trial.yml
-      when: not clusterctl_looking | default(false)
-  rescue:
-    - name: Note what has failed
-      ansible.builtin.set_fact:
-        distribution_trouble: >-
-          {{ 'the replica does not answer' if distribution_answer.failed else 'an image cannot be pushed and pulled' }}:
-          {{ ansible_failed_result.stderr | default('') or 'it differs from what was pushed' }}
-
-- name: Find settings that are overridden
+- name: Look at the unit, and for settings that are overridden
   clusterctl_overridden:
     units: [clusterctl-registry.service]
     variables: REGISTRY_(STORAGE(_(FILESYSTEM|S3|DELETE|REDIRECT).*)?|AUTH.*|HEALTH.*|HTTP_(ADDR|SECRET|TLS.*))
-  register: distribution_overridden
+  register: distribution_unit
+
+- name: Try the replica
+  distribution_node:
+    op: verify
+    running: "{{ distribution_unit.status.ActiveState | default('') == 'active' }}"
+    port: "{{ distribution_port }}"
+    wait: "{{ clusterctl_look_wait | default(distribution_wait) }}"
+    repository: "{{ '' if clusterctl_looking | default(false) else 'clusterctl/verify-' ~ inventory_hostname | regex_replace('[^a-z0-9]+', '-') }}"
+    folder: "{{ '' if distribution_storage == 's3' else distribution_folder }}"
+  register: distribution_tried
 
 - name: Report
   ansible.builtin.set_fact:
     clusterctl_service_distribution: >-
-      {{ distribution_unit | clusterctl_unit_fact([{'wrong': distribution_trouble, 'message': distribution_trouble, 'cause': 'trial_image'}])
-      | combine({'version': distribution_read.results[0].stdout | default(''), 'endpoint': registry_address, 'warnings': distribution_overridden.findings,
-      'certificate_ends': distribution_read.results[1].stdout | default('') | replace('notAfter=', '') | replace(' ', 'T')}) }}
-
-- name: Look at the free space
-  ansible.builtin.include_tasks: space.yml
-  when: distribution_storage != 's3'
+      {{ distribution_unit | clusterctl_unit_fact([{'wrong': distribution_tried.trouble, 'message': distribution_tried.trouble, 'cause': 'trial_image'}])
+      | combine({'version': distribution_tried.version, 'endpoint': registry_address, 'certificate_ends': distribution_tried.certificate_ends,
+      'warnings': distribution_unit.findings + ([distribution_low] if distribution_is_low else [])}) }}
+  vars:
+    distribution_is_low: "{{ distribution_tried.free_mb is defined and distribution_tried.free_mb < distribution_min_free_mb | int }}"
+    distribution_low:
+      code: disk_space
+      message: less than {{ distribution_min_free_mb }} MB are free in {{ distribution_folder }}
+      hint: run clusterctl node prune --services distribution

@@ -24,30 +24,13 @@ distribution_owns_images: "{{ distribution_storage == 'local' and distribution_d
 distribution_deletes_images: "{{ clusterctl_cleanup_level == 'images' and distribution_owns_images | bool }}"
 
 distribution_files:
-  - {src: config.yml.j2, dest: "{{ distribution_etc }}/config.yml", mode: "0640"}
-  - {src: curlrc.j2, dest: "{{ distribution_etc }}/curlrc", mode: "0600"}
-  - {src: place.j2, dest: "{{ distribution_etc }}/place", mode: "0640"}
-  - {src: clusterctl-registry.service.j2, dest: /etc/systemd/system/clusterctl-registry.service, mode: "0644"}
+  - {path: "{{ distribution_etc }}/server.crt", content: "{{ distribution_signed.certificate }}"}
+  - {path: "{{ distribution_etc }}/ca.crt", content: "{{ distribution_signed.authority }}"}
+  - {path: "{{ distribution_etc }}/config.yml", content: "{{ lookup('ansible.builtin.template', 'config.yml.j2') }}", mode: "0640", group: clusterctl-registry}
+  - {path: "{{ distribution_etc }}/curlrc", content: "{{ lookup('ansible.builtin.template', 'curlrc.j2') }}", mode: "0600"}
+  - {path: "{{ distribution_etc }}/place", content: "{{ distribution_place }}\n", mode: "0640", group: clusterctl-registry}
+  - {path: /etc/systemd/system/clusterctl-registry.service, content: "{{ lookup('ansible.builtin.template', 'clusterctl-registry.service.j2') }}"}
 distribution_boot_files:
-  - {src: clusterctl-registry-boot.service.j2, dest: /etc/systemd/system/clusterctl-registry-boot.service, mode: "0644"}
+  - {path: /etc/systemd/system/clusterctl-registry-boot.service, content: "{{ lookup('ansible.builtin.template', 'clusterctl-registry-boot.service.j2') }}"}
 distribution_mount_files:
-  - {src: images.mount.j2, dest: /etc/systemd/system/srv-clusterctl_images.mount, mode: "0644"}
-
-# The module uri of Debian 12's Ansible cannot speak TLS on a node with Python 3.12 or later.
-distribution_curl: [curl, --config, "{{ distribution_etc }}/curlrc"]
-distribution_put: "{{ distribution_curl + ['--request', 'PUT', '--data-binary', '@-', '--header'] }}"
-
-# Verify pushes this image, whose one layer is an empty archive. It never changes, so the registry does not grow.
-distribution_url: "https://127.0.0.1:{{ distribution_port }}"
-distribution_trial_url: "{{ distribution_url }}/v2/clusterctl/verify-{{ inventory_hostname | regex_replace('[^a-z0-9]+', '-') }}"
-distribution_uploads: "{{ distribution_begun.stdout | regex_findall('(?im)^location: (\\S+)') | map('regex_replace', '^', distribution_url) | list }}"
-distribution_trial_layer: "{{ '\x00' * 1024 }}"
-distribution_trial_config:
-  architecture: amd64
-  os: linux
-  rootfs: {type: layers, diff_ids: ["sha256:{{ distribution_trial_layer | hash('sha256') }}"]}
-distribution_trial_manifest: >-
-  {{ {'schemaVersion': 2, 'mediaType': 'application/vnd.docker.distribution.manifest.v2+json',
-  'config': {'mediaType': 'application/vnd.docker.container.image.v1+json', 'size': distribution_trial_config | to_json | length,
-  'digest': 'sha256:' ~ distribution_trial_config | to_json | hash('sha256')},
-  'layers': [{'mediaType': 'application/vnd.docker.image.rootfs.diff.tar', 'size': 1024, 'digest': distribution_trial_config.rootfs.diff_ids[0]}]} }}
+  - {path: /etc/systemd/system/srv-clusterctl_images.mount, content: "{{ lookup('ansible.builtin.template', 'images.mount.j2') }}"}

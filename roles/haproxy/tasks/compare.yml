@@ -5,6 +5,4 @@
 
 - name: Report the changes
   ansible.builtin.set_fact:
-    clusterctl_changes_haproxy: >-
-      {{ [haproxy_written] | clusterctl_would_write
-      + (['reload haproxy'] if haproxy_outdated.stdout_lines or haproxy_sockets.missing else []) }}
+    clusterctl_changes_haproxy: "{{ haproxy_written.changes }}"

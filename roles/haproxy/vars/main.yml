@@ -2,8 +2,11 @@
 haproxy_etc: /etc/clusterctl-haproxy
 haproxy_any: "{{ '::' if ':' in clusterctl_node.address else '0.0.0.0' }}"
 haproxy_files:
-  - {src: haproxy.cfg.j2, dest: "{{ haproxy_etc }}/haproxy.cfg", mode: "0600", validate: /usr/sbin/haproxy -c -q -f %s}
-  - {src: clusterctl-haproxy.service.j2, dest: /etc/systemd/system/clusterctl-haproxy.service, mode: "0644"}
+  - path: "{{ haproxy_etc }}/haproxy.cfg"
+    content: "{{ lookup('ansible.builtin.template', 'haproxy.cfg.j2') }}"
+    mode: "0600"
+    validate: [/usr/sbin/haproxy, -c, -q, -f]
+  - {path: /etc/systemd/system/clusterctl-haproxy.service, content: "{{ lookup('ansible.builtin.template', 'clusterctl-haproxy.service.j2') }}"}
 
 # Every node has the agent. A row without nodes gets no listener.
 haproxy_nodes: "{{ clusterctl_carriers.haproxy_agent }}"
@@ -33,7 +36,7 @@ haproxy_listeners:
     to: "{{ distribution_port | default(5000) }}"
     page: /
     # A registry that an earlier release has set up gets this check only from an update that the operator starts.
-    reads_storage: "{{ haproxy_sections.stdout_lines | default([]) != ['listen registry'] }}"
+    reads_storage: "{{ 'listen registry' not in haproxy_in_use.sections | default([]) or 'backend registry-storage' in haproxy_in_use.sections }}"
 
 # The replicas share their storage, so all have what the first one has pushed.
 haproxy_registry_layer: "{{ clusterctl_carriers.distribution[0].name | clusterctl_trial_layer }}"

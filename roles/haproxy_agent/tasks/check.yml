@@ -1,14 +1,13 @@
 ---
 - name: Add what speaks against the variables
   ansible.builtin.set_fact:
-    clusterctl_problems: "{{ clusterctl_problems + [{'service': 'haproxy_agent', 'code': item.code, 'message': item.message, 'hint': item.hint}] }}"
-  loop:
-    - code: haproxy_ports
-      wrong: "{{ haproxy_agent_port | int == haproxy_stats_port | default(8404) | int }}"
-      message: haproxy_agent_port and haproxy_stats_port are the same
-      hint: move one of them
-  loop_control: {label: "{{ item.code }}"}
-  when: item.wrong | bool is true
+    clusterctl_problems: "{{ clusterctl_problems + haproxy_agent_rules | clusterctl_broken_rules('haproxy_agent') }}"
+  vars:
+    haproxy_agent_rules:
+      - code: haproxy_ports
+        wrong: "{{ haproxy_agent_port | int == haproxy_stats_port | default(8404) | int }}"
+        message: haproxy_agent_port and haproxy_stats_port are the same
+        hint: move one of them
 
 - name: Look who listens on the ports
   clusterctl_listeners:

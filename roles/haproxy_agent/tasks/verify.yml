@@ -1,9 +1,8 @@
 ---
 - name: Ask systemd about the service
-  ansible.builtin.systemd:
-    name: clusterctl-haproxy-agent.service
+  clusterctl_overridden:
+    units: [clusterctl-haproxy-agent.service]
   register: haproxy_agent_unit
-  failed_when: false
 
 - name: Report
   ansible.builtin.set_fact:

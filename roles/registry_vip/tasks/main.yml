@@ -1,23 +1,11 @@
 ---
-- name: Keep the unit of the package off, if clusterctl has installed it
-  ansible.builtin.systemd:
-    name: keepalived.service
-    enabled: false
-    state: stopped
-  when: "'keepalived' in clusterctl_installed.own | default([])"
-
-- name: Create the folder of the service
-  ansible.builtin.file:
-    path: "{{ registry_vip_etc }}"
-    state: directory
-    mode: "0700"
-
-- name: Configure the service
-  ansible.builtin.import_tasks: configure.yml
-
-- name: Run the service
-  ansible.builtin.systemd:
-    name: clusterctl-registry-vip.service
-    state: "{{ 'restarted' if registry_vip_outdated.stdout_lines else 'started' }}"
-    enabled: true
-    daemon_reload: "{{ registry_vip_outdated.rc != 0 or registry_vip_outdated.stdout_lines | length > 0 }}"
+# The door compare runs this task in check mode.
+- name: Write the files and run the service
+  clusterctl_service:
+    package_unit: "{{ 'keepalived.service' if 'keepalived' in clusterctl_installed.own | default([]) else '' }}"
+    unit: clusterctl-registry-vip.service
+    directory: "{{ registry_vip_etc }}"
+    directory_mode: "0700"
+    files: "{{ registry_vip_files }}"
+    programs: [/usr/sbin/keepalived]
+  register: registry_vip_written

@@ -7,7 +7,6 @@ registry_vip_health: >-
 registry_vip_layer: "https://127.0.0.1:{{ distribution_port | default(5000) }}{{ inventory_hostname | clusterctl_trial_layer }}"
 registry_vip_id: "{{ registry_vip_router_id | int or registry_vip.split('.')[-1] | int or 255 }}"
 registry_vip_files:
-  - {src: keepalived.conf.j2, dest: "{{ registry_vip_etc }}/keepalived.conf", mode: "0600"}
-  - {src: clusterctl-registry-vip.service.j2, dest: /etc/systemd/system/clusterctl-registry-vip.service, mode: "0644"}
-registry_vip_here: [ip, -oneline, address, show, to, "{{ registry_vip }}/32"]
+  - {path: "{{ registry_vip_etc }}/keepalived.conf", content: "{{ lookup('ansible.builtin.template', 'keepalived.conf.j2') }}", mode: "0600"}
+  - {path: /etc/systemd/system/clusterctl-registry-vip.service, content: "{{ lookup('ansible.builtin.template', 'clusterctl-registry-vip.service.j2') }}"}
 registry_vip_nodes: "{{ groups.all | map('extract', hostvars, 'ansible_host') | select('defined') | list }}"

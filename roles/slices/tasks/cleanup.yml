@@ -5,8 +5,8 @@
     path: "{{ item }}"
     state: absent
   loop: >-
-    {{ slices_folders | map('regex_replace', '$', '/clusterctl-slice.conf') | list + slices_files | map(attribute='dest') | list
-    + ['/etc/systemd/system/slices.target.wants/workloads.slice'] }}
+    {{ slices_drop_ins
+    + ['/etc/systemd/system/clusterctl.slice', '/etc/systemd/system/workloads.slice', '/etc/systemd/system/slices.target.wants/workloads.slice'] }}
   when: clusterctl_cleanup_level != 'membership'
 
 - name: Remove the folders that are empty now

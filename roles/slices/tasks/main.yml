@@ -1,16 +1,7 @@
 ---
-- name: Configure the slices
-  ansible.builtin.import_tasks: configure.yml
-
-- name: Apply the limits
-  ansible.builtin.systemd:
-    name: workloads.slice
-    state: started
-    enabled: true
-    daemon_reload: true
-
-- name: Move the running services
-  ansible.builtin.systemd:
-    name: "{{ item }}"
-    state: restarted
-  loop: "{{ slices_misplaced }}"
+# The door compare runs this task in check mode.
+- name: Write the slices and move the running services
+  slices_node:
+    files: "{{ slices_files + dict(slices_drop_ins | product([slices_drop_in])) | dict2items(key_name='path', value_name='content') }}"
+    units: "{{ slices_units }}"
+  register: slices_written

@@ -1,15 +1,9 @@
 ---
-- name: Ask systemd about the service
-  ansible.builtin.systemd:
-    name: workloads.slice
-  register: slices_unit
-  failed_when: false
-
-- name: Find settings that are overridden
+- name: Look at the slices, and for settings that are overridden
   clusterctl_overridden:
-    units: [clusterctl.slice, workloads.slice]
-  register: slices_overridden
+    units: [workloads.slice, clusterctl.slice]
+  register: slices_unit
 
 - name: Report
   ansible.builtin.set_fact:
-    clusterctl_service_slices: "{{ slices_unit | clusterctl_unit_fact | combine({'warnings': slices_overridden.findings}) }}"
+    clusterctl_service_slices: "{{ slices_unit | clusterctl_unit_fact | combine({'warnings': slices_unit.findings}) }}"

@@ -1,3 +1,3 @@
 ---
 # The action clusterctl_doors may run these doors (docs/run-contract.md, "Bundled doors").
-doors: [check, found, verify, compare, describe]
+doors: [check, found, verify, compare, describe, handover]
