@@ -9,6 +9,7 @@ import time
 SERVICE_VERSIONS = {"base": "1", "docker": "20.10.24", "etcd": "3.4.23", "ucarp": "1.5.2", "swarm": "20.10.24", "ucp": "3.8.11", "dtr": "2.9.27",
                     "volplugin": "v0.3.0"}
 QUORUM_SERVICES = ("etcd", "swarm")
+MAX_REPORTED_MEMBERS = 1000
 
 
 def plain(value):
@@ -204,6 +205,8 @@ class Cluster:
                     {"id": node["services"][service], "name": name, "addr": node["addr"],
                      "role": "member" if service == "etcd" else node["role"], "reachable": name not in down,
                      "leader": name == leader} for name, node in self.having(service).items()]
+                if len(out["members"]) > MAX_REPORTED_MEMBERS:
+                    out["members"] = sorted(out["members"], key=lambda one: (one["role"] == "worker", one["reachable"]))[:MAX_REPORTED_MEMBERS]
                 if len(up) * 2 <= len(self.managers(service)):
                     out.update(healthy=False, message="%s has lost its quorum" % service)
         elif service == "ucarp":
