@@ -14,6 +14,7 @@ import { JOB_FIELDS, loadView, viewNeedsPolling } from "./views.js";
 export const EVENTS_KEPT = 500;
 const RELOAD_MS = 60000; // Some values change without an event.
 const VERDICT_MS = 20000;
+const STEP_MS_PER_NODE = 10; // A large fleet shows the steps of its jobs less often.
 const OVERDUE_MS = 30000; // A daemon that hangs breaks no connection.
 const READINESS_MS = 5000;
 const MOST_NAMES = 50;
@@ -27,6 +28,7 @@ let stale = { all: true, nodes: new Set() };
 let lastSeq = 0;
 let reloadedAt = 0;
 let verdictAt = 0;
+let patience = 0;
 let overdueTimer = 0;
 let readinessAt = 0;
 let pageVersion = "";
@@ -41,9 +43,11 @@ function receive({ type, data }) {
   } else if (data.seq > lastSeq) {
     lastSeq = data.seq;
     state.events = [...state.events, data].slice(-EVENTS_KEPT);
-    if (data.type.startsWith("health.")) verdictAt = 0;
-    else if (data.node && data.type !== "node.renamed") stale.nodes.add(data.node);
-    else stale.all = true;
+    const size = state.fleet?.nodes.length ?? 0;
+    const isStep = data.type === "job.stage" && size > MOST_NAMES;
+    patience = Math.min(patience, data.job ? size * STEP_MS_PER_NODE : 0);
+    if (data.node && data.type !== "node.renamed") stale.nodes.add(data.node);
+    else if (!isStep && !data.type.startsWith("health.")) stale.all = true;
   }
 }
 
@@ -121,9 +125,10 @@ async function refresh(signal) {
   const known = state.fleet;
   const names = [...stale.nodes];
   const all = stale.all || names.length > MOST_NAMES || Date.now() - reloadedAt > RELOAD_MS;
-  const isDue = all || names.length > 0 || Date.now() - verdictAt > VERDICT_MS;
-  stale = { all: false, nodes: new Set() };
+  const isDue = all || Date.now() - verdictAt >= patience;
   if (isDue) {
+    stale = { all: false, nodes: new Set() };
+    patience = VERDICT_MS;
     verdictAt = Date.now();
     const fleet = all || !known ? await loadAll() : { ...known, ...(await loadChanging(names)) };
     if (signal.aborted) return;
@@ -134,7 +139,7 @@ async function refresh(signal) {
     redraw({ fleet, outage: null, signedOut: null, outdated: pageVersion !== fleet.me.page });
   }
   state.currentAt = now();
-  if (isDue || viewNeedsPolling()) await loadView();
+  if (isDue || viewNeedsPolling()) await loadView(!isDue);
   // The durations of jobs grow, and so do the ages on the overview.
   if (state.fleet?.status.running_jobs.length || !address().view) redraw();
 }

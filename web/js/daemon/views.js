@@ -58,9 +58,10 @@ function goOnTo(id) {
 }
 
 /** @param {string} id @param {boolean} withOutput @returns {Promise<ViewData>} */
-async function loadJob(id, withOutput) {
+async function loadJob(id, withOutput, polls = false) {
   const known = state.view;
-  const job = await get(jobPath(known.job?.id ?? id)); // The id "last" could move to another job.
+  const large = polls && known.job && known.job.nodes.length > MOST_LANES && known.job;
+  const job = large || (await get(jobPath(known.job?.id ?? id))); // "last" could move on.
   const followed = known.job ? !known.job.ended : address().query.follow;
   if (followed && job.resumed_by && address().name === id) goOnTo(job.resumed_by);
   const path = jobPath(job.id);
@@ -113,7 +114,7 @@ async function loadAudit({ node, who, act, outcome, since, after, as }) {
 }
 
 /** @returns {Promise<ViewData>} */
-async function load() {
+async function load(polls = false) {
   const { view, id, name, query } = address();
   if (view === "nodes" && id) {
     const [node, { history }, tasks] = await Promise.all([
@@ -139,16 +140,16 @@ async function load() {
   if (view === "controllers") return { controllers: await get("controllers") };
   if (view === "audit") return loadAudit(query);
   if (view !== "jobs") return {};
-  if (id) return loadJob(id, query.as === "output");
+  if (id) return loadJob(id, query.as === "output", polls);
   const after = query.after ? `&after=${encodeURIComponent(query.after)}` : "";
   return get(`jobs?limit=100&fields=${JOB_FIELDS}${after}`);
 }
 
-export async function loadView() {
+export async function loadView(polls = false) {
   const thisLoad = ++latestLoad;
   if (loadedPath !== address().path) state.view = {};
   loadedPath = address().path;
-  const view = await load().catch(error => {
+  const view = await load(polls).catch(error => {
     const problem = problemOf(error);
     return problem.status === 404 ? { problem } : { ...state.view, problem };
   });
