@@ -158,7 +158,7 @@ Json all_vars(const RunInput& input) {
   if (!input.controller_id.empty())
     out["clusterctl_controller_id"] = unsafe_text(input.controller_id);
   if (!input.order.empty()) out["clusterctl_order"] = input.order;
-  if (!input.members.empty()) out["clusterctl_members"] = unsafe_text(input.members);
+  if (!input.members.lines.empty()) out["clusterctl_members"] = unsafe_text(input.members.lines);
   if (input.vars.drain_deadline) out["clusterctl_drain_deadline"] = *input.vars.drain_deadline;
   out.update(unsafe_value(input.stage_vars));
   Json lost = Json::array();
@@ -206,6 +206,13 @@ std::string member_lines(const SharedMap<fleet::Node>& nodes) {
   return out;
 }
 
+Members members_of(const SharedMap<fleet::Node>& nodes) {
+  constexpr size_t kMostBytesInInventory = 4096;
+  std::string lines = member_lines(nodes);
+  if (lines.size() <= kMostBytesInInventory) return {std::move(lines), ""};
+  return {"", dump_json({{"clusterctl_members", unsafe_text(lines)}}) + "\n"};
+}
+
 Json unsafe_value(const Json& value) {
   if (value.is_string()) return unsafe_text(value.get_ref<const std::string&>());
   if (!value.is_structured()) return value;
@@ -223,6 +230,7 @@ Json unsafe_value(const Json& value) {
 Result<RunFiles> render(const RunInput& input) {
   if (auto ok = check(input); !ok) return fail(ok.error());
   RunFiles out;
+  out.shared_vars = input.members.vars_file;
   try {
     out.inventory = inventory_text(input);
   } catch (const nlohmann::json::exception& e) {

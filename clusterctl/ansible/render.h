@@ -38,6 +38,12 @@ struct Host {
   std::string gate = "";       // what the run shows at the node's gate (job/gate.h); empty: no gate
 };
 
+// The member_lines() of the fleet. Those of a large fleet are not repeated in each inventory.
+struct Members {
+  std::string lines;      // for the inventory, or else:
+  std::string vars_file;  // for RunFiles::shared_vars
+};
+
 struct RunInput {
   std::string run_id;
   std::string cluster_name;
@@ -49,8 +55,8 @@ struct RunInput {
   bool undo = false;                 // cleanup.yml removes only what the job `order` has made.
   Json stage_vars = Json::object();  // further variables of `all` that only this stage needs
   std::vector<std::string> fence_runs;
-  std::string members;  // member_lines() of the fleet
-  std::string order;    // an id shared by a job and the jobs that continue it
+  Members members;
+  std::string order;  // an id shared by a job and the jobs that continue it
   std::string pki_dir;
   // The job's variables. They are set on each host and override its own. They are never passed with
   // `-e`, which would also affect tasks on the control host.
@@ -67,10 +73,13 @@ struct RunInput {
 struct RunFiles {
   std::string inventory;    // JSON
   std::string known_hosts;  // lines "<node id> ssh-ed25519 AAAA…"
+  // Further variables of `all` as JSON, or empty. Most runs have the same as the one before.
+  std::string shared_vars = {};
 };
 // Returns a line "service id node" for every recorded member id in the fleet. Playbooks use them to
 // detect a machine that was cloned from another node's disk.
 std::string member_lines(const SharedMap<fleet::Node>& nodes);
+Members members_of(const SharedMap<fleet::Node>& nodes);
 
 // Returns the name of the BMC's host in an inventory. No node's name has an underscore.
 inline std::string host_of_bmc(const std::string& name) {

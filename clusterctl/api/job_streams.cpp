@@ -124,14 +124,19 @@ class RunWalker : public http::StreamSource {
   }
 
   // Returns the stage being read, or the next one that has a run.
-  const job::StageStatus* find_stage(const job::Job& job) const {
-    bool after = run_.empty() && r_.from.run.empty();
-    for (const job::StageStatus& stage : job.stages) {
+  const job::StageStatus* find_stage(const job::Job& job) {
+    const std::string& wanted = run_.empty() ? r_.from.run : run_;
+    // A stage stays where it is, unless an observation is inserted before it.
+    if (place_ >= job.stages.size() || job.stages[place_].run != wanted) place_ = 0;
+    bool after = wanted.empty();
+    for (size_t i = after ? 0 : place_; i < job.stages.size(); ++i) {
+      const job::StageStatus& stage = job.stages[i];
       if (stage.run.empty()) continue;
-      if (after) return &stage;
-      const bool here = stage.run == (run_.empty() ? r_.from.run : run_);
-      if (here && !done_) return &stage;
-      after = here;
+      if (after || (stage.run == wanted && !done_)) {
+        place_ = i;
+        return &stage;
+      }
+      after = stage.run == wanted;
     }
     return nullptr;
   }
@@ -146,7 +151,8 @@ class RunWalker : public http::StreamSource {
   const StreamRequest r_;
   std::shared_ptr<JobTail> tail_;
   std::string run_;
-  Chunk at_;  // the current read position
+  size_t place_ = 0;  // the index of its stage when that was last found
+  Chunk at_;          // the current read position
   bool done_ = false, announced_ = false;
 };
 
@@ -207,11 +213,9 @@ class FollowedLog final : public RunWalker {
 };
 
 std::string stage_message(const job::StageStatus& stage, const job::Job& job, Time now) {
-  std::map<std::string_view, std::string_view> names;
-  for (const job::NodeOutcome& n : job.nodes) names[n.node] = n.name;
   Json nodes = Json::array();
   for (const std::string& id : stage.nodes) {
-    if (const auto name = names.find(id); name != names.end()) nodes.push_back(name->second);
+    if (const job::NodeOutcome* n = job.outcome(id)) nodes.push_back(n->name);
   }
   return http::sse_event("", "stage",
                          dump_json({{"name", stage.def.name},

@@ -4,6 +4,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
+
 #include "base/strings.h"
 
 namespace clusterctl::api {
@@ -42,9 +44,9 @@ bool JobTail::changed() {
   Seen now;
   if (const auto job = this->job()) {
     now.version = job->resource_version;
-    for (const job::StageStatus& stage : job->stages) {
-      if (!stage.run.empty()) now.run = stage.run;
-    }
+    const auto has_run = [](const job::StageStatus& stage) { return !stage.run.empty(); };
+    const auto last = std::find_if(job->stages.rbegin(), job->stages.rend(), has_run);
+    if (last != job->stages.rend()) now.run = last->run;
   }
   struct stat info{};
   if (!now.run.empty() && ::stat((core_.run_dir(now.run) / file_).c_str(), &info) == 0)

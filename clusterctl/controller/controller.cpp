@@ -41,7 +41,7 @@ void pause_restored_jobs(const State& restored, Change& change) {
     if (job::is_final(stored->state) || stored->cancel_requested) continue;
     job::Job& job = change.jobs[id] = *stored;
     job.pause.requested = true;
-    for (job::StageStatus& stage : job.stages) stage.orphaned = false;
+    for (job::StageStatus& stage : job.stages.edit_all()) stage.orphaned = false;
     ++job.resource_version;
     change.add_event("job.paused", "", id, "pause requested by a restore");
   }

@@ -112,7 +112,7 @@ bool Scheduler::start_job(Edit& edit, const job::Job& queued) {
   if (!plan) {
     started = fail(plan.error());
   } else {
-    keep_unrequested_fields(job, plan->work.changes);
+    keep_unrequested_fields(job, plan->work.changes.edit());
     job.take_plan(*plan);
     job::leave_out_passed(job);
     job::leave_out_unplanned(job, *plan, *snapshot);

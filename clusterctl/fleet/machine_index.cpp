@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <set>
+
 #include "fleet/identity.h"
 
 namespace clusterctl::fleet {
@@ -32,11 +34,43 @@ std::string doubt_about(const Node& node, const std::vector<const Machine*>& cla
                      first.found.bmc, node.name);
 }
 
+// Returns the last letters and digits, which all spellings of a serial or a UUID have in common.
+uint64_t ending_of(std::string_view text) {
+  constexpr uint64_t kFull = uint64_t{1} << 56;
+  uint64_t out = 0;
+  for (auto c = text.rbegin(); c != text.rend() && out < kFull; ++c) {
+    const auto small = static_cast<unsigned char>(*c | 0x20);
+    if ((*c >= '0' && *c <= '9') || (small >= 'a' && small <= 'z')) out = out << 8 | small;
+  }
+  return out;
+}
+
+std::pair<uint64_t, uint64_t> endings_of(const Node& node) {
+  if (const auto& known = node.status.identity)
+    return {ending_of(known->serial), ending_of(known->uuid)};
+  const auto& seen = node.status.hardware;
+  return {seen ? ending_of(seen->serial) : 0, seen ? ending_of(seen->uuid) : 0};
+}
+
 }  // namespace
 
-MachineIndex::MachineIndex(const Snapshot& snapshot) {
+MachineIndex::MachineIndex(const Snapshot& snapshot) : MachineIndex(snapshot, {}) {}
+
+MachineIndex::MachineIndex(const Snapshot& snapshot, const std::vector<std::string>& ids) {
+  std::set<uint64_t> serials, uuids;
+  for (const std::string& id : ids) {
+    if (!snapshot.nodes.count(id)) continue;
+    const auto [serial, uuid] = endings_of(snapshot.nodes.at(id));
+    serials.insert(serial);
+    if (uuid != 0) uuids.insert(uuid);
+  }
+  const auto is_asked_for = [&](std::pair<uint64_t, uint64_t> endings) {
+    return serials.contains(endings.first) || uuids.contains(endings.second);
+  };
   for (const auto& [bmc, machines] : bmcs_of(snapshot).machines) {
     for (const Machine& machine : *machines) {
+      if (!ids.empty() && !is_asked_for({ending_of(machine.serial), ending_of(machine.uuid)}))
+        continue;
       const std::string serial = key_of_serial(machine.serial);
       machines_[serial.empty() ? key_of_uuid(machine.uuid) : serial].push_back(&machine);
     }
@@ -45,6 +79,7 @@ MachineIndex::MachineIndex(const Snapshot& snapshot) {
   if (machines_.empty()) return;
   for (const auto& [id, node] : snapshot.nodes) {
     if (node.spec.acceptance != Acceptance::kAccepted) continue;
+    if (!ids.empty() && !is_asked_for(endings_of(node))) continue;
     const Identity identity = known_identity(node);
     for (const std::string& key : {key_of_serial(identity.serial), key_of_uuid(identity.uuid)}) {
       if (machines_.contains(key)) nodes_[key].push_back(&node);

@@ -21,6 +21,8 @@ struct MachineMatch {
 class MachineIndex {
  public:
   explicit MachineIndex(const Snapshot& snapshot);
+  // This index answers only for the nodes with these ids, and is quicker if they are few.
+  MachineIndex(const Snapshot& snapshot, const std::vector<std::string>& ids);
 
   // A node that is not accepted matches nothing, because it could claim any serial.
   MachineMatch of(const Node& node) const;

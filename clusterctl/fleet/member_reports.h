@@ -15,8 +15,8 @@ class MemberReports {
   // The snapshot must outlive it.
   explicit MemberReports(const Snapshot& snapshot);
 
-  // These return true if a healthy report that is newer than the node's own lists the node, and the
-  // newest of them calls it unreachable or reachable.
+  // The node must be one of the snapshot. These return true if a healthy report that is newer than
+  // the node's own lists the node, and the newest of them calls it unreachable or reachable.
   bool is_newly_unreachable(const Node& node, const std::string& service) const;
   bool is_newly_reachable(const Node& node, const std::string& service) const;
 

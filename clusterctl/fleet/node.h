@@ -111,6 +111,7 @@ struct WarningReport {
   std::string service, door;
   std::vector<Warning> warnings;
   std::vector<std::string> unseen = {};  // The door has not looked for these codes, so they stay.
+  bool operator==(const WarningReport&) const = default;
 };
 
 // The labels that have gone out to the scheduler (plan/labels.h).

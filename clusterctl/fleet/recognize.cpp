@@ -153,6 +153,15 @@ bool may_affect_conflicts(const Node& before, const Node& after) {
          identities(before) != identities(after);
 }
 
+bool repeats_identity(const Node& before, const Node& after) {
+  if (!after.status.hardware || !before.status.hardware || may_affect_conflicts(before, after) ||
+      has_condition(after.status, condition::kHardwareReplaced))
+    return false;
+  Node accepted;
+  accepted.status.identity = after.status.identity;
+  return !merge_identity(accepted, identity_of(*after.status.hardware, after.spec.ssh.host_key));
+}
+
 void settle_conflicts(Snapshot& fleet, const std::set<std::string>& ids, Time now,
                       std::set<std::string>& changed) {
   constexpr size_t kMany = 10;  // beyond this, the index is faster than scanning the fleet

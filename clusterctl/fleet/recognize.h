@@ -69,6 +69,9 @@ void settle_conflicts(Snapshot& fleet, const std::set<std::string>& ids, Time no
 // Returns false if this change to a node cannot start, end or reword any identity conflict, so that
 // settle_conflicts and its search through the whole fleet are not needed.
 bool may_affect_conflicts(const Node& before, const Node& after);
+// Returns true if the hardware facts in `after` only repeat what was known and accepted, so that
+// neither recognize_facts() nor settle_conflicts() has anything to do for the node.
+bool repeats_identity(const Node& before, const Node& after);
 
 // Accepts the last observed hardware as the node's identity.
 Status confirm_hardware(Snapshot& fleet, const std::string& id, Time now,

@@ -16,6 +16,7 @@ struct LostMember {
   std::string name;
   std::string addr;
   std::map<std::string, std::string> ids;  // service -> member id
+  bool operator==(const LostMember&) const = default;
 };
 
 struct RunVars {
@@ -39,6 +40,7 @@ struct RunVars {
   const std::vector<std::string>& services_of_run() const {
     return due_services.empty() ? only_services : due_services;
   }
+  bool operator==(const RunVars&) const = default;
 };
 
 }  // namespace clusterctl::fleet

@@ -132,6 +132,20 @@ const ServiceStatus* or_newer_loss(const Snapshot& snapshot, const std::string& 
   return best;
 }
 
+// Returns false if Voters cannot find any of these nodes for a voter of the report.
+bool may_list_as_voter(const Snapshot& snapshot, const std::string& service,
+                       const ServiceStatus& seen, const RemainingVotes& nodes) {
+  return std::ranges::any_of(seen.members, [&](const Member& m) {
+    return votes(m) && std::ranges::any_of(nodes, [&](const auto& entry) {
+             const auto node = snapshot.nodes.find(entry.first);
+             if (node == snapshot.nodes.end()) return false;
+             const ServiceStatus* own = report(node->second, service);
+             return (own && own->member_id == m.id) || node->second.name == lower(m.name) ||
+                    canonical_addr(node->second.spec.addr) == canonical_addr(host_of(m.addr));
+           });
+  });
+}
+
 bool answers(const Node& node, const std::string& service, Time seen) {
   if (node.status.presence == Presence::kDisappeared) return false;
   const ServiceStatus* own = report(node, service);
@@ -157,7 +171,8 @@ std::vector<CorrectedReport> without_votes(const Snapshot& snapshot,
   std::vector<CorrectedReport> out;
   for (const auto& [id, node] : snapshot.nodes) {
     for (const auto& [service, status] : node.status.services) {
-      if (given_up.count(id) || std::none_of(status.members.begin(), status.members.end(), votes))
+      if (status.members.empty() || given_up.count(id) ||
+          !may_list_as_voter(snapshot, service, status, given_up))
         continue;
       const Voters voters(snapshot, service, status);
       CorrectedReport report{id, service, status};

@@ -187,7 +187,7 @@ bool was_proven(const Job& job, const std::string& node, bool off) {
   const auto before = job.continuation.passed.find(node);
   if (off && before != job.continuation.passed.end()) return true;
   return std::ranges::any_of(job.stages, [&](const StageStatus& s) {
-    return asks_bmcs(s.def) && type_of(s.def).cuts_power == off && reports_flag(s, node, "proven");
+    return reports_flag(s, node, "proven") && asks_bmcs(s.def) && type_of(s.def).cuts_power == off;
   });
 }
 
@@ -212,7 +212,7 @@ void warn_of_cut_machines(Job& job) {
 
 std::optional<Problem> refuse_orders(Job& job, const StageStatus& stage,
                                      const fleet::Snapshot& fleet) {
-  const fleet::MachineIndex machines(fleet);
+  const fleet::MachineIndex machines(fleet, stage.nodes);
   for (const std::string& id : stage.nodes) {
     const auto node = fleet.nodes.find(id);
     NodeOutcome* n = job.outcome(id);
@@ -241,7 +241,7 @@ Result<ansible::RunInput> make_bmc_input(const Context& context, const Job&,
   std::map<std::string, Json> asked;  // the machines of each BMC
   for (const std::string bmc : stage.def.vars.own.value(plan::kScannedBmcs, Json::array()))
     asked[bmc] = Json::array();
-  const fleet::MachineIndex machines(*fleet);
+  const fleet::MachineIndex machines(*fleet, stage.nodes);
   for (const std::string& id : stage.nodes) {
     const auto node = fleet->find(id);
     if (!node) return fail(node.error());
@@ -306,7 +306,7 @@ std::string power_note(const Job& job, const std::string& node) {
   bool off = passed != job.continuation.passed.end() && std::ranges::any_of(passed->second, cuts);
   bool sent = false;
   for (const StageStatus& s : job.stages) {
-    if (!type_of(s.def).cuts_power) continue;
+    if (!s.reports.contains(node) || !type_of(s.def).cuts_power) continue;
     off = off || reports_flag(s, node, "proven");
     sent = sent || reports_flag(s, node, "sent");
   }
@@ -318,7 +318,7 @@ void warn_of_machines_left_off(Job& job) {
   if (!is_cycle(job)) return warn_of_cut_machines(job);
   std::vector<std::string> names;
   for (const NodeOutcome& n : job.nodes) {
-    if (n.touched && !was_proven(job, n.node, false)) names.push_back(n.name);
+    if (n.touched && !n.settled && !was_proven(job, n.node, false)) names.push_back(n.name);
   }
   if (names.empty()) return;
   job.warnings.push_back({"left_off", fmt::format("{} may be switched off", brief_names(names)),

@@ -11,7 +11,7 @@
 namespace clusterctl::job {
 namespace {
 
-// A job's record is written at every step, so its texts are limited.
+// The texts in a job's record are limited.
 constexpr size_t kMaxBytesPerService = 400;
 constexpr size_t kMaxBytesPerJob = 128 << 10;
 
@@ -89,10 +89,12 @@ const fleet::Node* unfinished_node(const NodeOutcome& n, const fleet::Snapshot& 
   return it != fleet.nodes.end() && it->second.status.applied ? &it->second : nullptr;
 }
 
+// A check that compares comes before the batches.
 size_t check_index(const Job& job) {
-  const auto check =
-      std::ranges::find_if(job.stages, [](const StageStatus& s) { return is_check(s.def); });
-  return static_cast<size_t>(check - job.stages.begin());
+  for (auto s = job.stages.begin(); s != job.stages.end() && s->def.batch == 0; ++s) {
+    if (is_check(s->def)) return s.index();
+  }
+  return job.stages.size();
 }
 
 }  // namespace
@@ -132,9 +134,9 @@ bool has_just_compared(const Job& job) {
 
 std::vector<NodeChange> finish_up_to_date(Job& job, const fleet::Snapshot& fleet,
                                           const catalog::Catalog& catalog) {
-  const plan::Stage& check = job.stages[check_index(job)].def;
+  const plan::Stage& check = job.stages.at(check_index(job)).def;
   std::vector<NodeChange> out;
-  for (NodeOutcome& n : job.nodes) {
+  for (NodeOutcome& n : job.nodes.edit_all()) {
     const fleet::Node* node = unfinished_node(n, fleet);
     if (!node || !n.comparison || !n.comparison->differences.empty()) continue;
     const bool current =
@@ -179,11 +181,12 @@ void widen_if_outdated(const Job& job, StageStatus& stage) {
 
 bool plan_differing(Job& job, const fleet::Snapshot& fleet, const catalog::Catalog& catalog) {
   std::vector<const fleet::Node*> nodes;
-  for (NodeOutcome& n : job.nodes) {
+  for (NodeOutcome& n : job.nodes.edit_all()) {
     doubt_old_comparison(n, fleet, catalog);
     if (const fleet::Node* node = unfinished_node(n, fleet)) nodes.push_back(node);
   }
-  job.stages.resize(check_index(job) + 1);
+  job.stages.cut(check_index(job) + 1);
+  job.put_aside = {};
   job.work.later.clear();
   std::erase_if(job.warnings, [](const Problem& w) { return w.code == "not_drained"; });
   if (nodes.empty()) return false;

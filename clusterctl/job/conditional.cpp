@@ -6,9 +6,10 @@ namespace clusterctl::job {
 namespace {
 
 bool has_reported(const Job& job, const std::string& node, const std::string& key) {
-  for (size_t i = job.stages.size(); i-- > 0;) {
-    const auto report = job.stages[i].reports.find(node);
-    if (report != job.stages[i].reports.end() && report->second.contains(key))
+  const auto stages = job.live_stages();
+  for (auto stage = stages.rbegin(); stage != stages.rend(); ++stage) {
+    const auto report = stage->get().reports.find(node);
+    if (report != stage->get().reports.end() && report->second.contains(key))
       return report->second[key] == true;
   }
   return false;
@@ -20,7 +21,7 @@ bool meets_condition(const Job& job, const plan::Stage& stage, const std::string
   if (stage.only_if.empty()) return true;
   const auto meets = [&](const std::string& id) { return has_reported(job, id, stage.only_if); };
   if (!counts_members(stage)) return meets(node);
-  return std::ranges::any_of(job.stages, [&](const StageStatus& s) {
+  return std::ranges::any_of(job.live_stages(), [&](const StageStatus& s) {
     return s.def.batch == stage.batch && !counts_members(s.def) &&
            std::ranges::any_of(s.def.nodes, meets);
   });

@@ -76,7 +76,7 @@ bool continuable(const Job& job) {
 }
 
 std::optional<Time> continuable_until(const Job& job) {
-  if (!continuable(job) || !job.continuation.keeps_secrets || !job.ended) return std::nullopt;
+  if (!job.continuation.keeps_secrets || !job.ended || !continuable(job)) return std::nullopt;
   return *job.ended + kSecretsKept;
 }
 
@@ -119,7 +119,8 @@ std::set<std::string> passed_stages(const Job& job, const NodeOutcome& node) {
 }
 
 void leave_out_passed(Job& job) {
-  for (StageStatus& stage : job.stages) {
+  if (job.continuation.passed.empty()) return;
+  for (StageStatus& stage : job.stages.edit_all()) {
     if (counts_members(stage.def)) continue;
     std::vector<std::string> left;
     for (const std::string& node : stage.def.nodes) {

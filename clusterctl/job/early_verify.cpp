@@ -17,7 +17,7 @@ std::optional<size_t> verify_within(const Job& job, const StageStatus& stage) {
                          verify.vars.only_services == stage.def.vars.only_services &&
                          verify.batch == stage.def.batch && verify.only_if.empty();
   if (!verifies(verify) || is_final(next->state) || !same_work) return std::nullopt;
-  return static_cast<size_t>(next - job.stages.begin());
+  return next.index();
 }
 
 bool tries_ports(const StageStatus& stage) {

@@ -12,7 +12,7 @@ namespace {
 constexpr size_t kMaxFenceRuns = 100;
 
 void add_broken_runs(const Job& job, std::set<std::string>& runs) {
-  for (const StageStatus& s : job.stages) {
+  for (const StageStatus& s : job.live_stages()) {
     if (s.state == StageState::kInterrupted || s.state == StageState::kCancelled)
       runs.insert(s.run);
   }

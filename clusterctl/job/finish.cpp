@@ -44,16 +44,20 @@ std::string reason_for_others(const Job& job) {
 
 class Finish {
  public:
-  Finish(Job& job, const fleet::Snapshot& fleet, const catalog::Catalog& catalog, Time now)
-      : job_(job), plan_(job.as_plan()), fleet_(fleet), catalog_(catalog), now_(now) {}
+  Finish(Job& job, plan::Plan plan, const fleet::Snapshot& fleet, const catalog::Catalog& catalog,
+         Time now)
+      : job_(job), plan_(std::move(plan)), fleet_(fleet), catalog_(catalog), now_(now) {}
 
   std::vector<NodeChange> run() {
     std::vector<NodeChange> changes;
     int bad = 0;
     const std::string why_stopped = reason_for_others(job_);
-    for (NodeOutcome& n : job_.nodes) settle(n, why_stopped);
+    for (NodeOutcome& n : job_.nodes.edit_all()) settle(n, why_stopped);
     hint_at_power();
-    const std::vector<UndoEntry> before = job_.undo_steps;
+    std::vector<size_t> made;  // the changes that are made and still open
+    for (auto e = job_.undo_steps.begin(); e != job_.undo_steps.end(); ++e) {
+      if (e->state == UndoState::kDone) made.push_back(e.index());
+    }
     close_undo_steps(job_);
     for (const NodeOutcome& n : job_.nodes) {
       bad += n.state != OutcomeState::kSucceeded && !was_not_needed(n) && !is_left_out(n);
@@ -61,7 +65,7 @@ class Finish {
       changes.push_back(change_of(n));
       mark_failed_undo(job_, n, now_, changes.back());
       settle_shutdown(job_, n, fleet_.nodes.at(n.node), changes.back());
-      note_what_stayed(before, n, changes.back());
+      note_what_stayed(made, n, changes.back());
     }
     conclude(bad);
     warn_of_unfinished_rotation();
@@ -135,6 +139,7 @@ class Finish {
   // Decides the outcome of a node that has none yet when the job ends.
   void settle(NodeOutcome& n, const std::string& why_stopped) const {
     const bool open = n.state == OutcomeState::kPending || n.state == OutcomeState::kRunning;
+    if (!open && !has_failed(n)) return;
     const std::string power = power_note(job_, n.node);
     if (open && job_.reason.empty()) {
       n.state = was_not_needed(n) ? OutcomeState::kUntouched : OutcomeState::kSucceeded;
@@ -156,7 +161,7 @@ class Finish {
   void hint_at_power() {
     if (plan::kind_of(job_.kind).maintenance != plan::MaintenanceAction::kExit) return;
     std::vector<std::string> names;
-    for (NodeOutcome& n : job_.nodes) {
+    for (NodeOutcome& n : job_.nodes.edit_all()) {
       const auto node = fleet_.nodes.find(n.node);
       if (!has_failed(n) || node == fleet_.nodes.end() || !plan::is_known_off(node->second))
         continue;
@@ -219,7 +224,7 @@ class Finish {
   bool loses_all_managers() const {
     return job_.request.leaves_off() && std::ranges::none_of(fleet_.nodes, [&](const auto& entry) {
              const fleet::Node& node = entry.second;
-             return node.status.applied && !job_.outcome(node.id) &&
+             return node.status.applied && !job_.index_of_node(node.id) &&
                     plan::role_of(catalog_, node) == fleet::Role::kManager;
            });
   }
@@ -293,13 +298,12 @@ class Finish {
   }
 
   // Records an availability as applied if it was set and could not be undone.
-  void note_what_stayed(const std::vector<UndoEntry>& before, const NodeOutcome& n,
+  void note_what_stayed(const std::vector<size_t>& made, const NodeOutcome& n,
                         NodeChange& change) const {
-    for (size_t i = 0; i < before.size(); ++i) {
-      if (before[i].node != n.node || before[i].state != UndoState::kDone ||
-          job_.undo_steps[i].state != UndoState::kFailed)
-        continue;
-      if (const auto to = fleet::from_word<fleet::Availability>(before[i].to))
+    for (const size_t index : made) {
+      const UndoEntry& e = job_.undo_steps.at(index);
+      if (e.state != UndoState::kFailed || e.node != n.node) continue;
+      if (const auto to = fleet::from_word<fleet::Availability>(e.to))
         change.applied_availability = to;
     }
   }
@@ -360,7 +364,7 @@ class Finish {
   }
 
   Job& job_;
-  const plan::Plan plan_;  // It is built once because it is as large as the job.
+  const plan::Plan plan_;
   const fleet::Snapshot& fleet_;
   const catalog::Catalog& catalog_;
   Time now_;
@@ -368,18 +372,18 @@ class Finish {
 
 }  // namespace
 
-std::vector<NodeChange> nodes_done(Job& job, const std::vector<const NodeOutcome*>& nodes,
+std::vector<NodeChange> nodes_done(Job& job, plan::Plan plan,
+                                   const std::vector<const NodeOutcome*>& nodes,
                                    const fleet::Snapshot& fleet, const catalog::Catalog& catalog) {
   std::vector<NodeChange> out;
-  if (nodes.empty()) return out;
-  const Finish finish(job, fleet, catalog, Time{});
+  const Finish finish(job, std::move(plan), fleet, catalog, Time{});
   for (const NodeOutcome* n : nodes) out.push_back(finish.change_of(*n));
   return out;
 }
 
 std::vector<NodeChange> finish_job(Job& job, const fleet::Snapshot& fleet,
                                    const catalog::Catalog& catalog, Time now) {
-  return Finish(job, fleet, catalog, now).run();
+  return Finish(job, job.as_plan(), fleet, catalog, now).run();
 }
 
 }  // namespace clusterctl::job

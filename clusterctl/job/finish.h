@@ -12,7 +12,9 @@
 namespace clusterctl::job {
 
 // Returns the changes for nodes that have succeeded before the end of the job.
-std::vector<NodeChange> nodes_done(Job& job, const std::vector<const NodeOutcome*>& nodes,
+// `plan` needs only the stages that name these nodes.
+std::vector<NodeChange> nodes_done(Job& job, plan::Plan plan,
+                                   const std::vector<const NodeOutcome*>& nodes,
                                    const fleet::Snapshot& fleet, const catalog::Catalog& catalog);
 
 // Sets the job's final state and returns the changes to its nodes.

@@ -1,18 +1,23 @@
 // The job record: one piece of work, its stages and its outcome for each node.
 // It holds all that a restarted daemon needs to continue. Plain values; JSON is in job_json.h.
+// Copies share whatever grows with the number of nodes, so that a step can copy the job.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <vector>
 
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "base/shared_list.h"
+#include "base/shared_value.h"
 #include "fleet/node.h"
 #include "plan/plan.h"
 
@@ -162,6 +167,12 @@ struct Chain {
   bool removes = false;  // Nodes that succeed are removed from the fleet.
 };
 
+// The stages that the steps of rolling work no longer read (put_aside_ended_batches in rolling.h).
+struct PutAside {
+  size_t count = 0;            // They are the job's first stages,
+  std::vector<size_t> except;  // except those with these indices.
+};
+
 struct Job {
   std::string id;
   std::string kind;       // a row of plan/kinds.cpp
@@ -178,12 +189,12 @@ struct Job {
   std::string error;   // one line: node, service, the module's message
   std::string hint;
   plan::Request request;  // as accepted; secrets as references
-  std::vector<StageStatus> stages;
-  std::vector<NodeOutcome> nodes;
+  SharedList<StageStatus> stages;
+  SharedList<NodeOutcome> nodes;
   plan::NodeWork work;
   // The spec values that work.changes replaced, by node id.
-  std::map<std::string, plan::SpecChange> undo_specs;
-  std::vector<UndoEntry> undo_steps;  // oldest first (undo.h)
+  SharedValue<std::map<std::string, plan::SpecChange>> undo_specs;
+  SharedList<UndoEntry> undo_steps;  // oldest first (undo.h)
   // The fingerprint (plan/drift.h) of the variables that each node was converged with, by node id.
   // Variables may change while the job runs.
   std::map<std::string, std::string> rendered;
@@ -199,8 +210,25 @@ struct Job {
   std::optional<Time> started, ended;
   uint64_t resource_version = 1;
 
-  NodeOutcome* outcome(std::string_view node_id);
-  const NodeOutcome* outcome(std::string_view node_id) const;
+  // These two are not stored. They only save time, and may be empty.
+  PutAside put_aside;
+  SharedValue<std::unordered_map<std::string, size_t>> node_indices;  // see index_nodes()
+
+  NodeOutcome* outcome(const std::string& node_id);
+  const NodeOutcome* outcome(const std::string& node_id) const;
+  std::optional<size_t> index_of_node(const std::string& node_id) const;
+  // Makes those three quick. The job's nodes must stay the same afterwards.
+  void index_nodes();
+
+  // Returns the stages that have not been put aside, in order. They include all open batches.
+  std::vector<std::reference_wrapper<const StageStatus>> live_stages() const;
+  // Returns the first stage that has not ended, or null.
+  StageStatus* next_stage();
+  // `stage` must be one of `stages` that has not been put aside.
+  size_t index_of(const StageStatus& stage) const;
+  // Ends all mutable references into the lists, so that further copies share those entries again.
+  void close_lists();
+
   // Returns the kind of work that this node goes through.
   const std::string& part_of(const std::string& node_id) const;
   // Replaces the job's stages and work by those of the plan. All stages are then pending.

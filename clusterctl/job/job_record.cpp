@@ -1,4 +1,4 @@
-// Encodes and decodes the stored record of a job. A record that does not decode is damaged.
+// Decodes the stored record of a job. A record that does not decode is damaged.
 #include <array>
 
 #include "base/time.h"
@@ -21,35 +21,14 @@ fleet::Availability availability_from(const std::string& word) {
   throw std::invalid_argument("unknown availability " + word);
 }
 
-Json time_number(const std::optional<Time>& t) {
-  return t ? Json(t->time_since_epoch().count()) : Json();
-}
 std::optional<Time> time_from(const Json& j) {
   if (j.is_null()) return std::nullopt;
   return Time(std::chrono::milliseconds(j.get<int64_t>()));
 }
 
-Json problem_rows(const std::vector<Problem>& problems) {
-  Json out = Json::array();
-  for (const Problem& p : problems) out.push_back({p.code, p.message, p.hint, p.node});
-  return out;
-}
-
 std::vector<Problem> problems_from(const Json& j) {
   std::vector<Problem> out;
   for (const Json& p : j) out.push_back({p.at(0), p.at(1), p.at(2), p.at(3)});
-  return out;
-}
-
-Json changes_json(const std::map<std::string, plan::SpecChange>& changes) {
-  Json out = Json::object();
-  for (const auto& [id, c] : changes) {
-    out[id] = {c.host_group, c.capabilities, fleet::word(c.availability)};
-    if (!c.labels && !c.vars && !c.versions) continue;
-    out[id].push_back(c.labels ? Json(*c.labels) : Json());
-    out[id].push_back(c.vars ? *c.vars : Json());
-    if (c.versions) out[id].push_back(*c.versions);
-  }
   return out;
 }
 
@@ -65,34 +44,6 @@ std::map<std::string, plan::SpecChange> changes_from(const Json& j) {
     if (!c.at(4).is_null()) change.vars = c.at(4);
     if (c.size() > 5) change.versions = c.at(5).get<std::map<std::string, std::string>>();
   }
-  return out;
-}
-
-// Stores each distinct list of services once, so that large jobs stay small.
-Json services_json(const std::map<std::string, std::vector<std::string>>& services) {
-  std::map<std::vector<std::string>, std::vector<std::string>> groups;
-  for (const auto& [id, list] : services) groups[list].push_back(id);
-  Json out = Json::array();
-  for (const auto& [list, ids] : groups) out.push_back({list, ids});
-  return out;
-}
-
-Json vars_json(const plan::RunVars& v) {
-  Json lost = Json::array();
-  for (const fleet::LostMember& l : v.lost)
-    lost.push_back({{"name", l.name}, {"addr", l.addr}, {"ids", l.ids}});
-  Json out{{"initiator", v.initiator},
-           {"peer", v.peer},
-           {"managers", v.managers},
-           {"endpoint", v.endpoint},
-           {"lost", lost},
-           {"leaving", v.leaving},
-           {"level", v.cleanup_level},
-           {"only", v.only_services},
-           {"drain_deadline", v.drain_deadline ? Json(*v.drain_deadline) : Json()}};
-  if (!v.due_services.empty()) out["due"] = v.due_services;
-  if (v.compare) out["compare"] = true;
-  if (!v.own.empty()) out["own"] = v.own;
   return out;
 }
 
@@ -112,31 +63,6 @@ plan::RunVars vars_from(const Json& j) {
     v.drain_deadline = deadline.get<int>();
   for (const Json& l : j.at("lost")) v.lost.push_back({l.at("name"), l.at("addr"), l.at("ids")});
   return v;
-}
-
-Json availability_json(const std::map<std::string, fleet::Availability>& wanted) {
-  Json out = Json::object();
-  for (const auto& [id, a] : wanted) out[id] = fleet::word(a);
-  return out;
-}
-
-Json def_json(const plan::Stage& s) {
-  Json out{{"name", s.name},
-           {"playbook", s.playbook},
-           {"nodes", s.nodes},
-           {"peers", s.peers},
-           {"one_by_one", s.one_by_one},
-           {"availability", availability_json(s.availability)},
-           {"in_service", s.in_service ? Json(*s.in_service) : Json()},
-           {"restores", s.restores},
-           {"batch", s.batch},
-           {"as_before", s.as_before},
-           {"about", s.about},
-           {"services", services_json(s.services)},
-           {"vars", vars_json(s.vars)}};
-  if (!s.only_if.empty()) out["only_if"] = s.only_if;
-  if (s.optional) out["optional"] = true;
-  return out;
 }
 
 plan::Stage def_from(const Json& j) {
@@ -165,21 +91,6 @@ plan::Stage def_from(const Json& j) {
   return s;
 }
 
-Json stage_json(const StageStatus& s) {
-  Json out{{"def", def_json(s.def)},
-           {"run", s.run},
-           {"nodes", s.nodes},
-           {"state", to_word(s.state)},
-           {"closing", s.added_to_undo},
-           {"started", time_number(s.started)},
-           {"ended", time_number(s.ended)},
-           {"fences", s.fences}};
-  if (s.orphaned) out["orphaned"] = true;
-  if (!s.own_boot.empty()) out["own_boot"] = s.own_boot;
-  if (!s.reports.empty()) out["reports"] = s.reports;
-  return out;
-}
-
 StageStatus stage_from(const Json& j) {
   StageStatus s;
   s.def = def_from(j.at("def"));
@@ -194,30 +105,6 @@ StageStatus stage_from(const Json& j) {
   s.own_boot = j.value("own_boot", "");
   s.reports = j.value("reports", std::map<std::string, Json>());
   return s;
-}
-
-Json outcome_json(const NodeOutcome& n) {
-  Json out{{"node", n.node},
-           {"name", n.name},
-           {"state", to_word(n.state)},
-           {"touched", n.touched},
-           {"begun", n.begun},
-           {"was_out", n.was_out},
-           {"generation", n.generation},
-           {"stage", n.stage},
-           {"service", n.service},
-           {"task", n.task},
-           {"message", n.message},
-           {"hint", n.hint},
-           {"code", n.code},
-           {"cleanup", n.cleanup}};
-  if (n.settled) out["settled"] = true;
-  if (n.comparison)
-    out["comparison"] = {{"differences", n.comparison->differences},
-                         {"disrupts", n.comparison->disrupts},
-                         {"inactive", n.comparison->inactive},
-                         {"variables", n.comparison->variables}};
-  return out;
 }
 
 NodeOutcome outcome_from(const Json& j) {
@@ -244,27 +131,6 @@ NodeOutcome outcome_from(const Json& j) {
   return n;
 }
 
-Json control_json(const Job& job) {
-  const Continuation& c = job.continuation;
-  return {{"pause",
-           {{"requested", job.pause.requested},
-            {"since", time_number(job.pause.since)},
-            {"sum", job.pause.sum.count()}}},
-          {"overrun",
-           {{"reason", job.overrun.reason},
-            {"error", job.overrun.error},
-            {"at", time_number(job.overrun.at)}}},
-          {"continuation",
-           {{"continues", c.continues},
-            {"continued_by", c.continued_by},
-            {"taken", c.taken},
-            {"order", c.order},
-            {"resumed_at", c.resumed_at},
-            {"passed", c.passed},
-            {"keeps_secrets", c.keeps_secrets},
-            {"secrets_gone", c.secrets_gone}}}};
-}
-
 void control_from(const Json& j, Job& job) {
   const Json& pause = j.at("pause");
   job.pause.requested = pause.at("requested");
@@ -281,12 +147,6 @@ void control_from(const Json& j, Job& job) {
                       c.at("secrets_gone"),
                       c.value("order", ""),
                       c.value("resumed_at", std::set<std::string>())};
-}
-
-Json undo_steps_json(const std::vector<UndoEntry>& ledger) {
-  Json out = Json::array();
-  for (const UndoEntry& e : ledger) out.push_back({e.node, e.what, e.from, e.to, to_word(e.state)});
-  return out;
 }
 
 std::vector<UndoEntry> undo_steps_from(const Json& j) {
@@ -315,7 +175,8 @@ Job decode(const Json& j) {
   for (const Json& s : j.at("stages")) job.stages.push_back(stage_from(s));
   for (const Json& n : j.at("nodes")) job.nodes.push_back(outcome_from(n));
   for (const std::string id : j.at("managers")) job.work.roles[id] = fleet::Role::kManager;
-  for (const NodeOutcome& n : job.nodes) job.work.roles.emplace(n.node, fleet::Role::kWorker);
+  for (const NodeOutcome& n : job.nodes)
+    job.work.roles.edit().emplace(n.node, fleet::Role::kWorker);
   job.work.changes = changes_from(j.at("changes"));
   job.undo_specs = changes_from(j.at("undo"));
   job.undo_steps = undo_steps_from(j.value("ledger", Json::array()));
@@ -343,53 +204,6 @@ Job decode(const Json& j) {
 }
 
 }  // namespace
-
-Json to_record(const Job& job) {
-  Json j{{"v", 1},
-         {"id", job.id},
-         {"kind", job.kind},
-         {"title", job.title},
-         {"initiator", job.initiator},
-         {"state", to_word(job.state)},
-         {"cancel", job.cancel_requested},
-         {"cancel_now", job.cancel_now},
-         {"control", control_json(job)},
-         {"reason", job.reason},
-         {"error", job.error},
-         {"hint", job.hint},
-         {"request", plan::to_json(job.request)},
-         {"changes", changes_json(job.work.changes)},
-         {"undo", changes_json(job.undo_specs)},
-         {"ledger", undo_steps_json(job.undo_steps)},
-         {"rendered", job.rendered},
-         {"cleanup", job.work.undo_cleanup ? def_json(*job.work.undo_cleanup) : Json()},
-         {"problems", problem_rows(job.problems)},
-         {"warnings", problem_rows(job.warnings)},
-         {"created", time_number(job.created)},
-         {"started", time_number(job.started)},
-         {"ended", time_number(job.ended)},
-         {"resource_version", job.resource_version}};
-  if (!job.chain.plan.empty())
-    j["chain"] = {
-        {"plan", job.chain.plan}, {"after", job.chain.after}, {"removes", job.chain.removes}};
-  if (job.troubles_before) j["troubles"] = *job.troubles_before;
-  if (!job.work.basis.empty()) j["basis"] = job.work.basis;
-  if (job.held_batch != 0) j["held_batch"] = job.held_batch ? Json(*job.held_batch) : Json();
-  if (!job.freed.empty()) j["freed"] = problem_rows(job.freed);
-  if (!job.moved.empty()) j["moved"] = job.moved;
-  if (!job.work.parts.empty()) j["parts"] = job.work.parts;
-  if (!job.work.later.empty()) j["later"] = job.work.later;
-  for (const auto& [id, stages] : job.work.undo_stages) {
-    for (const plan::Stage& s : stages) j["put_back"][id].push_back(def_json(s));
-  }
-  j["stages"] = j["nodes"] = j["managers"] = Json::array();
-  for (const StageStatus& s : job.stages) j["stages"].push_back(stage_json(s));
-  for (const NodeOutcome& n : job.nodes) j["nodes"].push_back(outcome_json(n));
-  for (const auto& [id, role] : job.work.roles) {
-    if (role == fleet::Role::kManager) j["managers"].push_back(id);
-  }
-  return j;
-}
 
 Result<Job> from_record(const Json& record) {
   try {

@@ -28,10 +28,10 @@ std::vector<const fleet::Node*> partners(const StageStatus& stage, const fleet::
 }  // namespace
 
 const StageStatus* running_stage(const Job& job) {
-  const auto it = std::find_if(job.stages.begin(), job.stages.end(), [](const StageStatus& s) {
-    return s.state == StageState::kRunning;
-  });
-  return it == job.stages.end() ? nullptr : &*it;
+  for (const StageStatus& s : job.live_stages()) {
+    if (s.state == StageState::kRunning) return &s;
+  }
+  return nullptr;
 }
 
 bool has_lost_its_nodes(const StageStatus& stage, const fleet::Snapshot& fleet, Time now) {
@@ -60,16 +60,16 @@ std::optional<Overrun> lost_nodes_overrun(const Job& job, const fleet::Snapshot&
 }
 
 const StageStatus* limited_stage(const Job& job) {
-  const auto it = std::find_if(job.stages.begin(), job.stages.end(), [](const StageStatus& s) {
-    return !s.run.empty() && !s.undoes() && !is_final(s.state);
-  });
-  return it == job.stages.end() ? nullptr : &*it;
+  for (const StageStatus& s : job.live_stages()) {
+    if (!s.run.empty() && !s.undoes() && !is_final(s.state)) return &s;
+  }
+  return nullptr;
 }
 
 std::optional<Overrun> overrun(const Job& job, Time now, std::optional<Time> last_output) {
   if (job.state != State::kRunning || job.overrun.at || !job.started) return std::nullopt;
-  const bool undoing = std::any_of(job.stages.begin(), job.stages.end(),
-                                   [](const StageStatus& s) { return s.added_to_undo; });
+  const bool undoing =
+      std::ranges::any_of(job.live_stages(), [](const StageStatus& s) { return s.added_to_undo; });
   if (undoing) return std::nullopt;
   // A cancelled job is stopped at the same limit, but it ends as cancelled.
   const auto word = [&](std::string reason) { return job.cancel_requested ? "" : reason; };

@@ -35,12 +35,15 @@ bool holds_everything(const Job& job) {
 // Returns the stages whose nodes the job holds. A batch that has ended holds none.
 std::vector<const StageStatus*> held_stages(const Job& job) {
   std::vector<const StageStatus*> out;
-  const bool all = holds_everything(job);
-  for (const StageStatus& stage : job.stages) {
-    if (all || stage.def.batch == job.held_batch) out.push_back(&stage);
+  if (holds_everything(job)) {
+    for (const StageStatus& stage : job.stages) out.push_back(&stage);
+    return out;
+  }
+  for (const StageStatus& stage : job.live_stages()) {
+    if (stage.def.batch == job.held_batch) out.push_back(&stage);
   }
   const auto has_ended = [](const StageStatus* stage) { return is_final(stage->state); };
-  if (!all && std::ranges::all_of(out, has_ended)) out.clear();
+  if (std::ranges::all_of(out, has_ended)) out.clear();
   return out;
 }
 
@@ -109,6 +112,10 @@ class Table {
 
 bool has_begun(const Job& job) {
   return job.state != State::kQueued && !is_final(job.state);
+}
+
+bool is_any_queued(const std::vector<const Job*>& jobs) {
+  return std::ranges::any_of(jobs, [](const Job* job) { return job->state == State::kQueued; });
 }
 
 // Two long jobs on the same nodes keep the order in which they were asked for.
@@ -186,6 +193,7 @@ std::vector<std::string> held_nodes(const Job& job) {
 
 std::vector<std::optional<Conflict>> conflicts(const std::vector<const Job*>& jobs) {
   std::vector<std::optional<Conflict>> out(jobs.size());
+  if (!is_any_queued(jobs)) return out;
   Table begun;
   for (const Job* job : jobs) {
     if (has_begun(*job)) begun.add(Claim(*job));
@@ -214,10 +222,10 @@ std::vector<std::optional<Conflict>> conflicts(const std::vector<const Job*>& jo
 
 std::optional<Conflict> conflict_of_batch(const std::vector<const Job*>& jobs, const Job& wanting,
                                           bool yields) {
-  const bool any_queued =
-      std::ranges::any_of(jobs, [](const Job* job) { return job->state == State::kQueued; });
+  if (std::ranges::all_of(jobs, [&](const Job* job) { return job->id == wanting.id; }))
+    return std::nullopt;
   const auto waiting =
-      yields && any_queued ? conflicts(jobs) : std::vector<std::optional<Conflict>>();
+      yields && is_any_queued(jobs) ? conflicts(jobs) : std::vector<std::optional<Conflict>>();
   Table others;
   for (size_t i = 0; i < jobs.size(); ++i) {
     const bool may_start = jobs[i]->state == State::kQueued && !waiting.empty() && !waiting[i];

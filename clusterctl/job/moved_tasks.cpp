@@ -28,7 +28,7 @@ std::shared_ptr<const Job> start_of_maintenance(const Surroundings& surroundings
 }
 
 const Json* report_of_drain(const Job& job, const std::string& id) {
-  for (const StageStatus& s : job.stages) {
+  for (const StageStatus& s : job.live_stages()) {
     const auto report = s.reports.find(id);
     if (report != s.reports.end() && drains(s.def)) return &report->second;
   }
@@ -138,13 +138,14 @@ void record_moves(Job& job, StageStatus& stage, const ansible::RunResult& result
     }
     report.erase("moved");
   }
-  // A job's record is written at every step, so it keeps a report only until its node is back.
+  // A job keeps a report only until its node is back.
   std::erase_if(stage.reports, [&](const auto& entry) {
     return !drains(stage.def) || !has_something_to_bring_back(entry.second);
   });
-  for (StageStatus& earlier : job.stages) {
+  for (const StageStatus& earlier : job.live_stages()) {
     if (!stage.def.restores || earlier.reports.empty() || !drains(earlier.def)) continue;
-    for (const std::string& id : stage.nodes) earlier.reports.erase(id);
+    auto& reports = job.stages.edit(job.index_of(earlier)).reports;
+    for (const std::string& id : stage.nodes) reports.erase(id);
   }
 }
 

@@ -23,15 +23,15 @@ size_t nodes_of_a_piece(const Job& job) {
 
 // Drops the managers from an ended stage, since a job may store thousands of such stages.
 void drop_peers(plan::Stage& def) {
-  if (counts_members(def)) return;  // It is the next one's template.
   for (const std::string& peer : def.peers) def.services.erase(peer);
   def.peers.clear();
   def.vars.managers.clear();
 }
 
 void fail_node(Job& job, const std::string& name, const Problem& why) {
-  for (NodeOutcome& n : job.nodes) {
-    if (n.name != name || has_failed(n)) continue;
+  for (auto it = job.nodes.begin(); it != job.nodes.end(); ++it) {
+    if (it->name != name || has_failed(*it)) continue;
+    NodeOutcome& n = job.nodes.edit(it.index());
     n.state = OutcomeState::kFailed;
     n.stage = "plan";
     n.message = why.message;
@@ -78,14 +78,32 @@ Result<plan::Plan> plan_possible(Job& job, const fleet::Snapshot& fleet,
   return plan::Plan{};
 }
 
+bool has_changed(const Job& job, const plan::Context& context, const std::string& key) {
+  const auto then = job.work.basis.find(key);
+  return then != job.work.basis.end() && then->second != plan::basis_of(context, key);
+}
+
+bool is_outdated(const Job& job, int batch, FleetCache& fleet, const catalog::Catalog& catalog) {
+  std::set<std::string> ids;
+  for (const StageStatus& s : job.live_stages()) {
+    if (s.def.batch == batch && !counts_members(s.def))
+      ids.insert(s.def.nodes.begin(), s.def.nodes.end());
+  }
+  const fleet::Snapshot part = fleet.around({ids.begin(), ids.end()});
+  const plan::Context context(part, catalog, job.request);
+  ids.insert(plan::kBasisOfManagers);
+  return std::ranges::any_of(
+      ids, [&](const std::string& key) { return has_changed(job, context, key); });
+}
+
 }  // namespace
 
 Status plan_next_batches(Job& job, const fleet::Snapshot& fleet, const catalog::Catalog& catalog) {
   const size_t taken = std::min(job.work.later.size(), nodes_of_a_piece(job));
   std::vector<std::string> names;
   for (size_t i = 0; i < taken; ++i) {
-    const auto node = fleet.nodes.find(job.work.later[i]);
-    NodeOutcome* n = job.outcome(job.work.later[i]);
+    const auto node = fleet.nodes.find(job.work.later.at(i));
+    NodeOutcome* n = job.outcome(job.work.later.at(i));
     if (const auto why = n ? reason_to_pass_over(job, *n, fleet) : std::nullopt) {
       leave_out(job, *n, *why);
     } else if (node != fleet.nodes.end()) {
@@ -98,9 +116,11 @@ Status plan_next_batches(Job& job, const fleet::Snapshot& fleet, const catalog::
   auto plan = plan_possible(job, fleet, catalog, std::move(names));
   if (!plan) return fail(plan.error());
   int last = 0;
-  for (StageStatus& s : job.stages) {
-    last = std::max(last, s.def.batch);
-    if (s.def.batch > 0 && is_final(s.state)) drop_peers(s.def);
+  for (auto s = job.stages.begin(); s != job.stages.end(); ++s) {
+    last = std::max(last, s->def.batch);
+    // An observation is the template of the next one.
+    if (s->def.batch > 0 && is_final(s->state) && !s->def.peers.empty() && !counts_members(s->def))
+      drop_peers(job.stages.edit(s.index()).def);
   }
   for (plan::Stage& def : plan->stages) {
     if (is_check(def) || type_of(def).downloads) continue;  // All nodes did that at the start.
@@ -112,9 +132,9 @@ Status plan_next_batches(Job& job, const fleet::Snapshot& fleet, const catalog::
       job.warnings.push_back(std::move(w));
   }
   if (!job.work.basis.empty()) {
-    for (auto& [key, digest] : plan->work.basis) job.work.basis[key] = std::move(digest);
+    for (const auto& [key, digest] : plan->work.basis) job.work.basis[key] = digest;
   }
-  std::vector<std::string> later = std::move(plan->work.later);
+  std::vector<std::string> later = plan->work.later;
   later.insert(later.end(), job.work.later.begin() + static_cast<std::ptrdiff_t>(taken),
                job.work.later.end());
   job.work.later = std::move(later);
@@ -123,39 +143,34 @@ Status plan_next_batches(Job& job, const fleet::Snapshot& fleet, const catalog::
 
 void leave_out_unplanned(Job& job, const plan::Plan& plan, const fleet::Snapshot& fleet) {
   const std::set<std::string_view> planned(plan.targets.begin(), plan.targets.end());
-  for (NodeOutcome& n : job.nodes) {
+  for (const NodeOutcome& n : job.nodes) {
     const auto why = planned.contains(n.node) ? std::nullopt : reason_to_pass_over(job, n, fleet);
-    if (why) leave_out(job, n, *why);
+    if (why) leave_out(job, *job.outcome(n.node), *why);
   }
 }
 
-bool drop_outdated_batches(Job& job, int batch, const fleet::Snapshot& fleet,
+bool drop_outdated_batches(Job& job, int batch, FleetCache& fleet,
                            const catalog::Catalog& catalog) {
-  if (job.work.basis.empty() || ordered_by_tool(job, batch)) return false;
-  const plan::Context context(fleet, catalog, job.request);
-  const auto has_changed = [&](const std::string& key) {
-    const auto then = job.work.basis.find(key);
-    return then != job.work.basis.end() && then->second != plan::basis_of(context, key);
-  };
-  const auto is_outdated = [&](const StageStatus& s) {
-    return s.def.batch == batch && !counts_members(s.def) &&
-           std::ranges::any_of(s.def.nodes, has_changed);
-  };
-  if (!has_changed(plan::kBasisOfManagers) && std::ranges::none_of(job.stages, is_outdated))
+  if (job.work.basis.empty() || ordered_by_tool(job, batch) ||
+      !is_outdated(job, batch, fleet, catalog))
     return false;
+  const plan::Context context(fleet.fleet(), catalog, job.request);
   std::vector<std::string> later;
-  for (const StageStatus& s : job.stages) {
-    if (s.def.batch < batch || counts_members(s.def)) continue;
+  for (StageStatus& s : job.stages.cut(job.put_aside.count)) {
+    if (s.def.batch < batch) {
+      job.stages.push_back(std::move(s));
+      continue;
+    }
     for (const std::string& id : s.def.nodes) {
-      NodeOutcome* n = job.outcome(id);
+      NodeOutcome* n = counts_members(s.def) ? nullptr : job.outcome(id);
       if (!n || has_failed(*n) || contains(later, id)) continue;
       later.push_back(id);
-      if (n->comparison && has_changed(id))
+      if (n->comparison && has_changed(job, context, id))
         n->comparison->differences[""] = "it has changed since the check";
     }
   }
-  std::erase_if(job.stages, [&](const StageStatus& s) { return s.def.batch >= batch; });
-  job.work.later.insert(job.work.later.begin(), later.begin(), later.end());
+  later.insert(later.end(), job.work.later.begin(), job.work.later.end());
+  job.work.later = std::move(later);
   job.work.basis[plan::kBasisOfManagers] = plan::basis_of(context, plan::kBasisOfManagers);
   job.held_batch.reset();
   return true;

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "catalog/catalog.h"
 #include "fleet/snapshot.h"
+#include "job/fleet_cache.h"
 #include "job/job.h"
 
 namespace clusterctl::job {
@@ -18,7 +19,6 @@ void leave_out_unplanned(Job& job, const plan::Plan& plan, const fleet::Snapshot
 
 // Moves the nodes of this batch and of all later ones back into `job.work.later`, if the batch was
 // planned on something that has changed since. Returns true if it has done so.
-bool drop_outdated_batches(Job& job, int batch, const fleet::Snapshot& fleet,
-                           const catalog::Catalog& catalog);
+bool drop_outdated_batches(Job& job, int batch, FleetCache& fleet, const catalog::Catalog& catalog);
 
 }  // namespace clusterctl::job

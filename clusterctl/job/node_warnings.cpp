@@ -70,10 +70,14 @@ fleet::WarningReport check_warnings(const Json* listed, const std::string& servi
 }
 
 void add_notices(Job& job, const StageStatus& stage, const ansible::RunResult& result) {
-  const std::set<std::string> targets(stage.nodes.begin(), stage.nodes.end());
-  for (const NodeOutcome& node : job.nodes) {
+  std::set<size_t> targets;  // in the job's order
+  for (const std::string& id : stage.nodes) {
+    if (const auto index = job.index_of_node(id)) targets.insert(*index);
+  }
+  for (const size_t index : targets) {
+    const NodeOutcome& node = job.nodes.at(index);
     const Json* listed = result.fact(node.name, "clusterctl_warnings");
-    if (!listed || !listed->is_array() || !targets.contains(node.node)) continue;
+    if (!listed || !listed->is_array()) continue;
     for (const Json& entry : *listed) {
       if (!is_notice(entry)) continue;
       const Problem notice{warning_text(entry, "code"), warning_text(entry, "message"),

@@ -100,7 +100,7 @@ void record_outcome(Job& job, const StageStatus& stage, const StageOutcome& outc
       if (type_of(stage.def).cuts_power) n->hint = plan::with_way_around_bmc(job.request, n->hint);
     } else if (!n) {  // A delegate failed, so its work for the job's nodes was not done.
       const auto& about = stage.def.about;
-      for (NodeOutcome& node : job.nodes) {
+      for (NodeOutcome& node : job.nodes.edit_all()) {
         if ((about.empty() || contains(about, node.node)) && !has_failed(node))
           mark_failed(node, stage, failure, cancelled);
       }

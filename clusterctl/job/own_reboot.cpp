@@ -28,7 +28,7 @@ void go_on_after_own_reboot(Job& job, StageStatus& stage, Time now) {
   boot.def = stage.def;
   boot.def.name = plan::stage_name::kBoot;
   boot.def.playbook = type_of(boot.def).playbook;
-  job.stages.insert(job.stages.begin() + (&stage - job.stages.data()) + 1, std::move(boot));
+  job.stages.insert(job.index_of(stage) + 1, std::move(boot));
 }
 
 }  // namespace clusterctl::job

@@ -43,14 +43,15 @@ std::optional<StageStatus> observation_before(const Job& job, const StageStatus&
   if (stage.undoes() || is_read_only(stage.def) || type.revives || type.spreads)
     return std::nullopt;
   const StageStatus* last = nullptr;
-  for (const StageStatus& s : job.stages) {
+  for (const StageStatus& s : job.live_stages()) {
     if (&s == &stage) break;
     const bool was_needless = s.state == StageState::kSkipped && !s.def.only_if.empty();
     if (counts_members(s.def) && !was_needless) last = &s;
   }
   if (!last || last->state == StageState::kSkipped)
     return std::nullopt;  // No manager can be asked.
-  const bool just_now = last + 1 == &stage || (looked && now - *looked <= kObservationLifetime);
+  const bool just_now = job.index_of(*last) + 1 == job.index_of(stage) ||
+                        (looked && now - *looked <= kObservationLifetime);
   if (looked && just_now) return std::nullopt;
   if (!concerns_members(job, stage.def, fleet, catalog)) return std::nullopt;
   StageStatus out;

@@ -3,11 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <map>
 #include <set>
 #include <string_view>
+#include <utility>
 
 #include "fleet/conditions.h"
+#include "job/bmc_runs.h"
 #include "job/causes.h"
 #include "job/conditional.h"
 #include "job/finish.h"
@@ -22,16 +23,17 @@ namespace {
 
 // Returns the nodes that the batch changes, in the order of work.
 std::vector<std::string> nodes_of(const Job& job, int batch) {
-  std::set<std::string> named;
-  for (const StageStatus& s : job.stages) {
+  std::set<size_t> named;
+  for (const StageStatus& s : job.live_stages()) {
     if (s.def.batch != batch || counts_members(s.def)) continue;
     for (const std::string& id : s.def.nodes) {
-      if (meets_condition(job, s.def, id)) named.insert(id);
+      const auto index = job.index_of_node(id);
+      if (index && meets_condition(job, s.def, id)) named.insert(*index);
     }
   }
   std::vector<std::string> out;
-  for (const NodeOutcome& n : job.nodes) {
-    if (named.count(n.node) && !has_failed(n)) out.push_back(n.node);
+  for (const size_t index : named) {
+    if (!has_failed(job.nodes[index])) out.push_back(job.nodes[index].node);
   }
   return out;
 }
@@ -53,7 +55,7 @@ void split(Job& job, int batch, const std::set<std::string>& first,
            const std::set<std::string>& rest) {
   std::vector<StageStatus> out;
   std::vector<StageStatus> later;
-  for (const StageStatus& s : job.stages) {
+  for (const StageStatus& s : job.stages.cut(job.put_aside.count)) {
     if (s.def.batch > batch && !later.empty()) {
       out.insert(out.end(), later.begin(), later.end());
       later.clear();
@@ -69,7 +71,7 @@ void split(Job& job, int batch, const std::set<std::string>& first,
     if (out.back().def.nodes.empty()) out.pop_back();
   }
   out.insert(out.end(), later.begin(), later.end());
-  job.stages = std::move(out);
+  for (StageStatus& s : out) job.stages.push_back(std::move(s));
 }
 
 std::string hint_to_continue(const Job& job, const NodeOutcome& first) {
@@ -120,7 +122,7 @@ std::optional<Stop> too_many_failures(const Job& job) {
 }
 
 bool ordered_by_tool(const Job& job, int batch) {
-  return std::any_of(job.stages.begin(), job.stages.end(), [&](const StageStatus& s) {
+  return std::ranges::any_of(job.live_stages(), [&](const StageStatus& s) {
     return s.def.batch == batch && !s.def.about.empty();
   });
 }
@@ -134,29 +136,31 @@ bool asks_budget(const Job& job, int batch) {
 
 bool opens_batch(const Job& job, const StageStatus& stage) {
   if (stage.def.batch == 0 || !stage.run.empty()) return false;
-  const auto first = std::find_if(job.stages.begin(), job.stages.end(), [&](const StageStatus& s) {
-    return s.def.batch == stage.def.batch;
-  });
-  return &*first == &stage;
+  for (const StageStatus& s : job.live_stages()) {
+    if (s.def.batch == stage.def.batch) return &s == &stage;
+  }
+  return false;
 }
 
 bool completes_batch(const Job& job, const StageStatus& stage) {
   if (stage.def.batch == 0 || !verifies(stage.def)) return false;
-  return std::all_of(job.stages.begin(), job.stages.end(), [&](const StageStatus& s) {
-    return s.def.batch != stage.def.batch || &s >= &stage || s.state == StageState::kSucceeded ||
-           s.state == StageState::kFailed ||
-           (s.state == StageState::kSkipped && !s.def.only_if.empty());
-  });
+  for (const StageStatus& s : job.live_stages()) {
+    if (&s == &stage) break;
+    const bool has_run = s.state == StageState::kSucceeded || s.state == StageState::kFailed;
+    const bool was_needless = s.state == StageState::kSkipped && !s.def.only_if.empty();
+    if (s.def.batch == stage.def.batch && !has_run && !was_needless) return false;
+  }
+  return true;
 }
 
-std::optional<Stop> pass_gate(Job& job, const StageStatus& stage, const fleet::Snapshot& fleet,
-                              const catalog::Catalog& catalog,
+std::optional<Stop> pass_gate(Job& job, const StageStatus& stage, FleetCache& cache,
                               const std::set<std::string>& waiting) {
+  const fleet::Snapshot& fleet = cache.fleet();
   if (auto stop = too_many_failures(job)) return stop;
   const int batch = stage.def.batch;
   if (!asks_budget(job, batch)) return std::nullopt;
   const std::vector<std::string> nodes = nodes_of(job, batch);
-  const plan::Budget budget = plan::budget_for(fleet, catalog, job.request, nodes, waiting);
+  const plan::Budget budget = plan::budget_for(fleet, cache.workers(), job.request, nodes, waiting);
   if (budget.fits()) return std::nullopt;
   if (enters(job)) {  // Either all nodes enter maintenance or none does.
     const Problem problem = plan::over_budget(budget, fleet);
@@ -216,13 +220,13 @@ std::vector<NodeChange> begin_nodes(Job& job, const StageStatus& stage,
   return out;
 }
 
-Status check_proposal_budget(const Proposal& proposal, const fleet::Snapshot& fleet,
-                             const catalog::Catalog& catalog,
+Status check_proposal_budget(const Proposal& proposal, FleetCache& cache,
                              const std::set<std::string>& waiting) {
+  const fleet::Snapshot& fleet = cache.fleet();
   std::vector<std::string> nodes;
   for (const NodeChange& c : proposal.nodes) nodes.push_back(c.id);
   const plan::Budget budget =
-      plan::budget_for(fleet, catalog, proposal.job.request, nodes, waiting);
+      plan::budget_for(fleet, cache.workers(), proposal.job.request, nodes, waiting);
   if (budget.fits()) return {};
   const Problem problem = plan::over_budget(budget, fleet);
   return fail(Code::kConflict, problem.code, problem.message, problem.hint);
@@ -262,38 +266,78 @@ void note_replaced(const Job& job, const fleet::Snapshot& fleet, std::vector<Nod
                         Time{});
 }
 
+bool has_ended(const Job& job, int batch) {
+  for (size_t i = job.put_aside.count; i < job.stages.size(); ++i) {
+    if (job.stages[i].def.batch == batch && !is_final(job.stages[i].state)) return false;
+  }
+  return true;
+}
+
+// Returns as much of the job's plan as says what was applied to these nodes.
+plan::Plan plan_of_nodes(const Job& job, const std::vector<const NodeOutcome*>& nodes) {
+  std::set<std::string_view> ids;
+  for (const NodeOutcome* n : nodes) ids.insert(n->node);
+  const auto is_meant = [&](const std::string& id) { return ids.contains(id); };
+  plan::Plan out;
+  out.kind = job.kind;
+  out.work = job.work;
+  for (const StageStatus& s : job.live_stages()) {
+    const bool is_idle = s.def.batch == 0 && !converges(s.def) && !verifies(s.def);
+    if (!is_idle &&
+        (std::ranges::any_of(s.def.nodes, is_meant) || std::ranges::any_of(s.def.about, is_meant)))
+      out.stages.push_back(s.def);
+  }
+  return out;
+}
+
+// Returns true if the steps of other batches read this stage: as the last observation, for its
+// fence, as a sign of an undo, or for its reports.
+bool matters_later(const StageStatus& s) {
+  const bool reports_for_all = !s.reports.empty() && !type_of(s.def).patches && !asks_bmcs(s.def);
+  return s.def.batch == 0 || counts_members(s.def) || s.added_to_undo || reports_for_all ||
+         s.state == StageState::kInterrupted || s.state == StageState::kCancelled;
+}
+
 }  // namespace
 
 std::vector<NodeChange> finish_batches(Job& job, const fleet::Snapshot& fleet,
                                        const catalog::Catalog& catalog) {
-  std::vector<const NodeOutcome*> succeeded;
   if (!job.reason.empty()) return {};
-  std::set<int> open;
-  for (const StageStatus& s : job.stages) {
-    if (!is_final(s.state)) open.insert(s.def.batch);
-  }
-  std::map<std::string_view, NodeOutcome*> running;
-  for (NodeOutcome& n : job.nodes) {
-    if (n.begun && n.state == OutcomeState::kRunning) running[n.node] = &n;
-  }
-  for (const StageStatus& s : job.stages) {
+  std::vector<const NodeOutcome*> succeeded;
+  for (size_t i = job.put_aside.count; i < job.stages.size(); ++i) {
+    const StageStatus& s = job.stages.at(i);
+    if (s.def.batch == 0 || !is_final(s.state)) continue;
     const bool last = (enters(job) ? drains(s.def) : verifies(s.def)) || is_removal(job, s);
-    if (running.empty() || s.def.batch == 0 || !last || open.count(s.def.batch)) continue;
+    if (!last) continue;
     for (const std::string& id : removes_others(job, s) ? s.def.about : worked_on(s)) {
-      const auto found = running.find(id);
-      if (found == running.end() || !fleet.nodes.count(id)) continue;
-      found->second->state = OutcomeState::kSucceeded;
-      succeeded.push_back(found->second);
-      running.erase(found);
+      const NodeOutcome* n = std::as_const(job).outcome(id);
+      if (!n || !n->begun || n->state != OutcomeState::kRunning || !fleet.nodes.count(id)) continue;
+      if (!has_ended(job, s.def.batch)) break;
+      job.outcome(id)->state = OutcomeState::kSucceeded;
+      succeeded.push_back(job.outcome(id));
     }
   }
-  auto out = nodes_done(job, succeeded, fleet, catalog);
+  if (succeeded.empty()) return {};
+  auto out = nodes_done(job, plan_of_nodes(job, succeeded), succeeded, fleet, catalog);
   for (const NodeOutcome* n : succeeded) {
     job.outcome(n->node)->settled = holds_only_batches(job);
-    job.work.basis.erase(n->node);
+    job.work.basis.edit().erase(n->node);
+    if (n->settled) job.rendered.erase(n->node);
   }
   note_replaced(job, fleet, out);
   return out;
+}
+
+void put_aside_ended_batches(Job& job) {
+  if (!job.reason.empty() || !holds_only_batches(job)) return;
+  int ended = 0;
+  for (size_t& next = job.put_aside.count; next < job.stages.size(); ++next) {
+    const StageStatus& s = job.stages.at(next);
+    if (!is_final(s.state)) return;
+    if (s.def.batch > 0 && s.def.batch != ended && !has_ended(job, s.def.batch)) return;
+    ended = s.def.batch;
+    if (matters_later(s)) job.put_aside.except.push_back(next);
+  }
 }
 
 std::string outcome_counts(const Job& job) {

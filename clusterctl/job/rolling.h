@@ -29,8 +29,7 @@ struct Stop {
 std::optional<Stop> too_many_failures(const Job& job);
 // Stops the job if too many nodes have failed or the budget is used up. If only part of the batch
 // fits, this splits it in `job.stages`. `waiting` comes from Surroundings::waiting_drains().
-std::optional<Stop> pass_gate(Job& job, const StageStatus& stage, const fleet::Snapshot& fleet,
-                              const catalog::Catalog& catalog,
+std::optional<Stop> pass_gate(Job& job, const StageStatus& stage, FleetCache& cache,
                               const std::set<std::string>& waiting);
 
 // Returns true if a vendor's tool changes the whole batch with one command, in its own order.
@@ -40,8 +39,8 @@ bool ordered_by_tool(const Job& job, int batch);
 bool asks_budget(const Job& job, int batch);
 
 // Checks the budget again inside the commit that takes nodes out of service (kConflict "budget").
-Status check_proposal_budget(const Proposal& proposal, const fleet::Snapshot& fleet,
-                             const catalog::Catalog& catalog, const std::set<std::string>& waiting);
+Status check_proposal_budget(const Proposal& proposal, FleetCache& cache,
+                             const std::set<std::string>& waiting);
 
 // Marks the stage's nodes as begun and returns the changes that take them into Maintenance. If the
 // budget applies, it takes the whole batch at once.
@@ -51,6 +50,10 @@ std::vector<NodeChange> begin_nodes(Job& job, const StageStatus& stage,
 // Returns the changes for the nodes whose batch has just succeeded.
 std::vector<NodeChange> finish_batches(Job& job, const fleet::Snapshot& fleet,
                                        const catalog::Catalog& catalog);
+
+// Takes the batches that finish_batches() has seen end out of Job::live_stages(), so that a step
+// does not get slower as the job goes on.
+void put_aside_ended_batches(Job& job);
 
 // Returns a text like "3 done, 1 failed, 2 untouched".
 std::string outcome_counts(const Job& job);

@@ -94,13 +94,15 @@ Json drain_vars(const Job& job, const plan::Stage& stage) {
 // those of its own nodes if each node of the job has one.
 Json earlier_reports(const Job& job, const StageStatus& reader, const fleet::Snapshot& fleet) {
   Json out = Json::object();
-  for (const StageStatus& stage : job.stages) {
-    for (const auto& [id, report] : stage.reports) {
-      const plan::StageType& type = type_of(stage.def);
-      if (!hosts_of(stage.def).contacts_nodes || type.drains || type.begins_shutdown) continue;
-      if ((type.downloads || type.patches) && !contains(reader.nodes, id)) continue;
+  for (const StageStatus& stage : job.live_stages()) {
+    if (stage.reports.empty()) continue;
+    const plan::StageType& type = type_of(stage.def);
+    if (!hosts_of(stage.def).contacts_nodes || type.drains || type.begins_shutdown) continue;
+    for (const std::string& id : type.downloads || type.patches ? reader.nodes : stage.nodes) {
+      const auto report = stage.reports.find(id);
       const auto node = fleet.nodes.find(id);
-      if (node != fleet.nodes.end()) out[stage.def.name][node->second.name] = report;
+      if (report != stage.reports.end() && node != fleet.nodes.end())
+        out[stage.def.name][node->second.name] = report->second;
     }
   }
   return out;
@@ -139,7 +141,7 @@ class InputBuilder {
               stage_.def.name == job_.work.undo_cleanup->name;
     in.order = job_.continuation.order.empty() ? job_.id : job_.continuation.order;
     in.fence_runs = stage_.fences;
-    in.members = ansible::member_lines(fleet_->nodes);
+    in.members = context_.cache->follow(fleet_, context_.catalog).members();
     in.pki_dir = context_.defaults.pki_dir;
     in.default_user = context_.defaults.user;
     in.private_key = context_.defaults.private_key;
@@ -181,7 +183,7 @@ class InputBuilder {
       const auto own = stage_.def.services.find(id);
       if (own != stage_.def.services.end()) services.insert(own->second.begin(), own->second.end());
     }
-    return plan::known_nodes(*fleet_, context_.catalog, services);
+    return context_.cache->follow(fleet_, context_.catalog).known_nodes(services);
   }
 
   void add_ownership(ansible::Host& host, const fleet::Node& node) const {

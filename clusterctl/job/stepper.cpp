@@ -40,23 +40,24 @@ void Stepper::run_stages(std::stop_token stop) {
     for (const Trouble& trouble : c_.surroundings.troubles())
       job_.troubles_before->insert(trouble.key);
   }
+  job_.index_nodes();
   for (;;) {
+    job_.close_lists();
     insert_rollback();
     if (!act_on_comparison()) return;
     if (const auto instead = advance_batches(stop)) {
       if (*instead == Next::kDetached) return;
       continue;
     }
-    const auto next = std::find_if(job_.stages.begin(), job_.stages.end(),
-                                   [](const StageStatus& s) { return !is_final(s.state); });
-    if (next == job_.stages.end() && job_.reason.empty() && !job_.work.later.empty()) {
+    StageStatus* const next = job_.next_stage();
+    if (!next && job_.reason.empty() && !job_.work.later.empty()) {
       if (auto ok = plan_next_batches(job_, *c_.surroundings.fleet(), c_.catalog); !ok) {
         give_up(ok.error().reason, ok.error().message);
         job_.hint = ok.error().hint;
       }
       continue;
     }
-    if (next == job_.stages.end()) {
+    if (!next) {
       if (!add_last_stages()) return finish();
       continue;
     }
@@ -73,16 +74,15 @@ bool Stepper::add_last_stages() {
   if (more.empty()) {
     if (auto closing = closing_stage(c_, job_)) more.push_back(std::move(*closing));
   }
-  job_.stages.insert(job_.stages.end(), more.begin(), more.end());
+  for (const StageStatus& stage : more) job_.stages.push_back(stage);
   return !more.empty();
 }
 
 void Stepper::insert_rollback() {
-  const auto next =
-      std::ranges::find_if(job_.stages, [](const StageStatus& s) { return !is_final(s.state); });
-  if (next != job_.stages.end() && !next->run.empty()) return;
+  const StageStatus* const next = job_.next_stage();
+  if (next && !next->run.empty()) return;
   if (auto rollback = rollback_stage(job_, c_.catalog))
-    job_.stages.insert(next, std::move(*rollback));
+    job_.stages.insert(next ? job_.index_of(*next) : job_.stages.size(), std::move(*rollback));
 }
 
 // Narrows the job to the nodes that differ. Returns false if that could not be stored.
@@ -157,7 +157,8 @@ bool Stepper::choose_work(StageStatus& stage) {
   const RunHosts& hosts = hosts_of(stage.def);
   if (hosts.check_candidates) stop = hosts.check_candidates(job_, stage, *fleet);
   if (!stop) {
-    plan::refresh_stage(stage.def, *fleet, c_.catalog, job_.request, own_nodes());
+    const fleet::Snapshot part = fleet_for(stage);
+    plan::refresh_stage(stage.def, part, c_.catalog, job_.request, own_nodes(stage, part));
     choose_targets(stage);
     if (hosts.check_targets) stop = hosts.check_targets(job_, stage, *fleet);
   }
@@ -250,9 +251,22 @@ std::optional<Stepper::Next> Stepper::take_out(const StageStatus& stage) {
   return Next::kContinue;
 }
 
-std::set<std::string> Stepper::own_nodes() const {
+// Returns as much of the fleet as is needed to find the stage's managers and the quorum.
+fleet::Snapshot Stepper::fleet_for(const StageStatus& stage) const {
+  const bool is_plain = holds_only_batches(job_) && stage.def.batch > 0 && stage.def.about.empty();
+  return is_plain ? c_.present().around(stage.def.nodes) : *c_.surroundings.fleet();
+}
+
+// Returns the job's nodes among those of the stage and of `fleet`.
+std::set<std::string> Stepper::own_nodes(const StageStatus& stage,
+                                         const fleet::Snapshot& fleet) const {
   std::set<std::string> out;
-  for (const NodeOutcome& n : job_.nodes) out.insert(n.node);
+  const auto add = [&](const std::string& id) {
+    if (job_.outcome(id)) out.insert(id);
+  };
+  for (const std::string& id : stage.def.nodes) add(id);
+  for (const std::string& id : stage.def.peers) add(id);
+  for (const auto& [id, node] : fleet.nodes) add(id);
   return out;
 }
 
@@ -281,12 +295,12 @@ void Stepper::check_quorum(const StageStatus& stage) {
   job_.hint = ok.error().hint;
 }
 
-// Returns true if it inserted an observation before `stage`, which invalidates that reference.
+// Returns true if it inserted an observation before `stage`.
 bool Stepper::observes_first(const StageStatus& stage) {
-  auto look = observation_before(job_, stage, *c_.surroundings.fleet(), c_.catalog, looked_,
-                                 c_.clock.now());
+  auto look =
+      observation_before(job_, stage, fleet_for(stage), c_.catalog, looked_, c_.clock.now());
   if (!look) return false;
-  job_.stages.insert(job_.stages.begin() + (&stage - job_.stages.data()), std::move(*look));
+  job_.stages.insert(job_.index_of(stage), std::move(*look));
   return true;
 }
 

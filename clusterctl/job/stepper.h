@@ -47,7 +47,8 @@ class Stepper {
   bool add_last_stages();
   bool await_verdict(std::stop_token stop);
   void insert_rollback();
-  std::set<std::string> own_nodes() const;
+  fleet::Snapshot fleet_for(const StageStatus& stage) const;
+  std::set<std::string> own_nodes(const StageStatus& stage, const fleet::Snapshot& fleet) const;
   void choose_targets(StageStatus& stage) const;
   void check_quorum(const StageStatus& stage);
   bool observes_first(const StageStatus& stage);

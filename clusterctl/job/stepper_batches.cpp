@@ -17,7 +17,7 @@ namespace {
 
 // A batch of a patch may have nothing to do.
 bool has_work(const Job& job, int batch) {
-  return std::ranges::any_of(job.stages, [&](const StageStatus& s) {
+  return std::ranges::any_of(job.live_stages(), [&](const StageStatus& s) {
     const auto is_due = [&](const std::string& id) { return meets_condition(job, s.def, id); };
     return s.def.batch == batch && !is_final(s.state) && std::ranges::any_of(s.def.nodes, is_due);
   });
@@ -30,9 +30,9 @@ std::optional<Stepper::Next> Stepper::advance_batches(std::stop_token stop_token
   auto done = finish_batches(job_, *c_.surroundings.fleet(), c_.catalog);
   if (!done.empty() && !propose(std::move(done), "job.stage", outcome_counts(job_)))
     return Next::kDetached;
-  const auto next =
-      std::ranges::find_if(job_.stages, [](const StageStatus& s) { return !is_final(s.state); });
-  if (next == job_.stages.end()) return std::nullopt;
+  put_aside_ended_batches(job_);
+  const StageStatus* const next = job_.next_stage();
+  if (!next) return std::nullopt;
   if (auto stop = stop_before_backup(job_, *next); stop && !cancel_reaches(*next))
     give_up(std::move(*stop));
   if (is_final(next->state) || !next->run.empty()) return std::nullopt;
@@ -54,8 +54,8 @@ std::optional<Stepper::Next> Stepper::pass_batch_gate(const StageStatus& first,
     if (const auto waits = has_work(job_, batch) ? take_locks(batch, stop_token) : std::nullopt)
       return waits;
   }
-  const auto fleet = c_.surroundings.fleet();
-  if (auto stop = pass_gate(job_, first, *fleet, c_.catalog, c_.surroundings.waiting_drains())) {
+  FleetCache& fleet = c_.present();
+  if (auto stop = pass_gate(job_, first, fleet, c_.surroundings.waiting_drains())) {
     const std::string other = stop->reason == "budget" && holds_only_batches(job_)
                                   ? c_.surroundings.other_job_with_workers(job_.id)
                                   : "";
@@ -63,7 +63,7 @@ std::optional<Stepper::Next> Stepper::pass_batch_gate(const StageStatus& first,
     give_up(std::move(*stop));
     return std::nullopt;
   }
-  if (!has_work(job_, batch) || !drop_outdated_batches(job_, batch, *fleet, c_.catalog))
+  if (!has_work(job_, batch) || !drop_outdated_batches(job_, batch, fleet, c_.catalog))
     return std::nullopt;
   return Next::kContinue;
 }

@@ -13,14 +13,15 @@ namespace clusterctl::job {
 
 void Stepper::skip_planned() {
   job_.work.later.clear();
-  for (StageStatus& s : job_.stages) {
+  for (size_t i = job_.put_aside.count; i < job_.stages.size(); ++i) {
+    const StageStatus& s = job_.stages.at(i);
     if (is_final(s.state) || (s.added_to_undo && s.def.batch > 0)) continue;
     // A run that an earlier daemon prepared but did not start is skipped too.
     if (!s.run.empty() &&
         (s.state != StageState::kPrepared || c_.runs.look(s.run).phase != run::Phase::kPrepared))
       continue;
     if (!s.run.empty()) (void)c_.runs.scrub(s.run);
-    s.state = StageState::kSkipped;
+    job_.stages.edit(i).state = StageState::kSkipped;
   }
 }
 
@@ -36,7 +37,7 @@ void Stepper::name_overrun() {
   if (job_.overrun.reason.empty()) return;
   job_.reason = job_.overrun.reason;
   job_.error = job_.overrun.error;
-  for (NodeOutcome& n : job_.nodes) {
+  for (NodeOutcome& n : job_.nodes.edit_all()) {
     if (n.state == OutcomeState::kCancelled && n.task.empty()) n.message = job_.error;
   }
 }
@@ -87,7 +88,7 @@ bool Stepper::break_off(std::stop_token stop) {
   if (!stored || is_final(stored->state)) return false;
   job_ = *stored;
   give_up("interrupted", "its next step cannot be stored: " + why);
-  for (StageStatus& stage : job_.stages) {
+  for (StageStatus& stage : job_.stages.edit_all()) {
     if (stage.run.empty() || is_final(stage.state)) continue;
     (void)c_.runs.cancel(stage.run, true);
     const auto state = c_.runs.follow(stage.run, stop, [](std::string_view) {});

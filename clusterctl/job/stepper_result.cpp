@@ -23,11 +23,11 @@ void Stepper::start_next_ahead(const StageStatus& running) {
   if (running.def.vars.compare || type_of(running.def).patches || !running.own_boot.empty() ||
       job_.cancel_requested)
     return;
-  const size_t own = static_cast<size_t>(&running - job_.stages.data());
+  const size_t own = job_.index_of(running);
   for (size_t i = verify_within(job_, running).value_or(own) + 1; i < job_.stages.size(); ++i) {
-    const plan::Stage& next = job_.stages[i].def;
+    const plan::Stage& next = job_.stages.at(i).def;
     const auto is_due = [&](const std::string& id) { return meets_condition(job_, next, id); };
-    if (!is_final(job_.stages[i].state) && std::ranges::any_of(next.nodes, is_due))
+    if (!is_final(job_.stages.at(i).state) && std::ranges::any_of(next.nodes, is_due))
       return c_.runs.start_ahead(job_.id, next.name, next.playbook, c_.ids);
   }
 }
@@ -78,7 +78,7 @@ Stepper::Next Stepper::end_stage(StageStatus& stage, const run::RunState& state,
 bool Stepper::conclude_early_verify(const StageStatus& site, const run::RunState& state,
                                     const ansible::RunResult& result) {
   const auto index = verify_within(job_, site);
-  if (!index || site.state != StageState::kSucceeded || cancel_reaches(job_.stages[*index]) ||
+  if (!index || site.state != StageState::kSucceeded || cancel_reaches(job_.stages.at(*index)) ||
       (site.def.batch == 0 && pause_wanted()))
     return true;
   const Time now = c_.clock.now();

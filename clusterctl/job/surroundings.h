@@ -20,6 +20,7 @@
 #include "fleet/conditions.h"
 #include "fleet/lifecycle.h"
 #include "fleet/snapshot.h"
+#include "job/fleet_cache.h"
 #include "job/job.h"
 #include "run/runs.h"
 
@@ -60,6 +61,7 @@ struct NodeChange {
     for (const auto type : fleet::conditions_cleared_by(milestone))
       clear_conditions.emplace_back(type);
   }
+  bool operator==(const NodeChange&) const = default;
 };
 
 // The result of scanning one BMC.
@@ -149,6 +151,9 @@ struct Context {
   const Clock& clock;
   Ids& ids;
   RunDefaults defaults;
+  std::shared_ptr<FleetCache> cache = std::make_shared<FleetCache>();  // Copies share it.
+
+  FleetCache& present() const { return cache->follow(surroundings.fleet(), catalog); }
 };
 
 }  // namespace clusterctl::job

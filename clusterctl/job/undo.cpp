@@ -20,8 +20,9 @@ constexpr std::string_view kHandover = "handover";
 constexpr int kMaxTries = 5;
 
 UndoEntry* open_entry(Job& job, const std::string& node, std::string_view what) {
-  for (UndoEntry& e : job.undo_steps) {
-    if (e.node == node && e.what == what && is_open(e.state)) return &e;
+  for (auto e = job.undo_steps.begin(), end = job.undo_steps.end(); e != end; ++e) {
+    if (is_open(e->state) && e->node == node && e->what == what)
+      return &job.undo_steps.edit(e.index());
   }
   return nullptr;
 }
@@ -152,7 +153,7 @@ fleet::Availability reached_availability(const Job& job, const std::string& id,
 
 void mark_failed_undo(const Job& job, const NodeOutcome& n, Time now, NodeChange& change) {
   for (const UndoEntry& e : job.undo_steps) {
-    if (e.node != n.node || e.state != UndoState::kFailed) continue;
+    if (e.state != UndoState::kFailed || e.node != n.node) continue;
     const std::string way =
         is_maintenance(job)
             ? fmt::format("`clusterctl node maintenance enter {0}` and `exit` set it", n.name)
@@ -192,7 +193,7 @@ std::optional<StageStatus> undo_stage(const Job& job, const fleet::Snapshot& fle
 }
 
 void close_undo_steps(Job& job) {
-  for (UndoEntry& e : job.undo_steps) {
+  for (UndoEntry& e : job.undo_steps.edit_all()) {
     if (!is_open(e.state)) continue;
     if (!missed_its_aim(job, e.node)) {
       e.state = is_aim(job, e.node) ? UndoState::kKept : UndoState::kFailed;
@@ -207,8 +208,8 @@ fleet::Availability availability_during(const Job& job, const StageStatus& stage
   if (const auto set = stage.def.availability.find(node.id); set != stage.def.availability.end())
     return set->second;
   for (const UndoEntry& e : job.undo_steps) {
-    const auto to = fleet::from_word<fleet::Availability>(e.to);
-    if (e.node == node.id && e.what == kAvailability && is_open(e.state) && to) return *to;
+    if (!is_open(e.state) || e.node != node.id || e.what != kAvailability) continue;
+    if (const auto to = fleet::from_word<fleet::Availability>(e.to)) return *to;
   }
   if (plan::is_shut_down(node) && !plan::kind_of(job.kind).ends_shutdown)
     return fleet::Availability::kDrain;

@@ -31,7 +31,7 @@ std::optional<Failure> differs_after_converge(const Job& job, const NodeChange& 
     const auto warning =
         std::ranges::find(report.warnings, fleet::kOtherVersionWarning, &fleet::Warning::code);
     if (warning == report.warnings.end()) continue;
-    const bool converged = std::ranges::any_of(job.stages, [&](const StageStatus& s) {
+    const bool converged = std::ranges::any_of(job.live_stages(), [&](const StageStatus& s) {
       return installs(s.def) && contains(s.nodes, seen.id);
     });
     if (converged)

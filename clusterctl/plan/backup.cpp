@@ -353,7 +353,7 @@ Result<Plan> plan_backup(const Context& context) {
   plan.notes = planner.notes();
   for (const BackupSource& source : planner.sources()) {
     const auto role = role_of(context.catalog(), *source.node).value_or(fleet::Role::kWorker);
-    if (plan.work.roles.emplace(source.node->id, role).second)
+    if (plan.work.roles.edit().emplace(source.node->id, role).second)
       plan.targets.push_back(source.node->id);
     for (const std::string& name : source.services) {
       if (context.catalog().service(name)->schedules) warn_of_untested_engine(*source.node, plan);

@@ -93,7 +93,11 @@ WorkerState worker_state(const fleet::Snapshot& snapshot, const catalog::Catalog
 Budget budget_for(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                   const Request& request, const std::vector<std::string>& nodes,
                   const std::set<std::string>& waiting) {
-  const WorkerState state = worker_state(snapshot, catalog);
+  return budget_for(snapshot, worker_state(snapshot, catalog), request, nodes, waiting);
+}
+
+Budget budget_for(const fleet::Snapshot& snapshot, const WorkerState& state, const Request& request,
+                  const std::vector<std::string>& nodes, const std::set<std::string>& waiting) {
   Budget out;
   out.wanted =
       request.max_unavailable.empty() ? snapshot.cluster.max_unavailable : request.max_unavailable;

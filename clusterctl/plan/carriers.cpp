@@ -5,6 +5,20 @@
 #include "plan/drift.h"
 
 namespace clusterctl::plan {
+namespace {
+
+bool may_carry(const Node& node) {
+  return serves(node) || node.status.lifecycle == fleet::Lifecycle::kProvisioning;
+}
+
+}  // namespace
+
+bool is_known_alike(const fleet::Node& a, const fleet::Node& b) {
+  const auto &x = a.status.applied, &y = b.status.applied;
+  const bool same_place =
+      x && y ? x->host_group == y->host_group && x->capabilities == y->capabilities : !x && !y;
+  return same_place && may_carry(a) == may_carry(b) && a.name == b.name && a.spec == b.spec;
+}
 
 Json known_nodes(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                  const std::set<std::string>& services) {
@@ -16,8 +30,7 @@ Json known_nodes(const fleet::Snapshot& snapshot, const catalog::Catalog& catalo
   if (out.empty()) return out;
   NodeList nodes;
   for (const auto& [id, node] : snapshot.nodes) {
-    if (serves(node) || node.status.lifecycle == fleet::Lifecycle::kProvisioning)
-      nodes.push_back(&node);
+    if (may_carry(node)) nodes.push_back(&node);
   }
   sort_by_name(nodes);
   for (const Node* node : nodes) {

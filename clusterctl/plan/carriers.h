@@ -15,6 +15,9 @@ namespace clusterctl::plan {
 Json known_nodes(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                  const std::set<std::string>& services);
 
+// Returns true if known_nodes() makes the same of both records of a node.
+bool is_known_alike(const fleet::Node& a, const fleet::Node& b);
+
 // Returns the name under which those nodes count as a variable of a service that follows them.
 std::string followed_variable(const std::string& service);
 

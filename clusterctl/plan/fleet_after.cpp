@@ -28,7 +28,7 @@ class PlanByNode {
     Plan out;
     out.kind = plan_.kind;
     copy_entry(plan_.work.parts, out.work.parts);
-    copy_entry(plan_.work.changes, out.work.changes);
+    copy_entry(plan_.work.changes, out.work.changes.edit());
     for (const auto& [stage, list] : stages_[id]) {
       Stage& part = out.stages.emplace_back();
       part.name = stage->name;

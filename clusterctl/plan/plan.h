@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/error.h"
+#include "base/shared_value.h"
 #include "catalog/catalog.h"
 #include "fleet/quorum.h"
 #include "fleet/run_vars.h"
@@ -31,12 +32,13 @@ inline constexpr size_t kBatchesAtOnce = 100;
 struct Compared {
   std::set<std::string> differing;
   std::set<std::string> inactive;  // They do not run there, or the node is no member of them.
+  bool operator==(const Compared&) const = default;
 };
 
 // A job request, parsed and checked without regard to the fleet (JobRequest in openapi.json).
 struct Request {
   std::string kind;
-  std::vector<std::string> nodes;  // names, ids or prefixes as given
+  SharedValue<std::vector<std::string>> nodes;  // names, ids or prefixes as given
   std::string host_group;
   std::vector<std::string> capabilities;
   std::optional<fleet::Availability> availability;
@@ -97,6 +99,7 @@ struct Request {
 
   // Returns true if the machines that the job removes are off by then, so that no run reaches them.
   bool leaves_off() const { return powered_off || cut_power; }
+  bool operator==(const Request&) const = default;
 };
 Result<Request> parse_request(const Json& body);
 // The timeouts of a request. They can be replaced when a job is resumed or retried.
@@ -138,6 +141,7 @@ struct Stage {
   // Ids of nodes that the stage changes indirectly: by `forget`, or through a vendor's upgrade
   // tool.
   std::vector<std::string> about;
+  bool operator==(const Stage&) const = default;
 };
 
 // Returns the stage's row in the table of types (stage_types.h).
@@ -198,16 +202,16 @@ inline SpecChange spec_values_of(const fleet::Node& node) {
 
 // The part of a plan that its job keeps as it is. All maps are keyed by node id.
 struct NodeWork {
-  std::map<std::string, SpecChange> changes;  // set by the commit that accepts the job
-  std::map<std::string, fleet::Role> roles;
+  SharedValue<std::map<std::string, SpecChange>> changes;  // set by the commit that accepts the job
+  SharedValue<std::map<std::string, fleet::Role>> roles;
   // The kind of work that a node goes through, if it differs from the job's kind (replace).
   std::map<std::string, std::string> parts;
   // Ids of the targets whose batches are not planned yet, in the order of work. Rolling work in
   // many batches is planned piece by piece.
-  std::vector<std::string> later;
+  SharedValue<std::vector<std::string>> later;
   // Digests of what the batches were planned on (long_jobs.h). Only work that holds one batch at a
   // time has them.
-  std::map<std::string, std::string> basis;
+  SharedValue<std::map<std::string, std::string>> basis;
   // Cleans the nodes that a commission touched and that failed; cleanup_for narrows it to them.
   // It is absent with keep_on_failure.
   std::optional<Stage> undo_cleanup;
@@ -321,6 +325,9 @@ struct Budget {
 Budget budget_for(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                   const Request& request, const std::vector<std::string>& nodes,
                   const std::set<std::string>& waiting = {});
+// Does the same for a caller that has the snapshot's worker_state().
+Budget budget_for(const fleet::Snapshot& snapshot, const WorkerState& state, const Request& request,
+                  const std::vector<std::string>& nodes, const std::set<std::string>& waiting);
 // Returns the problem "budget" for a budget that is exceeded. `snapshot` supplies the node names.
 Problem over_budget(const Budget& budget, const fleet::Snapshot& snapshot);
 // Returns the same problem for work in batches, which needs room for only one worker.

@@ -325,7 +325,7 @@ Result<Request> settle_recovery(const Context& context, const std::optional<Stan
   if (const auto node = context.snapshot().find(out.from)) out.from = (*node)->name;
   if (out.nodes.empty()) {
     out.nodes = names_of(seen.silent());
-    std::erase(out.nodes, out.from);
+    std::erase(out.nodes.edit(), out.from);
   }
   const Context settled(context.snapshot(), context.catalog(), out);
   if (auto plan = plan_recover(settled); !plan) return fail(plan.error());

@@ -273,7 +273,7 @@ void Replace::join_halves() {
     plan_.work.parts[old_->id] = kind_name::kDecommission;
   }
   for (const Plan* half : {&in_, &out_}) {
-    plan_.work.roles.insert(half->work.roles.begin(), half->work.roles.end());
+    plan_.work.roles.edit().insert(half->work.roles.begin(), half->work.roles.end());
     plan_.warnings.insert(plan_.warnings.end(), half->warnings.begin(), half->warnings.end());
   }
   const bool gone_first = dead_ && leaves_;

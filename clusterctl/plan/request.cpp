@@ -289,7 +289,7 @@ Result<Request> parse_request(const Json& body) {
 
 Json to_json(const Request& r) {
   Json out{{"kind", r.kind}};
-  if (!r.nodes.empty()) out["nodes"] = r.nodes;
+  if (!r.nodes.empty()) out["nodes"] = r.nodes.get();
   if (!r.host_group.empty()) out["host_group"] = r.host_group;
   if (!r.capabilities.empty()) out["capabilities"] = r.capabilities;
   if (r.availability) out["availability"] = fleet::word(*r.availability);

@@ -185,6 +185,7 @@ Status FileRuns::fill(const RunSpec& spec, const RunDir& dir, bool has_record) {
   if (!record) return fail(record.error());
   Status ok = create_file(dir.inventory(), spec.files.inventory, 0600);
   if (ok) ok = create_file(dir.known_hosts(), spec.files.known_hosts, 0600);
+  if (ok && !spec.files.shared_vars.empty()) ok = link_shared_vars(dir, spec.files.shared_vars);
   if (ok && !spec.secret_values.empty())
     ok = create_file(dir.secrets(), dump_json({{"values", spec.secret_values}}), 0600);
   if (ok) ok = create_file(dir.events(), "", 0600);

@@ -87,6 +87,22 @@ Result<RunRecord> read_run_record(const RunDir& dir) {
   return out;
 }
 
+Status link_shared_vars(const RunDir& dir, const std::string& text) {
+  const fs::path own = dir.group_vars() / "all.json";
+  const fs::path latest = dir.path.parent_path() / ".shared-vars.json";
+  std::error_code ignored;  // If one of these fails, create_file() reports the cause.
+  fs::create_directory(dir.group_vars(), ignored);
+  fs::create_hard_link(latest, own, ignored);
+  // The link is what gets compared, because another job may replace `latest` at any time.
+  if (read_file(own).value_or("") != text) {
+    fs::remove(own, ignored);
+    if (auto ok = create_file(own, text, 0600); !ok) return ok;
+    fs::remove(latest, ignored);
+    fs::create_hard_link(own, latest, ignored);
+  }
+  return sync_dir(dir.group_vars());
+}
+
 std::string exit_text(const Exit& exit) {
   return dump_json({{"code", exit.code},
                     {"signal", exit.signal},
@@ -135,8 +151,8 @@ Status remove_temporaries(const RunDir& dir, const RunRecord& record) {
   if (record.shares_connections) end_unless_held(record.control_dir);
   const fs::path control_dir = record.shares_connections ? fs::path() : record.control_dir;
   Status out;
-  for (const fs::path& path :
-       {dir.inventory(), dir.vars(), dir.secrets(), dir.temporary(), dir.child(), control_dir}) {
+  for (const fs::path& path : {dir.inventory(), dir.vars(), dir.group_vars(), dir.secrets(),
+                               dir.temporary(), dir.child(), control_dir}) {
     if (path.empty()) continue;
     std::error_code error;
     fs::remove_all(path, error);

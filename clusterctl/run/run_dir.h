@@ -23,6 +23,8 @@ struct RunDir {
   fs::path run_json() const { return path / "run.json"; }
   fs::path inventory() const { return path / "inventory.json"; }
   fs::path vars() const { return path / "vars.json"; }  // runs of earlier versions have it
+  // Ansible reads the folder with this name beside an inventory.
+  fs::path group_vars() const { return path / "group_vars"; }
   fs::path known_hosts() const { return path / "known_hosts"; }
   fs::path secrets() const { return path / "secrets.json"; }
   fs::path lock() const { return path / "lock"; }
@@ -54,6 +56,9 @@ struct RunRecord {
 };
 Status write_run_record(const RunDir& dir, const RunRecord& record);
 Result<RunRecord> read_run_record(const RunDir& dir);
+
+// Gives the run these variables of `all`. Runs with the same text share one file.
+Status link_shared_vars(const RunDir& dir, const std::string& text);
 
 std::string exit_text(const Exit& exit);
 Result<Exit> read_exit(const RunDir& dir);

@@ -46,12 +46,17 @@ void put_scan(Edit& edit, const job::Scan& scan, const job::Job& job) {
 
 void put_power(Edit& edit, const job::Proposal& proposal) {
   const auto fleet = edit.fleet();
-  std::optional<fleet::MachineIndex> index;
+  std::vector<std::string> switched;
+  for (const job::NodeChange& change : proposal.nodes) {
+    if (change.power) switched.push_back(change.id);
+  }
+  if (switched.empty()) return;
+  const fleet::MachineIndex index(*fleet, switched);
+  edit.change.only_switches_machines = proposal.scans.empty();
   for (const job::NodeChange& change : proposal.nodes) {
     const auto node = fleet->nodes.find(change.id);
     if (!change.power || node == fleet->nodes.end()) continue;
-    if (!index) index.emplace(*fleet);
-    const fleet::Machine* machine = index->of(node->second).machine();
+    const fleet::Machine* machine = index.of(node->second).machine();
     if (!machine) continue;
     const fleet::Machines& known = fleet::machines_of(*fleet, machine->found.bmc);
     auto& changed = edit.change.machines[machine->found.bmc];
@@ -59,6 +64,7 @@ void put_power(Edit& edit, const job::Proposal& proposal) {
     fleet::ScannedMachine& found = (*changed)[static_cast<size_t>(machine - known.data())].found;
     found.power = *change.power;
     found.seen = edit.now();
+    edit.change.nodes.try_emplace(change.id, node->second).first->second.status.machine = found;
     if (found.power != machine->found.power)
       edit.change.add_event("node.power", node->second.name, proposal.job.id, found.power);
   }

@@ -103,7 +103,7 @@ void inherit_from(const State& now, job::Job old, const job::Selection& what, jo
   copy_job_secrets(now, old, job, change);
   job.rendered = old.rendered;
   if (what.resume) {
-    for (job::NodeOutcome& n : job.nodes) {
+    for (job::NodeOutcome& n : job.nodes.edit_all()) {
       const job::NodeOutcome* before = old.outcome(n.node);
       if (!before) continue;
       // If the spec has changed since, the passed stages may apply to another machine or purpose.

@@ -105,16 +105,16 @@ std::vector<plan::Request> due_requests(const State& state, const catalog::Catal
 
 void DriftPolicy::queue_due_jobs(Edit& edit) {
   const auto now = edit.state();
-  if (now->fleet->isolated_since || plan::is_shut_down(*now->fleet) || any_job_paused(*now)) return;
+  if (now->fleet->isolated_since || any_job_paused(*now)) return;
   std::string refused;
   for (plan::Request& request : due_requests(*now, edit.core().catalog())) {
     if (request.nodes.empty()) continue;
+    if (plan::is_shut_down(*now->fleet)) return;
     auto plan = plan::make_plan(*now->fleet, edit.core().catalog(), request);
     if (!plan) {
-      refused =
-          fmt::format("{} of {}: {}", request.kind, request.nodes.front(), plan.error().line());
+      refused = fmt::format("{} of {}: {}", request.kind, request.nodes.at(0), plan.error().line());
       // A refusal for the managers need not block the workers.
-      std::erase_if(request.nodes, [&](const std::string& name) {
+      std::erase_if(request.nodes.edit(), [&](const std::string& name) {
         return plan::role_of(edit.core().catalog(), *now->fleet->by_name(name)) ==
                fleet::Role::kManager;
       });

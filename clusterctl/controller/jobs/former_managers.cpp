@@ -92,7 +92,7 @@ void queue_address_releases(Edit& edit) {
   const auto now = edit.state();
   if (now->fleet->isolated_since) return;
   for (const auto& [id, node] : now->fleet->nodes) {
-    if (!release_is_due(*now, node, edit.now())) continue;
+    if (!node.status.former || !release_is_due(*now, node, edit.now())) continue;
     plan::Request request;
     request.kind = plan::kind_name::kReleaseAddress;
     request.nodes = {node.name};

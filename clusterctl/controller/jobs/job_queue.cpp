@@ -190,8 +190,8 @@ Result<job::Job> commit_new_job(Edit& edit, const plan::Request& request, const 
 void end_unstarted(Edit& edit, job::Job& job, job::State final_state) {
   job.state = final_state;
   job.ended = edit.now();
-  for (job::NodeOutcome& n : job.nodes) n.state = job::OutcomeState::kUntouched;
-  for (job::StageStatus& s : job.stages) s.state = job::StageState::kSkipped;
+  for (job::NodeOutcome& n : job.nodes.edit_all()) n.state = job::OutcomeState::kUntouched;
+  for (job::StageStatus& s : job.stages.edit_all()) s.state = job::StageState::kSkipped;
   const auto now = edit.state();
   for (const auto& [id, undo] : job.undo_specs) undo_spec_override(*now, job, id, edit.change);
   edit.change.add_event("job.ended", "", job.id, job.error);

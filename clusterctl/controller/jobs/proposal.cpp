@@ -43,11 +43,20 @@ void settle_tombstone(const State& now, const fleet::Node& before, const fleet::
     change.tombstones[t->id] = std::nullopt;
 }
 
+// Most runs learn nothing about their peers, whose records list all members of the cluster.
+bool changes_nothing(const job::NodeChange& change, const fleet::Node& node) {
+  job::NodeChange none;
+  none.id = change.id;
+  if (!node.spec.ssh.host_key.empty()) none.host_key = change.host_key;
+  return change == none;
+}
+
 void put_node_changes(Edit& edit, const job::Proposal& proposal, const job::Job& job) {
   const auto now = edit.state();
   for (const job::NodeChange& c : proposal.nodes) {
     const auto it = now->fleet->nodes.find(c.id);
     if (it == now->fleet->nodes.end()) continue;
+    if (!job::is_final(job.state) && changes_nothing(c, it->second)) continue;
     const auto changed = edit.change.nodes.find(c.id);  // A node may take two steps at once.
     fleet::Node node = changed == edit.change.nodes.end() ? it->second : changed->second;
     if (auto done = apply(node, c, edit.now()); !done) {
@@ -100,7 +109,12 @@ void recognize_machines(Edit& edit, const job::Proposal& proposal) {
   const auto now = edit.state();
   std::set<std::string> reported;
   for (const job::NodeChange& c : proposal.nodes) {
-    if (c.hardware && edit.change.nodes.count(c.id)) reported.insert(c.id);
+    const auto after = edit.change.nodes.find(c.id);
+    if (!c.hardware || after == edit.change.nodes.end()) continue;
+    const fleet::Node& before = now->fleet->nodes.at(c.id);
+    if (host_name(before) != host_name(after->second) ||
+        !fleet::repeats_identity(before, after->second))
+      reported.insert(c.id);
   }
   if (reported.empty()) return;
   fleet::Snapshot fleet = *now->fleet;
@@ -137,6 +151,17 @@ void remove_decommissioned(Edit& edit, const job::Job& job) {
   edit.change.what = job.title;
 }
 
+void note_generations(const Edit& edit, job::Job& job) {
+  const auto fleet = edit.fleet();
+  for (job::NodeOutcome& n : job.nodes.edit_all()) {
+    const auto changed = edit.change.nodes.find(n.node);
+    const auto stored = fleet->nodes.find(n.node);
+    if (stored == fleet->nodes.end()) continue;
+    n.generation =
+        (changed == edit.change.nodes.end() ? stored->second : changed->second).generation;
+  }
+}
+
 }  // namespace
 
 Status commit_proposal(Edit& edit, const job::Proposal& proposal) {
@@ -167,13 +192,7 @@ Status commit_proposal(Edit& edit, const job::Proposal& proposal) {
   const std::string end = fmt::format("job {} {}: {}", job.id, to_word(job.state),
                                       job.error.empty() ? job.title : job.error);
   const bool ended = job::is_final(job.state);
-  for (job::NodeOutcome& n : job.nodes) {
-    const auto changed = edit.change.nodes.find(n.node);
-    const auto stored = now->fleet->nodes.find(n.node);
-    if (!ended || stored == now->fleet->nodes.end()) continue;
-    n.generation =
-        (changed == edit.change.nodes.end() ? stored->second : changed->second).generation;
-  }
+  if (ended) note_generations(edit, job);
   edit.change.jobs[job.id] = std::move(job);
   if (ended) resume_if_orphaned(edit, proposal.job.id);
   auto done = edit.commit();

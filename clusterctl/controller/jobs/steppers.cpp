@@ -110,7 +110,7 @@ std::string Steppers::take_turn_to_move(const std::string& job_id) {
   };
   for (const auto& [id, job] : now->jobs) {
     if (id == job_id || job->state != job::State::kRunning) continue;
-    if (std::ranges::any_of(job->stages, is_moving)) return id;
+    if (std::ranges::any_of(job->live_stages(), is_moving)) return id;
   }
   if (!mover_.get(edit).empty()) return mover_.get(edit);
   mover_.get(edit) = job_id;
@@ -154,8 +154,8 @@ size_t Steppers::active_runs() {
   };
   return static_cast<size_t>(std::ranges::count_if(now->jobs, [&](const auto& entry) {
     const job::Job& job = *entry.second;
-    return job.state == job::State::kRunning &&
-           (admitted_.get(edit).contains(job.id) || std::ranges::any_of(job.stages, has_run));
+    return job.state == job::State::kRunning && (admitted_.get(edit).contains(job.id) ||
+                                                 std::ranges::any_of(job.live_stages(), has_run));
   }));
 }
 
@@ -169,8 +169,8 @@ Status Steppers::propose(const job::Proposal& proposal) {
   Edit edit(core_, Caller::daemon("stepper"));
   const auto now = edit.state();
   if (proposal.takes_out) {
-    if (auto room =
-            job::check_proposal_budget(proposal, *now->fleet, core_.catalog(), waiting_drains());
+    if (auto room = job::check_proposal_budget(
+            proposal, cache_.get(edit).follow(now->fleet, core_.catalog()), waiting_drains());
         !room)
       return room;
   }

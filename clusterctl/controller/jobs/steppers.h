@@ -73,6 +73,7 @@ class Steppers final : public job::Surroundings {
   Guarded<std::set<std::string>> admitted_;  // jobs that may be preparing a run that is not stored
   Guarded<std::string> mover_;               // the one of them whose run will move tasks
   Guarded<std::map<std::string, Time>> awaiting_controllers_;  // since when, by job id
+  Guarded<job::FleetCache> cache_;
 };
 
 }  // namespace clusterctl::controller

@@ -70,7 +70,7 @@ void orphan_open_runs(Edit& edit) {
     });
     if (job::is_final(stored->state) || open == stored->stages.end()) continue;
     job::Job& job = edit.change.jobs[id] = *stored;
-    job.stages[static_cast<size_t>(open - stored->stages.begin())].orphaned = true;
+    job.stages[open.index()].orphaned = true;
     ++job.resource_version;
   }
 }

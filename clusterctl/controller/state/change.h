@@ -55,6 +55,8 @@ struct Change {
   std::optional<fleet::BackupPolicy> backup_policy = std::nullopt;
   std::map<std::string, std::optional<fleet::Bmc>> bmcs = {};           // by name; nullopt: remove
   std::map<std::string, std::optional<fleet::Machines>> machines = {};  // by the name of their BMC
+  // Only the power of machines has changed, and the records of their nodes show that already.
+  bool only_switches_machines = false;
   // A look has found these nodes as they were. Their newer times are published but not stored.
   std::map<std::string, fleet::Node> confirmed_nodes = {};
   // The commit adds the entries for a person's change, unless there are some, and those for jobs.

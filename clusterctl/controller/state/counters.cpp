@@ -5,12 +5,20 @@
 namespace clusterctl::controller {
 namespace {
 
-// Returns the ids of the job's ended runs.
-std::set<std::string> ended_runs_of(const job::Job* job) {
-  std::set<std::string> out;
-  if (!job) return out;
-  for (const job::StageStatus& stage : job->stages) {
-    if (!stage.run.empty() && job::is_final(stage.state)) out.insert(stage.run);
+bool has_ended_run(const job::StageStatus& stage) {
+  return !stage.run.empty() && job::is_final(stage.state);
+}
+
+// Returns the stages whose runs have ended since `old`.
+std::vector<const job::StageStatus*> newly_ended_runs(const job::Job& job, const job::Job& old) {
+  std::set<std::string> counted;
+  for (const size_t index : old.stages.unshared_with(job.stages)) {
+    if (has_ended_run(old.stages[index])) counted.insert(old.stages[index].run);
+  }
+  std::vector<const job::StageStatus*> out;
+  for (const size_t index : job.stages.unshared_with(old.stages)) {
+    const job::StageStatus& stage = job.stages[index];
+    if (has_ended_run(stage) && !counted.contains(stage.run)) out.push_back(&stage);
   }
   return out;
 }
@@ -30,11 +38,9 @@ Counters::Numbers Counters::of(const State& before, const Change& change) {
         time.sum += std::chrono::duration<double>(*job.ended - *job.started).count();
       }
     }
-    const std::set<std::string> counted = ended_runs_of(old);
-    for (const job::StageStatus& stage : job.stages) {
-      if (stage.run.empty() || !job::is_final(stage.state) || counted.count(stage.run)) continue;
-      ++out.ended_runs[{stage.def.playbook, std::string(to_word(stage.state))}];
-    }
+    const job::Job none;
+    for (const job::StageStatus* stage : newly_ended_runs(job, old ? *old : none))
+      ++out.ended_runs[{stage->def.playbook, std::string(to_word(stage->state))}];
   }
   return out;
 }

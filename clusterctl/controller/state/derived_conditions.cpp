@@ -15,6 +15,7 @@
 #include "fleet/snapshot.h"
 #include "fleet/spec_fields.h"
 #include "job/job.h"
+#include "plan/carriers.h"
 #include "plan/drift.h"
 #include "plan/labels.h"
 #include "plan/pending.h"
@@ -40,17 +41,25 @@ bool same_inputs(const fleet::Node& a, const fleet::Node& b) {
   return true;
 }
 
+// Only the beginning and the end of a job change whether its nodes are busy.
+bool begins_or_ends(const State& before, const job::Job& job) {
+  return !before.jobs.count(job.id) || job::is_final(job.state);
+}
+
+// Returns true if the change adds or removes a node, or changes one for which `alike` fails.
+template <typename Alike>
+bool changes_any_node(const State& before, const Change& change, Alike alike) {
+  return !change.removed_nodes.empty() || std::ranges::any_of(change.nodes, [&](const auto& entry) {
+    const auto was = before.fleet->nodes.find(entry.first);
+    return was == before.fleet->nodes.end() || !alike(was->second, entry.second);
+  });
+}
+
 bool changes_inputs(const State& before, const Change& change) {
-  if (change.globals || change.cluster || !change.secrets.empty() || !change.removed_nodes.empty())
-    return true;
-  for (const auto& [id, node] : change.nodes) {
-    const auto was = before.fleet->nodes.find(id);
-    if (was == before.fleet->nodes.end() || !same_inputs(was->second, node)) return true;
-  }
-  for (const auto& [id, job] : change.jobs) {
-    if (!before.jobs.count(id) || job::is_final(job.state)) return true;
-  }
-  return false;
+  return change.globals || change.cluster || !change.secrets.empty() ||
+         changes_any_node(before, change, same_inputs) ||
+         std::ranges::any_of(
+             change.jobs, [&](const auto& entry) { return begins_or_ends(before, entry.second); });
 }
 
 // Returns the nodes of all unfinished jobs.
@@ -63,12 +72,27 @@ std::set<std::string> nodes_with_jobs(const State& state) {
   return out;
 }
 
-// Returns the nodes in the change and the nodes of its jobs.
-std::set<std::string> touched_nodes(const Change& change) {
+// Returns the nodes in the change and the nodes of the jobs that it begins or ends.
+std::set<std::string> touched_nodes(const State& before, const Change& change) {
   std::set<std::string> out;
   for (const auto& [id, node] : change.nodes) out.insert(id);
   for (const auto& [id, job] : change.jobs) {
+    if (!begins_or_ends(before, job)) continue;
     for (const job::NodeOutcome& n : job.nodes) out.insert(n.node);
+  }
+  return out;
+}
+
+// Returns the nodes with these ids, or all of them.
+std::vector<const fleet::Node*> nodes_among(const fleet::Snapshot& fleet,
+                                            const std::set<std::string>* ids) {
+  std::vector<const fleet::Node*> out;
+  if (!ids) {
+    for (const auto& [id, node] : fleet.nodes) out.push_back(&node);
+    return out;
+  }
+  for (const std::string& id : *ids) {
+    if (fleet.nodes.count(id)) out.push_back(&fleet.nodes.at(id));
   }
   return out;
 }
@@ -109,23 +133,33 @@ std::optional<std::string> DerivedConditions::derive(const State& before,
   note_moved_managers(*before.fleet, catalog, change);
   const State after = apply(before, change);
   const fleet::Snapshot& fleet = *after.fleet;
-  std::string managers = plan::pending_key(fleet, catalog);
+  const auto are_workers = [&](const fleet::Node& a, const fleet::Node& b) {
+    return plan::role_of(catalog, a) != fleet::Role::kManager &&
+           plan::role_of(catalog, b) != fleet::Role::kManager;
+  };
+  std::string managers = derive_all_ || changes_any_node(before, change, are_workers)
+                             ? plan::pending_key(fleet, catalog)
+                             : pending_key_;
   const bool all = derive_all_ || change.globals || !change.secrets.empty();
   const bool all_pending =
       all || change.cluster || !change.removed_nodes.empty() || managers != pending_key_;
-  const auto touched = touched_nodes(change);
-  const auto busy = nodes_with_jobs(after);
+  const auto touched = touched_nodes(before, change);
+  std::optional<std::set<std::string>> busy;
   // why_pending() reads the whole fleet, so it serves only the change of a single node.
   std::optional<plan::PendingReasons> reasons;
   const auto pending = [&](const fleet::Node& node) -> Reason {
-    if (busy.count(node.id) || !plan::waits_for_service(node)) return std::nullopt;
+    if (!plan::waits_for_service(node)) return std::nullopt;
+    if (!busy) busy = nodes_with_jobs(after);
+    if (busy->count(node.id)) return std::nullopt;
     if (!all_pending && touched.size() == 1) return plan::why_pending(fleet, catalog, node);
     if (!reasons) reasons.emplace(fleet, catalog);
     return reasons->of(node);
   };
-  for (const auto& [id, node] : fleet.nodes) {
-    const bool this_one = touched.count(id) != 0;
-    if (all || this_one || follows_others(catalog, node)) {
+  const bool followed = changes_any_node(before, change, plan::is_known_alike);
+  for (const fleet::Node* one : nodes_among(fleet, all_pending || followed ? nullptr : &touched)) {
+    const fleet::Node& node = *one;
+    const bool this_one = touched.count(node.id) != 0;
+    if (all || this_one || (followed && follows_others(catalog, node))) {
       const auto items = plan::drift_of(fleet, catalog, node);
       update_condition(change, node, fleet::condition::kDrifted,
                        items.empty() ? Reason() : Reason(plan::drift_reason(items)), now);

@@ -124,6 +124,11 @@ std::vector<std::string> Journal::keys_below(const std::string& prefix) const {
   return out;
 }
 
+bool Journal::has_keys_below(const std::string& prefix) const {
+  const auto first = revisions_.lower_bound(prefix);
+  return first != revisions_.end() && first->first.starts_with(prefix);
+}
+
 Status Journal::commit(const std::vector<store::Operation>& operations) {
   if (operations.empty()) return {};
   auto done = fits(operations) ? write(operations) : write_large(operations);

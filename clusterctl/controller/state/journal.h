@@ -39,6 +39,7 @@ class Journal {
   // Returns the last known revision of a record, or 0 if it does not exist.
   uint64_t revision(const std::string& key) const;
   std::vector<std::string> keys_below(const std::string& prefix) const;
+  bool has_keys_below(const std::string& prefix) const;
 
   // Returns the reason why the store refuses writes, such as a full disk, or nullopt if it works.
   std::optional<Error> trouble() const EXCLUDES(mutex_);

@@ -9,13 +9,13 @@ namespace clusterctl::controller {
 namespace {
 
 bool may_change_matches(const fleet::Snapshot& before, const Change& change) {
-  if (!change.machines.empty()) return true;
+  if (!change.machines.empty() && !change.only_switches_machines) return true;
   if (fleet::bmcs_of(before).machines.empty()) return false;
   return !change.removed_nodes.empty() || std::ranges::any_of(change.nodes, [&](const auto& entry) {
     const fleet::Node& node = entry.second;
     const auto was = before.nodes.find(entry.first);
     return was == before.nodes.end() || was->second.spec.acceptance != node.spec.acceptance ||
-           was->second.status.machine != node.status.machine ||
+           (was->second.status.machine != node.status.machine && !change.only_switches_machines) ||
            fleet::known_identity(was->second) != fleet::known_identity(node);
   });
 }

@@ -8,6 +8,7 @@
 #include "fleet/node_json.h"
 #include "fleet/tombstone.h"
 #include "job/job_json.h"
+#include "job/record_pieces.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -45,12 +46,14 @@ Json machines_record(const fleet::Machines& machines) {
   return {{"v", 1}, {"machines", std::move(list)}};
 }
 
-// The data read so far. Histories and plans are assembled from several records.
+// The data read so far. Histories, jobs and plans are assembled from several records.
 struct Collected {
   Stored out;
   std::shared_ptr<fleet::Snapshot> fleet = std::make_shared<fleet::Snapshot>();
   std::map<std::string, NodeHistory> history;
   std::map<std::string, std::vector<Json>> plans;
+  std::map<std::string, Json> job_heads;
+  std::map<std::string, std::map<std::string, Json>> job_pieces;
   fleet::Backups backups;
   fleet::Bmcs bmcs;
 };
@@ -67,6 +70,13 @@ Status taken(Result<T> read, Take take) {
   if (!read) return fail(read.error());
   take(std::move(*read));
   return {};
+}
+
+Status add_job(Collected& r, const Json& record) {
+  return taken(job::from_record(record), [&](job::Job job) {
+    const std::string id = job.id;
+    r.out.state.jobs[id] = std::make_shared<job::Job>(std::move(job));
+  });
 }
 
 struct RecordKind {
@@ -89,10 +99,15 @@ constexpr RecordKind kRecordKinds[] = {
      }},
     {"jobs/",
      [](Collected& r, const Item& item) {
-       return taken(job::from_record(item.value), [&](job::Job job) {
-         const std::string id = job.id;
-         r.out.state.jobs[id] = std::make_shared<job::Job>(std::move(job));
-       });
+       const size_t slash = item.id.find('/');
+       if (slash != std::string::npos) {
+         r.job_pieces[item.id.substr(0, slash)][item.id.substr(slash + 1)] = item.value;
+       } else if (job::is_head(item.value)) {
+         r.job_heads[item.id] = item.value;
+       } else {
+         return add_job(r, item.value);
+       }
+       return Status();
      }},
     // A plan consists of plans/<id> and the records below it, in order.
     {"plans/",
@@ -219,6 +234,21 @@ void put_plan(const std::string& id, const std::optional<StoredPlan>& plan, Batc
   }
 }
 
+void put_job(const State& before, const job::Job& job, Batch& batch) {
+  const std::string key = "jobs/" + job.id, below = key + "/";
+  if (!job::is_stored_in_pieces(job)) {
+    batch.put(key, job::to_record(job));
+    batch.remove_below(below);
+    return;
+  }
+  // An earlier release has stored every job whole.
+  const auto stored = before.jobs.find(job.id);
+  const bool has_pieces = stored != before.jobs.end() && batch.journal().has_keys_below(below);
+  const job::Pieces pieces = job::to_pieces(job, has_pieces ? stored->second.get() : nullptr);
+  batch.put(key, pieces.head);
+  batch.set(below, pieces.changed, [](const Json& piece) -> const Json& { return piece; });
+}
+
 }  // namespace
 
 Result<Stored> read_records(const std::vector<store::Record>& records, fleet::OwnHost own_host) {
@@ -231,6 +261,11 @@ Result<Stored> read_records(const std::vector<store::Record>& records, fleet::Ow
   for (const auto& [name, value] : state.secrets)
     r.fleet->secret_digests[name] = secret_digest(salted(value, state.secrets));
   for (auto& [node, entries] : r.history) state.history.put(node, std::move(entries));
+  for (auto& [id, head] : r.job_heads) {
+    const auto record = job::join_pieces(std::move(head), std::move(r.job_pieces[id]));
+    if (!record) return fail(record.error());
+    if (auto done = add_job(r, *record); !done) return fail(done.error());
+  }
   for (const auto& [id, parts] : r.plans) {
     auto plan = plan_from_records(parts);
     if (!plan) return fail(plan.error());
@@ -248,7 +283,7 @@ void put_records(const State& before, const Change& change, Batch& batch) {
   for (const std::string& id : change.removed_nodes) batch.remove("nodes/" + id);
   batch.set("tombstones/", change.tombstones,
             [](const fleet::Tombstone& tombstone) { return fleet::to_json(tombstone); });
-  for (const auto& [id, job] : change.jobs) batch.put("jobs/" + id, job::to_record(job));
+  for (const auto& [id, job] : change.jobs) put_job(before, job, batch);
   for (const std::string& id : change.removed_jobs) batch.remove("jobs/" + id);
   if (change.globals) {
     batch.put("globals",

@@ -67,7 +67,7 @@ TEST(Render, WritesHostsGroupsAndVariables) {
   in.vars.peer = "n2";
   in.vars.endpoint = "10.0.0.100";
   in.vars.lost = {{"n{{9}}", "10.9.9.9", {{"etcd", "$(id)"}}}};
-  in.members = "etcd 8e9e n7\n";
+  in.members.lines = "etcd 8e9e n7\n";
   const Json all = inventory_of(in).at("all");
   const Json n1 = all.at("children").at("clusterctl_targets").at("hosts").at("n1");
   EXPECT_EQ(n1.at("ansible_host"), (Json{{"__ansible_unsafe", "10.0.0.1"}}));

@@ -86,7 +86,7 @@ TEST(Continue, WhatWasCleanedBeginsAnew) {
 
 TEST(Continue, ACleanupThatWasOwedAndNotDoneStaysOwed) {
   Job job = commission();
-  job.stages.insert(job.stages.begin(), stage("cleanup", StageState::kInterrupted, {"a"}));
+  job.stages.insert(0, stage("cleanup", StageState::kInterrupted, {"a"}));
   job.stages[1].state = job.stages[2].state = job.stages[3].state = StageState::kSkipped;
   EXPECT_THAT(passed_stages(job, job.nodes[0]), IsEmpty());
   job.stages[0].state = StageState::kSucceeded;

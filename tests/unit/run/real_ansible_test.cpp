@@ -54,6 +54,32 @@ TEST_F(RealRun, SlowEventsComeThroughAndSecretsDoNot) {
   }
 }
 
+TEST_F(RealRun, SlowTheMembersOfALargeFleetComeFromAFileThatRunsShare) {
+  SharedMap<fleet::Node> nodes;
+  for (int i = 0; i < 500; ++i) {
+    const std::string name = "w" + std::to_string(i);
+    fleet::Node& node = nodes.put(name, {});
+    node.name = name;
+    node.status.services["swarm"].member_id = "id-" + name;
+  }
+  const std::string members = ansible::members_of(nodes).vars_file;
+  for (const auto& [id, text] :
+       {std::pair<const char*, std::string>{"r0", "{}"}, {"r1", members}, {"r2", members}}) {
+    RunSpec one = spec(id);
+    one.files.shared_vars = text;
+    ASSERT_TRUE(runs->prepare(one));
+  }
+  const auto file_of = [&](const char* id) { return files_of(id).group_vars() / "all.json"; };
+  EXPECT_EQ(read_file(file_of("r0")).value_or(""), "{}");
+  EXPECT_TRUE(fs::equivalent(file_of("r1"), file_of("r2")));
+  ASSERT_TRUE(runs->scrub("r1"));
+  EXPECT_FALSE(fs::exists(file_of("r1")));
+  playbook("    - {debug: {msg: \"{{ hostvars.n1.clusterctl_members.splitlines()[-1] }}!\"}}\n");
+  ASSERT_TRUE(runs->start("r2"));
+  follow("r2");
+  EXPECT_NE(output("r2").find("swarm id-w99 w99!"), std::string::npos) << output("r2");
+}
+
 TEST_F(RealRun, SlowCancelEndsItAtTheNextTask) {
   const std::string gate = (top / "gate").string();
   playbook("    - {command: \"touch " + gate + ".waiting\"}\n    - {wait_for: {path: " + gate +
