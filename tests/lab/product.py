@@ -84,7 +84,8 @@ class UnixConnection(http.client.HTTPConnection):
 class Product:
     """A daemon with its state, and the command line that talks to it."""
 
-    def __init__(self, lab, directory, playbooks=ROOT / "playbooks", name="labtest", ansible_playbook="ansible-playbook", **settings):
+    def __init__(self, lab, directory, playbooks=ROOT / "playbooks", name="labtest", ansible_playbook="ansible-playbook", copies=False, **settings):
+        """With `copies`, jobs use a copy of the playbooks, as they do with the package."""
         self.directory = pathlib.Path(directory)
         self.socket = self.directory / "c.sock"
         self.state = self.directory / "state"
@@ -94,7 +95,7 @@ class Product:
             "listen": {"unix": str(self.socket)},
             "state_dir": str(self.state),
             "cluster_name": name,
-            "ansible": {"playbooks": str(playbooks), "playbook_program": ansible_playbook},
+            "ansible": {"playbooks": str(playbooks), "playbook_program": ansible_playbook, **({"copy_for_jobs": True} if copies else {})},
             "ssh": {"user": lab.settings["LAB_SSH_USER"], "private_key": lab.settings["LAB_SSH_KEY"]},
             **settings,
         }))

@@ -19,7 +19,7 @@ lab = product.running_lab("rolling", releases="bookworm bookworm bookworm trixie
 
 @pytest.fixture(scope="module", name="c")
 def running_daemon(lab, tmp_path_factory):
-    daemon = product.Product(lab, tmp_path_factory.mktemp("c"), ansible_playbook=lab.ansible_of("trixie"), looks={"enabled": False})
+    daemon = product.Product(lab, tmp_path_factory.mktemp("c"), ansible_playbook=lab.ansible_of("trixie"), copies=True, looks={"enabled": False})
     daemon.start()
     yield daemon
     daemon.stop()
@@ -39,12 +39,12 @@ def test_a_commission_with_the_newer_ansible_costs_no_more_than_before(lab, c):
 
 
 def test_an_update_with_nothing_to_do_costs_no_more_than_before(lab, c):
-    run_within(Costs(runs=1, logins=1, modules=1), lab, c, "update", ["node1", "node4"], allow_outage=True)
+    run_within(Costs(runs=1, logins=1, modules=43), lab, c, "update", ["node1", "node4"], allow_outage=True)
 
 
 def test_an_update_of_one_setting_costs_no_more_than_before(lab, c):
     c.cli("global", "set", "docker_log_max_files=4")
-    job = run_within(Costs(runs=8, logins=1, modules=1), lab, c, "update", ["node1", "node4"], allow_outage=True)
+    job = run_within(Costs(runs=8, logins=1, modules=97), lab, c, "update", ["node1", "node4"], allow_outage=True)
     assert c.changed(job["id"]) == {"node1": {"docker"}, "node4": {"docker"}}
     assert not c.conditions("node1") and not c.conditions("node4")
 

@@ -89,6 +89,21 @@ def test_workers_share_compiled_templates_if_they_can_write_them(tmp_path, monke
     assert len(sources) == compilations
 
 
+def test_a_later_run_on_the_same_copy_compiles_only_what_was_damaged(tmp_path, monkeypatch):
+    (tmp_path / ".jobs").mkdir()
+    monkeypatch.setattr(compiled, "TOP", tmp_path)
+    built = []
+
+    def run(number):
+        monkeypatch.setattr("ansible.constants.DEFAULT_LOCAL_TMP", str(tmp_path / f"run-{number}"))
+        return compiled.shared(lambda source: built.append(number) or source * 50)("a")
+
+    assert run(1) == run(2) == "a" * 50
+    stored, = tmp_path.glob(".compiled-*/*")
+    stored.write_bytes(stored.read_bytes()[:-10] + bytes(10))
+    assert run(3) == run(4) == "a" * 50 and built == [1, 3]
+
+
 def test_a_run_preloads_only_the_doors_of_its_playbook(top):
     assert [preload.doors_in([top / "playbooks" / name]) for name in ("handover.yml", "verify.yml", "sync.yml")] == [{"handover"}, {"verify"}, set()]
 
