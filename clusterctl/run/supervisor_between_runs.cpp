@@ -20,6 +20,13 @@ constexpr std::chrono::milliseconds kLongestStart{20000};  // The daemon waits l
 constexpr std::chrono::milliseconds kConnectionGrace{2000};
 constexpr int kHoldTick = 5;  // milliseconds
 
+// Ansible looks for further variables beside the link, and not beside the file.
+bool link_inventory(const RunDir& dir) {
+  const fs::path vars = dir.child() / dir.group_vars().filename();
+  return ::symlink(dir.group_vars().c_str(), vars.c_str()) == 0 &&
+         ::symlink(dir.inventory().c_str(), dir.held_inventory().c_str()) == 0;
+}
+
 }  // namespace
 
 // Ansible reads the pipe first, and finds its inventory only once the run has begun.
@@ -42,7 +49,7 @@ bool Supervisor::release_child() {
     // The pipe opens only once it has a reader, which goes on when it is closed again.
     const Fd turn(::open(dir_.turn().c_str(), O_WRONLY | O_NONBLOCK | O_CLOEXEC));
     if (turn.valid()) {
-      if (::symlink(dir_.inventory().c_str(), dir_.held_inventory().c_str()) != 0) break;
+      if (!link_inventory(dir_)) break;
       held_ = false;
       return true;
     }

@@ -80,6 +80,26 @@ TEST_F(RealRun, SlowTheMembersOfALargeFleetComeFromAFileThatRunsShare) {
   EXPECT_NE(output("r2").find("swarm id-w99 w99!"), std::string::npos) << output("r2");
 }
 
+TEST_F(RealRun, SlowAnAnsibleThatWasStartedAheadGetsAllVariablesOfItsRun) {
+  const fs::path plugins = settings.playbooks / "plugins/inventory";
+  ASSERT_TRUE(make_dirs(plugins));
+  fs::copy(fs::path(SOURCE_DIR) / "playbooks/plugins/inventory/clusterctl_turn.py", plugins);
+  std::ofstream(settings.ansible_config, std::ios::app)
+      << "inventory_plugins = " << plugins.string()
+      << "\n[inventory]\nenable_plugins = clusterctl_turn, yaml\n";
+  playbook(
+      "    - {debug: {msg: \"{{ shared }} {{ password }} {{ inventory_dir | basename }}!\"}}\n");
+  const SystemClock clock;
+  RandomIds ids(clock);
+  runs->start_ahead("job1", "site", "site.yml", ids);
+  RunSpec held = spec(runs->id_ahead("job1", "site", "site.yml"));
+  held.files.shared_vars = R"({"shared": "members"})";
+  ASSERT_TRUE(runs->prepare(held));
+  ASSERT_TRUE(runs->start(held.id));
+  follow(held.id);
+  EXPECT_NE(output(held.id).find("members *** child!"), std::string::npos) << output(held.id);
+}
+
 TEST_F(RealRun, SlowCancelEndsItAtTheNextTask) {
   const std::string gate = (top / "gate").string();
   playbook("    - {command: \"touch " + gate + ".waiting\"}\n    - {wait_for: {path: " + gate +
