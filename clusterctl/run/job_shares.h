@@ -1,4 +1,4 @@
-// What a job keeps between its runs: the hold on its SSH connections, and a run started ahead.
+// Holds what a job keeps between its runs: its SSH connections, and a run that was started ahead.
 // Any thread, but only one at a time for the same job.
 #pragma once
 
