@@ -4,6 +4,7 @@
   hosts: all
   serial: 1
   gather_facts: false
+  become: true
   vars:
     manager: "{{ groups['service-master'] | reject('eq', inventory_hostname) | first }}"
   tasks:
