@@ -47,10 +47,10 @@ def cluster(lab, tmp_path_factory):
     controller.stop()
 
 
-def starts(lab, but):
+def starts(lab, but, also=""):
     """Returns when each of the cluster's services has started on each node."""
     show = "systemctl show -p Id,ActiveEnterTimestampMonotonic docker.service etcd.service 'clusterctl-*.service'"
-    return {node: sorted(block for block in lab.sh(node, show).split("\n\n") if f"Id={but}.service" not in block) for node in NODES}
+    return {node: sorted(block for block in lab.sh(node, show).split("\n\n") if not {f"Id={but}.service", f"Id={also}.service"} & set(block.splitlines())) for node in NODES}
 
 
 def labels(lab, node):
@@ -153,14 +153,15 @@ def test_labels_reach_the_swarm_and_those_of_others_stay(lab, c):
 def test_the_engine_is_upgraded_without_a_failed_request(lab, c):
     site_of(lab).offer_newer("docker.io", "20.10.25+lab-1")
     assert "20.10.25+lab-1" in c.cli("service", "ls", "--refresh").stdout
-    before = starts(lab, but="docker")
+    restarted = {"but": "docker", "also": "clusterctl-ucarp"}  # A manager hands the address over first.
+    before = starts(lab, **restarted)
     with through_haproxy(lab) as load:
         c.cli("service", "upgrade", "docker", "--version", "20.10.25", "--canary", "1", "--yes")
         assert c.job()["state"] == "paused" and [engine_version(lab, node) for node in NODES].count("20.10.25") == 1
         c.cli("job", "resume", "last")
     print(load)
     assert not load.failures() and {engine_version(lab, node) for node in NODES} == {"20.10.25"}
-    assert starts(lab, but="docker") == before
+    assert starts(lab, **restarted) == before
 
 
 def test_a_node_whose_upgrade_fails_gets_its_version_back(lab, c):
