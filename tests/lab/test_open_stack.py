@@ -50,7 +50,8 @@ def cluster(lab, tmp_path_factory):
 def starts(lab, but, also=""):
     """Returns when each of the cluster's services has started on each node."""
     show = "systemctl show -p Id,ActiveEnterTimestampMonotonic docker.service etcd.service 'clusterctl-*.service'"
-    return {node: sorted(block for block in lab.sh(node, show).split("\n\n") if not {f"Id={but}.service", f"Id={also}.service"} & set(block.splitlines())) for node in NODES}
+    left_out = {f"Id={but}.service", f"Id={also}.service"}
+    return {node: sorted(block for block in lab.sh(node, show).split("\n\n") if left_out.isdisjoint(block.splitlines())) for node in NODES}
 
 
 def labels(lab, node):

@@ -246,7 +246,7 @@ void put_job(const State& before, const job::Job& job, Batch& batch) {
   const bool has_pieces = stored != before.jobs.end() && batch.journal().has_keys_below(below);
   const job::Pieces pieces = job::to_pieces(job, has_pieces ? stored->second.get() : nullptr);
   batch.put(key, pieces.head);
-  batch.set(below, pieces.changed, [](const Json& piece) -> const Json& { return piece; });
+  batch.set(below, pieces.changed, [](const Json& piece) { return piece; });
 }
 
 }  // namespace
