@@ -150,8 +150,8 @@ Json all_vars(const RunInput& input) {
   if (!input.vars.initiator.empty()) out["clusterctl_initiator"] = input.vars.initiator;
   if (!input.vars.peer.empty()) out["clusterctl_peer"] = input.vars.peer;
   if (!input.vars.endpoint.empty()) out["clusterctl_endpoint"] = unsafe_text(input.vars.endpoint);
-  if (const auto& only = input.vars.services_of_run(); !only.empty())
-    out["clusterctl_only_services"] = only;
+  if (!input.vars.only_services.empty()) out["clusterctl_only_services"] = input.vars.only_services;
+  if (!input.vars.due_services.empty()) out["clusterctl_due_services"] = input.vars.due_services;
   if (input.vars.compare) out["clusterctl_compare"] = true;
   if (input.also_verify) out["clusterctl_verify"] = true;
   if (input.undo) out["clusterctl_undo"] = true;

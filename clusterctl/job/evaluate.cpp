@@ -276,7 +276,7 @@ class Evaluation {
   }
 
   void require_health(const std::string& id, const std::string& name, const NodeChange& change) {
-    const auto& only = stage_.def.vars.services_of_run();
+    const auto& only = stage_.def.vars.only_services;
     for (const std::string& service : services_of(id)) {
       if (!only.empty() && std::find(only.begin(), only.end(), service) == only.end()) continue;
       const auto seen = change.services.find(service);

@@ -84,7 +84,6 @@ bool Stepper::conclude_early_verify(const StageStatus& site, const run::RunState
   const Time now = c_.clock.now();
   StageStatus verify = job_.stages[*index];
   verify.nodes = site.nodes;
-  verify.def.vars.due_services = site.def.vars.due_services;
   const auto fleet = c_.surroundings.fleet();
   StageOutcome outcome =
       evaluate({verify, *fleet, result, state, "", now, c_.defaults.hints.get()});

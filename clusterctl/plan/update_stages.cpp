@@ -76,10 +76,7 @@ std::vector<std::string> UpdateStages::due_services(const NodeList& batch) const
     std::set<std::string> own = found->differing;
     const auto is_due = [&](const std::string& name) { return own.contains(name); };
     for (const std::string& name : services) {  // Each follows the services that it needs.
-      // The record of a service that was last seen unhealthy has to be renewed.
-      const auto seen = node->status.services.find(name);
-      if (seen == node->status.services.end() || !seen->second.healthy ||
-          std::ranges::any_of(catalog.needs_of(*catalog.service(name), vars), is_due))
+      if (std::ranges::any_of(catalog.needs_of(*catalog.service(name), vars), is_due))
         own.insert(name);
       if (!services_.covers(name)) continue;
       if (is_due(name)) due.insert(name);

@@ -1,4 +1,4 @@
-"""An update converges only the services that differ and those that need them, and verifies them in the same run."""
+"""An update converges only the services that differ and those that need them, and verifies all in the same run."""
 
 import json
 
@@ -6,9 +6,9 @@ import pytest
 
 
 def limits(daemon, playbook, count=1):
-    """Returns the services to which the last runs of this playbook were limited, or None for a run that had all."""
+    """Returns the services that the last runs of this playbook had to converge, or None for a run that had all."""
     texts = [(call["dir"] / "inventory.json").read_text() for call in daemon.double.calls(playbook)[-count:]]
-    return [json.loads(text)["all"]["vars"].get("clusterctl_only_services") for text in texts]
+    return [json.loads(text)["all"]["vars"].get("clusterctl_due_services") for text in texts]
 
 
 def update(daemon, check, state="succeeded", site="verify", **request):
@@ -58,11 +58,11 @@ def test_a_variable_that_changes_during_the_drain_has_the_node_converged_whole(c
     assert limits(cluster, "site") == [None] and not conditions(cluster, "m2")
 
 
-@pytest.mark.parametrize("again,state", [([], "succeeded"), (["unhealthy:m2:etcd"], "failed")])
-def test_a_service_that_is_not_yet_healthy_has_all_services_verified_by_a_further_run(cluster, again, state):
-    cluster.double.orders(check="differs:m2:etcd:x", site=["verify", "unhealthy:m2:etcd"], verify=again)
+@pytest.mark.parametrize("again,state", [([], "succeeded"), (["unhealthy:m2:docker"], "failed")])
+def test_a_service_that_has_stopped_since_the_check_is_verified_although_it_is_not_converged(cluster, again, state):
+    cluster.double.orders(check="differs:m2:etcd:x", site=["verify", "unhealthy:m2:docker"], verify=again)
     job = cluster.wait(cluster.submit("update", nodes=["m2"])["id"], state)
-    assert runs(job)[-2:] == ["site", "verify"] and limits(cluster, "verify") == [None]
+    assert runs(job)[-2:] == ["site", "verify"] and limits(cluster, "site") == [["etcd"]]
 
 
 def test_an_upgrade_is_verified_by_its_own_run(cluster):

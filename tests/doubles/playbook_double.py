@@ -241,6 +241,8 @@ class Playbook(AdoptionMixin):
             self.events.result(host, "failed", module=False, msg="; ".join(lines))
 
     def converge(self, host, service):
+        if service not in self.given.vars.get("clusterctl_due_services", [service]):
+            return False
         role = self.var(host, "clusterctl_role", "worker")
         if service in QUORUM_SERVICES and not any(self.cluster.each_manager(service)):
             founds = self.given.vars.get("clusterctl_initiator") == host or service in self.given.vars.get("clusterctl_new_services", [])
