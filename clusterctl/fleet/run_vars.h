@@ -27,7 +27,7 @@ struct RunVars {
   std::vector<std::string> leaving;
   std::vector<LostMember> lost;
   std::vector<std::string> only_services;
-  // If not empty, a converge may leave out the other services, which were found to be up to date.
+  // If not empty, a converge only verifies the other services, which were found to be up to date.
   std::vector<std::string> due_services;
   std::string cleanup_level = "state";
   // Seconds that a drain may take. With 0 the run does not wait; without a value the role decides.
@@ -35,11 +35,6 @@ struct RunVars {
   bool compare = false;  // The check also reports what a converge would change.
   // Further variables of `all` that only this stage needs. They are stored, so none is a secret.
   Json own = Json::object();
-
-  // Returns the services to which the run is limited, or none if it works on all.
-  const std::vector<std::string>& services_of_run() const {
-    return due_services.empty() ? only_services : due_services;
-  }
   bool operator==(const RunVars&) const = default;
 };
 
