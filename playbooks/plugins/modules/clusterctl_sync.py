@@ -1,6 +1,7 @@
 #!/usr/bin/python
 """Writes to the disk what the kernel still holds in memory."""
 
+from ansible.module_utils import clusterctl_process  # pylint: disable=unused-import
 from ansible.module_utils.basic import AnsibleModule
 
 DOCUMENTATION = r"""
