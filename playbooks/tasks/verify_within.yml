@@ -15,7 +15,7 @@
 
     - name: Try the ports
       ansible.builtin.include_tasks: ports.yml
-      when: clusterctl_verify_ports | default(false) | bool and hostvars[inventory_hostname] | clusterctl_ports | length > 0
+      when: clusterctl_verify_ports | default(false) | bool is true and hostvars[inventory_hostname] | clusterctl_ports | length > 0
 
     - name: Verify
       ansible.builtin.import_tasks: verify_doors.yml
