@@ -43,9 +43,10 @@ bool await_turn(const RunDir& dir, Supervisor& supervisor, const Fd& daemon) {
   }
   if (n == 1) return true;
   supervisor.drop_held_child();
-  // A prepared run may be committed, and then the next daemon starts it.
+  // Only the folder of a run that was never prepared goes. A prepared run may be committed, and
+  // then the next daemon starts it.
   std::error_code ignored;
-  if (!path_exists(dir.events())) fs::remove_all(dir.path, ignored);
+  if (read_run_record(dir) && !path_exists(dir.events())) fs::remove_all(dir.path, ignored);
   return false;
 }
 

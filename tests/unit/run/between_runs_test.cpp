@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/process.h"
+#include "run/held_start.h"
 #include "run/processes.h"
 #include "run/rig.h"
 
@@ -146,6 +147,15 @@ TEST_F(Ahead, AWrongGuessLeavesNothing) {
   EXPECT_EQ(runs->id_ahead("job1", "cleanup", "cleanup.yml"), "");
   EXPECT_TRUE(eventually([&] { return processes(id).empty() && !fs::exists(runs->dir(id)); }));
   EXPECT_EQ(calls(), 0u);
+}
+
+TEST_F(Ahead, AShimThatGivesUpLeavesAFolderThatHoldsNoRun) {
+  ProcessSpec shim;
+  shim.argv = {settings.self.string(), "run-shim", settings.playbooks.string()};
+  auto held = HeldStart::spawn(shim, std::chrono::seconds(60));
+  ASSERT_TRUE(held);
+  held->withdraw(std::chrono::seconds(60));
+  EXPECT_TRUE(fs::exists(settings.playbooks / "site.yml"));
 }
 
 TEST_F(Ahead, TheNextDaemonStartsAPreparedRunAnew) {
