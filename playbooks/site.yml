@@ -8,7 +8,7 @@
   any_errors_fatal: false
   environment: {CLUSTERCTL_RUN_ID: "{{ clusterctl_run_id | default('') }}"}
   vars:
-    clusterctl_selected: "{{ clusterctl_services | clusterctl_select(clusterctl_due_services | default(clusterctl_only_services | default([]))) }}"
+    clusterctl_selected: "{{ clusterctl_services | clusterctl_select(clusterctl_due_services | default(clusterctl_only_services | default([]), true)) }}"
     clusterctl_standalone: "{{ clusterctl_selected | reject('in', clusterctl_services | clusterctl_clustered) | list }}"
   tasks:
     - name: Begin

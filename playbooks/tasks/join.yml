@@ -7,7 +7,7 @@
 
 - name: Converge the services of the cluster
   ansible.builtin.include_tasks: converge.yml
-  loop: "{{ clusterctl_joining | clusterctl_select(clusterctl_due_services | default(clusterctl_only_services | default([]))) }}"
+  loop: "{{ clusterctl_joining | clusterctl_select(clusterctl_due_services | default(clusterctl_only_services | default([]), true)) }}"
   loop_control: {loop_var: clusterctl_service}
   vars:
     clusterctl_due: "{{ clusterctl_services | clusterctl_unfounded(hostvars[inventory_hostname]) }}"
