@@ -1,5 +1,5 @@
-// What a shim does outside its run. Before it, it holds an Ansible that was started ahead. After
-// it, it looks after the SSH connections that the run has opened for its job.
+// Before its run, a shim may hold an Ansible that was started ahead. After its run, it watches the
+// SSH connections that the run has opened for its job.
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
