@@ -4,6 +4,7 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
 
 #include "backup/age_crypto.h"
 #include "backup/age_header.h"
@@ -102,26 +103,36 @@ Result<std::string> checked_recipient(std::string_view text) {
   return parse_recipient(text).map([text](const std::string&) { return std::string(text); });
 }
 
+// An identity file may also hold keys that only age itself can use.
+bool is_foreign_identity(std::string_view text) {
+  const std::string key = lower(text);
+  return key.starts_with("age-plugin-") || key.starts_with("age-secret-key-pq-");
+}
+
 Result<std::vector<std::string>> parse_key_lines(std::string_view bytes, std::string_view name,
                                                  const char* reason,
                                                  Result<std::string> (*parse)(std::string_view)) {
   const auto decoded = decode_text(bytes, name);
   if (!decoded) return fail(Code::kInvalid, reason, decoded.error().message, kKeygenHint);
   std::vector<std::string> keys;
+  std::optional<Error> skipped;
   size_t number = 0;
   for (const std::string& line : split(decoded->text, '\n')) {
     ++number;
     const std::string text = trim(line.substr(0, line.find('#')));
     if (text.empty()) continue;
     auto key = parse(text);
-    if (!key) {
-      return fail(Code::kInvalid, reason,
-                  fmt::format("{}:{}: {}", one_line(name), number, key.error().message),
-                  key.error().hint);
+    if (key) {
+      keys.push_back(std::move(*key));
+      continue;
     }
-    keys.push_back(std::move(*key));
+    Error error = key.error();
+    error.message = fmt::format("{}:{}: {}", one_line(name), number, error.message);
+    if (parse != parse_identity || !is_foreign_identity(text)) return fail(std::move(error));
+    skipped = std::move(error);
   }
   if (!keys.empty()) return keys;
+  if (skipped) return fail(std::move(*skipped));
   return fail(Code::kInvalid, reason, fmt::format("{} holds no key", one_line(name)), kKeygenHint);
 }
 

@@ -236,6 +236,16 @@ TEST(AgeKeyFiles, AreReadAsEditorsSaveThem) {
   EXPECT_EQ(refusal(age::parse_recipients_file("# a\n", "f")), "bad_recipient: f holds no key");
 }
 
+TEST(AgeKeyFiles, KeysOfOtherKindsAreSkippedOnlyBesideAPlainIdentity) {
+  const std::string others = "AGE-SECRET-KEY-PQ-1QQQQ\nAGE-PLUGIN-YUBIKEY-1QQQQ\n";
+  EXPECT_THAT(age::parse_identity_file(others + kIdentity, "f").value(),
+              ElementsAre(std::string(32, 0x42)));
+  EXPECT_EQ(refusal(age::parse_identity_file(others, "f")),
+            "bad_identity: f:2: the key needs a plugin or a newer age");
+  EXPECT_FALSE(age::parse_recipients_file(others + kRecipient, "f"));
+  EXPECT_FALSE(age::parse_recipients_file(std::string("age1pq1qqqq\n") + kRecipient, "f"));
+}
+
 TEST(AgeKeyFiles, APassphraseKeepsItsSpacesAndLosesItsLineEnd) {
   for (const char* text : {" a #b ", " a #b \n", "\xef\xbb\xbf a #b \r\n\r\n"})
     EXPECT_EQ(age::parse_passphrase_file(text, "f").value(), " a #b ");
