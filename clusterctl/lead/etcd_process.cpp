@@ -214,6 +214,8 @@ Error exec_etcd(const fs::path& state_dir, bool alone) {
   const auto program = find_etcd();
   if (!program) return program.error();
   if (auto ok = alone ? Status() : check_installed_etcd((*member)->dir); !ok) return ok.error();
+  // Unlike an option, a variable does not stop an etcd that does not know it.
+  std::string any_source = any_source_variable(installed_etcd_version());
   ::umask(077);
   if (auto ok = lock_for_etcd((*member)->dir); !ok) return ok.error();
   std::vector<std::string> arguments = etcd_arguments(**member, alone);
@@ -221,9 +223,6 @@ Error exec_etcd(const fs::path& state_dir, bool alone) {
   argv.reserve(arguments.size() + 1);
   for (std::string& argument : arguments) argv.push_back(argument.data());
   argv.push_back(nullptr);
-  // A machine with several addresses may call from one that its certificate does not name. This is
-  // a variable, because a later etcd would refuse the option under this name.
-  std::string any_source = "ETCD_EXPERIMENTAL_PEER_SKIP_CLIENT_SAN_VERIFICATION=true";
   char* environment[] = {any_source.data(), nullptr};
   ::execve(program->c_str(), argv.data(), environment);
   return errno_error("start", *program);

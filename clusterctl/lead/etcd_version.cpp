@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <array>
+#include <vector>
 
 #include "base/process.h"
 #include "base/strings.h"
@@ -54,6 +55,13 @@ Status check_etcd_version(std::string_view version, std::string_view oldest) {
       return refusal(fmt::format("first run etcd {} on all controllers", floor.release));
   }
   return {};
+}
+
+std::string any_source_variable(std::string_view version) {
+  // etcd 3.6 has renamed the setting, and 3.7 no longer knows the old name.
+  const bool renamed = version_numbers(version) >= std::vector{3, 6};
+  return fmt::format("ETCD_{}PEER_SKIP_CLIENT_SAN_VERIFICATION=true",
+                     renamed ? "" : "EXPERIMENTAL_");
 }
 
 void remember_oldest_etcd(const fs::path& group_folder, const std::string& oldest) {

@@ -17,6 +17,10 @@ std::string installed_etcd_version();
 // runs `oldest`. An unknown version passes.
 Status check_etcd_version(std::string_view version, std::string_view oldest);
 
+// Returns the variable with which this version accepts a peer that calls from an address that its
+// certificate does not name. A machine with several addresses may do that.
+std::string any_source_variable(std::string_view version);
+
 // These keep the oldest version in the group's folder, and check the installed one against it. So
 // an upgrade of the operating system cannot start an etcd that would damage the data.
 void remember_oldest_etcd(const fs::path& group_folder, const std::string& oldest);

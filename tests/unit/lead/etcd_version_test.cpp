@@ -22,5 +22,13 @@ TEST(EtcdVersion, ANewMinorVersionWaitsForTheReleaseThatPreparesIt) {
   EXPECT_FALSE(check_etcd_version("3.7.0", "3.6.5"));
 }
 
+TEST(EtcdVersion, EachVersionGetsTheSettingForPeersUnderItsOwnName) {
+  for (const char* version : {"", "3.4.23", "3.5.30"})
+    EXPECT_EQ(any_source_variable(version),
+              "ETCD_EXPERIMENTAL_PEER_SKIP_CLIENT_SAN_VERIFICATION=true");
+  for (const char* version : {"3.6.0", "3.7.1"})
+    EXPECT_EQ(any_source_variable(version), "ETCD_PEER_SKIP_CLIENT_SAN_VERIFICATION=true");
+}
+
 }  // namespace
 }  // namespace clusterctl::lead
