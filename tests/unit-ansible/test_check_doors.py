@@ -72,9 +72,10 @@ def test_variables_of_the_registry_the_load_balancer_and_the_slices(check, tmp_p
     fine = {"clusterctl_carriers": dict.fromkeys(["haproxy_agent", "ucp", "dtr", "distribution"], []), "distribution_directory": str(tmp_path / "new")}
     found = check(["slices", "distribution", "haproxy_agent", "haproxy"], {
         "fine": fine, "wrong": dict(fine, slices_cpu_weight=0, distribution_directory=str(tmp_path / "used"), distribution_users={"a b": "c"},
-                                    haproxy_agent_port=8404, haproxy_ports={"80": 80})})
+                                    haproxy_agent_port=8404, haproxy_ports={"80": 80}),
+        "rhel": dict(fine, clusterctl_node=dict(COMMON["clusterctl_node"], family="RedHat"))})
     assert {name: [code for code in codes if code != "port_taken"] for name, codes in found.items()} == {
-        "fine": [], "wrong": ["slices_settings", "distribution_storage", "distribution_users", "haproxy_ports", "haproxy_ports"]}
+        "fine": [], "wrong": ["slices_settings", "distribution_storage", "distribution_users", "haproxy_ports", "haproxy_ports"], "rhel": ["os_unsupported"]}
 
 
 def test_a_sole_manager_is_told_about_its_etcd_and_the_archive(check):

@@ -30,6 +30,7 @@ place: {description: where the replica has kept its images, type: str, returned:
 foreign: {description: a file in a folder that holds no registry, type: str, returned: by check}
 csr: {description: the request; empty in check mode without a usable key, type: str, returned: by prepare}
 certificate: {description: the certificate in use, type: str, returned: by prepare}
+major: {description: the first number of the package's version, type: int, returned: by prepare}
 trouble: {description: what has failed, type: str, returned: by verify}
 version: {description: the version of the package, type: str, returned: by verify}
 certificate_ends: {description: RFC 3339, type: str, returned: by verify}

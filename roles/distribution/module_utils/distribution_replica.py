@@ -48,6 +48,12 @@ def request(module: Any) -> str:
     return out if code == 0 else ""
 
 
+def major_version(module: Any) -> int:
+    """Returns 0 if the package is not installed."""
+    found = re.match(r"(?:\d+:)?(\d+)\.", module.run_command(["dpkg-query", "--show", "--showformat=${Version}", "docker-registry"])[1])
+    return int(found.group(1)) if found else 0
+
+
 def prepare(module: Any, service: Service) -> Dict[str, Any]:
     service.turn_off(module.params["package_unit"])
     commands = account_commands(module.params["uid"])
@@ -68,7 +74,7 @@ def prepare(module: Any, service: Service) -> Dict[str, Any]:
         service.files.note("set mode or owner of", KEY)
     if not csr and not module.check_mode:
         csr = must(module, ["openssl", "req", "-new", "-key", KEY, "-subj", "/CN=registry"])
-    return {"csr": csr, "certificate": read_text(ETC + "/server.crt")}
+    return {"csr": csr, "certificate": read_text(ETC + "/server.crt"), "major": major_version(module)}
 
 
 def users_text(module: Any) -> str:

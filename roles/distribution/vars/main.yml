@@ -15,7 +15,12 @@ distribution_names: >-
 distribution_storage: "{{ dtr_storage | default('local', true) | replace('filesystem', 'local') }}"
 distribution_share: "{{ dtr_nfs_url | default('', true) if distribution_storage == 'nfs' else '' }}"
 distribution_folder: "{{ '/srv/clusterctl_images' if distribution_share else distribution_directory }}"
-distribution_s3: "{{ {'region': 'us-east-1'} | combine(dtr_storage_settings | default({}, true)) }}"
+distribution_s3_given: "{{ dtr_storage_settings | default({}, true) }}"
+# With a regionendpoint, registry 2 puts the bucket into the path. Registry 3 puts it into the host name, unless it is told not to.
+distribution_s3: >-
+  {{ {'region': 'us-east-1'}
+  | combine({'forcepathstyle': true} if distribution_s3_given.regionendpoint | default('') and distribution_prepared.major | default(0) | int >= 3 else {})
+  | combine(distribution_s3_given) }}
 # This text names the place of the images, and holds no secret.
 distribution_place: >-
   {{ 's3://' ~ distribution_s3.bucket | default('') ~ distribution_s3.rootdirectory | default('') if distribution_storage == 's3'

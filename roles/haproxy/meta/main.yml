@@ -8,4 +8,4 @@ galaxy_info:
   platforms:
     - {name: Debian, versions: [bookworm]}
     - {name: Ubuntu, versions: [jammy]}
-    - {name: EL, versions: ["8", "9"]}
+    - {name: EL, versions: ["9"]}

@@ -1,7 +1,14 @@
 ---
+- name: Look at haproxy's version and at SELinux
+  haproxy_node:
+    settings: "{{ haproxy_etc }}/haproxy.cfg"
+    new: true
+  register: haproxy_system
+  when: clusterctl_node.family == 'RedHat'
+
 - name: Add what speaks against the variables
   ansible.builtin.set_fact:
-    clusterctl_problems: "{{ clusterctl_problems + haproxy_rules | clusterctl_broken_rules('haproxy') }}"
+    clusterctl_problems: "{{ clusterctl_problems + haproxy_system.problems | default([]) + haproxy_rules | clusterctl_broken_rules('haproxy') }}"
   vars:
     haproxy_numbers: "{{ haproxy_ports.items() | flatten | map('string') | list }}"
     haproxy_own_ports: "{{ [haproxy_manager_port, haproxy_ucp_port, haproxy_registry_port, haproxy_stats_port] }}"
