@@ -12,7 +12,7 @@ namespace clusterctl::fleet {
 namespace {
 
 // Vendors write these in place of a missing value. They are in lower case and trimmed.
-constexpr std::array<std::string_view, 30> kPlaceholders{
+constexpr std::array<std::string_view, 31> kPlaceholders{
     "to be filled by o.e.m.",
     "to be filled by o.e.m",
     "default string",
@@ -41,15 +41,17 @@ constexpr std::array<std::string_view, 30> kPlaceholders{
     "123456789",
     "1234567890",
     "01234567890123456789",
+    "01234567890123456789ab",
     "123456789abcdef",
     "tbd by oem",
 };
 
-// Shipped by vendors on many boards.
-constexpr std::array<std::string_view, 3> kPlaceholderUuids{
+// Shipped by vendors on many boards. Dell's boards have the last one until they get a service tag.
+constexpr std::array<std::string_view, 4> kPlaceholderUuids{
     "03000200-0400-0500-0006-000700080009",
     "12345678-1234-5678-90ab-cddeefaabbcc",
     "03020100-0504-0706-0809-0a0b0c0d0e0f",
+    "4c4c4544-0000-2010-8020-80c04f202020",
 };
 
 bool one_character(std::string_view text) {

@@ -19,6 +19,19 @@ std::string key_of_uuid(const std::string& uuid) {
   return usable.empty() ? "" : "UUID " + usable;
 }
 
+// Earlier releases stored the number of a Dell's board, which DMI does not show as the serial. It
+// is twice as long as a service tag. Until the next scan, such a machine is known by its UUID.
+bool has_number_of_board(const Machine& machine) {
+  constexpr size_t kBoardNumberLength = 14;
+  return machine.found.place.ends_with("/Systems/System.Embedded.1") &&
+         machine.serial.size() >= kBoardNumberLength && !usable_uuid(machine.uuid).empty();
+}
+
+std::string key_of_machine(const Machine& machine) {
+  std::string serial = has_number_of_board(machine) ? "" : key_of_serial(machine.serial);
+  return serial.empty() ? key_of_uuid(machine.uuid) : std::move(serial);
+}
+
 std::string doubt_about(const Node& node, const std::vector<const Machine*>& claims) {
   const Machine& first = *claims.front();
   if (const Machine& last = *claims.back(); claims.size() > 1) {
@@ -71,8 +84,7 @@ MachineIndex::MachineIndex(const Snapshot& snapshot, const std::vector<std::stri
     for (const Machine& machine : *machines) {
       if (!ids.empty() && !is_asked_for({ending_of(machine.serial), ending_of(machine.uuid)}))
         continue;
-      const std::string serial = key_of_serial(machine.serial);
-      machines_[serial.empty() ? key_of_uuid(machine.uuid) : serial].push_back(&machine);
+      machines_[key_of_machine(machine)].push_back(&machine);
     }
   }
   machines_.erase("");

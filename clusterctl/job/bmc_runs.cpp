@@ -252,6 +252,8 @@ Result<ansible::RunInput> make_bmc_input(const Context& context, const Job&,
         {{"node", (*node)->name},
          {"serial", fleet::usable_serial(identity.serial).empty() ? "" : identity.serial},
          {"uuid", fleet::usable_uuid(identity.uuid)}});
+    if (stage.def.vars.own.contains(plan::kHalting))
+      asked[(*machine)->found.bmc].back()["halting"] = true;
   }
   for (auto& [name, list] : asked) {
     const auto bmc = fleet::find_bmc(*fleet, name);

@@ -12,6 +12,8 @@ namespace clusterctl::plan {
 
 // A scan has no nodes. Its stage names the BMCs in this member of RunVars::own.
 inline constexpr const char* kScannedBmcs = "clusterctl_scanned";
+// An order has this member if its nodes are already switching themselves off.
+inline constexpr const char* kHalting = "clusterctl_halting";
 
 namespace stage_name {
 inline constexpr const char* kShutdown = "shutdown";

@@ -135,7 +135,8 @@ void add_halts(const Context& context, const WholeCluster& cluster, const NodeLi
     const NodeList nodes = cluster.with_role(early, managers);
     if (nodes.empty()) continue;
     plan.stages.push_back(cluster.stage("halt", nodes));
-    (void)cluster.add_order(plan, stage_name::kShutdown, nodes);
+    if (cluster.add_order(plan, stage_name::kShutdown, nodes).size() < nodes.size())
+      plan.stages.back().vars.own[kHalting] = true;
   }
   if (last.empty()) return;
   plan.stages.push_back(cluster.stage("halt-later", last));

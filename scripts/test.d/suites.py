@@ -29,7 +29,7 @@ SUITES = [
     Suite("unit", "unit tests of the release build", fast="base fleet catalog plan job health store"),
     Suite("web", "the page's types, lint and format; the page in Chromium", "web/"),
     Suite("roles", "static tests of roles and playbooks; plugins and modules", "unit-ansible/ roles/test_static.py",
-          fast="* !bmc_protocols !bmc_rules !bundle !ca !check_doors !events !packages !packing !turns"),
+          fast="* !bmc_makers !bmc_protocols !bmc_rules !bundle !ca !check_doors !events !other_versions !packages !packing !turns"),
     Suite("api", "the daemon and the CLI against a stand-in for ansible-playbook", "api/",
           fast="""access adopt apply audit backup cli cluster_backup cluster_restore compat empty_values globals health import init jobs join maintenance
                   membership meta nodes page_files plan recover released_state rolling rotate service_upgrade tokens"""),

@@ -119,6 +119,36 @@ def test_a_uuid_alone_counts_only_without_a_serial(daemon):
             assert bool(machine_of(daemon, "n1")) == matches, server
 
 
+def test_a_dell_that_was_stored_with_the_number_of_its_board_matches_without_a_new_scan(daemon):
+    board, system = "CN7016300A0042", "/redfish/v1/Systems/System.Embedded.1"
+    daemon.double.orders(hardware={"n1": {"serial": "SRV1234", "uuid": UUID}, "n2": {"serial": board}})
+    for name in ("n1", "n2"):
+        daemon.add(name, "service-master")
+        daemon.wait(daemon.submit("check", nodes=[name])["id"], "succeeded")
+    with Imc([Server("SRV1234", UUID)]) as imc:
+        imc.systems = lambda: {system: imc.servers[0]}
+        imc.changes[system] = {"Manufacturer": "Dell Inc.", "SKU": "SRV1234", "SerialNumber": board}
+        add_bmc(daemon, imc)
+        assert machines(daemon)["SRV1234"]["node"] == "n1"
+        daemon.stop()
+        with contextlib.closing(sqlite3.connect(daemon.state_dir / "clusterctl.db")) as store:
+            for key, value in store.execute("SELECT key, value FROM record WHERE key LIKE 'nodes/%' OR key LIKE 'machines/%'").fetchall():
+                record = json.loads(value)
+                record.get("status", {}).pop("machine", None)
+                for machine in record.get("machines", []):
+                    machine["serial"] = board
+                store.execute("UPDATE record SET value = ? WHERE key = ?", (json.dumps(record), key))
+            store.commit()
+        daemon.start()
+        assert machines(daemon)[board]["node"] == "n1" and machine_of(daemon, "n1") and not machine_of(daemon, "n2")
+        daemon.send("POST", "/v1/jobs", {"kind": "power-off", "nodes": ["n2"]}).problem(409, "no_bmc")
+        imc.changes[system]["SKU"] = "SRV9999"
+        assert daemon.wait(daemon.submit("power-off", nodes=["n1"])["id"], "failed")["nodes"][0]["code"] == "wrong_machine" and not imc.orders
+        imc.changes[system]["SKU"] = "SRV1234"
+        daemon.wait(daemon.submit("power-off", nodes=["n1"])["id"], "succeeded")
+        assert imc.orders == [("SRV1234", "shutdown")]
+
+
 @pytest.mark.full
 def test_a_scan_goes_on_when_one_bmc_fails(cluster, ucs):
     with Imc([Server("WZP1")]) as imc:

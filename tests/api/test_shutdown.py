@@ -3,7 +3,7 @@
 import pytest
 
 import group
-from hardware import UcsManager, add_bmc, blades
+from hardware import Imc, UcsManager, add_bmc, blades
 from harness import wait_for
 from test_maintenance import availability, conditions, in_service
 from working import do, outcomes, plan_of, said, stages_run, told, warnings_of
@@ -119,6 +119,23 @@ def test_bmcs_prove_that_the_machines_are_off_and_switch_them_on(cluster):
         job = do(cluster, "start")
         assert stages_run(job)[:3] == ["power-on", "boot", "boot"] and warnings_of(job, "switch_on") == ["no BMC can switch on w1"]
         assert cluster.get("/v1/nodes/m2").ok()["status"]["machine"]["power"] == "on"
+
+
+def test_no_power_button_is_pressed_on_a_machine_that_is_switching_itself_off(cluster):
+    with Imc(blades("w1")) as imc:
+        system = "/redfish/v1/Systems/1"
+        reset = {"target": system + "/Actions/ComputerSystem.Reset", "ResetType@Redfish.AllowableValues": ["On", "ForceOff", "PushPowerButton"]}
+        imc.changes[system] = {"Actions": {"#ComputerSystem.Reset": reset}}
+        add_bmc(cluster, imc)
+        imc.requests.clear()
+
+        def go_off(_):
+            if len(imc.requests) > 5:
+                imc.servers[0].power = "off"
+
+        imc.intercept = go_off
+        do(cluster, "shutdown")
+        assert cluster.node("w1")["status"]["machine"]["power"] == "off" and not imc.orders
 
 
 def test_work_that_would_take_all_nodes_down_points_to_the_shutdown(cluster):

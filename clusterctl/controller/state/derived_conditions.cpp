@@ -128,7 +128,7 @@ void update_condition(Change& change, const fleet::Node& now, std::string_view t
 std::optional<std::string> DerivedConditions::derive(const State& before,
                                                      const catalog::Catalog& catalog, Time now,
                                                      Change& change) const {
-  match_machines(before, change);
+  match_machines(before, change, derive_all_);
   if (!derive_all_ && !changes_inputs(before, change)) return std::nullopt;
   note_moved_managers(*before.fleet, catalog, change);
   const State after = apply(before, change);

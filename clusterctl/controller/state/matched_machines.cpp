@@ -8,9 +8,10 @@
 namespace clusterctl::controller {
 namespace {
 
-bool may_change_matches(const fleet::Snapshot& before, const Change& change) {
+bool may_change_matches(const fleet::Snapshot& before, const Change& change, bool is_first) {
   if (!change.machines.empty() && !change.only_switches_machines) return true;
   if (fleet::bmcs_of(before).machines.empty()) return false;
+  if (is_first) return true;
   return !change.removed_nodes.empty() || std::ranges::any_of(change.nodes, [&](const auto& entry) {
     const fleet::Node& node = entry.second;
     const auto was = before.nodes.find(entry.first);
@@ -22,8 +23,8 @@ bool may_change_matches(const fleet::Snapshot& before, const Change& change) {
 
 }  // namespace
 
-void match_machines(const State& before, Change& change) {
-  if (!may_change_matches(*before.fleet, change)) return;
+void match_machines(const State& before, Change& change, bool is_first) {
+  if (!may_change_matches(*before.fleet, change, is_first)) return;
   const State after = apply(before, change);
   const fleet::MachineIndex index(*after.fleet);
   for (const auto& [id, node] : after.fleet->nodes) {

@@ -6,7 +6,8 @@
 
 namespace clusterctl::controller {
 
-// Adds the nodes whose machine differs after `change` to it.
-void match_machines(const State& before, Change& change);
+// Adds the nodes whose machine differs after `change` to it. `is_first` is for the first commit
+// after a start, since an earlier release may have matched by other rules.
+void match_machines(const State& before, Change& change, bool is_first);
 
 }  // namespace clusterctl::controller

@@ -12,6 +12,7 @@ from .tls import Reply, Request, TlsStandIn
 ROOT = "/redfish/v1"
 SESSIONS = ROOT + "/SessionService/Sessions"
 RESET = "/Actions/ComputerSystem.Reset"
+BUTTON = "PushPowerButton"
 ORDERS = {"On": "on", "ForceOff": "off", "GracefulShutdown": "shutdown"}
 LEVELS = {"critical": "Critical", "major": "Warning"}
 
@@ -115,6 +116,8 @@ class Imc(TlsStandIn):
     def change(self, server: Server, wanted: Dict[str, Any]) -> Reply:
         lamp = wanted.get("LocationIndicatorActive", {"Lit": True, "Off": False}.get(wanted.get("IndicatorLED", "")))
         order = ORDERS.get(wanted.get("ResetType", "")) if lamp is None else "locate" if lamp else "unlocate"
+        if wanted.get("ResetType") == BUTTON:
+            order = "shutdown" if server.power == "on" else "on"
         if self.read_only:
             return error(403, "InsufficientPrivilege", "Insufficient privileges for this operation.")
         if not order:

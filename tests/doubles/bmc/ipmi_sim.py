@@ -8,6 +8,7 @@ import subprocess
 import tempfile
 import threading
 import time
+import uuid
 
 from typing import Any, Dict, List
 
@@ -22,7 +23,7 @@ startlan 1
   allowed_auths_user md5
   allowed_auths_operator md5
   allowed_auths_admin md5
-  guid 0123456789abcdef0123456789abcdef
+  guid {guid}
 endlan
 chassis_control "/bin/bash {hook}"
 user 2 true "{user}" "{password}" admin 32 md5
@@ -63,7 +64,8 @@ class IpmiSim(StandIn):
             self.port = probe.getsockname()[1]
         folder, fru = pathlib.Path(self.folder.name), fru_of(self.server)
         (folder / "hook").write_text(HOOK % self.hooks.server_address[1])
-        (folder / "lan.conf").write_text(CONFIGURATION.format(port=self.port, hook=folder / "hook", user=user, password=password))
+        guid = uuid.UUID(self.server.uuid or "0" * 32).bytes_le.hex()
+        (folder / "lan.conf").write_text(CONFIGURATION.format(port=self.port, hook=folder / "hook", user=user, password=password, guid=guid))
         (folder / "commands").write_text(COMMANDS.format(size=len(fru), fru=" ".join("0x%02x" % byte for byte in fru)))
         command = ["ipmi_sim", "-n", "-c", folder / "lan.conf", "-f", folder / "commands", "-s", folder]
         self.process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *command], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)

@@ -44,7 +44,7 @@ TEST(FailureDomain, APlaceholderIsNoDomain) {
   for (const char* serial :
        {"", " ", "Not Specified", "To be filled by O.E.M.", "To Be Filled By OEM", "0123456789",
         "0123456789AB", "123456", "None", "N/A", "0", "........", "Default string",
-        "Chassis Serial Number", "SerialNumber", "No Asset Tag"}) {
+        "Chassis Serial Number", "SerialNumber", "No Asset Tag", "01234567890123456789AB"}) {
     Node node = blade_in(serial);
     node.status.machine.emplace().chassis = serial;
     EXPECT_EQ(domain_words(node), "none") << serial;

@@ -12,7 +12,7 @@ PLACEHOLDERS = frozenset((
     "to be filled by o.e.m.", "to be filled by o.e.m", "default string", "system serial number", "chassis serial number", "base board serial number",
     "serial number", "not specified", "not applicable", "not available", "not settable", "not present", "not set", "none", "null", "n/a", "na", "oem",
     "o.e.m.", "unknown", "invalid", "empty", "undefined", "xxxxxxxxxxx", "0123456789", "123456789", "1234567890", "01234567890123456789",
-    "123456789abcdef", "tbd by oem",
+    "01234567890123456789ab", "123456789abcdef", "tbd by oem", "4c4c4544-0000-2010-8020-80c04f202020",
     "03000200-0400-0500-0006-000700080009", "12345678-1234-5678-90ab-cddeefaabbcc", "03020100-0504-0706-0809-0a0b0c0d0e0f"))
 
 

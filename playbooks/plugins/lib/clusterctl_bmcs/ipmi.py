@@ -1,6 +1,6 @@
 """Speaks IPMI through ipmitool, which gets the password from its environment and its commands from a pipe.
 
-A BMC ends an idle IPMI login after a minute. So each read and each order has a short login of its own, and reads the serial in it.
+A BMC ends an idle IPMI login after a minute. So each read and each order has a short login of its own, and reads the identity in it.
 """
 
 import contextlib
@@ -10,10 +10,11 @@ import select
 import shutil
 import subprocess
 import time
+import uuid
 
-from typing import Callable, Dict, Iterator, List
+from typing import Callable, Dict, Iterator, List, Tuple
 
-from .identity import same_serial
+from .identity import same_serial, same_uuid, usable
 from .model import OFF, ON, UNKNOWN, Driver, Lost, Machine, Problem, one_line
 from .stopping import shielded
 
@@ -25,6 +26,7 @@ END = b"clusterctl-end-of-answer"
 READING, ORDERING = ["-L", "USER", "-N", "1", "-R", "2"], ["-L", "OPERATOR", "-N", "4", "-R", "1"]
 ORDERS = {"off": "chassis power off", "shutdown": "chassis power soft", "on": "chassis power on",
           "locate": "chassis identify force", "unlocate": "chassis identify 0"}
+GET_SYSTEM_GUID = "raw 0x06 0x37"
 FAULTS = {"Power Overload": "critical", "Main Power Fault": "critical", "Power Control Fault": "major", "Drive Fault": "major", "Cooling/Fan Fault": "major"}
 
 
@@ -34,6 +36,23 @@ def fields(text: str) -> Dict[str, str]:
 
 def line_with(pattern: str, text: str) -> str:
     return next((line.strip("> ") for line in text.splitlines() if re.search(pattern, line, re.IGNORECASE)), "")
+
+
+def uuid_in(said: str) -> str:
+    """Most BMCs send the bytes as SMBIOS has them, although IPMI wants all of them reversed. The bits of variant and version tell which it is."""
+    row = re.search(r"(?m)^( [0-9a-f]{2}){16}$", said)
+    if not row:
+        return ""
+    raw = bytes.fromhex(row.group())
+    usual, reverse = uuid.UUID(bytes_le=raw), uuid.UUID(bytes=raw[::-1])
+    versions = range(1, 6)
+    return str(reverse if reverse.version in versions and usual.version not in versions and uuid.UUID(bytes=raw).version not in versions else usual)
+
+
+def identity_of(fru: Dict[str, str], ask: Callable[[str], str]) -> Tuple[str, str]:
+    """Returns serial and UUID. The board's serial is not the one in DMI. The UUID only stands in for a missing serial, since BMCs garble it."""
+    serial = one_line(fru.get("Product Serial"))
+    return serial, "" if usable(serial) else uuid_in(ask(GET_SYSTEM_GUID))
 
 
 class Ipmi(Driver):
@@ -91,11 +110,12 @@ class Ipmi(Driver):
     def machines(self) -> List[Machine]:
         with self.session(READING) as ask:
             fru, said = fields(ask("fru print 0")), ask("chassis status")
+            serial, guid = identity_of(fru, ask)
         status = fields(said)
         power = status.get("System Power", "")
         faults = [{"code": re.sub(r"\W", "", name), "severity": severity, "text": "the chassis reports a " + name.lower()}
                   for name, severity in FAULTS.items() if status.get(name) == "true"]
-        return [Machine("chassis", one_line(fru.get("Product Serial")), model=one_line(fru.get("Product Name")), faults=faults,
+        return [Machine("chassis", serial, guid, one_line(fru.get("Product Name") or fru.get("Board Product")), faults=faults,
                         form="rack" if "Rack Mount" in fru.get("Chassis Type", "") else "",
                         power=power if power in (ON, OFF) else UNKNOWN, power_said=self.bmc.words(said.strip().partition("\n")[0]))]
 
@@ -105,11 +125,12 @@ class Ipmi(Driver):
     def order(self, machine: Machine, action: str) -> None:
         with self.session(ORDERING) as ask:
             try:
-                serial = one_line(fields(ask("fru print 0")).get("Product Serial"))
+                serial, guid = identity_of(fields(ask("fru print 0")), ask)
             except Lost as error:
                 raise Problem(error.code, error.message) from None  # The order itself has not left.
-            if not same_serial(serial, machine.serial):
-                raise Problem("wrong_machine", "%s now reports the serial %s instead of %s; scan again" % (self.bmc.name, serial or "none", machine.serial))
+            if not same_serial(serial, machine.serial) and not same_uuid(guid, machine.uuid):
+                kind, now, was = ("serial", serial, machine.serial) if usable(machine.serial) else ("UUID", guid, machine.uuid)
+                raise Problem("wrong_machine", "%s now reports the %s %s instead of %s; scan again" % (self.bmc.name, kind, now or "none", was))
             try:
                 said = ask(ORDERS[action])
             except Problem as error:

@@ -135,6 +135,7 @@ class Machine:
     # A scan does not report the fields below.
     power_said: str = ""  # These are the BMC's own words for `power`.
     may_restart: bool = False  # It is off, but its service profile would switch it on again.
+    has_shutdown: bool = True  # Without this order it has at most a power button, which also switches on.
     source: Dict[str, Any] = dataclasses.field(default_factory=dict)  # Only its driver reads this.
 
 

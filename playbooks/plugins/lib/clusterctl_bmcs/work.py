@@ -32,8 +32,9 @@ REPORTED = ("serial", "uuid", "model", "form", "place", "chassis", "slot", "prof
 class Task:
     """A task takes one node through an action."""
 
-    def __init__(self, node: Node, action: str, wait: float, lease: Lease) -> None:
+    def __init__(self, node: Node, action: str, wait: float, lease: Lease, halting: bool) -> None:
         self.node, self.action, self.wait, self.lease = node, action, wait, lease
+        self.halting = halting  # The node's system is already switching itself off.
         self.machine = Machine("")
         self.power, self.done = UNKNOWN, False
         self.sent: Set[str] = set()
@@ -44,9 +45,9 @@ class Task:
     def end(self, problem: Optional[Problem] = None) -> None:
         self.done, self.problem = True, problem
 
-    def is_late(self) -> bool:
+    def is_late(self, patience: float = SETTLE_SECONDS) -> bool:
         if self.deadline is None:
-            self.deadline = time.monotonic() + min(self.wait, SETTLE_SECONDS)
+            self.deadline = time.monotonic() + min(self.wait, patience)
         return time.monotonic() >= self.deadline
 
     def step(self, driver: Driver) -> None:
@@ -81,6 +82,10 @@ class Task:
             driver.order(machine, order)
             self.sent.add(order)
             self.end()
+        elif order == "shutdown" and self.halting and not machine.has_shutdown:
+            # A press of the button just after the system has switched off would start it again.
+            if self.is_late(self.wait):
+                self.end(self.unconfirmed(driver.bmc.name, machine.power_said))
         elif machine.power != UNKNOWN and order not in self.sent:
             self.send(driver, order)
         elif self.is_late():
@@ -98,7 +103,7 @@ class Task:
     def unconfirmed(self, bmc: str, why: str) -> Problem:
         if self.machine.may_restart and self.action != "on":
             self.power = UNKNOWN
-        if not self.sent:
+        if not self.sent and self.power == UNKNOWN:
             text = "%s does not know whether %s is on (%s), so no order was sent" % (bmc, self.node.name, why)
         else:
             text = "%s has not shown %s as %s within %g s (%s)" % (bmc, self.node.name, GOALS[self.action], self.wait, why)
@@ -155,7 +160,7 @@ def tasks_of(action: str, arguments: Mapping[str, Any]) -> List[Task]:
     if len({node.name for node in nodes}) < len(nodes):
         raise BadArguments("machines names a node twice")
     lease = Lease()
-    return [Task(node, action, float(str(wait)), lease) for node in nodes]
+    return [Task(node, action, float(str(wait)), lease, entry.get("halting") is True) for node, entry in zip(nodes, machines)]
 
 
 @contextlib.contextmanager
