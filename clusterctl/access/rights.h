@@ -119,9 +119,8 @@ inline constexpr std::array kRights{
     RightRule{Right::kReadLogs, "read-logs", "read the output of jobs",
               Roles{Role::kAuditor, Role::kOperator}, Scoped::kYes, ReadOnly::kAllowed},
     // api::Service hides the values of variables in every answer to a caller that lacks this.
-    RightRule{Right::kReadVariables, "read-variables",
-              "read variables, the inventory and the configuration", kAuditors, Scoped::kNo,
-              ReadOnly::kAllowed},
+    RightRule{Right::kReadVariables, "read-variables", "read variables and the configuration",
+              kAuditors, Scoped::kNo, ReadOnly::kAllowed},
     RightRule{Right::kReadTokens, "read-tokens", "list tokens", kAuditors, Scoped::kNo,
               ReadOnly::kAllowed},
     RightRule{Right::kReadJoinTokens, "read-join-tokens", "list join tokens",

@@ -1,4 +1,5 @@
 // Routes for the cluster as a whole.
+#include "access/rights.h"
 #include "api/fields.h"
 #include "api/resources.h"
 #include "controller/cluster_settings.h"
@@ -6,6 +7,7 @@
 #include "controller/state/ssh_keys.h"
 #include "controller/views/cluster_views.h"
 #include "controller/views/health_view.h"
+#include "controller/views/inventory_view.h"
 #include "controller/views/views.h"
 #include "http/body.h"
 #include "http/paging.h"
@@ -106,8 +108,11 @@ void add_cluster_routes(Router& router, Controller& c, const notify::Notifier* n
                             "services", false);
       },
       http::paged());
-  router.get("/v1/inventory", Right::kReadVariables, [&c](const Request&) -> Result<Response> {
-    return Response::json(controller::inventory_view(*c.core().state(), c.core().catalog(),
+  router.get("/v1/inventory", Right::kRead, [&c](const Request& r) -> Result<Response> {
+    const auto state = c.core().state();
+    if (!access::may(r.identity.grant, Right::kReadVariables))
+      return Response::json(controller::inventory_without_variables(*state, c.core().catalog()));
+    return Response::json(controller::inventory_view(*state, c.core().catalog(),
                                                      c.core().settings().run_defaults.pki_dir));
   });
 }

@@ -23,8 +23,9 @@ def test_what_the_package_holds(tmp_path):
     root = tmp_path / "root"
     output("dpkg-deb", "-x", package, root)
     assert not (root / "etc").exists() and len(list(root.rglob("systemd/system/clusterctl.service"))) == 1
-    for name in ("playbooks", "roles", "ansible.cfg"):
+    for name in ("playbooks", "roles", "ansible.cfg", "inventory/clusterctl"):
         assert output("diff", "-r", "-x", "__pycache__", TOP / name, root / "usr/share/clusterctl" / name) == ""
+    assert (root / "usr/share/clusterctl/inventory/clusterctl").stat().st_mode & 0o111 == 0o111
     for words in (["node", "commission"], ["apply"], ["serve"], []):
         page = root / "usr/share/man/man1" / ("-".join(["clusterctl", *words[:1]]) + ".1.gz")
         text = gzip.decompress(page.read_bytes()).decode().replace("\\-", "-")

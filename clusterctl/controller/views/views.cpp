@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <map>
 
-#include "ansible/render.h"
 #include "base/time.h"
 #include "controller/jobs/resumable.h"
 #include "controller/views/mended.h"
@@ -12,7 +11,6 @@
 #include "fleet/placement_vip.h"
 #include "fleet/words.h"
 #include "job/job_json.h"
-#include "plan/carriers.h"
 #include "plan/plan.h"
 
 namespace clusterctl::controller {
@@ -80,28 +78,6 @@ Json monitor(const fleet::Snapshot& fleet) {
       {"isolated_since", fleet.isolated_since ? Json(format_time(*fleet.isolated_since)) : Json()}};
 }
 
-// Returns the host variables of a commissioned node, without the controller's connection files.
-Json host_vars(const State& state, const catalog::Catalog& catalog, const fleet::Node& node) {
-  const fleet::Applied& applied = *node.status.applied;
-  Json vars =
-      ansible::unsafe_value(plan::effective_vars(*state.fleet, catalog, node, applied.host_group));
-  vars["ansible_host"] = node.spec.addr;
-  if (node.spec.ssh.port != 22) vars["ansible_port"] = node.spec.ssh.port;
-  if (!node.spec.ssh.user.empty()) vars["ansible_user"] = node.spec.ssh.user;
-  vars["clusterctl_node_id"] = node.id;
-  vars["clusterctl_role"] =
-      fleet::word(plan::role_of(catalog, node).value_or(fleet::Role::kWorker));
-  vars["clusterctl_capabilities"] = ansible::unsafe_value(
-      Json(catalog.capabilities_for(applied.host_group, applied.capabilities)));
-  vars["clusterctl_services"] = applied.services;
-  vars["clusterctl_availability"] = fleet::word(node.spec.availability);
-  vars["clusterctl_recorded"] = Json::object();
-  for (const auto& [service, status] : node.status.services) {
-    if (!status.member_id.empty()) vars["clusterctl_recorded"][service] = status.member_id;
-  }
-  return vars;
-}
-
 }  // namespace
 
 Json status_view(const State& state, const catalog::Catalog& catalog, Time now,
@@ -130,37 +106,6 @@ Json status_view(const State& state, const catalog::Catalog& catalog, Time now,
       out["running_jobs"].push_back(job::to_json(job, *state.fleet));
   }
   return out;
-}
-
-Json inventory_view(const State& state, const catalog::Catalog& catalog,
-                    const std::string& pki_dir) {
-  Json groups = Json::object();
-  Json hostvars = Json::object();
-  std::vector<std::string> managers, all;
-  std::set<std::string> carried;
-  for (const auto& [id, node] : state.fleet->nodes) {
-    if (!node.status.applied) continue;
-    hostvars[node.name] = host_vars(state, catalog, node);
-    groups[node.status.applied->host_group]["hosts"].push_back(node.name);
-    all.push_back(node.name);
-    carried.insert(node.status.applied->services.begin(), node.status.applied->services.end());
-    if (plan::role_of(catalog, node) == fleet::Role::kManager) managers.push_back(node.name);
-  }
-  std::sort(all.begin(), all.end());
-  std::sort(managers.begin(), managers.end());
-  Json vars{{"clusterctl_cluster_name", state.fleet->cluster.name},
-            {"clusterctl_managers", managers}};
-  const std::string vip = get_string(state.fleet->globals, "service_vip").value_or("");
-  const fleet::Node* only = managers.size() == 1 ? state.fleet->by_name(managers.front()) : nullptr;
-  vars["clusterctl_pki_dir"] = pki_dir;
-  vars["clusterctl_members"] = ansible::member_lines(state.fleet->nodes);
-  vars["clusterctl_endpoint"] = !vip.empty() ? vip : only ? only->spec.addr : "";
-  if (Json known = plan::known_nodes(*state.fleet, catalog, carried); !known.empty())
-    vars["clusterctl_carriers"] = std::move(known);
-  groups["clusterctl_targets"] = {{"hosts", all}};
-  groups["all"] = {{"vars", vars}};
-  groups["_meta"] = {{"hostvars", hostvars}};
-  return groups;
 }
 
 }  // namespace clusterctl::controller

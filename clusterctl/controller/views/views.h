@@ -1,5 +1,4 @@
-// JSON views of the whole fleet: the status overview and the inventory for plain Ansible.
-// The functions are pure.
+// The JSON view of the whole fleet for the status overview. The function is pure.
 #pragma once
 
 #include "base/json.h"
@@ -15,11 +14,5 @@ struct StatusParts {
 // Returns the body of GET /v1/status.
 Json status_view(const State& state, const catalog::Catalog& catalog, Time now,
                  const StatusParts& parts);
-
-// Returns the commissioned nodes as a dynamic inventory in the format of `--list`
-// (docs/run-contract.md). Secrets remain references. `pki_dir` is the directory of the cluster's
-// certificate authority on this host.
-Json inventory_view(const State& state, const catalog::Catalog& catalog,
-                    const std::string& pki_dir);
 
 }  // namespace clusterctl::controller
