@@ -1,5 +1,7 @@
 #include "inventory/csv_header.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <map>
 #include <set>
@@ -25,21 +27,23 @@ constexpr ColumnTitles kColumnTitles[] = {
     {ColumnKind::kName, "name",
      "name nodename hostname host fqdn dnsname node servername server machinename machine "
      "computername devicename systemname vmname inventoryhostname rechnername nom nombre",
-     "device computer system"},
+     "assetname virtualmachine vm device computer system"},
     {ColumnKind::kAddress, "address",
      "ansiblehost sshhost sshaddress ip ipaddress ipaddr hostip nodeip serverip ipv4 ipv4address "
      "ipadresse adresseip address addr adresse primaryip primaryipv4 primaryip4 ipv6 ipv6address",
-     "privateip internalip managementip mgmtip managementaddress managementipaddress publicip"},
+     "primaryipaddress ipaddresses ips ipv4addresses ipv4adresse adresseipv4 direccinip "
+     "direccinipv4 networkingip privateip internalip managementip mgmtip managementaddress "
+     "managementipaddress publicip"},
     {ColumnKind::kSerial, "serial",
      "serial serialnumber serialno serialnr serialnum sn servicetag systemserial "
-     "systemserialnumber seriennummer seriennr"},
+     "systemserialnumber seriennummer seriennr numrodesrie nmerodeserie"},
     {ColumnKind::kMac, "MAC address",
      "mac macs macaddress macaddresses macaddr macadresse adressemac hwaddr hwaddress "
      "hardwareaddress ethernetaddress physicaladdress nicmac nicmacaddress ethmac enomac pxemac "
      "bootmac primarymac"},
     {ColumnKind::kUuid, "UUID", "systemuuid productuuid smbiosuuid biosuuid", "uuid"},
     {ColumnKind::kGroup, "host group",
-     "hostgroup group gruppe groupe role noderole swarmrole rolle"},
+     "hostgroup group gruppe groupe role noderole swarmrole rolle", "devicerole rle rol"},
     {ColumnKind::kUser, "SSH user", "sshuser sshusername sshlogin ansibleuser",
      "user username login benutzer"},
     {ColumnKind::kPort, "SSH port", "sshport ansibleport", "port"},
@@ -57,12 +61,6 @@ std::string title_letters(std::string_view title) {
   std::string out = lower(title);
   std::erase_if(out, [](char c) { return !is_small_or_digit(c); });
   return out;
-}
-
-bool holds_any_of(std::string_view text, std::string_view words) {
-  return std::ranges::any_of(split(words, ' '), [&](const std::string& word) {
-    return text.find(word) != std::string_view::npos;
-  });
 }
 
 bool is_secret_title(const std::string& letters) {
@@ -89,18 +87,13 @@ std::string label_key_of(const std::string& title) {
   return is_label_key(out) ? out : "";
 }
 
-struct RankedColumn {
-  CsvColumn column;
-  size_t rank = 0;
-};
-
-RankedColumn column_titled(const std::string& title) {
+CsvColumn column_titled(const std::string& title) {
   const std::string letters = title_letters(title), label = label_key_of(title);
   std::string unnumbered = letters;
   std::erase_if(unnumbered, [](char c) { return c >= '0' && c <= '9'; });
-  // "IP (eth0)" is the machine's address, but "IP (iLO)" is not.
-  const bool of_machine =
-      !is_secret_title(letters) && !holds_any_of(letters, "bmc ilo drac ipmi cimc oob switch");
+  // "IP (eth0)" is probably the machine's address, but "IP (iLO)" is not.
+  const bool of_machine = !is_secret_title(letters) && !holds_any_of(letters, kBmcWords) &&
+                          !holds_any_of(letters, "switch");
   const std::string head =
       of_machine ? title_letters(title.substr(0, title.find_first_of("(["))) : letters;
   for (const ColumnTitles& row : kColumnTitles) {
@@ -108,46 +101,31 @@ RankedColumn column_titled(const std::string& title) {
     for (const std::string& word :
          {letters, head, row.kind == ColumnKind::kMac ? unnumbered : letters}) {
       const size_t at = word.empty() ? std::string::npos : words.find(" " + word + " ");
-      if (at != std::string::npos)
-        return {{row.kind, title, label, at > row.sure.size() ? row.meaning : ""}, at};
+      if (at == std::string::npos) continue;
+      const bool guess = at > row.sure.size() || (word != letters && row.kind != ColumnKind::kMac);
+      return {row.kind, title, label, guess ? row.meaning : "", letters, at + 1};
     }
   }
-  if (is_secret_title(letters)) return {{ColumnKind::kSecret, title, ""}};
-  return {{label.empty() ? ColumnKind::kUnusable : ColumnKind::kLabel, title, label}};
+  CsvColumn out{ColumnKind::kLabel, title, label, "", letters};
+  make_label(out);
+  return out;
 }
 
 std::vector<CsvColumn> columns_titled(const std::vector<std::string>& titles) {
-  std::vector<RankedColumn> ranked;
-  std::map<ColumnKind, size_t> best;
-  for (const std::string& title : titles) {
-    const RankedColumn& added = ranked.emplace_back(column_titled(title));
-    size_t& rank = best.try_emplace(added.column.kind, added.rank).first->second;
-    rank = std::min(rank, added.rank);
-  }
   std::vector<CsvColumn> out;
-  for (auto& [column, rank] : ranked) {
-    if (column.kind < ColumnKind::kLabel && column.kind != ColumnKind::kMac &&
-        rank != best[column.kind]) {
-      // In "name, host", the second column says how the machine is reached.
-      const bool reaches =
-          column.kind == ColumnKind::kName &&
-          contains({"host", "hostname", "fqdn", "dnsname"}, title_letters(column.title)) &&
-          best.try_emplace(ColumnKind::kAddress, 0).second;
-      column.kind = reaches                                        ? ColumnKind::kAddress
-                    : is_secret_title(title_letters(column.title)) ? ColumnKind::kSecret
-                    : column.label.empty()                         ? ColumnKind::kUnusable
-                                                                   : ColumnKind::kLabel;
-      column.guessed = reaches ? "address" : "";
-    }
-    out.push_back(std::move(column));
-  }
+  for (const std::string& title : titles) out.push_back(column_titled(title));
   return out;
 }
 
 // Returns how many kinds of columns are known, or 0 if none identifies a machine.
-size_t header_score(const std::vector<CsvColumn>& columns) {
+size_t header_score(std::vector<CsvColumn> columns, const SheetOptions& options = {}) {
   std::set<ColumnKind> kinds;
-  for (const CsvColumn& column : columns) {
+  settle_rivals(columns);
+  for (CsvColumn& column : columns) {
+    if (column.kind < ColumnKind::kLabel) kinds.insert(column.kind);
+    for (const SheetOptions::Column& given : options.columns) {
+      if (is_same_title(given.title, column.title)) give_meaning(column, given);
+    }
     if (column.kind < ColumnKind::kLabel) kinds.insert(column.kind);
   }
   return kinds.empty() || *kinds.begin() > ColumnKind::kUuid ? 0 : kinds.size();
@@ -220,7 +198,87 @@ std::string separators_of(const std::vector<std::string>& lines) {
 
 }  // namespace
 
-std::optional<CsvHeader> find_csv_header(std::string_view text, bool named_csv) {
+bool holds_any_of(std::string_view text, std::string_view words) {
+  return std::ranges::any_of(split(words, ' '), [&](const std::string& word) {
+    return text.find(word) != std::string_view::npos;
+  });
+}
+
+void make_label(CsvColumn& column) {
+  column.kind = is_secret_title(column.letters) ? ColumnKind::kSecret
+                : column.label.empty()          ? ColumnKind::kUnusable
+                                                : ColumnKind::kLabel;
+  column.guessed = "";
+  column.also_label = false;
+}
+
+void give_meaning(CsvColumn& column, const SheetOptions::Column& given) {
+  const auto index = std::ranges::find(kColumnMeanings, given.meaning) - kColumnMeanings.begin();
+  const bool secret = column.kind == ColumnKind::kSecret;
+  if (!given.label.empty()) column.label = given.label;
+  column.is_status = given.meaning == "status";
+  column.guessed = "";
+  column.rank = 0;
+  column.named = true;
+  if (given.meaning == "ignore") {
+    column.kind = secret ? ColumnKind::kSecret : ColumnKind::kIgnored;
+  } else if (column.is_status || given.meaning == "label") {
+    column.kind = column.label.empty() ? ColumnKind::kUnusable : ColumnKind::kLabel;
+  } else {
+    column.kind = static_cast<ColumnKind>(index);
+  }
+}
+
+void settle_rivals(std::vector<CsvColumn>& columns) {
+  std::map<ColumnKind, size_t> best;
+  for (const CsvColumn& column : columns) {
+    size_t& rank = best.try_emplace(column.kind, column.rank).first->second;
+    rank = std::min(rank, column.rank);
+  }
+  for (CsvColumn& column : columns) {
+    if (column.kind >= ColumnKind::kLabel || column.kind == ColumnKind::kMac ||
+        column.rank == best[column.kind])
+      continue;
+    // In "name, host", the second column says how the machine is reached.
+    if (column.kind == ColumnKind::kName &&
+        contains({"host", "hostname", "fqdn", "dnsname"}, column.letters) &&
+        best.try_emplace(ColumnKind::kAddress, 0).second) {
+      column.kind = ColumnKind::kAddress;
+      column.guessed = "address";
+    } else {
+      make_label(column);
+    }
+  }
+}
+
+std::optional<size_t> find_column(const std::vector<CsvColumn>& columns, const std::string& title,
+                                  std::string_view option, ListedMachines& out) {
+  std::vector<size_t> found;
+  std::vector<std::string> titles;
+  for (size_t i = 0; i < columns.size(); ++i) {
+    if (is_same_title(columns[i].title, title) || title == std::to_string(i + 1))
+      found.push_back(i);
+    if (!columns[i].title.empty()) titles.push_back(quoted_value(columns[i].title));
+  }
+  if (found.size() == 1) return found[0];
+  if (found.empty()) {
+    out.problem("", fmt::format("{}: the sheet has no column {}", option, quoted_value(title)),
+                "it has " + first_few(titles, 20));
+  } else {
+    out.problem("",
+                fmt::format("{}: {} fits the columns {} and {}", option, quoted_value(title),
+                            found[0] + 1, found[1] + 1),
+                "give the column's number instead");
+  }
+  return std::nullopt;
+}
+
+std::string column_option(const CsvColumn& column, const std::string& meaning) {
+  return typed_option("--column", (column.title.empty() ? "NUMBER" : column.title) + "=" + meaning);
+}
+
+std::optional<CsvHeader> find_csv_header(std::string_view text, bool named_csv,
+                                         const SheetOptions& options) {
   const std::vector<std::string> lines = filled_lines(text);
   if (has_marks_of_inventory(lines)) return std::nullopt;
   std::optional<CsvHeader> best;
@@ -233,7 +291,7 @@ std::optional<CsvHeader> find_csv_header(std::string_view text, bool named_csv) 
       CsvHeader header{*row, columns_titled(row->cells), reader};
       const bool single = row->has_one_value();
       // Any row with several titles is better than a title row that says "Server".
-      const size_t known = header_score(header.columns),
+      const size_t known = header_score(header.columns, options),
                    score = known == 0 ? 0 : 2 * known - single;
       if (score <= best_score || !can_be_header(header, text, lines)) continue;
       if (single && (row->cells.size() > 1 || !is_single_column(header, named_csv))) continue;

@@ -5,11 +5,16 @@
 #include <algorithm>
 #include <map>
 
+#include "base/host_name.h"
 #include "base/names.h"
 #include "base/strings.h"
 #include "base/value_count.h"
+#include "inventory/csv_guesses.h"
 #include "inventory/csv_header.h"
+#include "inventory/csv_notes.h"
+#include "inventory/csv_rows.h"
 #include "inventory/csv_values.h"
+#include "inventory/wiki_table.h"
 
 namespace clusterctl::inventory {
 namespace {
@@ -22,19 +27,27 @@ bool is_url_with_password(const std::string& value) {
 
 class CsvMachines {
  public:
-  CsvMachines(CsvHeader header, ListedMachines& out)
-      : header_(std::move(header)), columns_(header_.columns), out_(out) {}
+  CsvMachines(CsvHeader header, const SheetOptions& options, ListedMachines& out)
+      : header_(std::move(header)), columns_(header_.columns), options_(options), out_(out) {}
 
   void read() {
-    if (!is_within_limits() || !has_distinct_titles()) return;
-    survey();
+    if (!is_within_limits()) return;
+    columns_.resize(std::min(header_.row.width, kMaxCsvColumns));
+    for (const SheetOptions::Column& given : options_.columns) name_column(given);
+    RowChoice choice(columns_, options_, out_);
+    if (out_.has_problems()) return;
+    survey(choice);
+    guess_columns(columns_, samples_, out_);
+    if (!has_distinct_titles()) return;
     CsvReader reader = header_.rest;
     for (auto row = reader.next(); row && !out_.has_given_up();) {
       auto next = reader.next();
-      take(*row, !next);
+      if (is_machine(*row, !next)) choose(*row, choice);
       row = std::move(next);
     }
-    add_notes();
+    if (!out_.has_machines() && !out_.has_problems()) explain_empty_choice(choice);
+    note_columns(columns_, samples_, out_);
+    note_rows(found_, out_);
   }
 
  private:
@@ -73,36 +86,56 @@ class CsvMachines {
     return true;
   }
 
+  void name_column(const SheetOptions::Column& given) {
+    const auto found = find_column(columns_, given.title, "--column", out_);
+    if (!found) return;
+    CsvColumn& column = columns_[*found];
+    if (column.named)
+      return out_.problem("", fmt::format("--column names {} twice", quoted_value(given.title)),
+                          "give it one meaning");
+    give_meaning(column, given);
+    if (given.meaning == "label" && column.label.empty())
+      out_.problem("",
+                   fmt::format("--column: {} cannot be a label key", quoted_value(column.title)),
+                   "give the key, as in " + column_option(column, "label:KEY"));
+  }
+
   bool has_distinct_titles() {
     std::map<std::pair<Kind, std::string>, size_t> seen;
     for (size_t i = 0; i < columns_.size(); ++i) {
       const CsvColumn& c = columns_[i];
       if (c.kind == Kind::kMac || c.kind > Kind::kLabel) continue;
+      if (c.kind == Kind::kLabel && samples_[i].empty()) continue;
       const auto [first, fresh] =
           seen.try_emplace({c.kind, c.kind == Kind::kLabel ? c.label : ""}, i);
       if (fresh) continue;
       out_.problem(place_of(header_.row),
                    fmt::format("columns {} and {} both mean {}", first->second + 1, i + 1,
                                quoted_value(c.title)),
-                   "remove one, or give it another title");
+                   fmt::format("leave one out, as with --column {}=ignore", i + 1));
       return false;
     }
     return true;
   }
 
-  // Finds the columns that have values, and those whose values cannot be labels.
-  void survey() {
-    constexpr size_t kLongestLabel = 256;
-    columns_.resize(header_.row.width);
-    used_.resize(columns_.size());
+  // Takes samples of the rows that count, and finds the columns whose values cannot be labels.
+  void survey(const RowChoice& choice) {
+    constexpr size_t kLongestLabel = 256, kMostSamples = 200;
+    samples_.resize(columns_.size());
     CsvReader reader = header_.rest;
     while (const auto row = reader.next()) {
+      if (is_no_data(*row) || is_total(*row, false) || is_remark(*row) ||
+          !choice.fits_conditions(*row) || !choice.other_device(*row, false).empty())
+        continue;
       for (size_t i = 0; i < std::min(row->cells.size(), columns_.size()); ++i) {
         const std::string& value = row->cells[i];
-        used_[i] = used_[i] || !value.empty();
-        if (columns_[i].kind != Kind::kLabel) continue;
-        if (value.size() > kLongestLabel) columns_[i].kind = Kind::kUnusable;
-        if (is_url_with_password(value)) columns_[i].kind = Kind::kSecret;
+        if (samples_[i].size() < kMostSamples && !means_no_value(value))
+          samples_[i].push_back(value);
+        // A column that loses its meaning later becomes a label too.
+        CsvColumn& column = columns_[i];
+        if (value.size() > kLongestLabel || is_url_with_password(value)) column.label.clear();
+        if (column.kind != Kind::kLabel || !column.label.empty()) continue;
+        column.kind = is_url_with_password(value) ? Kind::kSecret : Kind::kUnusable;
       }
     }
   }
@@ -120,11 +153,12 @@ class CsvMachines {
     return "";
   }
 
-  bool is_comment_or_header(const CsvRow& row) const {
+  // Recognises a comment, a rule and a repeated header.
+  bool is_no_data(const CsvRow& row) const {
     const std::string& first = row.cells[0];
     const bool number = first.size() > 1 && first[1] >= '0' && first[1] <= '9';
     return (row.raw.starts_with('#') && !number && !is_spoilt_value(first)) ||
-           first.starts_with("```") || row.cells == header_.row.cells;
+           first.starts_with("```") || row.is_rule() || row.cells == header_.row.cells;
   }
 
   // A sum below the table has a word such as "Total", or only numbers.
@@ -161,89 +195,163 @@ class CsvMachines {
     return false;
   }
 
-  void take(const CsvRow& row, bool last) {
-    if (row.open_quote)
-      return out_.problem(place_of(row), "a double quote is never closed",
-                          "close it, or remove it");
-    if (is_comment_or_header(row)) return;
-    if (is_total(row, last)) return totals_.push_back(std::to_string(row.line));
-    if (is_remark(row)) return remarks_.push_back(std::to_string(row.line));
-    if (!fits_header(row)) return;
+  bool is_machine(const CsvRow& row, bool last) {
+    if (row.open_quote) {
+      out_.problem(place_of(row), "a double quote is never closed", "close it, or remove it");
+      return false;
+    }
+    if (is_no_data(row)) return false;
+    const bool total = is_total(row, last);
+    if (!total && !is_remark(row)) return fits_header(row);
+    (total ? found_.totals : found_.remarks).push_back(std::to_string(row.line));
+    return false;
+  }
+
+  std::string shown_row(const CsvRow& row) const {
+    const std::string name = cell_of(row, Kind::kName);
+    if (means_no_value(name) || name.find('@') != std::string::npos) return place_of(row);
+    return is_name(lower(name)) ? name : quoted_value(name);
+  }
+
+  std::string shown_row(const CsvRow& row, const std::string& detail) const {
+    return fmt::format("{} ({})", shown_row(row), one_line(truncate_utf8(detail, 40)));
+  }
+
+  void choose(const CsvRow& row, RowChoice& choice) {
+    const bool unreachable = means_no_value(cell_of(row, Kind::kAddress)) && has(Kind::kAddress) &&
+                             !cell_of(row, Kind::kName).empty() &&
+                             !is_name(normal_host_name(cell_of(row, Kind::kName)));
+    if (!choice.fits_conditions(row)) {
+      choice.remember(row);
+      found_.unchosen.push_back(shown_row(row));
+    } else if (const std::string what = choice.other_device(row, unreachable); !what.empty()) {
+      found_.other_devices.push_back(shown_row(row, what));
+    } else {
+      return take(row, choice);
+    }
     ListedMachine machine;
     machine.place = place_of(row);
     for (size_t i = 0; i < row.cells.size(); ++i) {
+      if (columns_[i].kind > Kind::kUuid || read_csv_value(columns_[i], row.cells[i], machine))
+        continue;
+      if (columns_[i].kind == Kind::kName) machine.name = host_name_from(row.cells[i]);
+    }
+    out_.skip(machine);
+  }
+
+  // A name is free text in a register of devices. A row with an address can do without it.
+  bool takes_other_name(const CsvRow& row, ListedMachine& machine) {
+    const std::string given = cell_of(row, Kind::kName);
+    machine.name.clear();
+    machine.name_if_new = host_name_from(given);
+    if (machine.name_if_new.empty() || means_no_value(cell_of(row, Kind::kAddress))) return false;
+    found_.renamed.push_back(fmt::format("{} as {}", quoted_value(given), machine.name_if_new));
+    return true;
+  }
+
+  bool read_cells(const CsvRow& row, ListedMachine& machine) {
+    for (size_t i = 0; i < row.cells.size(); ++i) {
       const CsvColumn& column = columns_[i];
-      if (auto ok = read_csv_value(column, row.cells[i], machine); !ok) {
+      const std::string& value = row.cells[i];
+      const Status ok = read_csv_value(column, value, machine);
+      if (!ok && (column.kind != Kind::kName || !takes_other_name(row, machine))) {
         // A mistyped login may hold a password.
-        const bool hidden = row.cells[i].find('@') != std::string::npos ||
-                            column.kind == Kind::kUser || column.kind == Kind::kHostKey;
-        return out_.problem(
+        const bool hidden = value.find('@') != std::string::npos || column.kind == Kind::kUser ||
+                            column.kind == Kind::kHostKey;
+        out_.problem(
             machine.place,
-            fmt::format("{} in the column {} {}", hidden ? "the value" : quoted_value(row.cells[i]),
+            fmt::format("{} in the column {} {}", hidden ? "the value" : quoted_value(value),
                         quoted_value(column.title), ok.error().message),
             ok.error().hint);
+        return false;
       }
-      if (column.kind == Kind::kLabel && spoilt_.empty() && is_spoilt_value(row.cells[i]))
-        spoilt_ = fmt::format(
+      // If it is a guess which node the row means, so is all that it says of the way there.
+      if (column.kind == Kind::kName && !value.empty() && (!ok || !column.guessed.empty()))
+        machine.guessed.insert({"addr", "ssh.user", "ssh.port", "ssh.jump", "ssh.host_key"});
+      if (column.kind == Kind::kLabel && found_.spoilt.empty() && is_spoilt_value(value))
+        found_.spoilt = fmt::format(
             "line {}: the label {} is taken as it stands, but {} looks spoilt by a spreadsheet",
-            row.line, column.label, quoted_value(row.cells[i]));
+            row.line, column.label, quoted_value(value));
     }
+    return true;
+  }
+
+  // NetBox's "IP Address" is the IPv6 address if a device has both.
+  void prefer_ipv4(const CsvRow& row, ListedMachine& machine) const {
+    if (machine.spec.value("addr", "").find(':') == std::string::npos) return;
+    const auto address = std::ranges::find(columns_, Kind::kAddress, &CsvColumn::kind);
+    for (size_t i = 0; i < row.cells.size() && !address->named; ++i) {
+      const CsvColumn& c = columns_[i];
+      if (c.named || !holds_ip_addresses(row.cells[i]) ||
+          !contains({"ipv4", "ipv4address", "ipv4adresse", "adresseipv4", "direccinipv4"},
+                    c.letters))
+        continue;
+      const CsvColumn guess{Kind::kAddress, c.title, "", "address"};
+      machine.has_several_addresses = read_csv_value(guess, row.cells[i], machine).has_value();
+    }
+  }
+
+  void check_status(const CsvRow& row, const RowChoice& choice) {
+    const auto column = std::ranges::find_if(columns_, &CsvColumn::is_status);
+    const auto index = static_cast<size_t>(column - columns_.begin());
+    const std::string status = row.cell(index);
+    if (means_no_value(status) || choice.is_chosen_by(index)) return;
+    found_.status_title = column->title;
+    (is_active_status(status) ? found_.active_status : found_.other_status) = status;
+    if (!is_active_status(status)) found_.inactive.push_back(shown_row(row, status));
+  }
+
+  void take(const CsvRow& row, const RowChoice& choice) {
+    ListedMachine machine;
+    machine.place = place_of(row);
+    if (!read_cells(row, machine)) return;
+    prefer_ipv4(row, machine);
     if (is_ip(machine.name) && !machine.spec.contains("addr")) {
       machine.spec["addr"] = machine.name;
       machine.name.swap(machine.name_if_new);
     }
-    if (machine.name.empty() && !machine.spec.contains("addr") && machine.identity.empty())
-      return remarks_.push_back(std::to_string(row.line));
+    // NetBox writes these words for a device without a name.
+    const bool unnamed = lower(cell_of(row, Kind::kName)) == "unnamed device";
+    if (machine.name.empty() && !machine.spec.contains("addr") &&
+        (machine.identity.empty() || unnamed))
+      return found_.remarks.push_back(std::to_string(row.line));
+    if (machine.has_several_addresses)
+      found_.several_addresses.push_back(shown_row(row, machine.spec.value("addr", "")));
+    check_status(row, choice);
     out_.add(std::move(machine));
   }
 
-  void add_notes() {
-    std::vector<std::string> labels, secrets, unusable, guesses;
-    for (size_t i = 0; i < columns_.size(); ++i) {
-      const CsvColumn& c = columns_[i];
-      if (!used_[i]) continue;
-      const std::string title =
-          c.title.empty() ? fmt::format("column {}", i + 1) : quoted_value(c.title);
-      if (c.kind == Kind::kLabel) labels.push_back(c.label);
-      if (c.kind == Kind::kSecret) secrets.push_back(title);
-      if (c.kind == Kind::kUnusable) unusable.push_back(title);
-      if (!c.guessed.empty()) guesses.push_back(fmt::format("{} as the {}", title, c.guessed));
+  void explain_empty_choice(const RowChoice& choice) {
+    if (!found_.other_devices.empty()) {
+      out_.problem("", "no row is a server: " + first_few(found_.other_devices),
+                   "to take such rows anyway, name their role with -g or --where");
+    } else if (!found_.unchosen.empty()) {
+      out_.problem("", "no row fits --where", choice.remembered_values());
     }
-    const auto note = [&](std::string_view lead, const std::vector<std::string>& items) {
-      if (!items.empty()) out_.note(fmt::format("{}: {}", lead, first_few(items, 12)));
-    };
-    note("these columns become labels", labels);
-    note("these columns are read by their usual meaning", guesses);
-    note("these columns may hold passwords and are left out", secrets);
-    note(
-        "these columns are left out, because a label needs a title in a to z and at most 256 bytes",
-        unusable);
-    note("these lines are totals and are left out", totals_);
-    if (!spoilt_.empty()) out_.note(spoilt_);
-    if (!remarks_.empty())
-      out_.leave_out(fmt::format("line {} of {}", first_few(remarks_), out_.file()),
-                     "it has no name, address, serial or MAC address");
   }
 
   CsvHeader header_;
   std::vector<CsvColumn> columns_;
+  const SheetOptions& options_;
   ListedMachines& out_;
-  std::vector<bool> used_;
-  std::vector<std::string> totals_, remarks_;  // numbers of lines
-  std::string spoilt_;                         // a note about the first spoilt label
+  std::vector<std::vector<std::string>> samples_;  // the first values of each column
+  RowFindings found_;
 };
 
 }  // namespace
 
-bool read_csv_machines(std::string_view text, bool named_csv, ListedMachines& out) {
-  if (auto header = find_csv_header(text, named_csv)) {
-    CsvMachines(std::move(*header), out).read();
+bool read_csv_machines(std::string_view text, bool named_csv, const SheetOptions& options,
+                       ListedMachines& out) {
+  const auto wiki = rows_of_wiki_table(text);
+  if (auto header = find_csv_header(wiki ? std::string_view(*wiki) : text, named_csv, options)) {
+    CsvMachines(std::move(*header), options, out).read();
     return true;
   }
   if (!is_csv_without_header(text, named_csv)) return false;
   if (!trim(text).empty())
-    out.problem("", "no row has a title such as name, address, serial or mac",
-                "put a header like name,address,group above the machines");
+    out.problem(
+        "", "no row has a title such as name, address, serial or mac",
+        "put a header like name,address,group above the machines, or add --column TITLE=name");
   return true;
 }
 

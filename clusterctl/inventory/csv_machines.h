@@ -5,10 +5,12 @@
 #include <string_view>
 
 #include "inventory/listed_machines.h"
+#include "inventory/sheet_options.h"
 
 namespace clusterctl::inventory {
 
 // Returns false if the text is no CSV. `named_csv` says that the file's name ends in .csv or .tsv.
-bool read_csv_machines(std::string_view text, bool named_csv, ListedMachines& out);
+bool read_csv_machines(std::string_view text, bool named_csv, const SheetOptions& options,
+                       ListedMachines& out);
 
 }  // namespace clusterctl::inventory

@@ -24,7 +24,29 @@ std::string without_outer_spaces(std::string text) {
   return trim(out);
 }
 
+// Returns the text of `code`, **bold** or [a link](target) in a table of Markdown.
+std::string without_markup(std::string cell) {
+  for (const std::string_view mark : {"**", "`"}) {
+    if (cell.size() > 2 * mark.size() && cell.starts_with(mark) && cell.ends_with(mark))
+      cell = cell.substr(mark.size(), cell.size() - 2 * mark.size());
+  }
+  const size_t target = cell.find("](");
+  const bool link = cell.starts_with('[') && cell.ends_with(')') && target != std::string::npos;
+  return link ? cell.substr(1, target - 1) : cell;
+}
+
 }  // namespace
+
+bool CsvRow::is_rule() const {
+  for (size_t i = 0; i < raw.size(); ++i) {
+    if (raw[i] == '\xe2') {
+      i += 2;  // Long dashes and the lines of boxes begin with this byte.
+    } else if (std::string_view("-=+:_~|,;\" \t\n").find(raw[i]) == std::string_view::npos) {
+      return false;
+    }
+  }
+  return !open_quote;
+}
 
 bool CsvRow::has_one_value() const {
   return std::ranges::count_if(cells, [](const std::string& cell) { return !cell.empty(); }) == 1;
@@ -52,7 +74,9 @@ std::string CsvReader::read_cell(CsvRow& row) {
   rest_.remove_prefix(end);
   if (cell.size() > 2 && cell.starts_with("=\"") && cell.ends_with('"'))
     cell = cell.substr(2, cell.size() - 3);
-  return without_outer_spaces(std::move(cell));
+  cell = without_outer_spaces(std::move(cell));
+  if (separator_ == '|') return without_markup(std::move(cell));
+  return cell;
 }
 
 std::optional<CsvRow> CsvReader::next() {

@@ -20,6 +20,9 @@ struct CsvRow {
   bool open_quote = false;  // a quote is never closed
 
   bool has_one_value() const;
+  // Returns true for a row of dashes or other lines, which only shapes a table.
+  bool is_rule() const;
+  std::string cell(size_t column) const { return column < cells.size() ? cells[column] : ""; }
 };
 
 class CsvReader {

@@ -22,12 +22,6 @@ bool is_decimal(std::string_view text) {
   return consists_of(text, "0123456789");
 }
 
-std::vector<std::string> pieces_between(std::string text, std::string_view separators) {
-  std::ranges::replace_if(
-      text, [&](char c) { return separators.find(c) != std::string_view::npos; }, '\n');
-  return split(text, '\n', true);
-}
-
 // Returns "22" for 22.0 and 22,00. In 22.000 the zeros may be thousands.
 std::string without_zero_fraction(const std::string& value) {
   const size_t point = value.find_first_of(".,");
@@ -80,12 +74,37 @@ Status read_mac_cell(const std::string& value, ListedMachine& machine) {
   return {};
 }
 
-Status read_address_cell(const std::string& value, ListedMachine& machine) {
-  std::string addr = value;
-  if (const size_t slash = addr.find('/'); slash != std::string::npos &&
-                                           is_ip(addr.substr(0, slash)) &&
-                                           is_decimal(addr.substr(slash + 1)))
-    addr.resize(slash);
+std::string without_prefix_length(const std::string& addr) {
+  const size_t slash = addr.find('/');
+  const bool has_length = slash != std::string::npos && is_ip(addr.substr(0, slash)) &&
+                          is_decimal(addr.substr(slash + 1));
+  return has_length ? addr.substr(0, slash) : addr;
+}
+
+// Returns the addresses of a list, or none if it holds anything else.
+std::vector<std::string> listed_ip_addresses(const std::string& value) {
+  std::vector<std::string> out;
+  for (const std::string& piece : pieces_between(value, ",;| \n[]'\"<>")) {
+    if (piece == "br" || piece == "/") continue;
+    out.push_back(without_prefix_length(piece));
+    if (!is_ip(out.back())) return {};
+  }
+  return out;
+}
+
+// An inventory agent also lists the addresses of loopback, of the link and of Docker's bridge.
+std::string likeliest_address(const std::vector<std::string>& addresses) {
+  return *std::ranges::min_element(addresses, {}, [](const std::string& addr) {
+    const bool local = is_loopback(addr) || addr.starts_with("169.254.") ||
+                       lower(addr).starts_with("fe80:") || addr == "172.17.0.1";
+    return std::pair(local, addr.find(':') != std::string::npos);
+  });
+}
+
+Status read_address_cell(const std::string& value, bool guess, ListedMachine& machine) {
+  const std::vector<std::string> listed = listed_ip_addresses(value);
+  std::string addr = listed.empty() ? value : likeliest_address(listed);
+  machine.has_several_addresses = listed.size() > 1;
   if (addr.ends_with('.')) addr.pop_back();
   const auto login = is_addr(addr) ? std::optional(Login{"", addr, 0}) : read_login(addr);
   if (!login) {
@@ -96,6 +115,9 @@ Status read_address_cell(const std::string& value, ListedMachine& machine) {
   machine.spec["addr"] = login->host;
   if (!login->user.empty()) machine.spec["ssh"]["user"] = login->user;
   if (login->port != 0) machine.spec["ssh"]["port"] = login->port;
+  if (guess || listed.size() > 1) machine.guessed.insert("addr");
+  if (guess && !login->user.empty()) machine.guessed.insert("ssh.user");
+  if (guess && login->port != 0) machine.guessed.insert("ssh.port");
   return {};
 }
 
@@ -103,7 +125,8 @@ Status read_name_cell(const std::string& value, ListedMachine& machine) {
   machine.name = normal_host_name(value);
   if (is_name(machine.name)) return {};
   return bad_cell("is not a node name",
-                  "use letters from a to z, digits, dots and dashes; at most 63");
+                  "use letters from a to z, digits, dots and dashes; at most 63; --where can leave "
+                  "the row out");
 }
 
 Status read_serial_cell(const std::string& value, ListedMachine& machine) {
@@ -116,9 +139,14 @@ Status read_serial_cell(const std::string& value, ListedMachine& machine) {
 }
 
 Status read_labels_cell(const std::string& value, ListedMachine& machine) {
+  // A bar may also be part of a value.
+  const bool by_bars = std::ranges::all_of(split(value, '|', true), [&](const std::string& part) {
+    return part.find('=') != std::string::npos || value.find('=') == std::string::npos;
+  });
+  const std::string separators = by_bars ? ",;\n|" : ",;\n";
   const bool by_spaces =
-      value.find_first_of(",;\n") == std::string::npos && std::ranges::count(value, '=') > 1;
-  for (const std::string& pair : pieces_between(value, by_spaces ? " " : ",;\n")) {
+      value.find_first_of(separators) == std::string::npos && std::ranges::count(value, '=') > 1;
+  for (const std::string& pair : pieces_between(value, by_spaces ? " " : separators)) {
     const size_t equals = pair.find('=');
     const std::string key = trim(pair.substr(0, equals));
     if (!is_label_key(key))
@@ -128,17 +156,23 @@ Status read_labels_cell(const std::string& value, ListedMachine& machine) {
   return {};
 }
 
-Status read_ssh_cell(CsvColumn::Kind kind, const std::string& value, Json& ssh) {
+Status read_ssh_cell(const CsvColumn& column, const std::string& value, ListedMachine& machine) {
   using enum CsvColumn::Kind;
-  const std::string other = "if the column means something else, give it another title";
-  if (kind == kUser) {
+  const std::string other =
+      "if the column means something else, add " + column_option(column, "ignore");
+  Json& ssh = machine.spec["ssh"];
+  const char* field = "ssh.host_key";
+  if (column.kind == kUser) {
+    field = "ssh.user";
     if (!is_user(value)) return bad_cell("is not an SSH user name", other);
     ssh["user"] = value;
-  } else if (kind == kPort) {
+  } else if (column.kind == kPort) {
+    field = "ssh.port";
     const auto port = port_number(without_zero_fraction(value));
     if (!port) return bad_cell("is not an SSH port", "write it like 2222; " + other);
     ssh["port"] = *port;
-  } else if (kind == kJump) {
+  } else if (column.kind == kJump) {
+    field = "ssh.jump";
     if (!read_login(value)) return bad_cell("is not a jump host", "write it like user@host:port");
     ssh["jump"] = value;
   } else {
@@ -146,16 +180,36 @@ Status read_ssh_cell(CsvColumn::Kind kind, const std::string& value, Json& ssh) 
       return bad_cell("is not a public host key", "write it like ssh-ed25519 AAAA…");
     ssh["host_key"] = value;
   }
+  if (!column.guessed.empty()) machine.guessed.insert(field);
   return {};
+}
+
+bool is_dash(const std::string& value) {
+  return value == "-" || value == "--" || value == "–" || value == "—" || value == "&mdash;";
+}
+
+}  // namespace
+
+std::vector<std::string> pieces_between(std::string text, std::string_view separators) {
+  std::ranges::replace_if(
+      text, [&](char c) { return separators.find(c) != std::string_view::npos; }, '\n');
+  return split(text, '\n', true);
 }
 
 bool means_no_value(const std::string& value) {
   static const std::vector<std::string> kWords{
-      "-", "--", "–", "—", "?", "n/a", "n.a.", "none", "null", "nan", "tbd", "unknown", "dhcp"};
-  return contains(kWords, lower(value));
+      "", "?", "n/a", "n.a.", "none", "null", "nan", "tbd", "unknown", "dhcp", "unnamed device"};
+  return is_dash(value) || contains(kWords, lower(value));
 }
 
-}  // namespace
+bool holds_ip_addresses(const std::string& value) {
+  return !listed_ip_addresses(value).empty();
+}
+
+std::string host_name_from(const std::string& value) {
+  std::string name = normal_host_name(join(pieces_between(value, " _"), "-"));
+  return is_name(name) && is_host_name(name) ? name : "";
+}
 
 bool is_spoilt_value(const std::string& value) {
   static const std::vector<std::string> kErrors{"#N/A",  "#REF!", "#VALUE!", "#NAME?", "#DIV/0!",
@@ -174,10 +228,9 @@ bool is_spoilt_value(const std::string& value) {
 Status read_csv_value(const CsvColumn& column, const std::string& given, ListedMachine& machine) {
   using enum CsvColumn::Kind;
   if (given.empty() || column.kind > kLabel) return {};
-  if (column.kind == kLabel) {
+  if ((column.kind == kLabel || column.also_label) && !is_dash(given))
     machine.spec["labels"][column.label] = one_line(given);
-    return {};
-  }
+  if (column.kind == kLabel) return {};
   // An apostrophe tells a spreadsheet that the cell is text.
   const std::string value = given.substr(given.starts_with('\'') ? 1 : 0);
   if (value.empty() || (means_no_value(value) && (column.kind != kName || !is_name(lower(value)))))
@@ -188,7 +241,7 @@ Status read_csv_value(const CsvColumn& column, const std::string& given, ListedM
     case kName:
       return read_name_cell(value, machine);
     case kAddress:
-      return read_address_cell(value, machine);
+      return read_address_cell(value, !column.guessed.empty(), machine);
     case kSerial:
       return read_serial_cell(value, machine);
     case kMac:
@@ -200,12 +253,13 @@ Status read_csv_value(const CsvColumn& column, const std::string& given, ListedM
       return {};
     case kGroup:
       machine.group = value;
+      if (!column.guessed.empty()) machine.guessed.insert("host_group");
       return {};
     case kCapabilities:
       machine.spec["capabilities"] = pieces_between(lower(value), ",; \n");
       return {};
     default:
-      return read_ssh_cell(column.kind, value, machine.spec["ssh"]);
+      return read_ssh_cell(column, value, machine);
   }
 }
 

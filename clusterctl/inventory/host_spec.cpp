@@ -6,6 +6,7 @@
 #include <set>
 
 #include "base/edit_distance.h"
+#include "base/host_name.h"
 #include "base/names.h"
 #include "base/numbers.h"
 #include "base/ssh_key.h"
@@ -27,6 +28,13 @@ bool is_login(std::string_view text) {
   return read_login(text).has_value();
 }
 
+// Splits user@host. The user is empty for any other text.
+Login split_at_user(const std::string& text) {
+  const size_t at = text.find('@');
+  if (at == std::string::npos || !is_user(text.substr(0, at))) return {"", text};
+  return {text.substr(0, at), text.substr(at + 1)};
+}
+
 class SpecMaker {
  public:
   SpecMaker(const std::string& name, const Values& values, const HostValues& host,
@@ -35,8 +43,8 @@ class SpecMaker {
 
   Json make() {
     if (!is_name(name_)) refuse_name();
-    address();
     Json ssh = Json::object();
+    address(ssh);
     port(ssh);
     text(ssh, "user", find(kUserNames), is_user, "a user name");
     text(ssh, "host_key", find("clusterctl_ssh_host_key"), is_host_key,
@@ -74,12 +82,15 @@ class SpecMaker {
         host_.name});
   }
 
-  void address() {
+  // As in ssh, ansible_user later wins over a user in front of the address.
+  void address(Json& ssh) {
     const Setting setting = find(kAddressNames);
     const Json* value = setting.value;
-    const std::string addr = !value ? name_ : value->is_string() ? value->get<std::string>() : "";
-    if (is_addr(addr)) {
-      spec_["addr"] = addr;
+    const Login login = !value ? Login{split_at_user(host_.name).user, name_}
+                               : split_at_user(value->is_string() ? value->get<std::string>() : "");
+    if (is_addr(login.host)) {
+      spec_["addr"] = login.host;
+      if (!login.user.empty()) ssh["user"] = login.user;
     } else if (value) {
       refuse(setting, "bad_addr", shown_json(*value) + " is not an address",
              "an IP address or a host name");
@@ -215,6 +226,10 @@ std::string_view why_left_out(const std::string& name) {
 }
 
 }  // namespace
+
+std::string node_name_of(const std::string& host) {
+  return normal_host_name(split_at_user(host).host);
+}
 
 bool is_spec_variable(const std::string& name) {
   static const std::set<std::string> kNames = [] {

@@ -30,4 +30,7 @@ Json host_spec(const std::string& name, const Values& values, const HostValues& 
 // Returns `vars` without the two kinds above. `host` is empty for the globals.
 Json plain_vars(const Json& vars, const std::string& host, Findings& findings);
 
+// Returns the node's name for a host of the inventory, which ssh lets be written as user@host.
+std::string node_name_of(const std::string& host);
+
 }  // namespace clusterctl::inventory

@@ -2,6 +2,7 @@
 // inventory/reading.h reads one. Pure; any thread.
 #pragma once
 
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,6 +18,7 @@ struct NodeDraft {
   Json spec = Json::object();  // only what the inventory says, in the shape of a node's `spec`
   // A list of machines adds members to the node's entry in a request, and may leave `name` empty.
   Json listed = Json::object();
+  bool group_by_option = false;  // The row says no role of ours, and -g has chosen the host group.
 };
 
 // A file of an inventory folder that was skipped, although it may list hosts.
@@ -28,10 +30,17 @@ struct LeftOut {
 struct Inventory {
   std::vector<NodeDraft> nodes;  // sorted by name
   Json globals = Json::object();
-  std::vector<std::string> notes;  // one-line remarks on skipped or surprising input
+  std::vector<std::string> notes;     // one-line remarks on skipped or surprising input
+  std::vector<std::string> warnings;  // remarks that the user should act on
   // If any file was skipped, a node that is missing from `nodes` may still be desired.
   std::vector<LeftOut> left_out;
+  // The rows of a sheet that do not count, as "line 3", by each machine_keys() of theirs.
+  std::map<std::string, std::string> skipped_rows;
 };
+
+// Returns the short name, address, serial, UUID and MAC addresses by which a row may mean a node.
+std::vector<std::string> machine_keys(const std::string& name, const Json& spec,
+                                      const Json& identity);
 
 // Converts nodes (as the REST API shows them) and globals to an inventory that read_inventory()
 // understands. Strings that look like templates are marked unsafe, as in Ansible's JSON.

@@ -133,9 +133,13 @@ class LaunchpadHosts {
     for (const std::string& key : not_taken_) parts.push_back(truncate_utf8(one_line(key), 40));
     if (parts.empty()) return;
     const bool has_keys = not_taken_.contains("keyPath") || not_taken_.contains("sshKeyPath");
-    out_.note(fmt::format("only the hosts' roles, addresses and logins are taken, and not {}{}",
-                          first_few(parts, 20),
-                          has_keys ? "; the controller logs in with its own key" : ""));
+    const bool has_interface =
+        not_taken_.contains("privateInterface") || not_taken_.contains("privateAddress");
+    out_.note(fmt::format(
+        "only the hosts' roles, addresses and logins are taken, and not {}{}{}",
+        first_few(parts, 20), has_keys ? "; the controller logs in with its own key" : "",
+        has_interface ? "; the variable control_interface names the interface for cluster traffic"
+                      : ""));
   }
 
  private:

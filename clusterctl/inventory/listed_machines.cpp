@@ -7,6 +7,7 @@
 #include "base/host_name.h"
 #include "base/names.h"
 #include "base/strings.h"
+#include "inventory/sheet_options.h"
 
 namespace clusterctl::inventory {
 namespace {
@@ -28,8 +29,13 @@ const RoleWords& role_of_word(const std::string& group) {
       {"service-worker", "worker", {"service-worker", "worker", "workers"}},
       {"service-worker", "registry", {"msr", "msr2", "dtr"}, true},
       {"", "node", {}}};
+  std::string word = lower(group);
+  for (const std::string_view prefix : {"docker", "swarm"}) {
+    if (word.starts_with(prefix) && word.find_first_of(" -_") == prefix.size())
+      word.erase(0, prefix.size() + 1);
+  }
   const auto row = std::ranges::find_if(
-      kRoles, [&](const RoleWords& role) { return contains(role.words, lower(group)); });
+      kRoles, [&](const RoleWords& role) { return contains(role.words, word); });
   return row == kRoles.end() ? kRoles.back() : *row;
 }
 
@@ -38,6 +44,17 @@ const RoleWords& role_of_word(const std::string& group) {
 std::string quoted_value(std::string_view text) {
   constexpr size_t kLongest = 60;
   return "\"" + one_line(truncate_utf8(text, kLongest)) + (text.size() > kLongest ? "…\"" : "\"");
+}
+
+std::vector<std::string> machine_keys(const std::string& name, const Json& spec,
+                                      const Json& identity) {
+  std::vector<std::string> out = get_strings(identity, "macs").value_or(std::vector<std::string>());
+  out.push_back(is_ip(name) ? canonical_addr(name) : name.substr(0, name.find('.')));
+  out.push_back(canonical_addr(get_string(spec, "addr").value_or("")));
+  for (const char* key : {"serial", "uuid"})
+    out.push_back(lower(get_string(identity, key).value_or("")));
+  std::erase(out, "");
+  return out;
 }
 
 std::string first_few(const std::vector<std::string>& items, size_t most) {
@@ -59,22 +76,50 @@ bool ListedMachines::has_given_up() const {
   return problems_.size() >= kMostListProblems || out_.nodes.size() > kMostListedMachines;
 }
 
-std::string ListedMachines::host_group_of(const std::string& group) {
-  const auto all = group_map_.find("all");
-  std::string of_the_rest = all == group_map_.end() ? "" : all->second;
-  if (group.empty()) return of_the_rest;
+std::string ListedMachines::mapped_group(const std::string& group) const {
   if (const auto exact = group_map_.find(group); exact != group_map_.end()) return exact->second;
-  for (const auto& [theirs, ours] : group_map_) {
-    if (lower(theirs) == lower(group)) return ours;
+  for (const std::string& item : split(lower(group), ',')) {
+    for (const auto& [theirs, ours] : group_map_) {
+      if (lower(theirs) == trim(item)) return ours;
+    }
   }
+  return "";
+}
+
+std::string ListedMachines::own_group(const std::string& group) const {
+  if (std::string mapped = mapped_group(group); !mapped.empty()) return mapped;
   for (const std::string& name : {lower(group), role_of_word(group).host_group}) {
     if (contains(host_groups_, name)) return name;
   }
-  if (!of_the_rest.empty()) return of_the_rest;
-  constexpr size_t kMostGroups = 100;
-  if (unknown_groups_.size() < kMostGroups && !contains(unknown_groups_, quoted_value(group)))
-    unknown_groups_.push_back(quoted_value(group));
   return "";
+}
+
+std::string ListedMachines::host_group_of(const std::string& group) {
+  if (std::string own = own_group(group); !own.empty()) return own;
+  if (const auto all = group_map_.find("all"); all != group_map_.end()) return all->second;
+  constexpr size_t kMostGroups = 100;
+  if (!group.empty() && unknown_groups_.size() < kMostGroups && !contains(unknown_groups_, group))
+    unknown_groups_.push_back(group);
+  return "";
+}
+
+void ListedMachines::note_unknown_groups() {
+  if (unknown_groups_.empty() || host_groups_.empty()) return;
+  std::vector<std::string> shown;
+  for (const std::string& group : unknown_groups_) shown.push_back(quoted_value(group));
+  const std::string first = trim(unknown_groups_[0].substr(0, unknown_groups_[0].find(',')));
+  const std::string ours =
+      contains(host_groups_, "service-worker") ? "service-worker" : host_groups_.back();
+  note(fmt::format("the machines of {} get no host group; map each to one of {}, as in {}",
+                   first_few(shown), join(host_groups_, ", "),
+                   typed_option("-g", first + "=" + ours)));
+}
+
+void ListedMachines::skip(const ListedMachine& machine) {
+  for (const std::string& key :
+       machine_keys(machine.name.empty() ? machine.name_if_new : machine.name, machine.spec,
+                    machine.identity))
+    out_.skipped_rows.try_emplace(key, machine.place);
 }
 
 void ListedMachines::check_once(const ListedMachine& machine, const std::string& what,
@@ -110,7 +155,10 @@ void ListedMachines::add(ListedMachine machine) {
         machine.name_if_new.empty() ? role.name_prefix : machine.name_if_new;
   }
   NodeDraft draft{machine.name, std::move(machine.spec)};
+  draft.group_by_option =
+      !group.empty() && lower(machine.group) != group && role_of_word(machine.group).words.empty();
   draft.listed["keep_vars"] = true;
+  if (!machine.guessed.empty()) draft.listed["guessed"] = machine.guessed;
   if (!fresh.empty()) draft.listed["if_new"] = std::move(fresh);
   if (!machine.identity.empty()) draft.listed["identity"] = std::move(machine.identity);
   out_.nodes.push_back(std::move(draft));
@@ -137,11 +185,7 @@ Result<Inventory> ListedMachines::finish() {
             : fmt::format("; {} is left out: {}", out_.left_out[0].file, out_.left_out[0].why);
     return fail(Code::kRefused, "no_machines", fmt::format("{} lists no machines{}", file_, why));
   }
-  if (!unknown_groups_.empty()) {
-    note(fmt::format(
-        "the machines of {} get no host group; map each of these to one of {} with -g THEIRS=OURS",
-        first_few(unknown_groups_), join(host_groups_, ", ")));
-  }
+  note_unknown_groups();
   if (!without_address_.empty())
     note(fmt::format("no address is given for {}; a new node is reached by its name",
                      first_few(without_address_)));

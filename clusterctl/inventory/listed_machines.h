@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -17,6 +18,9 @@ struct ListedMachine {
   std::string group;        // or role, as the list spells it
   Json spec = Json::object();
   Json identity = Json::object();  // "serial", "uuid" and "macs"
+  // The fields of `spec` that rest on a guess, such as "ssh.user". A node in service keeps its own.
+  std::set<std::string> guessed;
+  bool has_several_addresses = false;
 };
 
 class ListedMachines {
@@ -33,6 +37,15 @@ class ListedMachines {
   // Returns true if so many problems are known that reading on is pointless.
   bool has_given_up() const;
   void note(std::string text) { out_.notes.push_back(std::move(text)); }
+  void warn(std::string text) { out_.warnings.push_back(std::move(text)); }
+  bool has_problems() const { return !problems_.empty(); }
+  bool has_machines() const { return !out_.nodes.empty(); }
+  // Records a row that does not count, so that its node is not pruned.
+  void skip(const ListedMachine& machine);
+  // Returns true if -g names this group or role, or an item of this list.
+  bool is_mapped(const std::string& group) const { return !mapped_group(group).empty(); }
+  // Returns true if it leads to a host group without the help of -g all=….
+  bool names_host_group(const std::string& group) const { return !own_group(group).empty(); }
   // Names a part that may describe machines but is not read. Nothing is pruned then.
   void leave_out(std::string part, std::string why) {
     out_.left_out.push_back({std::move(part), std::move(why)});
@@ -41,7 +54,10 @@ class ListedMachines {
   Result<Inventory> finish();
 
  private:
+  std::string mapped_group(const std::string& group) const;
+  std::string own_group(const std::string& group) const;
   std::string host_group_of(const std::string& group);
+  void note_unknown_groups();
   void check_once(const ListedMachine& machine, const std::string& what, const std::string& value);
 
   const std::string& file_;

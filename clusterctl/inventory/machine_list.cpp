@@ -25,7 +25,7 @@ bool is_workbook(std::string_view bytes) {
 
 std::optional<Result<Inventory>> read_machine_list(
     const fs::path& file, const std::vector<std::string>& host_groups,
-    const std::map<std::string, std::string>& group_map) {
+    const std::map<std::string, std::string>& group_map, const SheetOptions& options) {
   std::error_code ec;
   if (!fs::is_regular_file(file, ec)) return std::nullopt;
   const auto bytes = read_file(file);
@@ -43,8 +43,8 @@ std::optional<Result<Inventory>> read_machine_list(
                 decoded.error().hint);
   if (!decoded) return std::nullopt;
   ListedMachines machines(shown, host_groups, group_map);
-  if (read_launchpad(decoded->text, machines) ||
-      read_csv_machines(decoded->text, named_csv, machines))
+  if ((options.empty() && read_launchpad(decoded->text, machines)) ||
+      read_csv_machines(decoded->text, named_csv, options, machines))
     return machines.finish();
   return std::nullopt;
 }

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <set>
 
-#include "base/host_name.h"
 #include "base/names.h"
 #include "base/strings.h"
 #include "base/value_marks.h"
@@ -168,7 +167,7 @@ class InventoryReading {
         choose_host_groups(sources_, values, settings_, findings_);
     for (size_t i = 0; i < values.hosts.size(); ++i) {
       // Normalise as the daemon does, so that another spelling matches the same node.
-      const std::string name = normal_host_name(values.hosts[i].name);
+      const std::string name = node_name_of(values.hosts[i].name);
       out.nodes.push_back({name, host_spec(name, values, values.hosts[i], findings_)});
       if (!groups[i].empty()) out.nodes.back().spec["host_group"] = groups[i];
     }

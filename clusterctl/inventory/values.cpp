@@ -158,7 +158,7 @@ Values values_of(const Sources& sources, Rules rules, Findings& findings) {
   std::map<std::set<std::string>, Inheritance> known;
   size_t bytes = 0;
   for (const auto& [name, host] : sources.hosts) {
-    if (is_loopback(normal_host_name(name)) || name == "::1") {
+    if (is_loopback(normal_host_name(name.substr(name.find('@') + 1))) || name == "::1") {
       findings.note(one_line(name) + " is left out: it stands for this machine, not for a node");
       continue;
     }

@@ -99,6 +99,9 @@ SCENES = {
         test -e bare/10.0.0.14.ops"""),
     ("docs/apply.md", "From a CSV file"): Scene("add_cluster 6", after="""
         nodes_are Allocated 'node[7-8]' '.spec.labels.rack == "r7" and .spec.ssh.user == "clusterctl"'"""),
+    ("docs/apply.md", "From NetBox"): Scene("add_cluster 6", after="""
+        nodes_are Allocated 'node[7-8]' '.spec.labels.rack == "R7" and .spec.host_group == "service-worker"'
+        answers nodes '.nodes | length == 8'"""),
     ("docs/apply.md", "Keep the fleet in a file"): Scene(
         "add_cluster 7; editor() { sed -i 's/10.0.0.17/10.0.0.18/' \"$1\"; }", after="nodes_are Allocated node7 '.spec.addr == \"10.0.0.18\"'"),
     ("docs/automation.md", "curl"): Scene(

@@ -14,6 +14,7 @@ inline const std::vector<std::string> kHostGroups{"service-master", "service-wor
 inline void check_drafts(const Result<inventory::Inventory>& read) {
   if (!accepted(read)) return;
   for (const std::string& note : read->notes) require_line(note);
+  for (const std::string& warning : read->warnings) require_line(warning);
   for (const inventory::LeftOut& part : read->left_out) require_line(part.file + part.why);
   std::set<std::string> names;
   for (const inventory::NodeDraft& node : read->nodes) {

@@ -31,6 +31,9 @@ void fuzz_one(std::string_view input) {
   write_file(file, input);
   const auto read = inventory::read_machine_list(file, kHostGroups, {{"web", "service-worker"}});
   if (read) check_drafts(*read);
+  const auto options = inventory::read_sheet_options({"2=address"}, {"role!=db,x*"});
+  if (const auto chosen = inventory::read_machine_list(file, kHostGroups, {}, *options))
+    check_drafts(*chosen);
 }
 
 }  // namespace clusterctl::fuzz

@@ -34,7 +34,7 @@ THIRD_PARTY = {
     "fmt/*": ["*"],
 }
 SYSTEM = re.compile(r"(sys|netinet|net|arpa|linux|asm)/[\w.]+|(unistd|fcntl|ifaddrs|signal|poll|spawn|pwd|grp|dirent|netdb|strings|termios|sched|syslog"
-                    r"|time|errno|string|stdlib|stdio|limits|pthread|locale|glob|ftw|getopt|dlfcn|execinfo)\.h")
+                    r"|time|errno|string|stdlib|stdio|limits|pthread|locale|glob|fnmatch|ftw|getopt|dlfcn|execinfo)\.h")
 STANDARD = re.compile(r"[a-z_]+")
 
 # Rooms that only compute: no files, no threads, no clock, no chance.

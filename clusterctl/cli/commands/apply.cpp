@@ -26,7 +26,8 @@ class FleetPlan : public Command {
  protected:
   void source_options(Options& o) {
     o.value("-f,--file", "FILE|DIR|-", file_,
-            "desired inventory: a file, a directory with inventory/, host_vars/ and group_vars/, "
+            "desired inventory: a file, also CSV, a directory with inventory/, host_vars/ and "
+            "group_vars/, "
             "or - for standard input");
     add_reading_options(o, reading_);
     o.number("--to-revision", "N", revision_,
@@ -68,7 +69,13 @@ class FleetPlan : public Command {
                   given > 1 ? "-f and --to-revision exclude each other" : "specify what to apply",
                   "clusterctl " + name + " -f FILE");
     }
-    return {};
+    return check_sheet_options();
+  }
+
+  Status check_sheet_options() const {
+    if (!file_.empty() || !reading_.is_for_sheet()) return {};
+    return fail(Code::kInvalid, "usage", "--column and --where need a CSV file",
+                "clusterctl " + name + " -f FILE");
   }
 
   // The body of POST /v1/plans.
@@ -80,9 +87,11 @@ class FleetPlan : public Command {
       auto inventory = read_inventory_source(session, file_, reading_);
       if (!inventory) return fail(inventory.error());
       for (const std::string& note : inventory->notes) session.note("note: " + clean(note));
-      if (auto ok = check_prune(*inventory); !ok) return fail(ok.error());
+      for (const std::string& line : inventory->warnings) session.note("warning: " + clean(line));
+      if (auto ok = prune_ ? check_may_prune(session, *inventory) : Status(); !ok)
+        return fail(ok.error());
       session.requested_nodes = inventory->nodes.size();
-      body["document"] = document_of(*inventory);
+      body["document"] = plan_document_of(*inventory);
     } else {  // plan against the stored specs
       auto nodes = session.get_all("/v1/nodes", {}, "nodes");
       if (!nodes) return fail(nodes.error());
@@ -109,16 +118,6 @@ class FleetPlan : public Command {
     if (!silence_.empty()) options["silence_timeout"] = silence_;
     if (!options.empty()) body["options"] = std::move(options);
     return body;
-  }
-
-  // Pruning is unsafe if files were skipped, because they may list the missing nodes.
-  Status check_prune(const inventory::Inventory& inventory) const {
-    if (!prune_ || inventory.left_out.empty()) return {};
-    return fail(
-        Code::kRefused, "left_out",
-        fmt::format("--prune needs the complete inventory, but {} was not read",
-                    inventory.left_out.front().file),
-        "move files that are not inventories out of the directory, or apply without --prune");
   }
 
   static std::string summary(const Json& plan) {
@@ -226,6 +225,7 @@ class Apply final : public FleetPlan {
                   "a saved plan cannot be combined with -f or --to-revision",
                   "clusterctl apply " + id_);
     }
+    if (auto ok = check_sheet_options(); !ok) return fail(ok.error());
     if (!id_.empty()) return apply(session, id_);
     auto body = request(session);  // report file errors before a missing terminal
     if (!body) return refused(body.error());

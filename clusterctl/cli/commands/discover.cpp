@@ -39,6 +39,7 @@ class Discover final : public Command {
                 "[USER@]HOST[:PORT], 10.0.0.11-13, node[1-3], 10.0.0.0/24 or a file; at most 1,024 "
                 "addresses");
     o.list("-f,--file", "FILE", files_, "file with one target a line, an inventory or a CSV");
+    add_sheet_options(o, reading_);
     o.value("-u,--user,--ssh-user", "USER", user_, "user to log in as; default: as in ssh");
     o.number("-p,--ssh-port", "PORT", port_, "SSH port; default: as in ssh");
     o.value("-i,--identity", "FILE", wish_.identity, "private key to log in with");
@@ -67,7 +68,7 @@ class Discover final : public Command {
     if (auto ok = check_options(); !ok) return fail(ok.error());
     auto labels = parse_labels(labels_, false);
     if (!labels) return fail(labels.error());
-    auto targets = read_targets(session, words_, files_);
+    auto targets = read_targets(session, words_, files_, reading_);
     if (!targets) return fail(targets.error());
     for (scan::Target& target : *targets) {
       if (target.user.empty()) target.user = user_;
@@ -138,6 +139,7 @@ class Discover final : public Command {
   }
 
   FirstContact wish_;
+  ReadingOptions reading_;
   std::vector<std::string> words_, files_, capabilities_, labels_, ignored_;
   std::string user_, group_;
   std::optional<int64_t> port_, timeout_;

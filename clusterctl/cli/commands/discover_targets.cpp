@@ -87,8 +87,9 @@ bool has_structure(const std::string& content) {
   });
 }
 
-Result<scan::Targets> targets_of_inventory(Session& session, const std::string& path) {
-  const auto inventory = read_inventory_source(session, path, {});
+Result<scan::Targets> targets_of_inventory(Session& session, const std::string& path,
+                                           const ReadingOptions& reading) {
+  const auto inventory = read_inventory_source(session, path, reading);
   if (!inventory) return fail(inventory.error());
   scan::Targets out;
   for (const inventory::NodeDraft& node : inventory->nodes) {
@@ -106,9 +107,11 @@ Result<scan::Targets> targets_of_inventory(Session& session, const std::string& 
   return out;
 }
 
-Result<scan::Targets> targets_of_file(Session& session, const std::string& path) {
+Result<scan::Targets> targets_of_file(Session& session, const std::string& path,
+                                      const ReadingOptions& reading) {
   std::error_code ec;
-  if (fs::is_directory(path, ec)) return targets_of_inventory(session, path);
+  if (fs::is_directory(path, ec) || reading.is_for_sheet())
+    return targets_of_inventory(session, path, reading);
   const std::string shown = path == "-" ? "standard input" : path;
   const auto bytes = read_file(path == "-" ? "/dev/stdin" : path, kMaxTargetFile);
   if (!bytes) return fail(Code::kInvalid, "usage", bytes.error().message);
@@ -119,7 +122,7 @@ Result<scan::Targets> targets_of_file(Session& session, const std::string& path)
   auto list = targets_of_list(content->text, shown);
   if (!list && list.error().reason == "bad_targets" && may_be_inventory &&
       (has_data_extension(path) || has_structure(content->text)))
-    list = targets_of_inventory(session, path);
+    list = targets_of_inventory(session, path, reading);
   if (!list || !list->empty()) return list;
   return fail(Code::kInvalid, "usage", shown + " names no machine",
               "write one address, range or name on each line");
@@ -137,7 +140,7 @@ bool names_file(const std::string& word) {
 }  // namespace
 
 Result<scan::Targets> read_targets(Session& session, const std::vector<std::string>& words,
-                                   std::vector<std::string> files) {
+                                   std::vector<std::string> files, const ReadingOptions& reading) {
   scan::Targets out;
   for (const std::string& word : words) {
     if (word.starts_with('@') || names_file(word)) {
@@ -146,8 +149,10 @@ Result<scan::Targets> read_targets(Session& session, const std::vector<std::stri
       return fail(added.error());
     }
   }
+  if (files.empty() && reading.is_for_sheet())
+    return fail(Code::kInvalid, "usage", "--column and --where need a CSV file");
   for (const std::string& file : files) {
-    const auto targets = targets_of_file(session, file);
+    const auto targets = targets_of_file(session, file, reading);
     if (!targets) return fail(targets.error());
     if (auto added = scan::add_targets(out, *targets); !added) return fail(added.error());
   }

@@ -21,7 +21,9 @@ class Import final : public Command {
         "Existing nodes are updated where the file differs, and nothing is removed. All\n"
         "of it is checked first, and then stored in one step.\n\n"
         "Columns of a CSV file are name, address, group, serial, mac, uuid, user, port,\n"
-        "jump, host key, capabilities and labels. Other columns become labels.\n\n"
+        "jump, host key, capabilities and labels. Other columns become labels. Rows that\n"
+        "are no servers are left out. For an export of NetBox's devices:\n"
+        "  clusterctl inventory import FILE --where Role=Server -g all=service-worker\n\n"
         "Mapping of an inventory:\n"
         "  hosts in a host group           nodes of that group\n"
         "  ansible_host                    the node's address\n"
@@ -49,6 +51,11 @@ class Import final : public Command {
     if (!inventory) return fail(inventory.error());
     session.requested_nodes = inventory->nodes.size();
     for (const std::string& note : inventory->notes) import_note(session, "note: " + note);
+    for (const std::string& line : inventory->warnings) {
+      import_note(session, "warning: " + line);
+      inventory->notes.push_back(line);
+    }
+    keep_groups_in_service(*inventory);
     Json request = document_of(*inventory);
     request["dry_run"] = dry_run_;
     request["allow_moves"] = dry_run_ || yes_;
@@ -65,11 +72,18 @@ class Import final : public Command {
       if (result) drop_warnings_of_moves(*result);
     }
     if (!result) return fail(result.error());
-    show_import(session, *result, inventory->notes);
+    show_import(session, *result, inventory->notes, typed_sheet_options(reading_));
     return kExitOk;
   }
 
  private:
+  // An export of all servers also lists the managers, which must not stop the import of workers.
+  static void keep_groups_in_service(inventory::Inventory& inventory) {
+    for (inventory::NodeDraft& node : inventory.nodes) {
+      if (node.group_by_option) node.listed["guessed"].push_back("host_group");
+    }
+  }
+
   // A wrong address cuts off a node in service, so the user must confirm the change.
   static Result<bool> agree_to_moves(Session& session, const std::vector<Problem>& moves) {
     for (const Problem& move : moves)
@@ -121,7 +135,8 @@ class Dynamic final : public Command {
   Dynamic() : Command("inventory", "Nodes as an Ansible inventory") {
     details =
         "With --list or --host, this command acts as an Ansible dynamic inventory and prints\n"
-        "JSON.";
+        "JSON. It has the groups state_maintenance, availability_active, label_KEY_VALUE and\n"
+        "the like. Give Ansible -i /usr/share/clusterctl/inventory/clusterctl.";
   }
   void options(Options& o) override {
     o.flag("--list", list_, "print the inventory of all commissioned nodes");

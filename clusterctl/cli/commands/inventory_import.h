@@ -16,6 +16,7 @@ Result<Json> send_import(Session& session, const Json& request);
 void import_note(Session& session, const std::string& text);
 
 // A terminal gets counts and ranges. Wide and redirected output has a line for each node.
-void show_import(Session& session, const Json& result, const std::vector<std::string>& notes);
+void show_import(Session& session, const Json& result, const std::vector<std::string>& notes,
+                 const std::string& sheet_options);
 
 }  // namespace clusterctl::cli

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <set>
+
 #include "base/strings.h"
 #include "base/yaml_document.h"
 #include "cli/commands/vars.h"
@@ -81,20 +83,27 @@ Result<inventory::ReadSettings> read_settings_of(Session& session, const Reading
 
 // The content of the file decides which reader gets it.
 Result<inventory::Inventory> read_path(const fs::path& path,
-                                       const inventory::ReadSettings& settings) {
-  if (auto list = inventory::read_machine_list(path, settings.host_groups, settings.group_map))
+                                       const inventory::ReadSettings& settings,
+                                       const inventory::SheetOptions& sheet) {
+  if (auto list =
+          inventory::read_machine_list(path, settings.host_groups, settings.group_map, sheet))
     return std::move(*list);
-  return inventory::read_inventory(path, settings);
+  std::error_code ec;
+  if (sheet.empty() || !fs::exists(path, ec)) return inventory::read_inventory(path, settings);
+  return fail(
+      Code::kInvalid, "usage",
+      fmt::format("--column and --where need a CSV file, and {} is none", one_line(path.string())));
 }
 
-Result<inventory::Inventory> read_stdin(const inventory::ReadSettings& settings) {
+Result<inventory::Inventory> read_stdin(const inventory::ReadSettings& settings,
+                                        const inventory::SheetOptions& sheet) {
   const auto text = read_file("/dev/stdin", kMaxAnsibleYamlBytes);
   if (!text) return fail(text.error());
   const auto scratch = inventory::Scratch::create();
   if (!scratch) return fail(scratch.error());
   const fs::path file = (*scratch)->folder() / "stdin.yml";
   if (auto done = create_file(file, *text, 0600); !done) return fail(done.error());
-  return of_stdin(read_path(file, settings), file);
+  return of_stdin(read_path(file, settings, sheet), file);
 }
 
 }  // namespace
@@ -109,17 +118,67 @@ void add_reading_options(Options& options, ReadingOptions& target) {
              "inventory parser: own (built in), ansible (ansible-inventory) or auto (own, falling "
              "back to ansible); default: auto")
       .choices = {"auto", "own", "ansible"};
+  add_sheet_options(options, target);
+}
+
+void add_sheet_options(Options& options, ReadingOptions& target) {
+  options.list("--where", "TITLE=VALUE", target.where,
+               "take only these rows of a CSV file, as in Role=Server, Rack=R1,R2, Name=web* or "
+               "Status!=Offline; can be repeated");
+  options.list(
+      "--column", "TITLE=MEANING", target.columns,
+      fmt::format("say what a column of a CSV file holds: {} or label:KEY; can be repeated",
+                  join(inventory::kColumnMeanings, ", ")));
+}
+
+std::string typed_sheet_options(const ReadingOptions& options) {
+  std::string out;
+  for (const std::string& one : options.where) out += " " + inventory::typed_option("--where", one);
+  for (const std::string& one : options.columns)
+    out += " " + inventory::typed_option("--column", one);
+  return out;
 }
 
 Result<inventory::Inventory> read_inventory_source(Session& session, const std::string& path,
                                                    const ReadingOptions& options) {
+  const auto sheet = inventory::read_sheet_options(options.columns, options.where);
+  if (!sheet) return fail(sheet.error());
   const auto settings = read_settings_of(session, options);
   if (!settings) return fail(settings.error());
-  auto read = path == "-" ? read_stdin(*settings) : read_path(path, *settings);
+  auto read = path == "-" ? read_stdin(*settings, *sheet) : read_path(path, *settings, *sheet);
   if (!read) return read;
   for (const inventory::LeftOut& file : read->left_out)
     read->notes.push_back(fmt::format("{} is left out: {}", file.file, file.why));
   return read;
+}
+
+Status check_may_prune(Session& session, const inventory::Inventory& inventory) {
+  if (!inventory.left_out.empty()) {
+    return fail(
+        Code::kRefused, "left_out",
+        fmt::format("--prune needs the complete inventory, but {} was not read",
+                    inventory.left_out.front().file),
+        "move files that are not inventories out of the directory, or apply without --prune");
+  }
+  if (inventory.skipped_rows.empty()) return {};
+  const auto nodes = session.get_all("/v1/nodes", {}, "nodes");
+  if (!nodes) return fail(nodes.error());
+  std::set<std::string> listed;
+  for (const inventory::NodeDraft& draft : inventory.nodes) listed.insert(draft.name);
+  for (const Json& node : *nodes) {
+    const std::string name = text(node, "name");
+    if (listed.contains(name)) continue;
+    for (const std::string& key : inventory::machine_keys(
+             name, field(node, "spec"), field(field(node, "status"), "identity"))) {
+      const auto row = inventory.skipped_rows.find(key);
+      if (row == inventory.skipped_rows.end()) continue;
+      return fail(Code::kRefused, "left_out",
+                  fmt::format("--prune would remove {}, whose row in {} is only left out",
+                              clean(name), row->second),
+                  "delete the row if the node is to go, or apply without --prune");
+    }
+  }
+  return {};
 }
 
 Json document_of(const inventory::Inventory& inventory) {
@@ -129,6 +188,14 @@ Json document_of(const inventory::Inventory& inventory) {
     out["nodes"].back().update(node.listed);
   }
   if (!inventory.globals.empty()) out["globals"] = inventory.globals;
+  return out;
+}
+
+Json plan_document_of(const inventory::Inventory& inventory) {
+  Json out = document_of(inventory);
+  for (Json& node : out["nodes"]) {
+    if (node.contains("keep_vars") && node["spec"].contains("labels")) node["keep_labels"] = true;
+  }
   return out;
 }
 

@@ -22,6 +22,12 @@ tl::unexpected<Error> naming_node(const std::string& node, Error error) {
   return fail(std::move(error));
 }
 
+void keep_other_labels(const fleet::Node& node, Json& spec) {
+  const auto labels = spec.find("labels");
+  if (labels == spec.end() || !labels->is_object()) return;
+  for (const auto& [key, value] : node.spec.labels) labels->emplace(key, value);
+}
+
 }  // namespace
 
 Json resolve_known(const Json& vars, const std::map<std::string, Json>& values) {
@@ -185,6 +191,7 @@ Status DesiredStateReader::find_node(NodeEntry& entry, plan::Reading reading) {
 
 Status DesiredStateReader::read_node(NodeEntry& entry, plan::DesiredFleet& out) {
   if (auto ok = find_node(entry, out.reading); !ok) return ok;
+  matcher_.drop_guesses(entry);
   if (out.reading != plan::Reading::kChanges) matcher_.keep_management_user(entry);
   plan::DesiredNode node{entry.name, std::move(entry.spec), entry.identity};
   const fleet::Node* known = matcher_.by_name(node.name);
@@ -205,6 +212,8 @@ Status DesiredStateReader::read_node(NodeEntry& entry, plan::DesiredFleet& out) 
   }
   if (entry.keep_vars && out.reading == plan::Reading::kDocument)
     node.spec.emplace("vars", current);
+  if (entry.keep_labels && known && out.reading == plan::Reading::kDocument)
+    keep_other_labels(*known, node.spec);
   out.nodes.push_back(std::move(node));
   return {};
 }

@@ -13,6 +13,7 @@
 #include "fleet/input_checks.h"
 #include "fleet/join.h"
 #include "fleet/names.h"
+#include "fleet/node_json.h"
 #include "fleet/words.h"
 
 namespace clusterctl::controller {
@@ -34,6 +35,35 @@ std::vector<std::string> hardware_keys(const fleet::Identity& identity) {
   return out;
 }
 
+struct GuessableField {
+  std::string_view field, called, remedy;
+};
+constexpr GuessableField kGuessableFields[] = {
+    {"addr", "address", "name the columns, as in --column TITLE=address"},
+    {"ssh.user", "SSH user", "name the columns, as in --column TITLE=user"},
+    {"ssh.port", "SSH port", "name the columns, as in --column TITLE=port"},
+    {"ssh.jump", "jump host", "name the columns, as in --column TITLE=name"},
+    {"ssh.host_key", "host key", "name the columns, as in --column TITLE=name"},
+    {"host_group", "host group", "use node promote or node demote"}};
+
+std::vector<std::string> guessable_fields() {
+  std::vector<std::string> out;
+  for (const GuessableField& row : kGuessableFields) out.emplace_back(row.field);
+  return out;
+}
+
+// Removes "addr" or "ssh.user" from a spec, and returns its value or null.
+Json take_spec_field(Json& spec, std::string_view field) {
+  const bool of_ssh = field.starts_with("ssh.");
+  if (of_ssh && !spec.contains("ssh")) return {};
+  Json& parent = of_ssh ? spec["ssh"] : spec;
+  const auto it = parent.find(std::string(field.substr(field.find('.') + 1)));
+  if (it == parent.end()) return {};
+  Json value = std::move(*it);
+  parent.erase(it);
+  return value;
+}
+
 std::string listed_address(const NodeEntry& entry) {
   return get_string(entry.spec, "addr").value_or("");
 }
@@ -51,7 +81,9 @@ std::string NodeEntry::label() const {
 Result<NodeEntry> read_node_entry(const Json& item) {
   if (!item.is_object())
     return fail(Code::kInvalid, "wrong_type", "\"nodes\" must hold objects {\"name\", \"spec\"}");
-  if (auto ok = check_keys(item, {"name", "spec", "identity", "if_new", "keep_vars"}, "a node");
+  if (auto ok = check_keys(
+          item, {"name", "spec", "identity", "if_new", "keep_vars", "keep_labels", "guessed"},
+          "a node");
       !ok)
     return fail(ok.error());
   fleet::Problems problems;
@@ -59,6 +91,10 @@ Result<NodeEntry> read_node_entry(const Json& item) {
   out.name = problems.take(get_string(item, "name"));
   out.spec = problems.take(get_object(item, "spec"));
   out.keep_vars = problems.take(get_bool(item, "keep_vars"));
+  out.keep_labels = problems.take(get_bool(item, "keep_labels"));
+  out.guessed = problems.take(get_strings(item, "guessed"));
+  for (const std::string& field : out.guessed)
+    problems.take(check_keys(Json{{field, true}}, guessable_fields(), "guessed"));
   const Json identity = problems.take(get_object(item, "identity"));
   problems.take(check_keys(identity, {"serial", "uuid", "macs"}, "identity"));
   out.identity = fleet::parse_evidence(identity, "identity", problems);
@@ -120,6 +156,22 @@ void NodeMatcher::keep_management_user(NodeEntry& entry) {
        fmt::format("keeps the user {}, which has the controller's key, instead of {}",
                    fleet::kManagementUser, fleet::shown(user)),
        "leave the user out of the file", entry.name});
+}
+
+void NodeMatcher::drop_guesses(NodeEntry& entry) {
+  const fleet::Node* node = by_name(entry.name);
+  if (entry.guessed.empty() || !node || !is_commissioned(*node)) return;
+  Json current = fleet::to_json(node->spec);
+  for (const GuessableField& row : kGuessableFields) {
+    if (!contains(entry.guessed, row.field)) continue;
+    const Json guess = take_spec_field(entry.spec, row.field);
+    if (guess.is_null() || guess == take_spec_field(current, row.field)) continue;
+    warnings_.push_back(
+        {"guess_ignored",
+         fmt::format("is in service and keeps its {}, because {} is only a guess from the sheet",
+                     row.called, fleet::shown(plain_text(guess))),
+         fmt::format("to change it, {}", row.remedy), entry.name});
+  }
 }
 
 const fleet::Node* NodeMatcher::by_reference(const std::string& text) const {

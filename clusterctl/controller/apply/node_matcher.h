@@ -20,7 +20,8 @@ struct NodeEntry {
   fleet::Identity identity;
   std::string new_name, new_prefix;  // for a new node without `name`
   Json new_spec;                     // defaults for a new node
-  bool keep_vars = false;
+  bool keep_vars = false, keep_labels = false;
+  std::vector<std::string> guessed;  // fields of `spec`, such as "ssh.user"
 
   // Returns the name, or else what a message can call the entry.
   std::string label() const;
@@ -38,6 +39,8 @@ class NodeMatcher {
   // An inventory names its administrator's login, which lacks the controller's key. So a matched
   // node keeps the account that `discover` or a join has made, and gets a warning.
   void keep_management_user(NodeEntry& entry);
+  // Takes the guessed fields out of the entry of a node in service, and warns where they differ.
+  void drop_guesses(NodeEntry& entry);
   // Returns the node that a name, a short name or the beginning of an id stands for, or null.
   const fleet::Node* by_reference(const std::string& text) const;
   const fleet::Node* by_name(const std::string& name) const;

@@ -1,60 +1,11 @@
 // Lists of machines as spreadsheets, launchpad and k0sctl write them.
-#include "inventory/machine_list.h"
-
-#include <gmock/gmock.h>
-
-#include "base/strings.h"
-#include "fakes/temp_dir.h"
+#include "machine_list_fixture.h"
 
 namespace clusterctl::inventory {
 namespace {
 
 using testing::HasSubstr;
 using testing::Not;
-
-class MachineListTest : public testing::Test {
- protected:
-  std::optional<Result<Inventory>> read(const std::string& text, const std::string& name = "list") {
-    return read_machine_list(dir_.write(name, text), {"service-master", "service-worker"},
-                             group_map_);
-  }
-
-  // Returns the entries of a request, or the text of the refusal.
-  Json entries(const std::string& text, const std::string& name = "list") {
-    const auto list = read(text, name);
-    if (!list) return "no list";
-    if (!*list) {
-      std::string said = list->error().line();
-      for (const Problem& p : list->error().problems) said += "\n" + p.message;
-      return said;
-    }
-    notes_ = join((*list)->notes, "\n");
-    for (const LeftOut& part : (*list)->left_out)
-      notes_ += "\n" + part.file + " is left out: " + part.why;
-    Json out = Json::array();
-    for (const NodeDraft& node : (*list)->nodes) {
-      Json entry = node.listed;
-      entry.erase("keep_vars");
-      entry["spec"] = node.spec;
-      if (!node.name.empty()) entry["name"] = node.name;
-      out.push_back(std::move(entry));
-    }
-    return out;
-  }
-
-  std::string refusal(const std::string& text, const std::string& name = "list") {
-    return plain_text(entries(text, name));
-  }
-
-  static std::string launchpad(const std::string& hosts,
-                               const std::string& api = "launchpad.mirantis.com/mke/v1.4") {
-    return "apiVersion: " + api + "\nkind: mke\nspec:\n  hosts:\n" + hosts;
-  }
-
-  TempDir dir_;
-  std::map<std::string, std::string> group_map_;
-  std::string notes_;
-};
 
 TEST_F(MachineListTest, EveryWayToSaveASheetGivesTheSameMachine) {
   const Json wanted =
@@ -110,7 +61,7 @@ TEST_F(MachineListTest, ASpoiltValueIsRefusedWithItsLine) {
                                                         {"ip", "192.168.001.010"},
                                                         {"port", "2.222"},
                                                         {"port", "22.5"},
-                                                        {"port", "Gi1/0/1"}}) {
+                                                        {"ssh port", "Gi1/0/1"}}) {
     EXPECT_THAT(refusal(fmt::format("name;{}\n\nn1;{}\n", column, value)),
                 HasSubstr(fmt::format("line 3: \"{}\" in the column \"{}\"", value, column)));
   }
@@ -195,7 +146,7 @@ TEST_F(MachineListTest, EveryVersionOfLaunchpadAndK0sctlGivesTheSameHost) {
 TEST_F(MachineListTest, LaunchpadNamesWhatIsNotTakenAndShowsNoSecret) {
   const Json read = entries(launchpad(
       R"(  - {role: msr, ssh: {address: R1.example.com, keyPath: k, bastion: {address: "fd00::1", user: j, port: 22}}}
-  - {role: dtr, ssh: {address: 192.0.2.2}, environment: {TOKEN: s3cret}}
+  - {role: dtr, ssh: {address: 192.0.2.2}, environment: {TOKEN: s3cret}, privateInterface: ens5}
   - {role: worker, winRM: {address: 192.0.2.3, password: s3cret}}
   mke: {adminPassword: s3cret$UNSET}
 )"));
@@ -205,6 +156,7 @@ TEST_F(MachineListTest, LaunchpadNamesWhatIsNotTakenAndShowsNoSecret) {
       {"if_new":{"name_prefix":"registry","spec":{"capabilities":["dtr-replica"]}},"spec":{"addr":"192.0.2.2","host_group":"service-worker"}}])"));
   EXPECT_THAT(notes_,
               testing::AllOf(HasSubstr("and not spec.mke, environment, keyPath"),
+                             HasSubstr("the variable control_interface"),
                              HasSubstr("host 3 is left out: Windows"), Not(HasSubstr("s3cret"))));
   for (const std::string start : {"!", "*"})
     EXPECT_THAT(refusal(launchpad("  mke:\n    adminPassword: " + start + "s3cret\n")),
