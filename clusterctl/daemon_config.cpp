@@ -12,6 +12,7 @@
 #include <thread>
 
 #include "api/compat/listen_address.h"
+#include "api/trusted_proxies.h"
 #include "base/duration.h"
 #include "base/key_lines.h"
 #include "base/names.h"
@@ -336,9 +337,11 @@ Result<DaemonConfig> decode(const Json& document) {
   joining.path("packages", out.join_packages);
   Section group(document, "group", {"lease_seconds"}, status);
   group.duration("lease_seconds", out.lease_seconds, 3, 300);
-  Section auth(document, "auth", {"token_file", "hosts", "open_metrics"}, status);
+  Section auth(document, "auth", {"token_file", "hosts", "open_metrics", "trusted_proxies"},
+               status);
   auth.path("token_file", out.token_file);
   auth.texts("hosts", out.hosts);
+  auth.texts("trusted_proxies", out.trusted_proxies);
   auth.flag("open_metrics", out.open_metrics);
   if (!status) return fail(status.error());
   if (out.log_level != "debug" && out.log_level != "info" && out.log_level != "warn" &&
@@ -350,6 +353,7 @@ Result<DaemonConfig> decode(const Json& document) {
   if (auto ok = read_tcp(tcp, out); !ok) return fail(ok.error());
   if (auto ok = read_tls(document, tls, out); !ok) return fail(ok.error());
   if (auto ok = read_compat(document, out); !ok) return fail(ok.error());
+  if (auto ok = api::check_trusted_proxies(out.trusted_proxies); !ok) return fail(ok.error());
   if (auto ok = check_environment(out.ansible_env); !ok) return fail(ok.error());
   if (auto ok = fleet::check_word(out.cluster_name, "cluster_name"); !ok) return fail(ok.error());
   if (!out.ssh_user.empty()) {

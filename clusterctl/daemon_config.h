@@ -49,8 +49,9 @@ struct DaemonConfig {
   int compat_port = 0;
   fs::path token_file;  // empty: <state_dir>/token
   std::vector<std::string> hosts;
-  bool open_metrics = false;          // GET /metrics by TCP without a token
-  fs::path tls_certificate, tls_key;  // empty: issued by the daemon's own CA
+  std::vector<std::string> trusted_proxies;  // addresses and subnets
+  bool open_metrics = false;                 // GET /metrics by TCP without a token
+  fs::path tls_certificate, tls_key;         // empty: issued by the daemon's own CA
   fs::path tls_ca;
   fs::path join_packages;  // empty: /var/cache/clusterctl for the packaged program, else none
   int lease_seconds = 15;  // of a group's leader

@@ -10,6 +10,7 @@
 #include "api/compat/listen_address.h"
 #include "api/large_bodies.h"
 #include "api/standby.h"
+#include "api/trusted_proxies.h"
 #include "base/log.h"
 #include "base/process.h"
 #include "base/strings.h"
@@ -210,7 +211,7 @@ http::Application Listeners::application() {
   }
   out = api::compat::with_listener_hint(std::move(out));
   out.body_limit = [this](auto& head, auto& peer) { return api::body_limit(*auth_, head, peer); };
-  return out;
+  return api::behind_proxies(std::move(out), config_.trusted_proxies);
 }
 
 // options_for() plans for two listeners and the streams, so a third listener needs a fourth share.

@@ -70,6 +70,8 @@ auth:
   token_file: /var/lib/clusterctl/token
   # Names by which clients may call the TCP listener, besides localhost and loopback.
   hosts: []
+  # Addresses and subnets of proxies whose X-Forwarded-For names the client (docs/proxies.md).
+  trusted_proxies: []
   # Whether GET /metrics needs no token on TCP.
   open_metrics: false
 

@@ -6,11 +6,10 @@
 #include "api/fields.h"
 #include "api/node_search.h"
 #include "api/resources.h"
-#include "base/duration.h"
+#include "api/time_filter.h"
 #include "base/names.h"
 #include "base/numbers.h"
 #include "base/strings.h"
-#include "base/time.h"
 #include "controller/jobs/jobs.h"
 #include "controller/state/audit_words.h"
 #include "controller/state/core.h"
@@ -19,21 +18,6 @@
 
 namespace clusterctl::api {
 namespace {
-
-// Reads a time, a day, or a duration that ends now.
-Result<std::optional<Time>> read_moment(const Request& request, const std::string& key, Time now) {
-  const std::string text = request.query_string(key);
-  if (text.empty()) return std::optional<Time>();
-  const char* time_of_day = key == "since" ? "T00:00:00Z" : "T23:59:59.999Z";
-  for (const std::string& spelling : {text, text + time_of_day}) {
-    if (const auto time = parse_time(spelling)) return std::optional(*time);
-  }
-  if (const auto ago = parse_duration_within(text, {.most = std::chrono::days(36500)}))
-    return std::optional<Time>(now - *ago);
-  return fail(Code::kInvalid, "bad_time",
-              fmt::format("\"{}\" cannot be \"{}\"", key, truncate_utf8(one_line(text), 80)),
-              "give an age such as 12h or 30d, a day such as 2027-01-31, or a time in UTC");
-}
 
 // A filter that can match nothing must not look as if nobody had done it.
 Status check_audit_query(const controller::AuditQuery& query) {
@@ -49,8 +33,6 @@ Status check_audit_query(const controller::AuditQuery& query) {
   }
   if (!query.from.empty() && query.from != controller::Trace::kSocket && !is_ip(query.from))
     return fail(Code::kInvalid, "bad_query", "\"from\" must be an IP address or socket");
-  if (query.since && query.until && *query.since > *query.until)
-    return fail(Code::kInvalid, "bad_time", "\"since\" is later than \"until\"", "swap them");
   return {};
 }
 
@@ -58,9 +40,8 @@ Result<Response> list_audit(controller::Controller& c, const Request& r) {
   const auto page = http::read_page(r, 100, 1000);
   const auto after = page ? http::number_cursor(*page) : fail(page.error());
   if (!after) return fail(after.error());
-  const Time now = c.core().clock().now();
-  const auto since = read_moment(r, "since", now), until = read_moment(r, "until", now);
-  if (!since || !until) return fail((since ? until : since).error());
+  const auto times = TimeFilter::read(r, c.core().clock().now());
+  if (!times) return fail(times.error());
   const auto oldest_first = r.query_bool("oldest_first");
   if (!oldest_first) return fail(oldest_first.error());
   if (auto ok = check_filter_has_value(r, "node"); !ok) return fail(ok.error());
@@ -70,8 +51,8 @@ Result<Response> list_audit(controller::Controller& c, const Request& r) {
                                r.query_string("outcome"),
                                r.query_string("from"),
                                r.query_string("job"),
-                               *since,
-                               *until,
+                               times->since,
+                               times->until,
                                *after,
                                *oldest_first,
                                page->limit};

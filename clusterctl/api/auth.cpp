@@ -48,6 +48,20 @@ bool may_be_rebound_page(const Request& request) {
          request.headers.count("Sec-Fetch-Mode") == 0;
 }
 
+// A load balancer may send its probe without Host, which a browser never does.
+bool is_plain_probe(const Request& request) {
+  return request.headers.count("Host") == 0 &&
+         (request.target == "/healthz" || request.target == "/readyz");
+}
+
+// The browser says that the page and the request have one origin, so Host was changed on the way.
+tl::unexpected<Error> host_changed_by_proxy(std::string_view origin, std::string_view host) {
+  return fail(Code::kForbidden, "cross_site",
+              fmt::format("the page is at {}, but a proxy has changed Host to \"{}\"",
+                          truncate_utf8(one_line(origin), 80), truncate_utf8(one_line(host), 80)),
+              "pass Host on with its port; in nginx: proxy_set_header Host $http_host");
+}
+
 tl::unexpected<Error> wrong_token() {
   return fail(Code::kUnauthenticated, "wrong_token", "the token is wrong or was revoked",
               "use the daemon's token file, or a token that clusterctl cluster token ls lists");
@@ -70,7 +84,7 @@ bool Auth::needs_token(Right right) const {
 Result<http::Identity> Auth::check(const Request& request, bool open) const {
   if (auto browser = check_browser(request); !browser) return fail(browser.error());
   const bool on_socket = request.peer.transport == http::Transport::kUnix;
-  if (!on_socket || may_be_rebound_page(request)) {
+  if (on_socket ? may_be_rebound_page(request) : !is_plain_probe(request)) {
     if (auto host = check_host(request); !host) return fail(host.error());
   }
   if (on_socket) return check_unix(request.peer);
@@ -112,13 +126,17 @@ Status Auth::check_browser(const Request& request) const {
   if (!options_.group_secret.empty() && probes_for_leader(request)) return {};
   const auto origin = request.headers.get("Origin");
   const auto site = request.headers.get("Sec-Fetch-Site");
+  // The page's scripts load even if a proxy changes Host, so that they can show the refusal.
+  if (site == "same-origin" && asks_for_page(request)) return {};
   bool ours = !site || *site == "same-origin" || *site == "none";
   if (origin) {
     const size_t scheme = origin->find("://");
-    const auto host = request.headers.get("Host");
-    ours = ours && request.headers.count("Origin") == 1 && scheme != std::string_view::npos &&
-           host && lower(origin->substr(scheme + 3)) == lower(*host) &&
-           known_host(*host, request.peer);
+    const std::string_view host = request.headers.get("Host").value_or("");
+    const bool has_host =
+        scheme != std::string_view::npos && lower(origin->substr(scheme + 3)) == lower(host);
+    if (!has_host && site == "same-origin") return host_changed_by_proxy(*origin, host);
+    ours =
+        ours && request.headers.count("Origin") == 1 && has_host && known_host(host, request.peer);
   }
   if (ours) return {};
   return fail(Code::kForbidden, "cross_site", "requests from pages of other sites are refused");

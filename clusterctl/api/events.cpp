@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 
+#include "api/event_filter.h"
 #include "api/fields.h"
 #include "api/resources.h"
 #include "controller/state/core.h"
@@ -30,7 +31,8 @@ class EventTopic final : public http::Topic {
     uint64_t last = 0;
   };
 
-  explicit EventTopic(EventLog& log) : log_(log) {}
+  explicit EventTopic(EventLog& log, EventFilter filter = {})
+      : log_(log), filter_(std::move(filter)) {}
   ~EventTopic() override { stop(); }
 
   void start(std::function<void()> wake) override { handle_ = log_.subscribe(std::move(wake)); }
@@ -54,7 +56,7 @@ class EventTopic final : public http::Topic {
  private:
   // A client that missed discarded events gets a gap message, whose id says where to resume.
   Page make(uint64_t since) const {
-    const EventLog::Page page = log_.since(since, kPage);
+    const EventLog::Page page = filter_.page(log_, since, kPage);
     Page out{nullptr, since};
     std::string text;
     if (page.gap_from != 0) {
@@ -67,11 +69,13 @@ class EventTopic final : public http::Topic {
       out.last = e.seq;
       if (text.size() >= kPageBytes) break;
     }
+    if (page.events.empty()) out.last = page.last;  // The filter has passed over them all.
     if (!text.empty()) out.text = std::make_shared<const std::string>(std::move(text));
     return out;
   }
 
   EventLog& log_;
+  const EventFilter filter_;
   uint64_t handle_ = 0;
   std::deque<std::pair<uint64_t, Page>> cached_;
 };
@@ -102,6 +106,20 @@ std::optional<int64_t> last_event(const Request& r) {
   return number;
 }
 
+// Returns the number after which the answer begins. `tail` is negative if it is not given.
+Result<uint64_t> event_cursor(const Request& r, const EventLog& log, const EventFilter& filter,
+                              int64_t tail) {
+  // A browser's EventSource reconnects with the original URL, so the header takes precedence.
+  if (const auto last = last_event(r)) return static_cast<uint64_t>(*last);
+  const std::string place = r.query.count("after") ? "after" : "since";
+  // As in every list, an empty cursor means the beginning.
+  if (r.query_string(place).empty())
+    return tail < 0 ? 0 : filter.before_last(log, static_cast<size_t>(tail));
+  const auto given = r.query_int(place, 0, 0, INT64_MAX);
+  if (!given) return fail(given.error());
+  return static_cast<uint64_t>(*given);
+}
+
 Result<Response> events(Controller& c, const std::shared_ptr<EventTopic>& topic, const Request& r) {
   const auto follow = r.query_bool("follow");
   if (!follow) return fail(follow.error());
@@ -114,30 +132,24 @@ Result<Response> events(Controller& c, const std::shared_ptr<EventTopic>& topic,
                 "a stream sends whole events");
   const auto tail = r.query_int("tail", -1, 0, EventLog::kKept);
   if (!tail) return fail(tail.error());
-  const auto newest = static_cast<int64_t>(c.core().events().last());
-  int64_t since = *tail < 0 ? 0 : std::max<int64_t>(0, newest - *tail);
-  // A browser's EventSource reconnects with the original URL, so the header takes precedence.
-  if (const auto last = last_event(r)) {
-    since = *last;
-  } else {
-    const std::string place = r.query.count("after") ? "after" : "since";
-    const auto text = r.query.find(place);
-    // As in every list, an empty cursor means the beginning.
-    if (text != r.query.end() && !text->second.empty()) {
-      const auto given = r.query_int(place, 0, 0, INT64_MAX);
-      if (!given) return fail(given.error());
-      since = *given;
-    }
+  const auto filter = EventFilter::read(r, c);
+  if (!filter) return fail(filter.error());
+  EventLog& log = c.core().events();
+  const auto since = event_cursor(r, log, *filter, *tail);
+  if (!since) return fail(since.error());
+  if (*follow) {
+    return Response::sse(std::make_unique<FleetEvents>(
+        filter->empty() ? topic : std::make_shared<EventTopic>(log, *filter), *since));
   }
-  if (*follow)
-    return Response::sse(std::make_unique<FleetEvents>(topic, static_cast<uint64_t>(since)));
   const auto asked = http::read_page(r, std::max<int64_t>(*tail, 1000), 10000);
   if (!asked) return fail(asked.error());
-  const auto page = c.core().events().since(static_cast<uint64_t>(since), asked->limit);
+  auto page = filter->page(log, *since, asked->limit + 1);
   Json out{{"events", Json::array()}, {"last", page.last}};
-  for (const controller::Event& e : page.events) out["events"].push_back(controller::to_json(e));
-  if (!page.events.empty() && page.events.back().seq < page.last)
+  if (page.events.size() > asked->limit) {
+    page.events.pop_back();
     out["next"] = std::to_string(page.events.back().seq);
+  }
+  for (const controller::Event& e : page.events) out["events"].push_back(controller::to_json(e));
   if (page.gap_from != 0) out["gap"] = {{"from", page.gap_from}, {"to", page.gap_to}};
   return list_answer(r, std::move(out), "events");
 }
@@ -148,7 +160,7 @@ void add_event_routes(Router& router, Controller& c) {
   const auto topic = std::make_shared<EventTopic>(c.core().events());
   router.get(
       "/v1/events", Right::kRead, [&c, topic](const Request& r) { return events(c, topic, r); },
-      http::paged({"since", "follow", "tail"}));
+      http::paged({"since", "follow", "tail", "type", "node", "job"}));
 }
 
 }  // namespace clusterctl::api

@@ -76,6 +76,16 @@ Json FieldSelection::apply(Json value) const {
   return value;
 }
 
+Result<Response> with_fields(const Request& request, Response whole) {
+  const auto fields = FieldSelection::read(request);
+  if (!fields) return fail(fields.error());
+  if (fields->text().empty()) return whole;
+  Response out =
+      Response::json(fields->apply(Json::parse(whole.shared ? *whole.shared : whole.body)));
+  out.headers = std::move(whole.headers);
+  return out;
+}
+
 Result<Response> list_answer(const Request& request, Result<Json> page, const std::string& list) {
   if (!page) return fail(page.error());
   const auto fields = FieldSelection::read(request, list);

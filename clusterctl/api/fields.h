@@ -29,6 +29,8 @@ class FieldSelection {
   std::vector<Path> paths_;
 };
 
+// Reduces the response for one object to the requested fields.
+Result<Response> with_fields(const Request& request, Response whole);
 // Returns the response for a page of a list, with the requested fields of each entry of page[list].
 Result<Response> list_answer(const Request& request, Result<Json> page, const std::string& list);
 // Works like list_answer() for a short list that was built in full; see http::page_of().

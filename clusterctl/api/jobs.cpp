@@ -8,8 +8,10 @@
 #include "api/authorization.h"
 #include "api/delayed_answer.h"
 #include "api/fields.h"
+#include "api/job_wait.h"
 #include "api/node_search.h"
 #include "api/resources.h"
+#include "api/time_filter.h"
 #include "base/strings.h"
 #include "controller/jobs/job_control.h"
 #include "controller/jobs/resumable.h"
@@ -62,6 +64,10 @@ Result<Response> list(const Controller& c, const Request& request) {
   const std::string state = request.query_string("state"), kind = request.query_string("kind");
   if (auto ok = known(state, job::state_words(), "state"); !ok) return fail(ok.error());
   if (auto ok = known(kind, plan::kind_names(), "kind"); !ok) return fail(ok.error());
+  if (auto ok = check_filter_has_value(request, "since"); !ok) return fail(ok.error());
+  if (auto ok = check_filter_has_value(request, "until"); !ok) return fail(ok.error());
+  const auto times = TimeFilter::read(request, c.core().clock().now());
+  if (!times) return fail(times.error());
   const auto now = c.core().state();
   const auto nodes = nodes_of_filter(request, *now->fleet);
   if (!nodes) return fail(nodes.error());
@@ -77,6 +83,7 @@ Result<Response> list(const Controller& c, const Request& request) {
     const job::Job& job = *it->second;
     if (!state.empty() && to_word(job.state) != state) continue;
     if (!kind.empty() && job.kind != kind) continue;
+    if (!times->matches(job.created)) continue;
     if (!ids.empty() && std::ranges::none_of(job.nodes, is_named)) continue;
     if (out["jobs"].size() == page->limit) {
       out["next"] = out["jobs"].back()["id"];
@@ -88,20 +95,29 @@ Result<Response> list(const Controller& c, const Request& request) {
 }
 
 Result<Response> get_job(Controller& c, const Request& request) {
-  const auto wait = wanted_wait(request);
+  const auto wait = JobWait::read(request);
   if (!wait) return fail(wait.error());
+  const auto follows = request.query_bool("follow_resumed");
+  if (!follows) return fail(follows.error());
+  const auto fields = FieldSelection::read(request);
+  if (!fields) return fail(fields.error());
   const auto found = c.jobs().find(request.param("id"));
   if (!found) return fail(found.error());
-  if (wait->count() == 0 || job::is_final((*found)->state)) return answer(**found, c);
-  // "last" and "active" keep meaning this job. Only jobs that have ended are ever removed.
-  const auto has_ended = [&c, id = (*found)->id] {
-    const auto now = c.jobs().find(id);
-    return !now || job::is_final((*now)->state);
+  // "last" and "active" keep meaning this job.
+  const auto current = [&c, id = (*found)->id, goes_on = *follows] {
+    return goes_on ? job_after_failovers(*c.core().state(), id)
+                   : c.jobs().find(id).value_or(nullptr);
   };
-  const auto render = [&c, first = *found] {
-    return job_document(*c.jobs().find(first->id).value_or(first), c);
+  const auto or_first = [current, first = *found] {
+    const auto now = current();
+    return now ? now : first;
   };
-  return delayed_answer(c.core().events(), *wait, has_ended, render);
+  if (const auto now = or_first(); wait->limit.count() == 0 || wait->is_over(now.get()))
+    return with_fields(request, answer(*now, c));
+  return delayed_answer(
+      c.core().events(), wait->limit,
+      [current, end = *wait] { return end.is_over(current().get()); },
+      [&c, or_first, chosen = *fields] { return chosen.apply(job_document(*or_first(), c)); });
 }
 
 Result<Response> create_job(Controller& c, const Request& request) {
@@ -192,11 +208,11 @@ Result<Response> retry(Controller& c, const Request& request) {
 void add_job_routes(Router& router, Controller& c) {
   router.get(
       "/v1/jobs", Right::kRead, [&c](const Request& r) { return list(c, r); },
-      http::paged({"state", "kind", "node"}));
+      http::paged({"state", "kind", "node", "since", "until"}));
   router.post_idempotent("/v1/jobs", Right::kRunJobs,
                          [&c](const Request& r) { return create_job(c, r); });
   router.get("/v1/jobs/{id}", Right::kRead, [&c](const Request& r) { return get_job(c, r); },
-             {"wait"});
+             {"wait", "until", "follow_resumed", "fields"});
   router.post("/v1/jobs/{id}/cancel", Right::kStopJobs,
               [&c](const Request& r) { return cancel(c, r); });
   router.post("/v1/jobs/{id}/pause", Right::kStopJobs,

@@ -21,9 +21,12 @@ void add_meta_routes(Router& router, Controller& c, About about) {
              [](const Request&) -> Result<Response> { return Response::text("ok\n"); });
   // The listeners open only after recovery, so a daemon that answers is ready as long as its store
   // accepts writes.
-  router.get("/readyz", Right::kRead, [&c](const Request&) -> Result<Response> {
-    if (auto trouble = c.core().store_trouble()) return fail(std::move(*trouble));
-    return Response::text("ready\n");
+  router.get("/readyz", Right::kPublic, [&c](const Request& r) -> Result<Response> {
+    auto trouble = c.core().store_trouble();
+    if (!trouble) return Response::text("ready\n");
+    if (r.identity.name != "anonymous") return fail(std::move(*trouble));
+    return fail(trouble->code, trouble->reason, "the daemon cannot store anything",
+                "ask with a token to learn why");
   });
 }
 

@@ -181,12 +181,14 @@ void add_node_routes(Router& router, Controller& c) {
             idempotency.repeated,
             changed_answer(*node, c, *body, 201).with("Location", "/v1/nodes/" + node->id));
       });
-  router.get("/v1/nodes/{n}", Right::kRead, [&c](const Request& r) -> Result<Response> {
-    const auto fleet = c.core().fleet();
-    const auto node = fleet->find(r.param("n"));
-    if (!node) return fail(node.error());
-    return node_answer(**node, c);
-  });
+  router.get("/v1/nodes/{n}", Right::kRead,
+             [&c](const Request& r) -> Result<Response> {
+               const auto fleet = c.core().fleet();
+               const auto node = fleet->find(r.param("n"));
+               if (!node) return fail(node.error());
+               return with_fields(r, node_answer(**node, c));
+             },
+             {"fields"});
   router.patch("/v1/nodes/{n}", Right::kEditNodes, [&c](const Request& r) -> Result<Response> {
     auto body = http::json_body(r);
     if (!body) return fail(body.error());

@@ -4,6 +4,19 @@
 #include <string>
 
 namespace clusterctl::api {
+namespace {
+
+const Json& openapi_document() {
+  static const Json kDocument = Json::parse(kOpenapiText);
+  return kDocument;
+}
+
+const Json& resolved_reference(const Json& value) {
+  const std::string ref = value.value("$ref", "");
+  return *(ref.empty() ? &value : &openapi_document().at(Json::json_pointer(ref.substr(1))));
+}
+
+}  // namespace
 
 void add_openapi_route(Router& router) {
   const auto text = std::make_shared<const std::string>(kOpenapiText);
@@ -12,18 +25,18 @@ void add_openapi_route(Router& router) {
 }
 
 std::vector<std::string> described_fields(const std::string& route, const std::string& list) {
-  static const Json kDocument = Json::parse(kOpenapiText);
-  const auto properties = [](const Json& schema) {
-    const std::string ref = schema.value("$ref", "");
-    return &(ref.empty() ? schema : kDocument.at(Json::json_pointer(ref.substr(1))))
-                .at("properties");
-  };
-  const Json& answer = kDocument.at("paths").at(route).at("get").at("responses").at("200");
-  const Json* fields = properties(answer.at("content").at("application/json").at("schema"));
-  if (!list.empty()) fields = properties(fields->at(list).at("items"));
+  const Json& get = openapi_document().at("paths").at(route).at("get");
+  const Json& content = resolved_reference(get.at("responses").at("200")).at("content");
+  const Json* schema = &resolved_reference(content.at("application/json").at("schema"));
+  if (!list.empty()) schema = &resolved_reference(schema->at("properties").at(list).at("items"));
   std::vector<std::string> out;
-  for (const auto& field : fields->items()) out.push_back(field.key());
+  for (const auto& field : schema->at("properties").items()) out.push_back(field.key());
   return out;
+}
+
+std::vector<std::string> described_event_types() {
+  const Json::json_pointer types("/components/schemas/Event/properties/type/enum");
+  return openapi_document().at(types).get<std::vector<std::string>>();
 }
 
 }  // namespace clusterctl::api

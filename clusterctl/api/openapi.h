@@ -16,5 +16,6 @@ void add_openapi_route(Router& router);
 // Returns the fields that the document gives for the answer to a GET of the route, or for the
 // entries of its member `list` unless that is empty. Both must be described.
 std::vector<std::string> described_fields(const std::string& route, const std::string& list);
+std::vector<std::string> described_event_types();
 
 }  // namespace clusterctl::api

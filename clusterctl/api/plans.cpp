@@ -1,7 +1,9 @@
 #include "controller/apply/plans.h"
 
 #include "api/authorization.h"
+#include "api/delayed_answer.h"
 #include "api/fields.h"
+#include "api/job_wait.h"
 #include "api/resources.h"
 #include "base/time.h"
 #include "controller/apply/import.h"
@@ -17,9 +19,28 @@ namespace {
 using controller::Controller;
 using controller::StoredPlan;
 
-Json view(const StoredPlan& p) {
+// Returns the plan's first job that has not succeeded, or else its last. Returns null if the plan
+// has no job, or if that one is no longer kept.
+std::shared_ptr<const job::Job> deciding_job(const controller::State& now, const StoredPlan& p) {
+  std::shared_ptr<const job::Job> out;
+  for (const std::string& id : p.jobs) {
+    out = job_after_failovers(now, id);
+    if (out && out->state != job::State::kSucceeded) break;
+  }
+  return out;
+}
+
+std::string state_of_plan(const StoredPlan& p, const job::Job* deciding) {
+  if (!p.applied) return "planned";
+  if (!deciding) return p.jobs.empty() ? "succeeded" : "unknown";
+  if (deciding->state == job::State::kPaused && !waits_for_resume(*deciding)) return "queued";
+  return std::string(to_word(deciding->state));
+}
+
+Json view(const controller::State& now, const StoredPlan& p) {
   Json nodes = Json::array();
   for (const auto& [name, pin] : p.pins) nodes.push_back(name);
+  const auto deciding = deciding_job(now, p);
   return {{"id", p.id},
           {"title", p.title},
           {"initiator", p.initiator},
@@ -27,7 +48,28 @@ Json view(const StoredPlan& p) {
           {"expires", format_time(p.created + controller::kPlanKept)},
           {"affected", nodes},
           {"applied", p.applied ? Json(format_time(*p.applied)) : Json()},
-          {"jobs", p.jobs}};
+          {"jobs", p.jobs},
+          {"state", state_of_plan(p, deciding.get())},
+          {"job", deciding ? deciding->id : ""},
+          {"error", deciding ? deciding->error : ""}};
+}
+
+Result<Response> get_plan(Controller& c, const Request& request) {
+  const auto wait = JobWait::read(request);
+  if (!wait) return fail(wait.error());
+  const auto fields = FieldSelection::read(request);
+  if (!fields) return fail(fields.error());
+  const auto found = c.plans().find(request.param("id"));
+  if (!found) return fail(found.error());
+  // The record of an applied plan does not change, and the plan may expire during the wait.
+  const auto is_over = [&c, stored = *found, end = *wait] {
+    return end.is_over(deciding_job(*c.core().state(), *stored).get());
+  };
+  const auto render = [&c, stored = *found, chosen = *fields] {
+    return chosen.apply(view(*c.core().state(), *stored));
+  };
+  if (wait->limit.count() == 0 || is_over()) return Response::json(render());
+  return delayed_answer(c.core().events(), wait->limit, is_over, render);
 }
 
 Result<Response> create_plan(Controller& c, const Request& request) {
@@ -106,7 +148,7 @@ Result<Response> plans(const Controller& c, const Request& request) {
   auto it = page->after.empty() ? now->plans.rbegin()
                                 : std::make_reverse_iterator(now->plans.lower_bound(page->after));
   for (; it != now->plans.rend() && out["plans"].size() < page->limit; ++it)
-    out["plans"].push_back(view(*it->second));
+    out["plans"].push_back(view(*now, *it->second));
   if (it != now->plans.rend()) out["next"] = std::prev(it)->first;
   return list_answer(request, std::move(out), "plans");
 }
@@ -118,11 +160,8 @@ void add_plan_routes(Router& router, Controller& c) {
                          [&c](const Request& r) { return create_plan(c, r); });
   router.get(
       "/v1/plans", Right::kRead, [&c](const Request& r) { return plans(c, r); }, http::paged());
-  router.get("/v1/plans/{id}", Right::kRead, [&c](const Request& r) -> Result<Response> {
-    const auto plan = c.plans().find(r.param("id"));
-    if (!plan) return fail(plan.error());
-    return Response::json(view(**plan));
-  });
+  router.get("/v1/plans/{id}", Right::kRead, [&c](const Request& r) { return get_plan(c, r); },
+             {"wait", "until", "fields"});
   router.post_idempotent("/v1/plans/{id}/apply", Right::kApplyPlans,
                          [&c](const Request& r) { return apply(c, r); });
   router.post("/v1/inventory/import", Right::kImport,

@@ -22,6 +22,8 @@ constexpr std::string_view kPageRoute = "/";
 bool is_open(const Auth& auth, const http::Match& match, const Request& request) {
   const std::string_view path =
       std::string_view(request.target).substr(0, request.target.find('?'));
+  // Only a caller with a token learns why the daemon is not ready.
+  if (path == "/readyz" && bearer_of(request)) return false;
   const auto open = [&](const http::Route* route) {
     return route->pattern == path && !auth.needs_token(route->right);
   };

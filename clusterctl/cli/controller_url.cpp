@@ -21,7 +21,7 @@ bool listens_at(const ControllerSetup& setup, const client::Endpoint& endpoint) 
 }  // namespace
 
 std::pair<std::string, int> host_and_port(const std::string& url) {
-  std::string rest = url.substr(url.find("://") + 3);
+  std::string rest = client::authority_of(url);
   int port = url.starts_with("https") ? 443 : 80;
   const size_t colon = rest.rfind(':');
   if (colon != std::string::npos && rest.back() != ']') {

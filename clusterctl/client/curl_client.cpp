@@ -43,6 +43,20 @@ bool failed_in_tls(CURLcode code) {
          code == CURLE_SSL_CIPHER || code == CURLE_SSL_ISSUER_ERROR;
 }
 
+// The daemon's own refusals are problem documents.
+bool is_from_proxy(int status, const std::string& body) {
+  return is_unavailable_status(status) && !parse_json_object(body, "the answer");
+}
+
+// With 503 a proxy has found no server. With 502 or 504 it may have passed the request on.
+Error proxy_error(const std::string& server, int status) {
+  return {Code::kUnavailable,
+          status == http_status(Code::kUnavailable) ? "unreachable" : "connection_lost",
+          fmt::format("the proxy at {} gets no answer from the daemon ({})", server, status),
+          "check the proxy's log, and that the daemon runs: systemctl status clusterctl",
+          {}};
+}
+
 class CurlClient final : public RestClient {
  public:
   explicit CurlClient(Settings settings)
@@ -266,6 +280,7 @@ class CurlClient final : public RestClient {
   }
 
   Error answer_error(int status, const std::string& body) const {
+    if (is_from_proxy(status, body)) return proxy_error(server(), status);
     Error error = error_from_answer(status, body);
     // The daemon's hint is about HTTP headers; users of the command line need one about options.
     if (error.reason == "no_token" || error.reason == "wrong_token") error.hint.clear();
@@ -280,7 +295,7 @@ class CurlClient final : public RestClient {
   }
 
   static std::string host_of(const std::string& url) {
-    const std::string rest = url.substr(url.find("://") + 3);
+    const std::string rest = authority_of(url);
     return rest.front() == '[' ? rest.substr(1, rest.find(']') - 1)
                                : rest.substr(0, rest.find(':'));
   }

@@ -50,4 +50,9 @@ struct Settings {
 };
 std::unique_ptr<RestClient> make_curl_client(Settings settings);
 
+// Returns true for the statuses with which the daemon or a proxy says that nobody serves.
+constexpr bool is_unavailable_status(int status) {
+  return status >= 502 && status <= 504;
+}
+
 }  // namespace clusterctl::client

@@ -6,6 +6,7 @@
 
 #include "base/names.h"
 #include "base/strings.h"
+#include "client/rest_client.h"
 
 namespace clusterctl::client {
 namespace {
@@ -23,6 +24,17 @@ tl::unexpected<Error> bad(std::string_view text, std::string_view why) {
 bool host_character(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' ||
          c == '-' || c == '_' || c == ':' || c == '[' || c == ']';
+}
+
+// A proxy may serve the daemon below a path, such as "/ctl".
+Status check_path_prefix(std::string_view text, std::string_view prefix) {
+  if (prefix.empty()) return {};
+  if (prefix.ends_with("/v1")) return bad(text, "leave out /v1");
+  for (const std::string& segment : split(prefix.substr(1), '/')) {
+    if (segment.empty() || escape(segment) != segment)
+      return bad(text, "a path may have only letters, digits and - . _ ~ between its slashes");
+  }
+  return {};
 }
 
 Result<Endpoint> parse_socket(std::string_view text, std::string_view path) {
@@ -48,6 +60,11 @@ Result<Endpoint> parse_endpoint(std::string_view text) {
     return bad(text, "only http, https and unix are supported");
   }
   if (rest.ends_with('/')) rest.remove_suffix(1);
+  // Without a scheme, a slash rather belongs to the relative path of a socket.
+  const size_t slash = text.starts_with(scheme) ? rest.find('/') : std::string_view::npos;
+  const std::string prefix(rest.substr(std::min(slash, rest.size())));
+  if (auto ok = check_path_prefix(text, prefix); !ok) return fail(ok.error());
+  rest.remove_suffix(prefix.size());
   if (rest.empty() || !std::all_of(rest.begin(), rest.end(), host_character)) {
     return bad(text, "expected a host and a port");
   }
@@ -65,7 +82,7 @@ Result<Endpoint> parse_endpoint(std::string_view text) {
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
   // A local server gets the token without TLS, so no name that DNS might resolve counts.
   const bool local = host == "localhost" || (is_ip(host) && is_loopback(host));
-  const std::string url = std::string(scheme) + std::string(rest);
+  const std::string url = std::string(scheme) + std::string(rest) + prefix;
   return Endpoint{"", url, local, url};
 }
 
@@ -82,6 +99,11 @@ Result<std::vector<Endpoint>> parse_endpoints(std::string_view text) {
     out.push_back(std::move(*endpoint));
   }
   return out;
+}
+
+std::string authority_of(std::string_view url) {
+  const std::string_view rest = url.substr(url.find("://") + 3);
+  return std::string(rest.substr(0, rest.find('/')));
 }
 
 std::string unreachable_hint(const Endpoint& endpoint) {

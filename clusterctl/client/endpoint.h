@@ -14,17 +14,19 @@ inline constexpr std::string_view kDefaultServer = "unix:/run/clusterctl/cluster
 
 struct Endpoint {
   std::string socket;  // path of a Unix socket, or empty
-  std::string url;     // "http://127.0.0.1:9007" without a path; "http://localhost" with a socket
+  std::string url;     // "https://HOST:PORT[/PREFIX]"; "http://localhost" with a socket
   bool local = false;  // socket or loopback: never through a proxy
   std::string name;    // as shown in messages
 
   bool operator==(const Endpoint&) const = default;
 };
 
-// Parses "unix:PATH", "/PATH", "http://HOST[:PORT]", "https://HOST[:PORT]" or "HOST:PORT".
+// Parses "unix:PATH", "/PATH", "http[s]://HOST[:PORT][/PREFIX]" or "HOST:PORT".
 Result<Endpoint> parse_endpoint(std::string_view text);
 // Parses a list separated by commas or spaces. Blank text gives the default socket.
 Result<std::vector<Endpoint>> parse_endpoints(std::string_view text);
+// Returns "HOST[:PORT]" of an endpoint's URL.
+std::string authority_of(std::string_view url);
 // Returns the hint for an endpoint at which no daemon answers.
 std::string unreachable_hint(const Endpoint& endpoint);
 // Reads a bearer token, which must be one word of printable ASCII.

@@ -161,7 +161,7 @@ class LeaderClient final : public RestClient {
 
   void take(const AnswerHead& head) {
     if (head.stale && search_.on_stale) search_.on_stale();
-    if (head.status == http_status(Code::kUnavailable)) {
+    if (is_unavailable_status(head.status)) {
       leader_refused_ = !head.controllers.empty();
       group_seen_ = group_seen_ || leader_refused_;
       return;

@@ -37,6 +37,7 @@ class Steps {
     if (t.leaves)
       return add_to_step(kDecommission, node, {{"kind", kind_name::kDecommission}}, true);
     if (!is_commissioned(node)) return add_uncommissioned(node, t.spec);
+    if (may_be_leaving(node)) return warn_of_job(node);
     if (t.spec.acceptance != node.spec.acceptance) {
       return problem(
           Code::kConflict, "needs_job", node.name,
@@ -183,13 +184,22 @@ class Steps {
     add_to_step(kUpdate, node, {{"kind", kind_name::kUpdate}});
   }
 
+  // Such a node looks as it is listed until its job begins.
+  bool may_be_leaving(const Node& node) const {
+    const auto it = around_.busy.find(node.id);
+    return it != around_.busy.end() && may_remove_nodes(it->second);
+  }
+
+  void warn_of_job(const Node& node) {
+    const Busy& busy = around_.busy.at(node.id);
+    warn("busy", node,
+         fmt::format("job {} ({}) is working on it: nothing further is planned for it", busy.job,
+                     busy.kind),
+         fmt::format("clusterctl job wait {}, then apply again", busy.job));
+  }
+
   void add_to_step(Rank rank, const Node& node, Json body, bool removes = false) {
-    if (const auto it = around_.busy.find(node.id); it != around_.busy.end()) {
-      return warn("busy", node,
-                  fmt::format("job {} ({}) is working on it: nothing further is planned for it",
-                              it->second.job, it->second.kind),
-                  fmt::format("clusterctl job wait {}, then apply again", it->second.job));
-    }
+    if (around_.busy.contains(node.id)) return warn_of_job(node);
     if (node.status.maintenance && rank != kDecommission) {
       return warn(
           "left_out", node, "is in maintenance and left out",
@@ -227,7 +237,9 @@ class Steps {
     }
   }
 
+  // A node without a host group needs no job, so it is as listed.
   void warn(std::string code, const Node& node, std::string message, std::string hint) {
+    if (!out_.after.nodes.at(node.id).spec.host_group.empty()) out_.left_out.push_back(node.name);
     out_.warnings.push_back({std::move(code), std::move(message), std::move(hint), node.name});
   }
   void problem(Code code, std::string reason, const std::string& node, std::string message,
@@ -244,6 +256,11 @@ class Steps {
 };
 
 }  // namespace
+
+bool may_remove_nodes(const Busy& busy) {
+  const Kind& kind = kind_of(busy.kind);
+  return kind.leaves || kind.targets == Targets::kPair;
+}
 
 void add_steps(const Surroundings& around, const DesiredFleet& wanted,
                const std::vector<Target>& targets, Difference& out, fleet::Problems& problems) {

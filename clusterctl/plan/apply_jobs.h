@@ -21,4 +21,7 @@ struct Target {
 void add_steps(const Surroundings& around, const DesiredFleet& wanted,
                const std::vector<Target>& targets, Difference& out, fleet::Problems& problems);
 
+// Returns true if the job takes some of its nodes out of the cluster.
+bool may_remove_nodes(const Busy& busy);
+
 }  // namespace clusterctl::plan

@@ -307,7 +307,8 @@ class Differ {
     std::erase_if(out_.nodes, [](const NodeDifference& d) {
       return d.what == NodeDifference::What::kChange && d.fields.empty() && !d.record;
     });
-    std::sort(out_.left_out.begin(), out_.left_out.end());
+    const std::set<std::string> names(out_.left_out.begin(), out_.left_out.end());
+    out_.left_out.assign(names.begin(), names.end());
   }
 
   void sum_up() {

@@ -58,6 +58,8 @@ def in_the_middle(daemon):
 def test_a_full_disk_is_shown_and_the_job_ends_when_there_is_room(daemon):
     job = in_the_middle(daemon)
     assert daemon.get("/readyz").problem(503, "no_space")["hint"]
+    assert daemon.get("/readyz", via="tcp").problem(503, "no_space")["detail"] == "the daemon cannot store anything"
+    assert daemon.get("/readyz", via="tcp", headers={"Authorization": "Bearer " + daemon.token()}).json == daemon.get("/readyz").json
     assert daemon.get("/healthz").status == 200
     assert [p["code"] for p in daemon.get("/v1/status").ok()["problems"]] == ["no_space"]
     assert "the disk is full" in daemon.cli("status").stdout

@@ -108,8 +108,9 @@ SCENES = {
         "add_cluster 6", again="Idempotency-Key", after="answers jobs '.jobs | length == 2'; answers nodes '.nodes | length == 9'",
         shows=r'(?s)"api": ?1\b.*\n(\w{12}\n){3}check\n.*succeeded\n.*it is commissioned already\n\{"rack":"r7"\}\n'
               r"(node\d Allocated\n){9}(\d+ [a-z._]+\n){5,}(\w{12}\n){3}succeeded\n"),
-    ("docs/automation.md", "Ansible"): Scene("add_cluster 6", again="ansible-playbook", shows="(?s)changed=2.*changed=0",
+    ("docs/automation.md", "Ansible"): Scene("add_cluster 6", again="ansible-playbook", shows="(?s)changed=1.*changed=0",
                                              after="nodes_are Allocated 'node[7-8]'; answers jobs '.jobs | length == 2'"),
+    ("docs/proxies.md", "Prepare the controllers"): Scene("", after="systemctl restart clusterctl"),  # tests/web/test_proxies.py runs the proxies.
     ("docs/cluster-backup.md", "Make a backup"): Scene("add_cluster", after="tar -tf cluster.tar swarm/data"),
     ("docs/cluster-backup.md", "Set a schedule"): Scene("add_cluster", after="answers backups/policy '.every == 86400 and .keep == 14'"),
     ("docs/backup.md", "Make a backup"): Scene("", after="tar -tf /var/backups/clusterctl/*.tar state/clusterctl.db"),

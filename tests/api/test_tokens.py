@@ -14,7 +14,7 @@ from callers import SOURCES
 from harness import BINARY, SLOW, wait_for
 
 METHODS = ("get", "put", "post", "patch", "delete")
-OPEN = {("get", "/healthz"), ("post", "/v1/sessions"), ("post", "/v1/join"), ("post", "/v1/join/leave"),
+OPEN = {("get", "/healthz"), ("get", "/readyz"), ("post", "/v1/sessions"), ("post", "/v1/join"), ("post", "/v1/join/leave"),
         ("get", "/v1/join/install"), ("get", "/v1/join/package"),  # those of join: tests/api/test_join.py
         ("post", "/v1/controllers/join")}  # tests/api/test_controllers.py
 

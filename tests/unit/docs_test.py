@@ -114,6 +114,7 @@ def anchors_of(page):
 
 def test_links_lead_to_pages_and_headings():
     pages = [*TOP.glob("*.md"), *TOP.glob("docs/**/*.md"), *TOP.glob("roles/*/README.md"), TOP / "web/README.md", *TOP.glob("tests/**/*.md")]
+    pages = [page for page in pages if "node_modules" not in page.parts]
     links = [(page, page.parent / path if path else page, anchor)
              for page in pages for path, anchor in re.findall(r"\]\(([^)#:]*)#?([^):]*)\)", page.read_text())]
     assert sum(bool(anchor) for _, _, anchor in links) > 50

@@ -67,6 +67,10 @@ def faults(document):
         for name in ("items", "additionalProperties"):
             if isinstance(value.get(name), dict):
                 schema(value[name], "%s %s" % (where, name))
+        if "object" in types and not set(value) & {"properties", "additionalProperties"}:
+            out.append("%s: a generated client would take no key; add additionalProperties" % where)
+        out.extend("%s.%s: a generated client would require it; give the default in its description" % (where, name)
+                   for name, one in value.get("properties", {}).items() if "default" in one)
         if "array" in types and "items" not in value:
             out.append("%s: an array of what?" % where)
         for one in value.get("oneOf", []):
@@ -164,6 +168,11 @@ def test_the_document_is_openapi_3_1():
     assert not faults(DOCUMENT)
 
 
+def test_a_patch_has_the_fields_of_a_spec():
+    schemas = DOCUMENT["components"]["schemas"]
+    assert list(schemas["NodeSpecPatch"]["properties"]) == list(schemas["NodeSpec"]["properties"])
+
+
 def changed(change):
     copy = json.loads(json.dumps(DOCUMENT))
     change(copy)
@@ -175,6 +184,8 @@ def changed(change):
     (lambda d: d["components"]["schemas"]["Node"]["properties"]["name"].update({"$ref": "#/components/schemas/Nome"}), "leads nowhere"),
     (lambda d: d["components"]["schemas"]["Node"]["properties"].update(x={"type": "string", "nullable": True}), "nullable is not known"),
     (lambda d: d["components"]["schemas"]["Node"]["properties"].update(x={"type": "text"}), "no type text"),
+    (lambda d: d["components"]["schemas"]["Node"]["properties"].update(x={"type": "object"}), "would take no key"),
+    (lambda d: d["components"]["schemas"]["Node"]["properties"].update(x={"type": "integer", "default": 1}), "would require it"),
     (lambda d: d["components"]["schemas"]["Node"]["required"].append("x"), "x is required and not described"),
     (lambda d: d["components"]["schemas"].update(Nobody={"type": "object"}), "schemas/Nobody is used by nothing"),
     (lambda d: d["paths"]["/v1/jobs/{id}"].pop("parameters"), "parameters of the path"),

@@ -194,10 +194,21 @@ int show_pause(Session& session, const Json& job) {
   return has_paused_after_canaries(job) ? kExitOk : detached(session, text(job, "id"));
 }
 
+// A job that was resumed stays paused until its turn comes.
+bool waits_for_resume(const Json& job) {
+  return text(job, "state") == "paused" && field(job, "pause_requested") == true;
+}
+
+// The command ends where the job waits for its user. Whoever attaches later follows it to its end.
+bool will_pause_after_canaries(const Json& job) {
+  return field(job, "request").contains("canary") && !has_paused_after_canaries(job);
+}
+
 // Waits like follow_job() for a caller that may not read the job's output.
-Result<std::optional<int>> wait_without_log(Session& session, Json& job) {
+Result<std::optional<int>> wait_without_log(Session& session, Json& job, bool ends_at_pause) {
   const std::string id = text(job, "id");
   while (!is_final_state(text(job, "state"))) {
+    if (ends_at_pause && waits_for_resume(job)) return show_pause(session, job);
     session.timer.sleep(milliseconds{500});
     if (session.terminal.interrupted()) return detached(session, id);
     auto now = get_with_retry(session, "/v1/jobs/" + client::escape(id));
@@ -208,7 +219,8 @@ Result<std::optional<int>> wait_without_log(Session& session, Json& job) {
 }
 
 // Returns the exit code, or nullopt after it has replaced `job` with the job's final record.
-Result<std::optional<int>> follow_job(Session& session, Json& job, bool resumed, size_t& used) {
+Result<std::optional<int>> follow_job(Session& session, Json& job, bool resumed, bool ends_at_pause,
+                                      size_t& used) {
   const std::string id = text(job, "id"), path = "/v1/jobs/" + client::escape(id);
   std::vector<std::string> names;
   for (const Json& node : field(job, "nodes")) names.push_back(text(node, "name"));
@@ -220,10 +232,7 @@ Result<std::optional<int>> follow_job(Session& session, Json& job, bool resumed,
     view.say("queued: " + waits);
   if (state == "paused" && !resumed)
     view.say(fmt::format("paused; clusterctl job resume {} continues it", id));
-  // The command ends where the job waits for its user. Whoever attaches later follows it to its
-  // end.
-  const bool has_canaries =
-      field(job, "request").contains("canary") && !resumed && !has_paused_after_canaries(job);
+  bool pause_is_over = state == "paused" && !waits_for_resume(job);
   Watch watch(session.terminal);
   client::Follow what;
   what.request.path = path + "/events";
@@ -231,7 +240,8 @@ Result<std::optional<int>> follow_job(Session& session, Json& job, bool resumed,
   what.give_up_after = kReconnectTimeout;
   what.on_message = [&](const client::SseMessage& m) {
     view.message(m);
-    return !progress.ended() && !(has_canaries && progress.paused());
+    if (m.event == "state" && !progress.paused()) pause_is_over = false;
+    return !progress.ended() && !(ends_at_pause && progress.paused() && !pause_is_over);
   };
   what.keep_going = [&] {
     view.draw(false);
@@ -242,7 +252,8 @@ Result<std::optional<int>> follow_job(Session& session, Json& job, bool resumed,
   view.erase();
   // Only a job that has ended can lack its log, which a new leader may not have copied.
   const bool lacks_log = !ended && ended.error().reason == "log_expired";
-  if (!ended && ended.error().code == Code::kForbidden) return wait_without_log(session, job);
+  if (!ended && ended.error().code == Code::kForbidden)
+    return wait_without_log(session, job, ends_at_pause);
   if (!ended && !lacks_log) {
     Error error = ended.error();
     error.hint = fmt::format("the job keeps running; clusterctl job wait {} watches it again", id);
@@ -255,20 +266,21 @@ Result<std::optional<int>> follow_job(Session& session, Json& job, bool resumed,
   auto final_job = get_with_retry(session, path);
   if (!final_job) return fail(final_job.error());
   used = show_job_warnings(session, *final_job, field(job, "warnings"));
-  if (has_canaries && !progress.ended() && !lacks_log) return show_pause(session, *final_job);
+  if (ends_at_pause && !progress.ended() && !lacks_log) return show_pause(session, *final_job);
   job = std::move(*final_job);
   return std::nullopt;
 }
 
 }  // namespace
 
-Result<int> attach(Session& session, const std::string& job_id, bool resumed) {
+Result<int> attach(Session& session, const std::string& job_id, bool resumed, bool until_paused) {
   auto job = session.get("/v1/jobs/" + client::escape(job_id));
   if (!job) return fail(job.error());
   for (;;) {
     size_t used = 0;
     if (!is_final_state(text(*job, "state"))) {
-      const auto code = follow_job(session, *job, resumed, used);
+      const bool ends_at_pause = until_paused || (!resumed && will_pause_after_canaries(*job));
+      const auto code = follow_job(session, *job, resumed, ends_at_pause, used);
       if (!code) return fail(code.error());
       if (*code) return **code;
     }

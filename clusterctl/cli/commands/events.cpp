@@ -63,6 +63,8 @@ class Events final : public Command {
   void options(Options& o) override {
     o.flag("-f,--follow", follow_, "print new events as they happen");
     o.number("--since", "SEQ", since_, "show only events after this sequence number");
+    o.value("--type", "TYPE,...", type_, "show only events of these types");
+    o.value("--node", "NODE", node_, "show only events of this node");
   }
   Result<int> run(Session& session) override {
     if (follow_) return follow(session);
@@ -71,7 +73,7 @@ class Events final : public Command {
     Json all = Json::array();
     std::string since = since_ ? std::to_string(*since_) : "";
     for (bool more = true; more;) {
-      Query query;
+      Query query = filters();
       if (!since.empty()) query.emplace_back("since", since);
       const auto answer = session.get("/v1/events", query);
       if (!answer) return fail(answer.error());
@@ -93,6 +95,13 @@ class Events final : public Command {
   }
 
  private:
+  Query filters() const {
+    Query out;
+    if (!type_.empty()) out.emplace_back("type", type_);
+    if (!node_.empty()) out.emplace_back("node", node_);
+    return out;
+  }
+
   void note_missing(Session& session, const Json& answer) const {
     const int64_t last = number(field(answer, "last"));
     if (field(answer, "gap").is_object() && since_ && *since_ > last) {
@@ -126,7 +135,8 @@ class Events final : public Command {
   Result<int> follow(Session& session) {
     client::Follow what;
     what.request.path = "/v1/events";
-    what.request.query = {{"follow", "true"}};
+    what.request.query = filters();
+    what.request.query.emplace_back("follow", "true");
     if (since_) what.cursor = std::to_string(*since_);
     what.on_message = [&](const client::SseMessage& m) {
       const auto data = parse_json_object(m.data, "event");
@@ -150,6 +160,7 @@ class Events final : public Command {
   }
 
   bool follow_ = false;
+  std::string type_, node_;
   std::optional<int64_t> since_;
 };
 

@@ -71,6 +71,7 @@ class JobLs final : public Command {
     o.value("--state", "STATE", state_, "same as --filter state=STATE").choices = kJobStates;
     o.value("--kind", "KIND", kind_, "same as --filter kind=KIND").choices = job_kind_names();
     o.value("--node", "NODE", node_, "same as --filter node=NODE");
+    o.value("--since", "WHEN", since_, "show only jobs since an age such as 12h, a day or a time");
     o.number("--limit", "N", limit_, "show at most this many jobs; default: 100");
     o.flag("-w,--watch", watch_, "refresh the list when it changes, until Ctrl-C");
   }
@@ -93,9 +94,11 @@ class JobLs final : public Command {
 
  private:
   Result<std::string> shown(Session& session, const Filters& filters) {
+    Query query = filters.query();
+    if (!since_.empty()) query.emplace_back("since", since_);
     // Local filters must search all stored jobs.
-    auto answer = session.get_some("/v1/jobs", filters.query(), "jobs",
-                                   filters.has_local() ? kMostJobs : limit_);
+    auto answer =
+        session.get_some("/v1/jobs", query, "jobs", filters.has_local() ? kMostJobs : limit_);
     if (!answer) return fail(answer.error());
     Json jobs = filters.apply(field(*answer, "jobs"));
     const auto most = static_cast<size_t>(limit_.value_or(kDefaultJobLimit));
@@ -119,7 +122,7 @@ class JobLs final : public Command {
   }
 
   std::vector<std::string> filters_;
-  std::string state_, kind_, node_;
+  std::string state_, kind_, node_, since_;
   std::optional<int64_t> limit_;
   bool watch_ = false;
 };
@@ -304,11 +307,15 @@ class JobWait final : public Command {
   }
   void options(Options& o) override {
     o.argument("JOB", id_, "job id, id prefix, last (default) or active", false);
+    o.flag("--until-paused", until_paused_, "also stop waiting when the job pauses");
   }
-  Result<int> run(Session& session) override { return attach(session, id_.empty() ? "last" : id_); }
+  Result<int> run(Session& session) override {
+    return attach(session, id_.empty() ? "last" : id_, false, until_paused_);
+  }
 
  private:
   std::string id_;
+  bool until_paused_ = false;
 };
 
 }  // namespace

@@ -34,7 +34,7 @@ Result<std::string> sign_in_link(Session& session, const client::Endpoint& page)
 }
 
 void suggest_tunnel(Session& session, const client::Endpoint& page) {
-  const std::string place = page.url.substr(page.url.find("//") + 2);
+  const std::string place = client::authority_of(page.url);
   const size_t colon = place.rfind(':');
   if (!page.local || colon == std::string::npos || place.ends_with(']')) return;
   session.note(fmt::format("from another machine, first run: ssh -L {}:{} THIS_HOST",

@@ -14,17 +14,21 @@
 #include "fleet/snapshot.h"
 #include "job/job.h"
 #include "job/locks.h"
+#include "plan/apply_jobs.h"
 #include "plan/plan.h"
 
 namespace clusterctl::controller {
 namespace {
 
+// Of several jobs, a node gets the oldest, unless a later one may take it out of the cluster.
 std::map<std::string, plan::Busy> busy_nodes(const State& now) {
   std::map<std::string, plan::Busy> out;
   for (const auto& [id, job] : now.jobs) {
     if (job::is_final(job->state) || job::read_only(*job)) continue;
+    const plan::Busy busy{id, job->kind};
+    const bool overrides = plan::may_remove_nodes(busy);
     for (const job::NodeOutcome& n : job->nodes) {
-      if (!n.settled) out.try_emplace(n.node, plan::Busy{id, job->kind});
+      if (!n.settled && (overrides || !out.contains(n.node))) out[n.node] = busy;
     }
   }
   return out;

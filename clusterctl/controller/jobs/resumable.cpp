@@ -10,9 +10,7 @@
 #include "plan/kinds.h"
 
 namespace clusterctl::controller {
-namespace {
 
-// Returns the job with which a new leader has resumed this one by itself, or "".
 std::string resumed_by(const State& now, const job::Job& job) {
   if (job.state != job::State::kInterrupted || job.continuation.continued_by.empty()) return "";
   for (const auto& [id, other] : now.jobs) {
@@ -21,8 +19,6 @@ std::string resumed_by(const State& now, const job::Job& job) {
   }
   return "";
 }
-
-}  // namespace
 
 Status check_nodes_exist(const job::Job& job, const std::vector<const job::NodeOutcome*>& nodes,
                          const fleet::Snapshot& fleet) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <optional>
+#include <string>
 #include <string_view>
 #include <unordered_map>
 #include <utility>
@@ -12,6 +13,9 @@
 #include "job/locks.h"
 
 namespace clusterctl::controller {
+
+// Returns the job with which a new leader has resumed this one by itself, or "".
+std::string resumed_by(const State& now, const job::Job& job);
 
 // Fails with kConflict "removed" if all of these nodes have been removed.
 Status check_nodes_exist(const job::Job& job, const std::vector<const job::NodeOutcome*>& nodes,

@@ -86,8 +86,8 @@ class RightsTest : public controller::ControllerTest {
 TEST_F(RightsTest, OnlyPublicRoutesNeedNoToken) {
   auto answers = ask_all("");
   EXPECT_THAT(answers["ok"],
-              UnorderedElementsAre("GET /healthz", "POST /v1/sessions", "POST /v1/join",
-                                   "POST /v1/join/leave", "GET /v1/join/install",
+              UnorderedElementsAre("GET /healthz", "GET /readyz", "POST /v1/sessions",
+                                   "POST /v1/join", "POST /v1/join/leave", "GET /v1/join/install",
                                    "GET /v1/join/package", "POST /v1/controllers/join"));
   EXPECT_EQ(answers["ok"].size() + answers["no_token"].size(), router_.routes().size());
   options_.open_rights.push_back(Right::kReadMetrics);

@@ -26,10 +26,17 @@ TEST(Endpoint, ANameThatLooksLikeLoopbackIsNotLocal) {
   EXPECT_FALSE(parse_endpoint("http://127.0.0.1.example.com")->local);
 }
 
+TEST(Endpoint, KeepsThePathOfAProxy) {
+  EXPECT_EQ(parse_endpoint("https://h:8443/ops/ctl/")->url, "https://h:8443/ops/ctl");
+  EXPECT_TRUE(parse_endpoint("http://[::1]/ctl")->local);
+  EXPECT_EQ(authority_of("https://[::1]:8443/ctl"), "[::1]:8443");
+}
+
 TEST(Endpoint, RefusesWhatIsNone) {
-  for (const char* text : {"", "unix:", "unix:relative", "ftp://x", "http://", "http://a b",
-                           "http://h:0", "http://h:99999", "http://h:1x", "http://user@h",
-                           "http://h/path", "http://h\r\nX: y", "::1", "http://:80"}) {
+  for (const char* text :
+       {"", "unix:", "unix:relative", "ftp://x", "http://", "http://a b", "http://h:0",
+        "http://h:99999", "http://h:1x", "http://user@h", "h/path", "http://h/a/../b",
+        "http://h//a", "http://h/a?b", "http://h/v1/", "http://h\r\nX: y", "::1", "http://:80"}) {
     EXPECT_FALSE(parse_endpoint(text)) << text;
   }
   EXPECT_FALSE(parse_endpoint("unix:/" + std::string(200, 'a')));

@@ -9,6 +9,9 @@ import { BASE } from "./token.js";
 
 const SEARCH_MS = 2000;
 const SILENCE_MS = 5000; // A frozen leader breaks no connection.
+const PROXY_ROUNDS = 8; // A balancer needs some seconds to find the new leader.
+
+let rounds = 0;
 
 /** The controllers that the page's policy lets it ask. They are fixed when the page loads. */
 let allowed = /** @type {string[] | null} */ (null);
@@ -31,16 +34,18 @@ function answers(base) {
   const timeout = new AbortController();
   setTimeout(() => timeout.abort(), SEARCH_MS);
   return fetch(`${base}healthz`, { cache: "no-store", signal: timeout.signal }).then(
-    response => response.ok,
+    () => true,
     () => false,
   );
 }
 
-/** Returns the leader, unless it is behind the page's own address, such as that of a balancer. */
+/** Returns the leader, unless the page's own address still answers, as a proxy does with 502. */
 async function findLeader() {
   const others = otherControllers();
   const open = await Promise.all(others.map(url => answers(`${url}/`)));
-  return open.includes(true) && !(await answers(BASE)) && others[open.indexOf(true)];
+  rounds = open.includes(true) && !(await answers(BASE)) ? rounds + 1 : 0;
+  const patience = controllers().includes(location.origin) ? 0 : PROXY_ROUNDS;
+  return rounds > patience && others[open.indexOf(true)];
 }
 
 export async function watchLeader() {
