@@ -62,6 +62,7 @@ find_package(ZLIB REQUIRED)
 find_package(CLI11 REQUIRED)
 
 include(cmake/clusterctl_library.cmake)
+include(cmake/clusterctl_commit.cmake)
 include(cmake/clusterctl_embed.cmake)
 include(cmake/clusterctl_page.cmake)
 include(cmake/clusterctl_sanitizer.cmake)

@@ -36,4 +36,5 @@ add_executable(clusterctl main.cpp serve.cpp serve_arguments.cpp daemon.cpp daem
                installation.cpp leader.cpp listeners.cpp own_report.cpp sealed_state.cpp standby.cpp)
 target_link_libraries(clusterctl PRIVATE clusterctl_cli clusterctl_api clusterctl_http clusterctl_access clusterctl_controller clusterctl_monitor clusterctl_notify clusterctl_run clusterctl_scan clusterctl_lead clusterctl_store)
 target_compile_definitions(clusterctl PRIVATE CLUSTERCTL_VERSION="${PROJECT_VERSION}")
+clusterctl_name_commit(clusterctl)
 clusterctl_keep_sanitizer_reports(clusterctl)

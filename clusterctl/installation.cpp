@@ -33,6 +33,17 @@ fs::path self_path() {
   return fs::read_symlink("/proc/self/exe", ec);
 }
 
+extern const char* const kCommit;  // cmake/write_commit.cmake defines it.
+
+const Build& this_build() {
+  // The version of a package is chosen after the program is built, so scripts/package adds a file.
+  static const Build kBuild{
+      kCommit, one_line(trim(
+                   read_file(self_path().parent_path() / "../share/clusterctl/package-version", 200)
+                       .value_or("")))};
+  return kBuild;
+}
+
 fs::path default_playbooks() {
   std::error_code ec;
   // A binary built from source lies somewhere below the source tree.

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "base/build.h"
 #include "daemon_config.h"
 #include "run/playbook_copies.h"
 #include "store/sealing_place.h"
@@ -24,6 +25,9 @@ Result<std::shared_ptr<run::PlaybookCopies>> playbook_copies(const DaemonConfig&
 
 // Returns the folder with the packages for machines that join. Empty: there is none.
 fs::path offered_packages(const DaemonConfig& config);
+
+// Returns the build as it was at the first call, which an upgrade of the package does not change.
+const Build& this_build();
 
 // Returns Ansible's version, such as "core 2.14.18", or an error that says what to install.
 Result<std::string> ansible_version(const DaemonConfig& config);

@@ -107,6 +107,7 @@ void Leader::describe() {
   for (const auto& warning : ansible_warnings(config_, version)) log::warn("{}", warning);
   about_ = {CLUSTERCTL_VERSION, version.value_or("not found"), config_.playbooks.string(),
             listeners_->fingerprint(), [this] { return problems(); }};
+  about_.build = this_build();
   about_.packages = {offered_packages(config_), [this] { return listeners_->key_pin(); }};
   about_.url = [this] { return listeners_->url(); };
   about_.rotate_sealing_key = [this](bool dry_run) { return state_->rotate(dry_run); };

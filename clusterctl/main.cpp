@@ -9,6 +9,7 @@
 
 #include "backup/save_process.h"
 #include "cli/app.h"
+#include "installation.h"
 #include "lead/etcd_process.h"
 #include "run/held_start.h"
 #include "run/runs.h"
@@ -86,5 +87,5 @@ int main(int argc, char** argv, char** env) {
     std::fprintf(stderr, "error: standard output is closed; nothing was done\nhint: >/dev/null\n");
     return clusterctl::kExitOutput;
   }
-  return clusterctl::cli::run(argc, argv, env, CLUSTERCTL_VERSION);
+  return clusterctl::cli::run(argc, argv, env, CLUSTERCTL_VERSION, clusterctl::this_build());
 }

@@ -108,6 +108,7 @@ lead::Report first_report(const DaemonConfig& config, const lead::Seat& seat) {
   out.machine_id = this_machine_id();
   out.url = api_url(config, seat, config.tcp_port);
   out.version = CLUSTERCTL_VERSION;
+  out.build = this_build();
   out.playbooks = playbooks_digest(config);
   out.settings = shared_settings(config);
   return out;

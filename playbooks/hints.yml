@@ -393,7 +393,7 @@ causes:
     hint: "Ansible cannot find the module: a collection is missing or a name is misspelt; see the location in the message"
   - code: inventory_error
     text: ["failed to parse inventory", "unable to parse * as an inventory source", "no inventory was parsed", "failed to parse *inventory"]
-    hint: "the run's inventory cannot be read: clusterctl job logs shows where; this is a bug unless files were edited by hand"
+    hint: "the run's inventory cannot be read: clusterctl job logs shows where; this is a bug (see clusterctl bug-report) unless files were edited by hand"
   - code: yaml_error
     text:
       ["yaml parsing failed", "syntax error while loading yaml", "we were unable to read either as json nor yaml", "mapping values are not allowed",

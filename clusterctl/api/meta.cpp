@@ -11,6 +11,8 @@ using controller::Controller;
 void add_meta_routes(Router& router, Controller& c, About about) {
   router.get("/v1/version", Right::kRead, [about](const Request&) -> Result<Response> {
     return Response::json({{"version", about.version},
+                           {"commit", about.build.commit},
+                           {"package", about.build.package},
                            {"api", 1},
                            {"ansible", about.ansible},
                            {"playbooks", about.playbooks},

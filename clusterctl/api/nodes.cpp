@@ -11,6 +11,7 @@
 #include "api/resources.h"
 #include "base/strings.h"
 #include "controller/state/core.h"
+#include "controller/vars/stored_names.h"
 #include "controller/vars/unknown_words.h"
 #include "fleet/failure_domain.h"
 #include "fleet/node_json.h"
@@ -64,12 +65,14 @@ struct Filter {
   std::string lifecycle, host_group, presence, capability;
   fleet::Selector selector;
 
-  static Result<Filter> read(const Request& request) {
+  static Result<Filter> read(const Request& request, const controller::Core& core) {
+    const auto fleet = core.fleet();
+    const controller::StoredNames stored(core.catalog(), core.variables().types, *fleet);
     Filter f;
     f.lifecycle = request.query_string("lifecycle");
-    f.host_group = request.query_string("host_group");
+    f.host_group = stored.host_group(request.query_string("host_group"));
     f.presence = request.query_string("presence");
-    f.capability = request.query_string("capability");
+    f.capability = stored.capability(request.query_string("capability"));
     if (auto ok = known_word<fleet::Lifecycle>(f.lifecycle, "lifecycle"); !ok)
       return fail(ok.error());
     if (auto ok = known_word<fleet::Presence>(f.presence, "presence"); !ok) return fail(ok.error());
@@ -99,7 +102,7 @@ Result<Response> list(const Controller& c, NodeLists& lists, const Request& requ
       return view(node, c.core().catalog());
     });
   }
-  const auto filter = Filter::read(request);
+  const auto filter = Filter::read(request, c.core());
   if (!filter) return fail(filter.error());
   const auto page = http::read_page(request, 10000, 10000);
   if (!page) return fail(page.error());

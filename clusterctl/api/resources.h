@@ -14,6 +14,7 @@
 #include "api/join_package.h"
 #include "api/sealing_key.h"
 #include "api/sessions.h"
+#include "base/build.h"
 #include "controller/controller.h"
 #include "controller/state/caller.h"
 #include "fleet/node.h"
@@ -39,6 +40,7 @@ struct About {
   std::shared_ptr<Sessions> sessions = std::make_shared<Sessions>();  // shared with Auth
   RotateSealingKey rotate_sealing_key = {};
   Controllers* controllers = nullptr;
+  Build build = {};
 };
 
 void add_node_routes(Router& router, controller::Controller& controller);

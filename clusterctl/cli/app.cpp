@@ -13,6 +13,7 @@
 #include "cli/completion/complete.h"
 #include "cli/known_controllers.h"
 #include "cli/machine/membership.h"
+#include "cli/other_commands.h"
 #include "cli/parser.h"
 #include "cli/secret_arguments.h"
 #include "cli/session.h"
@@ -184,6 +185,7 @@ Result<int> run_command(Command& command, const Dependencies& d, const Globals& 
   const auto rest = connect(*settings);
   Session session{d.terminal, *rest, d.timer, tree, d.version, format_of(g), g.quiet, color};
   session.today = d.today;
+  session.build = d.build;
   session.connect = connect;
   session.env = d.env;
   session.given = g.given;
@@ -224,12 +226,12 @@ int run(const std::vector<std::string>& args, const Dependencies& d) {
     d.terminal.out(fmt::format("clusterctl {}\n", d.version));
     return kExitOk;
   }
-  const auto parsed = parse(tree, common_options, std::move(typed.args), d.terminal.table_width());
+  const auto parsed = parse(tree, common_options, typed.args, d.terminal.table_width());
   const auto no_color = d.env.find("NO_COLOR");
   const bool color = !globals.no_color && (no_color == d.env.end() || no_color->second.empty()) &&
                      d.terminal.can_redraw();
   if (!parsed) {
-    print_error(d.terminal, parsed.error(), 0, color);
+    print_error(d.terminal, with_other_command(tree, typed, parsed.error()), 0, color);
     return exit_code(parsed.error().code);
   }
   if (!parsed->help.empty()) {
@@ -251,10 +253,11 @@ int run(const std::vector<std::string>& args, const Dependencies& d) {
   return exit_code(code.error().code);
 }
 
-int run(int argc, char** argv, char** env, const std::string& version) {
+int run(int argc, char** argv, char** env, const std::string& version, const Build& build) {
   const auto terminal = make_system_terminal();
   client::SystemTimer timer;
   Dependencies d{*terminal, {}, version, client::make_curl_client, timer};
+  d.build = build;
   for (char** e = env; e && *e; ++e) {
     const std::string_view entry(*e);
     const size_t equals = entry.find('=');

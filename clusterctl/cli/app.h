@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "base/build.h"
 #include "base/clock.h"
 #include "base/files.h"
 #include "cli/terminal.h"
@@ -26,11 +27,12 @@ struct Dependencies {
   client::Timer& timer;
   fs::path root = "/";  // root of the local file system
   std::function<Time()> today = [] { return SystemClock().now(); };
+  Build build = {};
 };
 
 // Runs one command. `args` does not include the program's name.
 int run(const std::vector<std::string>& args, const Dependencies& dependencies);
 // Runs one command with the process's terminal and libcurl; main() calls this.
-int run(int argc, char** argv, char** env, const std::string& version);
+int run(int argc, char** argv, char** env, const std::string& version, const Build& build);
 
 }  // namespace clusterctl::cli

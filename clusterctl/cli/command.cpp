@@ -134,6 +134,7 @@ Tree make_tree() {
   tree.commands.push_back(make_backup());
   tree.commands.push_back(make_restore());
   tree.commands.push_back(make_version());
+  tree.commands.push_back(make_bug_report());
   tree.commands.push_back(make_completion());
   tree.nouns.push_back(config_noun());
   return tree;

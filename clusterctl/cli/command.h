@@ -97,8 +97,8 @@ inline constexpr const char* kProgramDetails =
     "To start a cluster, run these as root on one machine. They start the daemon (serve), add\n"
     "the machines that you reach by SSH, and install the services:\n"
     "  clusterctl cluster init --vip FREE_ADDRESS\n"
-    "  clusterctl discover USER@ADDRESS... --host-group service-master\n"
-    "  clusterctl node commission --host-group service-master\n\n"
+    "  clusterctl discover USER@ADDRESS... --host-group manager\n"
+    "  clusterctl node commission --host-group manager\n\n"
     "Every command has its own --help. Nodes can be named as a range: 'worker[1-3,7]'.\n\n"
     "Exit codes: 0 success, 1 job failed, 2 and 3 see plan, 64 usage error, 65 request\n"
     "refused, 69 daemon unreachable, 70 internal error, 74 output could not be written,\n"
@@ -130,6 +130,7 @@ CommandPtr make_restore();
 CommandPtr make_status();
 CommandPtr make_ui();
 CommandPtr make_version();
+CommandPtr make_bug_report();
 CommandPtr make_events();
 CommandPtr make_completion();
 Noun context_noun();

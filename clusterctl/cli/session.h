@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/build.h"
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/json.h"
@@ -48,6 +49,7 @@ struct Session {
   std::function<std::unique_ptr<client::RestClient>()> second_client{};
   // Returns the wall-clock time, used to show ages.
   std::function<Time()> today = [] { return SystemClock().now(); };
+  Build build{};  // of the client
 
   bool structured() const { return format == Format::kJson || format == Format::kYaml; }
   bool names_only() const { return quiet || format == Format::kName; }

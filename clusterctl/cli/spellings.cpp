@@ -82,8 +82,10 @@ class Respeller {
     has_command_ = true;  // The parser reports a word that is none.
     own_ = Options();
     for (const CommandPtr& command : noun_ ? noun_->commands : tree_.commands) {
-      if (answers_to(*command, word)) command->options(own_);
+      if (answers_to(*command, word)) return command->options(own_);
     }
+    out_.unknown = word;
+    if (noun_) out_.noun = noun_->name;
   }
 
   void take_option(const std::string& word) {

@@ -12,6 +12,8 @@ namespace clusterctl::cli {
 struct Respelled {
   std::vector<std::string> args;
   bool wants_version = false;  // --version stood before any command
+  // The first word that is no command, and the noun before it, if any.
+  std::string unknown{}, noun{};
 };
 
 // An option that the command or `common_options` declares is never rewritten, nor is any value.

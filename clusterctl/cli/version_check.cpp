@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/strings.h"
+#include "cli/session.h"
 #include "cli/text.h"
 
 namespace clusterctl::cli {
@@ -15,6 +16,21 @@ const std::vector<std::string> kForeign{"no_route",          "unknown_key", "met
                                         "unknown_parameter", "bad_json"};
 
 }  // namespace
+
+Json client_version(const Session& session) {
+  return {{"version", session.version},
+          {"commit", session.build.commit},
+          {"package", session.build.package},
+          {"api", kApi}};
+}
+
+std::string version_with_build(const Json& program) {
+  std::vector<std::string> parts;
+  for (const char* key : {"package", "commit"}) {
+    if (!text(program, key).empty()) parts.push_back(fmt::format("{} {}", key, text(program, key)));
+  }
+  return text(program, "version") + (parts.empty() ? "" : " (" + join(parts, ", ") + ")");
+}
 
 void explain_version(client::RestClient& rest, const std::string& version, Error& error) {
   if (!contains(kForeign, error.reason)) return;

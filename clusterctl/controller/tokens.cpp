@@ -8,6 +8,7 @@
 #include "base/digest.h"
 #include "base/ids.h"
 #include "base/mask.h"
+#include "base/plain_names.h"
 #include "base/strings.h"
 #include "base/time.h"
 #include "controller/nodes/node_records.h"
@@ -57,15 +58,16 @@ Result<access::Scope> read_scope(const Json& body, const catalog::Catalog& catal
   if (!given) return fail(given.error());
   if (auto ok = check_keys(*given, {"selector", "host_group"}, "a scope"); !ok)
     return fail(ok.error());
-  const auto selector = get_string(*given, "selector"), group = get_string(*given, "host_group");
-  if (!selector || !group) return fail((selector ? group : selector).error());
+  const auto selector = get_string(*given, "selector"), typed = get_string(*given, "host_group");
+  if (!selector || !typed) return fail((selector ? typed : selector).error());
+  const std::string group = host_group_among(*typed, catalog.host_group_names());
   if (auto parsed = fleet::Selector::parse(*selector); !parsed) return fail(parsed.error());
-  if (auto ok = check_host_group(catalog, *group); !ok) return fail(ok.error());
-  if (!group->empty() && catalog.host_group(*group)->manager) {
-    return bad_scope(fmt::format("{} is a group of managers, and no scope covers those", *group),
+  if (auto ok = check_host_group(catalog, group); !ok) return fail(ok.error());
+  if (!group.empty() && catalog.host_group(group)->manager) {
+    return bad_scope(fmt::format("{} is a group of managers, and no scope covers those", *typed),
                      "give a group of workers, or make the token without a scope");
   }
-  access::Scope out{trim(*selector), *group};
+  access::Scope out{trim(*selector), group};
   // An unset variable in a script must not make a token for the whole fleet.
   if (out.empty() && body.value("scope", Json()).is_object()) return empty_scope();
   for (const char* key : {"selector", "host_group"}) {

@@ -52,7 +52,7 @@ void worker_needs_manager(const Placement& p, Findings& out) {
       out.refuse("no_manager", c,
                  fmt::format("{} would be a worker of a cluster without a manager", c.node->name),
                  "commission a manager first, or name one in the same request: "
-                 "`clusterctl node commission NAME --host-group=service-master`");
+                 "`clusterctl node commission NAME --host-group=manager`");
     } else {
       const Problem why = no_manager_to_ask(
           p.managers,

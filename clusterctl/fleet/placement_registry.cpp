@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/plain_names.h"
 #include "base/strings.h"
 #include "fleet/conditions.h"
 #include "fleet/input_checks.h"
@@ -55,6 +56,8 @@ std::vector<std::string> with_implied_capabilities(const Node& node, std::vector
 }
 
 void check_registry(const Placement& p, Findings& out) {
+  const std::string founder = plain_name(NameOf::kCapability, p.registry.controller),
+                    further = plain_name(NameOf::kCapability, p.registry.replica);
   std::string first;
   for (const ExistingNode* s : existing_registry(p)) {
     if (contains(s->node->status.applied->capabilities, p.registry.controller))
@@ -68,12 +71,11 @@ void check_registry(const Placement& p, Findings& out) {
       out.refuse("ucp_with_dtr", c,
                  fmt::format("{} cannot be {} and carry the registry", c.node->name, excluded),
                  fmt::format("put the registry on another node: `--capabilities={}` without {}",
-                             p.registry.controller, excluded));
+                             founder, excluded));
     }
     if (controller && replica) {
       out.refuse("dtr_twice", c,
-                 fmt::format("{} cannot be {} and {}", c.node->name, p.registry.controller,
-                             p.registry.replica),
+                 fmt::format("{} cannot be {} and {}", c.node->name, founder, further),
                  "name one of the two");
     }
     if (c.group_manages && p.registry.carried(c.capabilities)) {
@@ -81,16 +83,15 @@ void check_registry(const Placement& p, Findings& out) {
           "joins_as_worker", c.node->name,
           fmt::format(
               "{} joins as a worker although its group is {}: a registry node cannot be a manager",
-              c.node->name, c.host_group),
-          "`--host-group=service-worker` makes this explicit");
+              c.node->name, plain_name(NameOf::kHostGroup, c.host_group)),
+          "`--host-group=worker` makes this explicit");
     }
     if (!controller) continue;
     if (!first.empty()) {
       out.refuse(
           "second_dtr_controller", c,
-          fmt::format("{} would be a second {}; {} is the first", c.node->name,
-                      p.registry.controller, first),
-          fmt::format("add further registry nodes with `--capabilities={}`", p.registry.replica));
+          fmt::format("{} would be a second {}; {} is the first", c.node->name, founder, first),
+          fmt::format("add further registry nodes with `--capabilities={}`", further));
     }
     first = c.node->name;
   }
@@ -114,8 +115,8 @@ void check_registry_cluster(const Placement& p, Findings& out) {
       out.refuse("no_registry", c,
                  fmt::format("{} would be a replica, but there is no registry", c.node->name),
                  fmt::format("commission a {0} first, or name one in the same request: `clusterctl "
-                             "node commission NAME --host-group=service-worker --capabilities={0}`",
-                             p.registry.controller));
+                             "node commission NAME --host-group=worker --capabilities={0}`",
+                             plain_name(NameOf::kCapability, p.registry.controller)));
     } else {
       const std::string& other = existing[0]->node->name;
       out.refuse(
@@ -217,7 +218,8 @@ void check_registry_provider(const Placement& p, Findings& out) {
         "registry_not_made", c,
         fmt::format("{} would carry the registry ({}), but registry_provider is {}, so none would "
                     "be installed",
-                    c.node->name, join(c.capabilities, ", "), shown(var_text(c.vars, kProvider))),
+                    c.node->name, join(plain_capabilities(c.capabilities), ", "),
+                    shown(var_text(c.vars, kProvider))),
         "an external registry needs no node: choose other capabilities, or `clusterctl global set "
         "registry_provider-`");
   }

@@ -35,7 +35,7 @@ const Storage* known_storage(std::string_view word) {
 }
 
 constexpr const char* kShared =
-    "`clusterctl global set dtr_storage=nfs` (or volplugin, s3, azure, gcs, swift, oss)";
+    "`clusterctl global set registry_storage=nfs` (or volplugin, s3, azure, gcs, swift, oss)";
 
 // The machine as `check` found it: ` (b-series, "Cisco Systems Inc UCSB-B200-M4")`; empty when
 // nothing is known of it.
@@ -63,14 +63,15 @@ void check_local(const Placement& p, const Candidate& c, size_t total, Findings&
     out.refuse(
         "local_storage_on_blade", c,
         fmt::format(
-            "{} is a blade and must not keep images on its own disk, but dtr_storage is local",
+            "{} is a blade and must not keep images on its own disk, but registry_storage is local",
             machine),
         std::string(kShared) + ", or choose a rack server");
   } else if (total > 1) {
-    out.refuse("storage_not_shared", c,
-               fmt::format("{}: {} registry nodes need shared storage, but dtr_storage is local",
-                           c.node->name, total),
-               kShared);
+    out.refuse(
+        "storage_not_shared", c,
+        fmt::format("{}: {} registry nodes need shared storage, but registry_storage is local",
+                    c.node->name, total),
+        kShared);
   } else if (!installed) {  // An installation fixes the storage.
     out.warn("local_storage", c.node->name,
              fmt::format("{} keeps the images on its own disk: they are lost with it, and no "
@@ -120,13 +121,13 @@ void check_registry_storage(const Placement& p, Findings& out) {
       std::vector<std::string> words;
       for (const Storage& s : kStorage) words.emplace_back(s.word);
       out.refuse("unknown_storage", *c,
-                 fmt::format("{}: dtr_storage {} is not known", c->node->name, shown(word)),
+                 fmt::format("{}: registry_storage {} is not known", c->node->name, shown(word)),
                  "one of: " + join(words, ", "));
     } else if (word != before) {
       out.refuse("storage_differs", *c,
                  fmt::format("{} would keep images in {}, {} keeps them in {}", c->node->name, word,
                              other, before),
-                 "set dtr_storage once for all nodes of the registry, as a global");
+                 "set registry_storage once for all nodes of the registry, as a global");
     } else if (!storage->shared) {
       check_local(p, *c, existing.size() + fresh.size(), out);
     } else if (word == "volplugin") {

@@ -5,6 +5,7 @@
 
 #include "base/data_loss.h"
 #include "base/host_name.h"
+#include "base/plain_names.h"
 #include "base/strings.h"
 #include "fleet/input_checks.h"
 #include "fleet/node_json.h"
@@ -108,10 +109,10 @@ Status check_patch(const Node& node, const SpecPatch& patch) {
                          node.name);
     } else if (field == "host_group") {
       hint = fmt::format("run `clusterctl node update {} --host-group={}`", node.name,
-                         patch.spec.host_group);
+                         plain_name(NameOf::kHostGroup, patch.spec.host_group));
     } else if (field == "capabilities") {
       hint = fmt::format("run `clusterctl node update {} --capabilities={}`", node.name,
-                         join(patch.spec.capabilities, ","));
+                         join(plain_capabilities(patch.spec.capabilities), ","));
     } else if (field != "acceptance" && field != "allocation") {
       hint = with_decommission_loss(
           fmt::format("{}, change it, then `clusterctl node commission {}`", leave, node.name));

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "base/names.h"
+#include "base/plain_names.h"
 #include "base/strings.h"
 
 namespace clusterctl::inventory {
@@ -92,7 +93,13 @@ std::string host_group_of(const HostValues& host, const ReadSettings& settings,
   }
   if (found.empty()) {
     const auto it = settings.group_map.find("all");
-    return it == settings.group_map.end() ? "" : it->second;
+    if (it != settings.group_map.end()) return it->second;
+    // Groups called manager and worker count only now, as inventories may have had them all along.
+    for (const std::string& group : host.groups) {
+      const std::string meant = host_group_among(group, settings.host_groups);
+      if (meant != group) found[meant] = group;
+    }
+    if (found.size() != 1) return "";
   }
   if (found.size() > 1) {
     std::vector<std::string> ways;

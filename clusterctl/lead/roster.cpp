@@ -105,6 +105,8 @@ Json to_json(const Report& report) {
           {"url", report.url},
           {"fingerprint", report.fingerprint},
           {"version", report.version},
+          {"commit", report.build.commit},
+          {"package", report.build.package},
           {"playbooks", report.playbooks},
           {"settings", report.settings},
           {"keys", report.keys},
@@ -143,6 +145,7 @@ Report report_from(const Json& json) {
   out.etcd_trouble = text("etcd_trouble");
   out.etcd_hint = text("etcd_hint");
   out.low_disk = text("low_disk");
+  out.build = {text("commit"), text("package")};
   const Json settings = get_object(json, "settings").value_or(Json::object());
   for (const auto& [name, digest] : settings.items()) out.settings[name] = plain_text(digest);
   return out;
@@ -240,6 +243,8 @@ Json roster_view(const Roster& roster) {
                     {"role", role_of(roster, entry)},
                     {"voter", entry.voter},
                     {"version", report.version},
+                    {"commit", report.build.commit},
+                    {"package", report.build.package},
                     {"playbooks", report.playbooks},
                     {"problems", std::move(problems)}});
   }

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "base/build.h"
 #include "base/error.h"
 #include "base/json.h"
 #include "lead/member.h"
@@ -34,6 +35,7 @@ struct Report {
   // Why its etcd does not run, and what to do, if the cause is known.
   std::string etcd_trouble = {}, etcd_hint = {};
   std::string low_disk = {};  // lead/own_disk.h
+  Build build = {};
 };
 Json to_json(const Report& report);
 Report report_from(const Json& json);

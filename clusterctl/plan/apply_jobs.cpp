@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/data_loss.h"
+#include "base/plain_names.h"
 #include "base/strings.h"
 #include "fleet/conditions.h"
 #include "fleet/words.h"
@@ -114,7 +115,8 @@ class Steps {
     }
     if (spec.host_group.empty()) {
       return warn("no_group", node, "has no host group and is not commissioned",
-                  "put it into one of: " + join(around_.catalog.host_group_names(), ", "));
+                  "put it into one of: " +
+                      join(plain_host_groups(around_.catalog.host_group_names()), ", "));
     }
     if (const auto* gone = find_condition(node.status, fleet::condition::kReplaced)) {
       return warn("left_out", node, fmt::format("is not commissioned again: {}", gone->reason),

@@ -39,7 +39,7 @@ class SetAvailability {
       targets_ = context_.named(problems_);
       return;
     }
-    if (r.selector.empty() && r.host_group.empty()) {
+    if (r.selector.empty() && r.host_group.empty() && !r.all) {
       problems_.add(Code::kInvalid, Problem{"no_nodes", "no nodes are named",
                                             fmt::format("`clusterctl node {} NAME…`", kind_), ""});
       return;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/plain_names.h"
 #include "base/strings.h"
 
 namespace clusterctl::plan {
@@ -34,10 +35,11 @@ std::optional<Problem> warn_of_lost_capabilities(const catalog::Catalog& catalog
     return contains(after, word) || contains(from_group, word);
   });
   if (lost.empty()) return std::nullopt;
-  return Problem{"loses_capabilities",
-                 fmt::format("{} loses {} and will have the capabilities {}", node.name,
-                             join(lost, ", "), join(after, ", ")),
-                 "name all that it should have with --capabilities", node.name};
+  return Problem{
+      "loses_capabilities",
+      fmt::format("{} loses {} and will have the capabilities {}", node.name,
+                  join(plain_capabilities(lost), ", "), join(plain_capabilities(after), ", ")),
+      "name all that it should have with --capabilities", node.name};
 }
 
 }  // namespace clusterctl::plan

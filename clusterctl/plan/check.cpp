@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/plain_names.h"
 #include "base/strings.h"
 #include "fleet/words.h"
 #include "plan/context.h"
@@ -82,7 +83,8 @@ void assign_desired_services(const Context& context, fleet::Problems& problems,
     problems.add(
         Code::kInvalid,
         Problem{"unknown_group", fmt::format("there is no host group \"{}\"", r.host_group),
-                "one of: " + join(context.catalog().host_group_names(), ", "), ""});
+                "one of: " + join(plain_host_groups(context.catalog().host_group_names()), ", "),
+                ""});
     return;
   }
   for (const Node* node : targets) {

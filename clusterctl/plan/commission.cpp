@@ -8,6 +8,7 @@
 
 #include "base/data_loss.h"
 #include "base/name_lists.h"
+#include "base/plain_names.h"
 #include "base/strings.h"
 #include "fleet/conditions.h"
 #include "fleet/input_checks.h"
@@ -81,7 +82,7 @@ void Commission::find_targets() {
     targets_ = context_.named(problems_);
     return;
   }
-  if (request_.host_group.empty() && request_.selector.empty()) {
+  if (request_.host_group.empty() && request_.selector.empty() && !request_.all) {
     problems_.add(
         Code::kInvalid,
         Problem{
@@ -101,12 +102,14 @@ void Commission::find_targets() {
       known ? Code::kNotFound : Code::kInvalid,
       Problem{known ? "no_nodes" : "unknown_group",
               known ? fmt::format("no accepted, uncommissioned node {}",
-                                  request_.host_group.empty()
+                                  request_.all ? "has a host group"
+                                  : request_.host_group.empty()
                                       ? "matches the selector"
-                                      : "has the host group " + request_.host_group)
+                                      : "has the host group " +
+                                            plain_name(NameOf::kHostGroup, request_.host_group))
                     : fmt::format("there is no host group {}", fleet::shown(request_.host_group)),
               known ? hint_for_empty_commission(context_)
-                    : "one of: " + join(catalog_.host_group_names(), ", "),
+                    : "one of: " + join(plain_host_groups(catalog_.host_group_names()), ", "),
               ""});
 }
 
@@ -123,18 +126,18 @@ void Commission::add_candidate(const Node& node) {
                   Problem{"no_group", fmt::format("{} {}has no host group", node.name, first),
                           fmt::format("`clusterctl node {} {} --host-group=GROUP`, with one of: {}",
                                       accepted ? kind_name::kCommission : "accept", node.name,
-                                      join(catalog_.host_group_names(), ", ")),
+                                      join(plain_host_groups(catalog_.host_group_names()), ", ")),
                           node.name});
     return;
   }
   if (!catalog_.host_group(c.host_group)) {
-    const std::string near = nearest(c.host_group, catalog_.host_group_names());
+    const std::string near = nearest(c.host_group, plain_host_groups(catalog_.host_group_names()));
     problems_.add(
         Code::kInvalid,
         Problem{"unknown_group",
                 fmt::format("{}: there is no host group {}", node.name, fleet::shown(c.host_group)),
                 (near.empty() ? "" : fmt::format("did you mean \"{}\"? ", near)) +
-                    "one of: " + join(catalog_.host_group_names(), ", "),
+                    "one of: " + join(plain_host_groups(catalog_.host_group_names()), ", "),
                 node.name});
     return;
   }

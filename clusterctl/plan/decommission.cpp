@@ -65,7 +65,7 @@ class Decommission {
 void Decommission::find_targets() {
   if (!request_.nodes.empty()) {
     targets_ = context_.named(problems_);
-  } else if (request_.selector.empty() && request_.host_group.empty()) {
+  } else if (request_.selector.empty() && request_.host_group.empty() && !request_.all) {
     problems_.add(Code::kInvalid, Problem{"no_nodes", "no nodes are named",
                                           "`clusterctl node decommission NAME…`", ""});
   } else {
@@ -79,7 +79,8 @@ void Decommission::find_targets() {
       problems_.add(
           Code::kNotFound,
           Problem{"no_nodes",
-                  request_.host_group.empty()
+                  request_.all ? "no node is commissioned"
+                  : request_.host_group.empty()
                       ? "no commissioned node matches the selector"
                       : "no commissioned node matches in the host group " + request_.host_group,
                   "`clusterctl node ls` shows the nodes", ""});

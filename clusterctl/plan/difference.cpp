@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/data_loss.h"
+#include "base/plain_names.h"
 #include "base/strings.h"
 #include "fleet/input_checks.h"
 #include "fleet/names.h"
@@ -215,7 +216,7 @@ class Differ {
     if (spec.host_group.empty() || around_.catalog.host_group(spec.host_group)) return true;
     problem(Code::kInvalid, "unknown_host_group", name,
             fmt::format("there is no host group \"{}\"", spec.host_group),
-            "known: " + join(around_.catalog.host_group_names(), ", "));
+            "known: " + join(plain_host_groups(around_.catalog.host_group_names()), ", "));
     return false;
   }
 

@@ -44,6 +44,8 @@ namespace {
 using fleet::Availability;
 using fleet::Event;
 
+// Kinds that select nodes take these.
+constexpr Fields kChoice{Field::kHostGroup, Field::kAll};
 // Fields that most kinds take.
 constexpr Fields kUsual{Field::kHostGroup, Field::kVars, Field::kKeepOnFailure};
 constexpr Fields kDraining{Field::kDeadline, Field::kAcceptDowntime, Field::kAbrupt,
@@ -52,9 +54,9 @@ constexpr Fields kLeaving =
     kDraining | Fields{Field::kVars,       Field::kKeepOnFailure, Field::kLevel,
                        Field::kPoweredOff, Field::kCutPower,      Field::kDrain};
 constexpr Fields kOutOfService =
-    kDraining | Fields{Field::kHostGroup, Field::kMaxUnavailable, Field::kOwner};
+    kChoice | kDraining | Fields{Field::kMaxUnavailable, Field::kOwner};
 constexpr Fields kInUse{Field::kKeepExisting, Field::kWipe};
-constexpr Fields kScheduling{Field::kHostGroup, Field::kKeepOnFailure};
+constexpr Fields kScheduling = kChoice | Fields{Field::kKeepOnFailure};
 constexpr Fields kRolling =
     kDraining | Fields{Field::kMaxUnavailable, Field::kMaxFailures, Field::kDrain};
 
@@ -69,7 +71,7 @@ constexpr NodeEvents kMaintained{Event::kMaintain,
 constexpr std::array kTable{
     Kind{.name = kind_name::kCommission,
          .make = plan_commission,
-         .takes = kUsual | kInUse |
+         .takes = kChoice | kUsual | kInUse |
                   Fields{Field::kCapabilities, Field::kAvailability, Field::kControllerHost},
          .from_apply = {Field::kControllerHost, Field::kKeepExisting, Field::kAllowOutage,
                         Field::kForce, Field::kKeepOnFailure},
@@ -80,7 +82,7 @@ constexpr std::array kTable{
          .weight = Weight::kMembership},
     Kind{.name = kind_name::kDecommission,
          .make = plan_decommission,
-         .takes = kLeaving | Fields{Field::kHostGroup, Field::kWipe},
+         .takes = kChoice | kLeaving | Fields{Field::kWipe},
          .from_apply = kDraining | Fields{Field::kAllowOutage, Field::kLevel, Field::kDrain},
          .events =
              NodeEvents{Event::kDecommission, Event::kDecommissioned, Event::kDecommissionFailed,
@@ -92,14 +94,14 @@ constexpr std::array kTable{
          .weight = Weight::kMembership},
     Kind{.name = "check",
          .make = plan_check,
-         .takes = kUsual | kInUse | Fields{Field::kCapabilities},
+         .takes = kChoice | kUsual | kInUse | Fields{Field::kCapabilities},
          .read_only = true,
          .in_maintenance = true,
          .failure_reason = "check_failed",
          .weight = Weight::kUpkeep},
     Kind{.name = kind_name::kVerify,
          .make = plan_one_playbook,
-         .takes = kUsual,
+         .takes = kChoice | kUsual,
          .read_only = true,
          .verifies_health = true,
          .in_maintenance = true,
@@ -131,7 +133,7 @@ constexpr std::array kTable{
          .weight = Weight::kUpkeep},
     Kind{.name = kind_name::kUpdate,
          .make = plan_update,
-         .takes = kUsual | kRolling |
+         .takes = kChoice | kUsual | kRolling |
                   Fields{Field::kCapabilities, Field::kServices, Field::kAlways, Field::kUnasked,
                          Field::kSkipDead},
          .from_apply = kRolling | Fields{Field::kAllowOutage, Field::kKeepOnFailure},
@@ -197,7 +199,7 @@ constexpr std::array kTable{
          .weight = Weight::kUpkeep},
     Kind{.name = "maintenance-exit",
          .make = plan_maintenance_exit,
-         .takes = {Field::kHostGroup},
+         .takes = kChoice,
          .events = NodeEvents{Event::kMaintain, Event::kMaintained, Event::kMaintenanceFailed,
                               Event::kMaintenanceFailed, "", true},
          .in_maintenance = true,
@@ -206,7 +208,7 @@ constexpr std::array kTable{
          .weight = Weight::kUpkeep},
     Kind{.name = "reboot",
          .make = plan_reboot,
-         .takes = kOutOfService | Fields{Field::kVars, Field::kAll, Field::kSkipDead},
+         .takes = kOutOfService | Fields{Field::kVars, Field::kSkipDead},
          .events = kMaintained,
          .recheck = recheck_stopping,
          .in_maintenance = true,
@@ -219,8 +221,7 @@ constexpr std::array kTable{
     Kind{.name = "patch",
          .make = plan_patch,
          .takes = kOutOfService | Fields{Field::kVars, Field::kMaxFailures, Field::kNoReboot,
-                                         Field::kCanary, Field::kAll, Field::kSkipDead,
-                                         Field::kWithServices},
+                                         Field::kCanary, Field::kSkipDead, Field::kWithServices},
          .events = kMaintained,
          .recheck = recheck_patch,
          .in_maintenance = true,
@@ -234,7 +235,7 @@ constexpr std::array kTable{
          .weight = Weight::kUpkeep},
     Kind{.name = "service-upgrade",
          .make = plan_service_upgrade,
-         .takes = kUsual | kRolling |
+         .takes = kChoice | kUsual | kRolling |
                   Fields{Field::kServices, Field::kVersion, Field::kSkipBackup, Field::kCanary,
                          Field::kSkipDead},
          .events = kMaintained,
@@ -249,7 +250,7 @@ constexpr std::array kTable{
          .holds_batches = true},
     Kind{.name = "unlock",
          .make = plan_unlock,
-         .takes = {Field::kHostGroup, Field::kVars},
+         .takes = kChoice | Fields{Field::kVars},
          .verifies_health = true,
          .in_maintenance = true,
          .group_selects = true,
@@ -257,7 +258,7 @@ constexpr std::array kTable{
          .weight = Weight::kUpkeep},
     Kind{.name = kind_name::kReleaseAddress,
          .make = plan_release_address,
-         .takes = {Field::kHostGroup, Field::kVars},
+         .takes = kChoice | Fields{Field::kVars},
          .group_selects = true,
          .releases_address = true,
          .weight = Weight::kUpkeep},
@@ -318,7 +319,7 @@ constexpr std::array kTable{
          .weight = Weight::kUpkeep},
     Kind{.name = "power-off",
          .make = plan_power_off,
-         .takes = {Field::kHostGroup, Field::kCutPower},
+         .takes = kChoice | Fields{Field::kCutPower},
          .recheck = recheck_power_off,
          .in_maintenance = true,
          .group_selects = true,
@@ -326,7 +327,7 @@ constexpr std::array kTable{
          .weight = Weight::kUpkeep},
     Kind{.name = "power-on",
          .make = plan_power_on,
-         .takes = {Field::kHostGroup},
+         .takes = kChoice,
          .in_maintenance = true,
          .group_selects = true,
          .switches = true,
@@ -345,7 +346,7 @@ constexpr std::array kTable{
          .weight = Weight::kUpkeep},
     Kind{.name = "locate",
          .make = plan_locate,
-         .takes = {Field::kHostGroup, Field::kLampOff},
+         .takes = kChoice | Fields{Field::kLampOff},
          .read_only = true,
          .in_maintenance = true,
          .group_selects = true,
@@ -359,7 +360,7 @@ constexpr std::array kTable{
          .weight = Weight::kUpkeep},
     Kind{.name = "prune",
          .make = plan_prune,
-         .takes = {Field::kHostGroup, Field::kVars, Field::kServices, Field::kSkipDead},
+         .takes = kChoice | Fields{Field::kVars, Field::kServices, Field::kSkipDead},
          .in_maintenance = true,
          .group_selects = true,
          .keeps_named_nodes = true,

@@ -13,7 +13,7 @@ Result<Plan> plan_observe(const Context& context) {
   const NodeList managers = context.managers();
   if (managers.empty()) {
     return fail(Code::kNotFound, "no_nodes", "there is no manager to observe",
-                "`clusterctl node commission NAME --host-group=service-master`");
+                "`clusterctl node commission NAME --host-group=manager`");
   }
   Plan plan;
   plan.kind = context.request().kind;

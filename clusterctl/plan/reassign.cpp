@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "base/plain_names.h"
 #include "base/strings.h"
 #include "fleet/input_checks.h"
 #include "fleet/lifecycle.h"
@@ -82,12 +83,12 @@ class Reassign {
 void Reassign::find_group() {
   group_ = request_.host_group;
   if (!group_.empty() && !catalog_.host_group(group_)) {
-    const std::string near = nearest(group_, catalog_.host_group_names());
+    const std::string near = nearest(group_, plain_host_groups(catalog_.host_group_names()));
     problems_.add(
         Code::kInvalid,
         Problem{"unknown_group", fmt::format("there is no host group {}", fleet::shown(group_)),
                 (near.empty() ? "" : fmt::format("did you mean \"{}\"? ", near)) +
-                    "one of: " + join(catalog_.host_group_names(), ", "),
+                    "one of: " + join(plain_host_groups(catalog_.host_group_names()), ", "),
                 ""});
     return;
   }
@@ -120,8 +121,9 @@ void Reassign::check_node(const Node& node) {
     if (!is_commissioned(node)) {
       problem.message = fmt::format("{} is {} and has no role in the cluster", node.name,
                                     fleet::word(node.status.lifecycle));
-      problem.hint = fmt::format("`clusterctl node commission {} --host-group={}` gives it one",
-                                 node.name, group_.empty() ? "GROUP" : group_);
+      problem.hint =
+          fmt::format("`clusterctl node commission {} --host-group={}` gives it one", node.name,
+                      group_.empty() ? "GROUP" : plain_name(NameOf::kHostGroup, group_));
     }
     problems_.add(Code::kConflict, std::move(problem));
     return;

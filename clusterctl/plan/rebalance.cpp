@@ -31,7 +31,7 @@ Result<Plan> plan_rebalance(const Context& context) {
   }
   if (context.managers().empty()) {
     return fail(Code::kNotFound, "no_nodes", "there is no cluster yet",
-                "`clusterctl node commission NAME --host-group=service-master`");
+                "`clusterctl node commission NAME --host-group=manager`");
   }
   auto stage = rebalance_stage(context.snapshot(), context.catalog());
   if (!stage) {

@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "base/data_loss.h"
+#include "base/plain_names.h"
 #include "fleet/conditions.h"
 #include "fleet/found.h"
 #include "fleet/words.h"
@@ -102,13 +103,14 @@ void Replace::check_pair() {
                 fmt::format("`clusterctl node commission {} --host-group=GROUP`", new_->name),
                 old_->name});
   } else if (!leaves_ && old_->status.lifecycle != Lifecycle::kDecommissioned) {
-    problems_.add(Code::kConflict,
-                  Problem{"transition",
-                          fmt::format("{} is {}: there is nothing to replace", old_->name,
-                                      fleet::word(old_->status.lifecycle)),
-                          fmt::format("`clusterctl node commission {} --host-group={}`", new_->name,
-                                      inherited_spec(*old_).host_group),
-                          old_->name});
+    problems_.add(
+        Code::kConflict,
+        Problem{"transition",
+                fmt::format("{} is {}: there is nothing to replace", old_->name,
+                            fleet::word(old_->status.lifecycle)),
+                fmt::format("`clusterctl node commission {} --host-group={}`", new_->name,
+                            plain_name(NameOf::kHostGroup, inherited_spec(*old_).host_group)),
+                old_->name});
   } else if (!leaves_ && !joins_) {
     problems_.add(
         Code::kConflict,
@@ -131,7 +133,8 @@ void Replace::check_pair() {
         Problem{"replaced", fmt::format("{} has left, and {}", old_->name, gone->reason),
                 fmt::format("name the node that {0} should replace, or add it as an extra node: "
                             "`clusterctl node commission {0} --host-group={1}`",
-                            new_->name, inherited_spec(*old_).host_group),
+                            new_->name,
+                            plain_name(NameOf::kHostGroup, inherited_spec(*old_).host_group)),
                 old_->name});
   }
   if (leaves_ && !dead_ && old_->status.presence == fleet::Presence::kDisappeared) {

@@ -158,7 +158,7 @@ Result<NodeList> managers_for_rotation(const Context& context, bool needs_leader
   NodeList managers = context.managers();
   if (managers.empty()) {
     return fail(Code::kNotFound, "no_nodes", "there is no swarm yet",
-                "`clusterctl node commission NAME --host-group=service-master`");
+                "`clusterctl node commission NAME --host-group=manager`");
   }
   std::erase_if(managers, [](const Node* n) { return !may_be_rotated(n); });
   if (!managers.empty() && (!needs_leader || (context.peer({}) && !waits_for_majority(context))))

@@ -12,6 +12,7 @@
 #include "plan/backup.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
+#include "plan/offered_services.h"
 #include "plan/tested_engines.h"
 
 namespace clusterctl::plan {
@@ -79,7 +80,7 @@ void ServiceUpgrade::check_variable() {
   if (service_->version_variable.empty()) {
     std::vector<std::string> with;
     for (const catalog::Service& s : context_.catalog().services()) {
-      if (!s.version_variable.empty()) with.push_back(s.name);
+      if (!s.version_variable.empty() && is_offered_service(context_, s)) with.push_back(s.name);
     }
     problems_.add(Code::kInvalid,
                   Problem{"no_version", fmt::format("{} has no selectable version", name_),

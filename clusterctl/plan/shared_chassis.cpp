@@ -9,6 +9,7 @@
 
 #include "base/name_lists.h"
 #include "base/name_ranges.h"
+#include "base/plain_names.h"
 #include "base/strings.h"
 #include "fleet/conditions.h"
 #include "fleet/words.h"
@@ -155,7 +156,8 @@ class ManagerSpread {
     std::vector<std::string> steps;
     if (!workers.empty()) steps.push_back(node_command(kind_name::kPromote, workers));
     if (!unused.empty())
-      steps.push_back(node_command(kind_name::kCommission, unused, " --host-group=" + group));
+      steps.push_back(node_command(kind_name::kCommission, unused,
+                                   " --host-group=" + plain_name(NameOf::kHostGroup, group)));
     out.advice = fmt::format("make {} {} instead of {}", names_on(heirs),
                              heirs.size() == 1 ? "a manager" : "managers", names_on(replaced));
     out.advice += doubt_about(heirs);
@@ -203,10 +205,11 @@ class ManagerSpread {
 
 std::string replica_command(const Seat& seat, const std::string& registry_group,
                             const catalog::Catalog& catalog) {
-  const std::string& replica = catalog.registry().replica;
+  const std::string replica = plain_name(NameOf::kCapability, catalog.registry().replica);
   if (!seat.in_cluster) {
     return node_command(kind_name::kCommission, {&seat},
-                        fmt::format(" --host-group={} --capabilities={}", registry_group, replica));
+                        fmt::format(" --host-group={} --capabilities={}",
+                                    plain_name(NameOf::kHostGroup, registry_group), replica));
   }
   auto capabilities = catalog.capabilities_for(
       seat.host_group(),

@@ -50,7 +50,7 @@ class WholeCluster {
     }
     if (!nodes_.empty()) return {};
     return fail(Code::kNotFound, "no_nodes", "there is no cluster yet",
-                "`clusterctl node commission NAME --host-group=service-master`");
+                "`clusterctl node commission NAME --host-group=manager`");
   }
 
   Stage stage(const std::string& name, const NodeList& nodes) const {

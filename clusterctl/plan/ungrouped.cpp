@@ -6,6 +6,7 @@
 
 #include "base/name_lists.h"
 #include "base/name_ranges.h"
+#include "base/plain_names.h"
 #include "base/strings.h"
 #include "fleet/conditions.h"
 #include "fleet/placement_host.h"
@@ -65,7 +66,8 @@ std::string commission_advice(const Context& context, NodeList nodes) {
     return match_own_host(context.snapshot().own_host, *node) == fleet::OwnHostMatch::kAddress;
   });
   return fmt::format("{}: `clusterctl node commission {} --host-group={}{}`{}", all,
-                     name_arguments(names_of(nodes)), group, own ? " --controller-host" : "", more);
+                     name_arguments(names_of(nodes)), plain_name(NameOf::kHostGroup, group),
+                     own ? " --controller-host" : "", more);
 }
 
 }  // namespace

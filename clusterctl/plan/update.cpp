@@ -23,6 +23,7 @@
 #include "plan/kinds.h"
 #include "plan/long_jobs.h"
 #include "plan/majority.h"
+#include "plan/offered_services.h"
 #include "plan/repair.h"
 #include "plan/update_stages.h"
 #include "plan/updated_services.h"
@@ -107,9 +108,11 @@ bool can_be_updated(const Node& node) {
 
 void Update::check_services() {
   std::vector<std::string> known;
-  for (const catalog::Service& s : catalog_.services()) known.push_back(s.name);
+  for (const catalog::Service& s : catalog_.services()) {
+    if (is_offered_service(context_, s)) known.push_back(s.name);
+  }
   for (const std::string& name : request_.services) {
-    if (contains(known, name)) continue;
+    if (catalog_.service(name)) continue;
     const std::string near = nearest(name, known);
     problems_.add(Code::kInvalid,
                   Problem{"unknown_service", fmt::format("there is no service {}", name),

@@ -40,7 +40,7 @@ def test_live_names(known):
             (["node", "ls", "--selector", ""], ["rack=", "zone="]),
             (["node", "ls", "-l", "rack="], ["rack=r1", "rack=r2"]),
             (["node", "label", "n1", "z"], ["zone="]),
-            (["node", "commission", "--host-group", ""], ["service-master", "service-worker"]),
+            (["node", "commission", "--host-group", ""], ["manager", "worker"]),
             (["node", "commission", "--host-group=service-m"], ["--host-group=service-master"]),
             (["node", "add", "x", "--capabilities", "storage,ucp"], ["storage,ucp-controller"]),
             (["job", "inspect", "l"], ["last"]),

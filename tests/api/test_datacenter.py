@@ -64,9 +64,9 @@ def upgrade(service, version):
 
 # (status, code, what the command line says, request)
 REFUSALS = [
-    (422, "second_dtr_controller", "dtr-controller", commission("dtr-controller")),
-    (422, "dtr_twice", "dtr-replica", commission("dtr-controller", "dtr-replica")),
-    (422, "storage_differs", "dtr_storage", commission("dtr-replica", dtr_storage="s3")),
+    (422, "second_dtr_controller", "a second registry", commission("dtr-controller")),
+    (422, "dtr_twice", "registry-replica", commission("dtr-controller", "dtr-replica")),
+    (422, "storage_differs", "registry_storage", commission("dtr-replica", dtr_storage="s3")),
     (422, "registry_contradiction", "dtr_bootstrap_node_name", commission("dtr-replica", dtr_bootstrap_node_name="node8")),
     (422, "unknown_bootstrap_node", "dtr_bootstrap_node_name", commission("dtr-replica", dtr_bootstrap_node_name="node9")),
     (422, "port_conflict", "7946", commission("dtr-replica", dtr_http_port=7946)),

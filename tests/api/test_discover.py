@@ -39,7 +39,7 @@ def test_confirmed_machines_become_nodes_in_one_commit_and_a_repeat_logs_in_nowh
     assert fingerprint(12) in bare.cli("discover", "ops@127.0.1.12", "--plan") and not bare.seen(11, 12, 13)
     shown = bare.cli("discover", "ops@127.0.1.11-15", "-g", "service-master", "--label", "rack=r1", "--yes")
     for words in ("silent: 127.0.1.14-15 (connection refused)", "127.0.1.11-13: created the user clusterctl", "userdel -r clusterctl",
-                  "next: clusterctl global set service_vip=ADDRESS\nnext: clusterctl node commission --host-group=service-master\n"):
+                  "next: clusterctl global set service_vip=ADDRESS\nnext: clusterctl node commission --host-group=manager\n"):
         assert words in shown
     node = bare.daemon.node("n13")
     assert [node["spec"][key] for key in ("acceptance", "host_group", "labels", "vars")] == ["accepted", "service-master", {"rack": "r1"}, {}]

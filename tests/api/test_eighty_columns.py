@@ -87,8 +87,8 @@ def test_nodes_come_in_natural_order_with_their_states_and_the_age_of_their_heal
     text = coloured(site, "node ls", NO_COLOR="1")
     assert text.split("\n")[0].split() == ["NAME", "IP", "STATUS", "AVAIL", "ROLE", "HEALTH"]
     assert re.findall(r"^\S+", text, re.M)[1:-1] == ["m1", "m2", "m3", LONG, *WORKERS]
-    assert re.search(r"^worker200  198.51.100.200  Allocated +active +worker +healthy \(\d+[sm] ago\)$", text, re.M)
-    assert re.search(r"^%s\n +198.51.100.201  Unallocated .* Failed$" % LONG, text, re.M)
+    assert re.search(r"^worker200  198.51.100.200  Commissioned +active +worker +healthy \(\d+[sm] ago\)$", text, re.M)
+    assert re.search(r"^%s\n +198.51.100.201  Unused .* Failed$" % LONG, text, re.M)
     assert text.endswith("(-o wide also shows ID, CAPABILITIES and GROUP)\n") and "\x1b" not in text
     colours = coloured(site, "node ls")
     assert "\x1b[32mhealthy (" in colours and "\x1b[33mFailed\x1b[0m" in colours and "\x1b[31munhealthy: docker" in colours

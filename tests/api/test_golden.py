@@ -66,6 +66,7 @@ class Recorder:
         text = re.sub(r"uid:\d+", "uid:0", text)
         text = re.sub(r"uid:0 \(\S+\)", "uid:0 (root)", text)
         text = re.sub(r"(ansible: +|playbooks: +)\S.*", r"\1<VERSION>", text)
+        text = re.sub(r"(?<=<VERSION>) \(commit \S+\)", "", text)
         text = re.sub(r"(Id: +)\S+", r"\1<ID>", text)
         text = re.sub(r"\b[0-9a-f]{64}\b", "<SHA256>", text)
         if not times:

@@ -24,7 +24,9 @@ def test_init_says_how_to_start_and_goes_on_when_it_runs(stopped):
     stopped.start()
     ready = init(stopped, "--no-start")
     assert ready.returncode == 0, ready.stderr
-    assert re.search(r"clusterctl cluster join http://127\.0\.0\.1:\d+ --token CCTJ-1-\S+", ready.stdout)
+    assert ready.stdout.splitlines()[1:] == ["next: clusterctl discover USER@ADDRESS... --host-group manager"]
+    for asked in (["-q"], ["--accept-policy", "manual"]):
+        assert re.search(r"clusterctl cluster join http://127\.0\.0\.1:\d+ --token CCTJ-1-\S+", init(stopped, "--no-start", *asked).stdout)
     assert "no other machine reaches 127.0.0.1:0" in ready.stderr and "0.0.0.0:9007" in ready.stderr and str(stopped.config_file) in ready.stderr
 
 
@@ -33,7 +35,7 @@ def test_a_new_cluster_looks_at_its_machines_whoever_starts_its_daemon(stopped):
     assert init(stopped, "--no-start").returncode == 69
     stopped.start()
     assert stopped.get("/v1/cluster").ok()["accept_policy"] == "manual", "before init was there again"
-    assert "wait for clusterctl node accept" in init(stopped, "--no-start").stdout
+    assert '"manual"' in init(stopped, "--no-start", "-o", "json").stdout
     assert join(stopped, announcement(new_token(stopped)["token"], 2)).ok()["acceptance"] == "pending"
     stopped.send("PATCH", "/v1/cluster", {"accept_policy": "always"}).ok()
     stopped.restart()
@@ -41,7 +43,7 @@ def test_a_new_cluster_looks_at_its_machines_whoever_starts_its_daemon(stopped):
 
 
 def test_init_does_not_change_a_cluster_that_is_there(daemon):
-    assert "accepted at once" in init(daemon, "--no-start").stdout
+    assert '"always"' in init(daemon, "--no-start", "-o", "json").stdout
     daemon.stop()
     assert init(daemon, "--no-start").returncode == 69
     daemon.start()
@@ -99,9 +101,9 @@ def test_init_makes_its_own_machine_a_node_that_waits_for_the_flag(daemon, machi
     own = subprocess.run(["hostname", "-I"], capture_output=True, text=True).stdout.split()
     addr = own[0] if own else "192.0.2.99"
     done = on(machine, daemon, "cluster", "init", "--config", str(daemon.config_file), "--state-dir", str(daemon.state_dir), "--no-start", "--node", "m1",
-              "--addr", addr, "--host-group", "service-master", "--availability", "drain")
+              "--addr", addr, "--host-group", "manager", "--availability", "drain")
     assert done.returncode == 0, done.stderr
-    assert "clusterctl node commission m1 --host-group=service-master --controller-host" in done.stdout
+    assert "clusterctl node commission m1 --host-group=manager --controller-host" in done.stdout
     node = daemon.node("m1")
     assert node["spec"]["addr"] == addr and node["spec"]["availability"] == "drain" and node["spec"]["acceptance"] == "accepted"
     assert node["spec"]["ssh"]["host_key"] == host_key(1)
@@ -109,14 +111,14 @@ def test_init_makes_its_own_machine_a_node_that_waits_for_the_flag(daemon, machi
     if own:
         daemon.send("POST", "/v1/jobs", {"kind": "commission", "nodes": ["m1"]}).problem(422)
     again = on(machine, daemon, "cluster", "init", "--config", str(daemon.config_file), "--state-dir", str(daemon.state_dir), "--no-start", "--node", "m1",
-               "--addr", addr)
+               "--addr", addr, "-g", "manager")
     assert again.returncode == 0 and len(daemon.get("/v1/nodes").ok()["nodes"]) == 1
-    assert "--host-group=service-master" in again.stdout
+    assert "--host-group=manager" in again.stdout
     for more in (("-g", "service-worker"), ("--availability", "active")):
         before = nodes(daemon)
         refused = on(machine, daemon, "cluster", "init", "--config", str(daemon.config_file), "--state-dir", str(daemon.state_dir), "--no-start", "--node", "m1",
                      "--addr", addr, *more)
-        assert refused.returncode == 65 and "service-master" in refused.stderr and "drain" in refused.stderr and "next:" not in refused.stdout
+        assert refused.returncode == 65 and "host group manager" in refused.stderr and "drain" in refused.stderr and "next:" not in refused.stdout
         assert nodes(daemon) == before
     # A way in that is gone is made again.
     (machine / "etc/sudoers.d/clusterctl-clusterctl").unlink()

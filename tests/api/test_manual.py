@@ -119,7 +119,7 @@ SCENES = {
     ("docs/backup.md", "Test a backup"): Scene(
         # The date stands still, so that midnight cannot fall between the backup and the trial.
         "add_cluster; date() { echo 2026-01-01; }; clusterctl backup /var/backups/clusterctl/2026-01-01.tar",
-        after="test ! -e /var/backups/clusterctl/trial; nodes_are Allocated node1", shows="node6 .*Allocated"),
+        after="test ! -e /var/backups/clusterctl/trial; nodes_are Allocated node1", shows="node6 .*Commissioned"),
     ("docs/backup.md", "Restore"): Scene(
         "add_cluster; clusterctl backup backup.tar; systemctl stop clusterctl; find /etc/clusterctl /var/lib/clusterctl -mindepth 1 -delete",
         after="nodes_are Allocated 'node[1-6]'"),

@@ -79,11 +79,11 @@ def test_the_first_commission_is_advised_and_labels_its_nodes(daemon):
 
     for number in range(1, 5):
         daemon.add("n%d" % number)
-    assert advice() == ["node commission n1 --host-group=service-master", "global set service_vip=ADDRESS"]
+    assert advice() == ["node commission n1 --host-group=manager", "global set service_vip=ADDRESS"]
     said(daemon, "node commission n[1-3] -g service-master --label rack=r1", 65)
     assert daemon.node("n1")["spec"]["labels"] == {}, "a refused request changes nothing"
     said(daemon, "global set service_vip=192.0.2.100")
-    assert advice() == ["node commission n1 n2 n3 --host-group=service-master"]
+    assert advice() == ["node commission n1 n2 n3 --host-group=manager"]
     assert "labelled rack=r1" in said(daemon, advice()[0] + " --label rack=r1 --plan").stdout
     said(daemon, advice()[0] + " --label rack=r1")
     assert names(daemon, "node ls --label rack=r1 --filter status=Allocated") == ["n1", "n2", "n3"]

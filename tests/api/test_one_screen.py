@@ -87,5 +87,5 @@ def test_a_large_commission_fits_the_screen(cluster, count):
     assert (redirected.stdout + redirected.stderr).count(CAUSE) == 1
 
     update = screen_of(cluster, "node", "update", "--plan", "--drain", "--max-unavailable", "5")
-    assert "m1, m2, m3 in 3 batches of 1: observe, handover, drain, observe, site" in update
-    assert f"in {count // 5} batches of 5: drain, site, verify, restore" in " ".join(update.split())
+    assert "m1, m2, m3 in 3 batches of 1: check quorum, divert traffic, drain, check quorum, set up" in " ".join(update.split())
+    assert f"in {count // 5} batches of 5: drain, set up, verify, end drain" in " ".join(update.split())

@@ -63,7 +63,7 @@ def controller_from_init(stopped):
     first = stopped.cli("cluster", "init", *files, "--socket", str(stopped.socket), "--listen", "0.0.0.0:0", "--addr", "127.0.0.1", "--no-start")
     assert "wrote" in first.stdout, first.stderr
     stopped.config = dict(yaml.safe_load(stopped.config_file.read_text()), ansible=stopped.config["ansible"], monitor=stopped.config["monitor"])
-    ready = stopped.start().cli("cluster", "init", *files, "--addr", "127.0.0.1", "--no-start")
+    ready = stopped.start().cli("cluster", "init", *files, "--addr", "127.0.0.1", "--no-start", "-q")
     assert ready.returncode == 0 and "https://" in ready.stdout, ready.stdout + ready.stderr
     stopped.send("PATCH", "/v1/globals", {"vars": {"service_vip": "192.0.2.100"}}).ok()
     stopped.commission(*(stopped.add(name, "service-master")["name"] for name in ("m1", "m2", "m3")))

@@ -42,7 +42,7 @@ REFUSALS = [
     ("port_conflict", "dtr_http_port", REGISTRY, {"dtr_http_port": 443}),
     ("port_conflict", "ucp and dtr (dtr_https_port) both use port 12376", REGISTRY, {"dtr_https_port": 12376}),
     ("bad_port", "1 to 65535", REGISTRY, {"dtr_https_port": 0}),
-    ("no_registry", "dtr-controller", REPLICA, {}),
+    ("no_registry", "--capabilities=registry", REPLICA, {}),
     ("ucp_with_dtr", "ucp-controller", dict(WORKER, capabilities=["dtr-controller", "ucp-controller"]), {}),
 ]
 

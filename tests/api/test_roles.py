@@ -183,7 +183,7 @@ def test_one_and_many_take_the_same_options(cluster):
     done = cluster.cli("node", "update", "w1", "--host-group=service-master", "--plan")
     assert "step-down" not in done.stdout and "etcd" in done.stdout
     answer = cluster.send("PATCH", "/v1/nodes/w1", {"spec": {"host_group": "service-master"}}).problem(409, "needs_job")
-    assert "clusterctl node update w1 --host-group=service-master" in answer["hint"]
+    assert "clusterctl node update w1 --host-group=manager" in answer["hint"]
 
 
 def test_a_drain_that_waits_behind_a_failed_promotion_does_not_keep_its_group(cluster):

@@ -100,7 +100,7 @@ def test_one_password_serves_ssh_and_sudo_and_an_unconfirmed_machine_sees_no_log
                   ("Log in to these 4 machines?", "1-3"), ("Password of ops: ", PASSWORD), ("Password of root, for su: ", ROOT_PASSWORD))
     assert shown.count("Password of ops") == 1 and PASSWORD not in shown and logins(site, "node4") == before
     assert site.sh("node2", "ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub").split()[1] in shown
-    assert "installed sudo python3" in shown and shown.endswith("next: clusterctl node commission --host-group=service-master\n")
+    assert "installed sudo python3" in shown and shown.endswith("next: clusterctl node commission --host-group=manager\n")
     assert [node(site, "node2")["status"]["hardware"][key] for key in ("serial", "series")] == ["FCH2", "b-series"]
     assert site.sh("node2", "cat /home/clusterctl/.ssh/authorized_keys").startswith("restrict,pty ssh-ed25519 ")
     assert "pass $word" not in site.sh("node2", "journalctl -q") + site.sh("node1", "journalctl -q")

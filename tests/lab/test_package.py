@@ -102,7 +102,7 @@ def test_from_nothing_to_a_second_accepted_machine(m):
     timed("node1", "apt-get install -y ./first.deb ansible-")
     assert m.on("node1", "systemctl is-enabled clusterctl || systemctl is-active clusterctl || true").split() == ["disabled", "inactive"]
     assert not [path for path in m.on_disk("node1") if path.startswith(("/etc", "/var/lib"))]
-    shown = timed("node1", "clusterctl cluster init --node node1 --host-group service-master")
+    shown = timed("node1", "clusterctl cluster init --node node1 --host-group manager && clusterctl cluster token create --join")
     assert "pending" in timed("node2", re.search(r"curl .*", shown, re.M)[0])
     timed("node1", "clusterctl node accept node2 --host-group service-worker")
     print(shown, "\nseconds of install, init, join, accept:", seconds)

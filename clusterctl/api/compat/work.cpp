@@ -11,6 +11,7 @@
 #include "api/compat/views.h"
 #include "base/annotations.h"
 #include "base/data_loss.h"
+#include "base/plain_names.h"
 #include "base/strings.h"
 #include "controller/jobs/jobs.h"
 #include "controller/state/core.h"
@@ -133,6 +134,7 @@ bool leaves_workers_alone(const Controller& c, std::string_view kind, const Body
 
 // Returns the equivalent body for POST /v1/jobs.
 Result<Json> job_request(const Controller& c, std::string kind, Body body) {
+  body.host_group = host_group_among(body.host_group, c.core().catalog().host_group_names());
   const auto fleet = c.core().fleet();
   const auto nodes = find_all(*fleet, kind, body.nodes);
   if (!nodes) return fail(nodes.error());

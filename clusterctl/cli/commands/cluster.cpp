@@ -16,6 +16,7 @@
 #include "cli/session.h"
 #include "cli/text.h"
 #include "cli/views/job_view.h"
+#include "cli/views/plain_words.h"
 #include "cli/wrap.h"
 
 namespace clusterctl::cli {
@@ -79,7 +80,7 @@ Result<Table> manager_table(Session& session, const Json& answer) {
                      state_cell(member_status(text(field(m, "services"), "etcd"), unseen,
                                               health->has_lost_majority("etcd"))),
                      field(m, "holds_vip") == true ? "holder" : "",
-                     state_cell(text(m, "lifecycle"))});
+                     lifecycle_cell(text(m, "lifecycle"))});
   }
   return table;
 }
@@ -173,7 +174,7 @@ class ClusterInfo final : public Command {
                           session.view_width());
     };
     std::string out = line("Cluster", text(*cluster, "name")) + line("Id", text(*cluster, "id")) +
-                      line("Nodes", node_counts(field(*status, "nodes")));
+                      line("Nodes", node_counts(field(*status, "nodes"), session.view_width() > 0));
     if (quorum.is_object()) {
       const FleetHealth health(*status);
       for (const auto& [name, s] : quorum.items())
@@ -192,12 +193,13 @@ class ClusterInfo final : public Command {
   }
 
  private:
-  static std::string node_counts(const Json& nodes) {
+  static std::string node_counts(const Json& nodes, bool plain) {
     std::vector<std::string> parts;
     if (nodes.is_object()) {
       for (const auto& [word, n] : nodes.items()) {
         if (word != "total" && number(n) > 0)
-          parts.push_back(fmt::format("{} {}", number(n), clean(word)));
+          parts.push_back(
+              fmt::format("{} {}", number(n), clean(plain ? plain_lifecycle(word) : word)));
       }
     }
     return text(nodes, "total") + (parts.empty() ? "" : " (" + join(parts, ", ") + ")");

@@ -13,7 +13,7 @@ namespace {
 class ClusterBackup final : public JobCommand {
  public:
   explicit ClusterBackup(const JobKind& kind)
-      : JobCommand(kind, "Back up the data of swarm, etcd, UCP and DTR, without volumes") {
+      : JobCommand(kind, "Back up the data of swarm, etcd and other services, without volumes") {
     details = job_help(
         "Volumes are not included. The data of each service comes from one healthy member and\n"
         "goes into one archive on the controller. --plan says whether anything stops for that,\n"
@@ -81,6 +81,11 @@ class ClusterBackupPolicy final : public Command {
         (controller_ && no_controller_)) {
       return fail(Code::kInvalid, "usage", "an option and its opposite exclude each other",
                   "give one of them");
+    }
+    if (!every_.empty() && every_.find_first_not_of("0123456789") == std::string::npos &&
+        every_.size() <= 2) {
+      return fail(Code::kInvalid, "usage", fmt::format("--every {} has no unit", every_),
+                  fmt::format("write {0}d for days, or {0}h for hours", every_));
     }
     Json body = Json::object();
     if (!every_.empty()) body["every"] = every_;

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/names.h"
+#include "base/plain_names.h"
 #include "base/ssh_key.h"
 #include "base/strings.h"
 #include "cli/commands/cluster_commands.h"
@@ -25,8 +26,7 @@ namespace {
 constexpr std::chrono::milliseconds kReadyWait{60000}, kReadyPoll{200};
 constexpr std::string_view kDefaultListen = "0.0.0.0:9007";
 constexpr const char* kManagementUserName = "clusterctl";
-constexpr const char* kDiscoverCommand =
-    "clusterctl discover USER@ADDRESS... --host-group service-master";
+constexpr const char* kDiscoverCommand = "clusterctl discover USER@ADDRESS... --host-group manager";
 
 class ClusterInit final : public Command {
  public:
@@ -34,15 +34,16 @@ class ClusterInit final : public Command {
     needs_server = false;
     details =
         "Run this as root. It creates the configuration, SSH key, state directory and systemd\n"
-        "unit, starts the daemon, waits until it is ready, and prints the command that new\n"
-        "machines run to join. Existing files are kept, so it is safe to run again.\n\n"
-        "In a new cluster, machines that join wait for clusterctl node accept unless you pass\n"
-        "--accept-policy always.\n\n"
+        "unit, starts the daemon, waits until it is ready, and prints the next step. Existing\n"
+        "files are kept, so it is safe to run again.\n\n"
+        "With --accept-policy, -q or -o json it also prints a command by which one machine can\n"
+        "join, as clusterctl cluster token create --join does. In a new cluster, machines that\n"
+        "join wait for clusterctl node accept unless you pass --accept-policy always.\n\n"
         "With --node, this machine also becomes a node. Commissioning it requires\n"
         "--controller-host, and gives the machine the node's name as its host name.\n\n"
         "Examples:\n"
         "  clusterctl cluster init --vip 10.0.0.100\n"
-        "  clusterctl cluster init --node m1 --host-group service-master --availability active";
+        "  clusterctl cluster init --node m1 --host-group manager --availability active";
   }
 
   void options(Options& o) override {
@@ -217,8 +218,9 @@ class ClusterInit final : public Command {
       return fail(Code::kConflict, "name_taken",
                   fmt::format("{} is already a node, at {}", node_, text(spec, "addr")),
                   "choose another name");
-    const std::string group = text(spec, "host_group"), availability = text(spec, "availability");
-    if ((group_.empty() || group_ == group) &&
+    const std::string group = plain_name(NameOf::kHostGroup, text(spec, "host_group")),
+                      availability = text(spec, "availability");
+    if ((group_.empty() || plain_name(NameOf::kHostGroup, group_) == group) &&
         (availability_.empty() || availability_ == availability))
       return {};
     return fail(Code::kConflict, "name_taken",
@@ -329,7 +331,8 @@ class ClusterInit final : public Command {
     Json out{{"accept_policy", text(cluster->json, "accept_policy")},
              {"socket", setup.socket.string()},
              {"config", setup.config.string()}};
-    if (!address.empty()) {
+    const bool asks_for_token = !policy_.empty() || session.structured() || session.names_only();
+    if (!address.empty() && asks_for_token) {
       const auto token = send(rest, "POST", "/v1/join-tokens", Json::object());
       if (!token) return fail(token.error());
       const std::string given = text(token->json, "token");
@@ -354,7 +357,7 @@ class ClusterInit final : public Command {
     session.line(fmt::format("the controller is ready: unix:{}", setup.socket.string()));
     if (address.empty()) {
       session.line("it listens on its socket only: no machine can join (listen.tcp)");
-    } else {
+    } else if (asks_for_token) {
       session.line(fmt::format("authority: {}", text(out, "ca_fingerprint")));
       session.line(fmt::format("on a new machine, run as root (valid once, until {}):",
                                short_time(field(out, "expires"))));
@@ -376,7 +379,7 @@ class ClusterInit final : public Command {
     if (text(field(record_, "status"), "lifecycle") == "Allocated") return "clusterctl status";
     const std::string group = text(field(record_, "spec"), "host_group");
     return fmt::format("clusterctl node commission {} --host-group={} --controller-host", node_,
-                       group.empty() ? "service-master" : group);
+                       group.empty() ? "manager" : plain_name(NameOf::kHostGroup, group));
   }
 
   std::string listen_, policy_, cluster_, vip_, node_, addr_, group_, availability_,

@@ -62,7 +62,7 @@ class ClusterRecover final : public JobCommand {
         "--from-backup rebuilds the cluster on the named machines if no manager is left. If\n"
         "the controller has lost that backup, it fetches the copy from its destination.\n\n"
         "With --keep-existing, an only manager that has lost its data may be named.\n\n"
-        "With only machines of DTR as names, it brings back just that registry.\n\n"
+        "With only a registry's machines as names, it brings back just that registry.\n\n"
         "Both ask for confirmation unless you pass --yes. Wipe the dead managers before you\n"
         "switch them on again, because together they are still the old majority.\n\n"
         "Examples:\n"
@@ -204,9 +204,8 @@ std::string after_cluster_recover(Session&, const Json& job, const std::vector<s
   const bool made_managers = !nodes_in_recovery_stage(job, "recover").empty() ||
                              !nodes_in_recovery_stage(job, "load-backup").empty();
   if (managers >= kEnough || !made_managers) return "clusterctl status shows the cluster";
-  return fmt::format(
-      "commission {} soon: clusterctl node commission NAME… --host-group service-master",
-      managers + 1 == kEnough ? "one more manager" : "two more managers");
+  return fmt::format("commission {} soon: clusterctl node commission NAME… --host-group manager",
+                     managers + 1 == kEnough ? "one more manager" : "two more managers");
 }
 
 }  // namespace clusterctl::cli

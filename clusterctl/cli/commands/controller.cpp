@@ -4,6 +4,7 @@
 #include "base/strings.h"
 #include "cli/commands/controller_group.h"
 #include "cli/text.h"
+#include "cli/version_check.h"
 
 namespace clusterctl::cli {
 namespace {
@@ -49,8 +50,11 @@ class ControllerList final : public Command {
       session.data(*group);
       return kExitOk;
     }
-    Table table({"NAME", "ROLE", "ADDRESS", "URL", "VERSION", "PLAYBOOKS", "PROBLEMS"},
-                {.give_way = {"URL", "PLAYBOOKS"}, .free_text = "PROBLEMS", .sorted_by = "NAME"});
+    Table table(
+        {"NAME", "ROLE", "ADDRESS", "URL", "VERSION", "PLAYBOOKS", "PROBLEMS", "PACKAGE", "COMMIT"},
+        {.give_way = {"URL", "PLAYBOOKS", "VERSION", "COMMIT"},
+         .free_text = "PROBLEMS",
+         .sorted_by = "NAME"});
     for (const Json& c : field(*group, "controllers")) {
       if (session.names_only()) session.line(text(c, "name"));
       const std::string role = text(c, "role"), playbooks = text(c, "playbooks");
@@ -60,12 +64,17 @@ class ControllerList final : public Command {
                        text(c, "url"),
                        text(c, "version"),
                        {playbooks, playbooks.substr(0, 8)},
-                       join(texts(field(c, "problems")), "; ")});
+                       join(texts(field(c, "problems")), "; "),
+                       text(c, "package"),
+                       text(c, "commit")});
     }
     if (session.names_only()) return kExitOk;
     if (!table.empty()) session.terminal.out(session.rendered(table));
-    if (field(*group, "group") != true)
+    if (field(*group, "group") != true) {
       session.line("this is a single controller; clusterctl controller enable begins a group");
+      if (const auto daemon = session.get("/v1/version"))
+        session.line("it runs " + version_with_build(*daemon));
+    }
     warn_of_group(session, *group);
     return kExitOk;
   }

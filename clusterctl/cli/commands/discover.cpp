@@ -29,7 +29,7 @@ class Discover final : public Command {
         "It exits with 1 if a confirmed machine fails, a host key has changed, or a\n"
         "machine that you named on its own is silent or missing from --fingerprints.\n\n"
         "Examples:\n"
-        "  clusterctl discover ops@10.0.0.11-13 --host-group service-master\n"
+        "  clusterctl discover ops@10.0.0.11-13 --host-group manager\n"
         "  clusterctl discover 10.0.0.0/24 --user ops --fingerprints rack3.txt\n"
         "  clusterctl discover machines.txt --plan";
   }

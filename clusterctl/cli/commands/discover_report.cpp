@@ -8,9 +8,11 @@
 
 #include "base/name_lists.h"
 #include "base/name_ranges.h"
+#include "base/plain_names.h"
 #include "base/strings.h"
 #include "cli/text.h"
 #include "cli/views/node_row.h"
+#include "cli/views/plain_words.h"
 #include "scan/targets.h"
 
 namespace clusterctl::cli {
@@ -55,7 +57,8 @@ void print_commission(Session& session, const std::vector<std::string>& names,
     session.next("clusterctl global set service_vip=ADDRESS");
   }
   session.next(fmt::format("clusterctl node commission {}--host-group={}{}",
-                           names.empty() ? "" : name_arguments(names) + " ", group,
+                           names.empty() ? "" : name_arguments(names) + " ",
+                           plain_name(NameOf::kHostGroup, group),
                            obstacles.contains("own_host") ? " --controller-host" : ""));
 }
 
@@ -73,8 +76,7 @@ void print_first_commission(Session& session, const NodesByName& nodes, const st
   if (has_cluster) return print_commission(session, {}, group);
   if (has_managers) return print_commission(session, {}, kManagerGroup);
   if (!group.empty() && text(nodes.at(names[0]), "role") != "manager")
-    return session.next(
-        fmt::format("clusterctl discover --host-group {} ADDRESS...", kManagerGroup));
+    return session.next("clusterctl discover --host-group manager ADDRESS...");
   if (!group.empty()) return print_commission(session, {}, group);
   names.resize(names.size() >= 3 ? 3 : 1);
   print_commission(session, names, kManagerGroup);
@@ -123,9 +125,10 @@ Status print_found(Session& session, const Json& machines) {
                text(hardware, "series"), text(hardware, "model")});
     if (!text(row, "message").empty())
       notes[text(row, "message")].push_back(name.empty() ? row_address(row) : name);
-    const auto suggested = texts(field(field(status, "requested"), "capabilities"));
+    const auto suggested =
+        extra_capabilities(texts(field(field(status, "requested"), "capabilities")));
     if (finding == "new" && !suggested.empty())
-      notes["the suggested capabilities are " + join(suggested, ", ")].push_back(name);
+      notes["the hardware also suits the capabilities " + join(suggested, ", ")].push_back(name);
   }
   if (!table.empty()) session.terminal.out(session.rendered(table));
   for (const auto& [note, names] : notes) session.line(addresses_text(names) + ": " + note);

@@ -9,6 +9,7 @@
 #include "base/strings.h"
 #include "cli/commands/bulk.h"
 #include "cli/text.h"
+#include "cli/views/plain_words.h"
 
 namespace clusterctl::cli {
 namespace {
@@ -36,7 +37,8 @@ Result<std::pair<Filter, std::string>> parse_one(const std::vector<Filter>& know
   if (value.empty()) return refused(given, fmt::format("{} needs a value", it->key));
   if (it->words.empty()) return std::pair{*it, value};
   for (const std::string& word : it->words) {
-    if (lower(word) == lower(value)) return std::pair{*it, word};
+    if (lower(word) == lower(value) || lower(plain_lifecycle(word)) == lower(value))
+      return std::pair{*it, word};
   }
   const std::string near = nearest(value, it->words);
   return refused(given, fmt::format("{} must be one of {}", it->key, join(it->words, ", ")),

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/plain_names.h"
 #include "base/strings.h"
 #include "cli/command.h"
 #include "cli/commands/change_preview.h"
@@ -21,6 +22,17 @@ Table table_of(const Json& vars) {
   return table;
 }
 
+// A cluster with UCP keeps the names that its vendor's role has.
+Json with_plain_names(const Json& vars) {
+  if (text(vars, "scheduler_provider") == "ucp-swarm") return vars;
+  Json out = Json::object();
+  for (const auto& [name, value] : vars.items()) {
+    const std::string plain = plain_name(NameOf::kVariable, name);
+    out[vars.contains(plain) ? name : plain] = value;
+  }
+  return out;
+}
+
 class GlobalGet final : public Command {
  public:
   GlobalGet() : Command("get", "Show the global variables") {
@@ -37,11 +49,13 @@ class GlobalGet final : public Command {
     if (!names_.empty()) {
       Json some = Json::object();
       for (const std::string& name : names_) {
-        if (!vars.is_object() || !vars.contains(name)) {
+        const std::string stored =
+            vars.contains(name) ? name : stored_name(NameOf::kVariable, name);
+        if (!vars.is_object() || !vars.contains(stored)) {
           return fail(Code::kNotFound, "no_variable",
                       fmt::format("no global variable \"{}\" is set", one_line(name)));
         }
-        some[name] = vars[name];
+        some[name] = vars[stored];
       }
       vars = std::move(some);
     }
@@ -50,6 +64,7 @@ class GlobalGet final : public Command {
     } else if (session.names_only()) {
       for (const auto& [name, value] : vars.items()) session.line(clean(name));
     } else {
+      if (names_.empty() && session.view_width() > 0) vars = with_plain_names(vars);
       session.terminal.out(table_of(vars).render(session.view_width()));
     }
     return kExitOk;
@@ -126,7 +141,11 @@ class GlobalSet final : public Command {
     if (removed == 0) return count(set, "global variable") + " set";
     if (const auto now = session.get("/v1/globals")) {
       std::vector<std::string> names;
-      for (const auto& variable : field(*now, "vars").items()) names.push_back(variable.key());
+      for (const auto& variable : field(*now, "vars").items()) {
+        names.push_back(variable.key());
+        const std::string plain = plain_name(NameOf::kVariable, variable.key());
+        if (plain != variable.key()) names.push_back(plain);
+      }
       removed -= warn_of_idle_removals(session, vars, names, "global variable");
     }
     if (set == 0)

@@ -23,7 +23,7 @@ class Import final : public Command {
         "Columns of a CSV file are name, address, group, serial, mac, uuid, user, port,\n"
         "jump, host key, capabilities and labels. Other columns become labels. Rows that\n"
         "are no servers are left out. For an export of NetBox's devices:\n"
-        "  clusterctl inventory import FILE --where Role=Server -g all=service-worker\n\n"
+        "  clusterctl inventory import FILE --where Role=Server -g all=worker\n\n"
         "Mapping of an inventory:\n"
         "  hosts in a host group           nodes of that group\n"
         "  ansible_host                    the node's address\n"

@@ -4,6 +4,7 @@
 
 #include <set>
 
+#include "base/plain_names.h"
 #include "base/strings.h"
 #include "base/yaml_document.h"
 #include "cli/commands/vars.h"
@@ -46,7 +47,7 @@ Status add_group_option(const std::string& given, const std::vector<std::string>
   const size_t equals = given.find('=');
   const bool maps = equals != std::string::npos;
   const std::string group = trim(given.substr(0, equals));
-  const std::string target = maps ? trim(given.substr(equals + 1)) : group;
+  const std::string target = host_group_among(maps ? trim(given.substr(equals + 1)) : group, known);
   if (!contains(known, target) || group.empty()) {
     const std::string near = nearest(target, known);
     return fail(
@@ -110,7 +111,7 @@ Result<inventory::Inventory> read_stdin(const inventory::ReadSettings& settings,
 
 void add_reading_options(Options& options, ReadingOptions& target) {
   options.list("-g,--host-group", "GROUP=HOST_GROUP", target.groups,
-               "put the hosts of a group into a host group, as in managers=service-master; a host "
+               "put the hosts of a group into a host group, as in managers=manager; a host "
                "group alone means that only the named ones count",
                true);
   options

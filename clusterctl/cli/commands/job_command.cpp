@@ -1,8 +1,11 @@
 #include "cli/commands/job_command.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cctype>
 
+#include "base/name_lists.h"
 #include "cli/commands/bulk.h"
 #include "cli/commands/job_output.h"
 #include "cli/commands/job_request.h"
@@ -24,8 +27,9 @@ std::string job_help(const std::string& details) {
 }
 
 Result<int> JobCommand::run(Session& session) {
+  if (auto fine = check_all(); !fine) return fail(fine.error());
   if (auto fine = check(); !fine) return fail(fine.error());
-  const bool ask = !plan_ && !yes_ && asks();
+  const bool ask = !plan_ && !yes_ && (asks() || (all_ && asks_for_all()));
   if (ask && !session.terminal.can_ask()) {
     return usage("this needs a confirmation and there is no terminal to ask on",
                  "pass --yes, or preview the job with --plan");
@@ -47,6 +51,16 @@ Result<int> JobCommand::run(Session& session) {
     body->erase("look");  // The plan has shown what it found.
   }
   return start_job(session, *body, detach_, told);
+}
+
+Status JobCommand::check_all() const {
+  if (!all_ || (nodes().empty() && !given("selector") && !given("host_group"))) return {};
+  return usage("--all cannot be combined with a choice of nodes", "leave out one of the two");
+}
+
+std::string JobCommand::question(const std::vector<std::string>& nodes) const {
+  return fmt::format("Run {} on {} ({})?", name, count(nodes.size(), "node"),
+                     brief_names(nodes, 40));
 }
 
 // Replaces id prefixes with node names, so that the prompt and the request refer to the same nodes.
@@ -74,6 +88,7 @@ Result<Json> JobCommand::request(Session& session) const {
   for (const auto& [field, given] : flags_) {
     if (given) body[field] = true;
   }
+  if (all_) body["all"] = true;
   if (auto done = complete(body); !done) return fail(done.error());
   if (looks()) body["look"] = true;
   if (skip_drain_) body["drain"] = "never";
@@ -120,9 +135,14 @@ void JobCommand::selector(Options& o) {
         "select nodes by label instead of by name: k=v,k2!=v2");
 }
 
-void JobCommand::selection(Options& o) {
+void JobCommand::all(Options& o, std::string help) {
+  o.flag("--all", all_, std::move(help));
+}
+
+void JobCommand::selection(Options& o, std::string all_help) {
   names(o);
   selector(o);
+  all(o, std::move(all_help));
   value(o, "host_group", "-g,--host-group", "GROUP",
         "select all nodes in this host group instead of naming them");
 }
@@ -246,8 +266,9 @@ const std::string& JobCommand::given_value(const std::string& field) const {
 }
 
 bool JobCommand::selects_no_nodes(const std::vector<std::string>& fields) const {
-  return nodes().empty() && std::none_of(fields.begin(), fields.end(),
-                                         [this](const std::string& f) { return given(f); });
+  return !all_ && nodes().empty() &&
+         std::none_of(fields.begin(), fields.end(),
+                      [this](const std::string& f) { return given(f); });
 }
 
 tl::unexpected<Error> JobCommand::usage(std::string message, std::string hint) {

@@ -24,13 +24,17 @@ class JobCommand : public Command {
   Result<int> run(Session& session) override;
 
  protected:
+  static constexpr const char* kAllHelp = "select every commissioned node";
+
   // Returns the kind to request. A command that serves several kinds overrides this.
   virtual std::string kind_name() const { return kind_name_; }
   // Validates the arguments without contacting the daemon.
   virtual Status check() const { return {}; }
   // If asks() is true, the user must confirm question(), which receives the plan's nodes.
   virtual bool asks() const { return false; }
-  virtual std::string question(const std::vector<std::string>&) const { return ""; }
+  virtual std::string question(const std::vector<std::string>& nodes) const;
+  // Returns false if the job is harmless enough to start on all nodes without a confirmation.
+  virtual bool asks_for_all() const { return true; }
   // Returns true if the job may drain, clean or restart nodes. The daemon then looks at them first.
   virtual bool looks() const { return flags_.count("accept_downtime") != 0; }
   // Adds request fields that are not plain copies of an option.
@@ -47,7 +51,9 @@ class JobCommand : public Command {
   void names(Options& o, std::string argument = "NAMES",
              std::string help = "names or ids of the nodes");
   void selector(Options& o);
-  void selection(Options& o);  // names, a selector, or a host group that only selects
+  void all(Options& o, std::string help = kAllHelp);
+  // Names, a selector, --all, or a host group that only selects.
+  void selection(Options& o, std::string all_help = kAllHelp);
   void capabilities(Options& o, std::string help);
   void machines_in_use(Options& o);  // --keep-existing and --wipe
   bool wipes() const;
@@ -66,17 +72,19 @@ class JobCommand : public Command {
   void common(Options& o);     // the four groups above; most commands end with them
 
   Result<Json> request(Session& session) const;
+  bool selects_all() const { return all_; }
   bool only_plans() const { return plan_; }
   const std::vector<std::string>& nodes() const;
   bool given(const std::string& field) const;  // for values and lists, not flags
   bool has_flag(const std::string& field) const { return flags_.at(field); }
   const std::string& given_value(const std::string& field) const;
-  // Returns true if no nodes are named and none of the selecting `fields` is set.
+  // Returns true if there are no names, no --all and none of the selecting `fields`.
   bool selects_no_nodes(const std::vector<std::string>& fields) const;
 
   static tl::unexpected<Error> usage(std::string message, std::string hint);
 
  private:
+  Status check_all() const;
   void resolve_node_names(Session& session);
   bool confirm(Session& session, const Json& plan) const;
 
@@ -87,7 +95,7 @@ class JobCommand : public Command {
   std::map<std::string, bool> flags_;
   std::vector<std::string> extra_vars_, vars_;
   bool skip_drain_ = false;  // the --no-drain of removal()
-  bool plan_ = false, detach_ = false, refuse_busy_ = false, yes_ = false;
+  bool all_ = false, plan_ = false, detach_ = false, refuse_busy_ = false, yes_ = false;
 };
 
 // A job command that processes nodes in batches and may drain them first.

@@ -30,9 +30,12 @@ class StandardJobCommand final : public JobCommand {
     details = job_help(std::string(kind.details));
   }
   void options(Options& o) override {
-    selection(o);
+    selection(o, "select every node that this applies to, as without names");
     common(o);
   }
+
+ private:
+  bool asks_for_all() const override { return false; }
 };
 
 // Names the checked nodes that can be commissioned now; the others are in service.

@@ -4,6 +4,7 @@
 
 #include "base/files.h"
 #include "base/strings.h"
+#include "cli/commands/all_nodes.h"
 #include "cli/commands/bulk.h"
 #include "cli/commands/change_preview.h"
 #include "cli/commands/each_node.h"
@@ -41,7 +42,7 @@ class NodeAdd final : public Command {
         "--login it installs that key through your own SSH access, as clusterctl discover does.\n\n"
         "Examples:\n"
         "  clusterctl node add n3 --addr 10.0.0.13 --login ops\n"
-        "  clusterctl node add n4 --addr 10.0.0.14 --host-group service-worker --label rack=r3";
+        "  clusterctl node add n4 --addr 10.0.0.14 --host-group worker --label rack=r3";
   }
 
   void options(Options& o) override {
@@ -59,7 +60,7 @@ class NodeAdd final : public Command {
             "first check");
     o.value("--jump", "HOST", jump_, "SSH jump host: user@host:port");
     o.value("-g,--host-group", "GROUP", text_fields_["host_group"],
-            "host group from the catalog, e.g. service-master or service-worker");
+            "host group from the catalog, e.g. manager or worker");
     o.list("--capability,--capabilities", "NAME", capabilities_,
            "capabilities of the node; default: those of its host group", true);
     o.list("--label", "K=V", labels_, "label that selectors can match; can be repeated");
@@ -164,11 +165,13 @@ class NodeRm final : public Command {
     details = "A commissioned node cannot be removed. Run clusterctl node decommission first.";
   }
   void options(Options& o) override {
-    o.arguments("NAMES", names_, "names or ids of the nodes", true);
+    o.arguments("NAMES", names_, "names or ids of the nodes");
+    all_.options(o);
     o.flag("--plan", plan_, "show what would change without changing it");
   }
 
   Result<int> run(Session& session) override {
+    if (auto ok = all_.fill_names(session, names_, plan_); !ok) return fail(ok.error());
     session.requested_nodes = names_.size();
     const auto nodes =
         plan_ ? look_up_nodes(session, names_) : look_up_nodes_to_remove(session, names_);
@@ -179,6 +182,7 @@ class NodeRm final : public Command {
 
  private:
   std::vector<std::string> names_;
+  AllNodes all_{kNodesNotCommissioned, "Remove"};
   bool plan_ = false;
 };
 

@@ -5,8 +5,10 @@
 #include <map>
 #include <set>
 
+#include "base/plain_names.h"
 #include "base/ssh_key.h"
 #include "base/strings.h"
+#include "cli/commands/all_nodes.h"
 #include "cli/commands/bulk.h"
 #include "cli/commands/each_node.h"
 #include "cli/commands/fingerprints.h"
@@ -35,11 +37,12 @@ class NodeAccept final : public Command {
         "accepted, and the others are listed. Write fingerprints as SHA256:…, the way\n"
         "ssh-keygen -l and cluster join print them.\n\n"
         "Examples:\n"
-        "  clusterctl node accept n7 --host-group service-worker --label rack=r3\n"
-        "  clusterctl node accept --fingerprints rack3.txt -g service-worker";
+        "  clusterctl node accept n7 --host-group worker --label rack=r3\n"
+        "  clusterctl node accept --fingerprints rack3.txt -g worker";
   }
   void options(Options& o) override {
     o.arguments("NAMES", names_, "names or ids of the nodes");
+    all_.options(o);
     o.value(
         "--fingerprints", "FILE", fingerprints_,
         "accept only pending nodes whose host key is in this file; without NAMES, all such nodes");
@@ -53,11 +56,14 @@ class NodeAccept final : public Command {
   }
 
   Result<int> run(Session& session) override {
-    if (names_.empty() && fingerprints_.empty())
+    if (names_.empty() && fingerprints_.empty() && !all_.given())
       return fail(Code::kInvalid, "usage", "name the nodes to accept",
-                  "clusterctl node accept NAME…, or --fingerprints FILE");
+                  "clusterctl node accept NAME…, or --fingerprints FILE, or --all");
     auto labels = parse_labels(labels_, false);
     if (!labels) return fail(labels.error());
+    if (all_.given()) {
+      if (auto ok = all_.fill_names(session, names_, plan_); !ok) return fail(ok.error());
+    }
     Json body = Json::object();
     if (!labels->empty()) body["labels"] = *labels;
     if (!group_.empty()) body["host_group"] = group_;
@@ -158,7 +164,8 @@ class NodeAccept final : public Command {
       body["host_group"] = text(requested, "host_group");
     // Suggested capabilities fit only the group that a discovery suggested them for.
     const bool fits = !text(requested, "token").empty() ||
-                      text(body, "host_group") == text(requested, "host_group");
+                      plain_name(NameOf::kHostGroup, text(body, "host_group")) ==
+                          plain_name(NameOf::kHostGroup, text(requested, "host_group"));
     if (fits && !body.contains("capabilities") && !texts(field(requested, "capabilities")).empty())
       body["capabilities"] = field(requested, "capabilities");
     const Json& labels = field(requested, "labels");
@@ -172,6 +179,7 @@ class NodeAccept final : public Command {
 
   std::vector<std::string> names_, capabilities_, labels_;
   std::string group_, reason_, fingerprints_;
+  AllNodes all_{kPendingNodes, "Accept"};
   bool plan_ = false, as_requested_ = false;
 };
 

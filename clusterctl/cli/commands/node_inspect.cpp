@@ -4,15 +4,18 @@
 #include <cctype>
 #include <map>
 
+#include "base/plain_names.h"
 #include "base/ssh_key.h"
 #include "base/strings.h"
 #include "cli/cells.h"
+#include "cli/commands/all_nodes.h"
 #include "cli/commands/bulk.h"
 #include "cli/commands/health_requests.h"
 #include "cli/commands/node_commands.h"
 #include "cli/session.h"
 #include "cli/text.h"
 #include "cli/views/node_row.h"
+#include "cli/views/plain_words.h"
 #include "cli/views/warning_list.h"
 #include "cli/views/workload_view.h"
 #include "cli/wrap.h"
@@ -81,12 +84,13 @@ std::string domain_text(const Json& domain) {
 }
 
 // Describes the settings that the node requested when it joined.
-std::string requested_text(const Json& r) {
+std::string requested_text(const Json& r, bool plain) {
   if (!r.is_object()) return "";
   std::vector<std::string> out;
   if (const std::string group = text(r, "host_group"); !group.empty())
-    out.push_back("group " + group);
-  if (const auto names = texts(field(r, "capabilities")); !names.empty())
+    out.push_back("group " + (plain ? plain_name(NameOf::kHostGroup, group) : group));
+  const auto stored = texts(field(r, "capabilities"));
+  if (const auto names = plain ? capabilities_to_show(stored) : stored; !names.empty())
     out.push_back("capabilities " + join(names, " "));
   if (const std::string labels = map_text(field(r, "labels")); !labels.empty())
     out.push_back("labels " + labels);
@@ -188,17 +192,17 @@ std::string details_of(const Json& node, const NodePageStyle& style, const Fleet
          row("Address", text(spec, "addr")) + row("Ssh user", text(ssh, "user")) +
          row("Ssh port", text(ssh, "port")) + row("Host key", text(ssh, "host_key")) +
          row("Fingerprint", ssh_fingerprint(text(ssh, "host_key"))) +
-         row("Jump", text(ssh, "jump")) + row("Status", state_cell(text(status, "lifecycle"))) +
+         row("Jump", text(ssh, "jump")) + row("Status", lifecycle_cell(text(status, "lifecycle"))) +
          row("Maintenance", shown_maintenance(node)) +
          row("Presence", state_cell(text(status, "presence"))) +
          row("Last seen", style.time(field(status, "last_seen"))) +
          row("Acceptance", state_cell(text(spec, "acceptance"))) +
-         row("Allocation", text(spec, "allocation")) + row("Group", shown_group(node)) +
-         row("Role", text(node, "role")) + row("Capabilities", shown_capabilities(node)) +
+         row("Allocation", text(spec, "allocation")) + row("Group", group_cell(node)) +
+         row("Role", text(node, "role")) + row("Capabilities", capabilities_cell(node)) +
          row("Availability", availability_cell(node)) +
          row("Health", health_cell(node, style.now, health)) + workloads +
          row("Certificates", certificates_text(field(status, "services"))) +
-         row("Requested", requested_text(field(status, "requested"))) +
+         row("Requested", requested_text(field(status, "requested"), style.width > 0)) +
          other_text_fields(spec, style) + row("Labels", map_text(field(spec, "labels"))) +
          row("Versions", map_text(field(spec, "versions"))) +
          row("Variables", map_text(field(spec, "vars"))) +
@@ -243,11 +247,16 @@ class NodeInspect final : public Command {
     details = "-o json or -o yaml shows every field; the daemon describes them at /openapi.json.";
   }
   void options(Options& o) override {
-    o.arguments("NAMES", names_, "names or ids of the nodes", true);
+    o.arguments("NAMES", names_, "names or ids of the nodes");
+    all_.options(o);
   }
-  Result<int> run(Session& session) override { return show(session, names_); }
+  Result<int> run(Session& session) override {
+    if (auto ok = all_.fill_names(session, names_, false); !ok) return fail(ok.error());
+    return show(session, names_);
+  }
 
  private:
+  AllNodes all_{kEveryNode, ""};
   std::vector<std::string> names_;
 };
 

@@ -11,6 +11,7 @@
 #include "cli/session.h"
 #include "cli/text.h"
 #include "cli/views/node_row.h"
+#include "cli/views/plain_words.h"
 
 namespace clusterctl::cli {
 namespace {
@@ -39,15 +40,17 @@ class NodeLs final : public Command {
     details =
         "You can filter by status, presence (or state), group, capability, role, availability,\n"
         "acceptance and name. A node must match all filters.\n\n"
-        "An arrow points from the applied value to the desired one, as in worker→master. A narrow\n"
+        "An arrow points from the applied value to the desired one, as in worker→manager. A "
+        "narrow\n"
         "terminal leaves out columns, first ID, CAPABILITIES and GROUP. -o wide shows them all "
         "and\n"
         "adds PRESENCE, ENGINE (the Docker version), SERVICES with their versions, and LABELS.\n\n"
         "Columns:\n"
         "  ID            random id; commands accept a name or an id prefix (4+ characters)\n"
         "  IP            the node's address\n"
-        "  STATUS        Unallocated, Provisioning, Allocated (verified), Maintenance,\n"
-        "                Cancelled or Decommissioned\n"
+        "  STATUS        Unused, Provisioning, Commissioned, Maintenance, Cancelled or\n"
+        "                Decommissioned; scripts get Unallocated for Unused, and\n"
+        "                Allocated for Commissioned\n"
         "  AVAILABILITY  active, pause (no new workloads) or drain (no workloads); AVAIL in\n"
         "                a terminal\n"
         "  ROLE          manager or worker, from group and capabilities; leader is the\n"
@@ -57,7 +60,7 @@ class NodeLs final : public Command {
         "  HEALTH        healthy or what is wrong, and the age of that report; unknown if the\n"
         "                report is too old to tell\n\n"
         "Example:\n"
-        "  clusterctl node ls --filter status=Allocated -l rack=r3";
+        "  clusterctl node ls --filter status=Commissioned -l rack=r3";
   }
 
   void options(Options& o) override {
@@ -65,6 +68,7 @@ class NodeLs final : public Command {
         .suggestions = filter_words(node_filters());
     o.value("-l,--selector", "SELECTOR", selector_,
             "show only nodes with these labels: k=v,k2!=v2");
+    o.flag("--all", all_, "list every node, which is the default");
     o.flag("-w,--watch", watch_, "refresh the list when it changes, until Ctrl-C");
   }
 
@@ -126,11 +130,11 @@ class NodeLs final : public Command {
       std::vector<TableCell> row{text(node, "id"),
                                  text(node, "name"),
                                  text(field(node, "spec"), "addr"),
-                                 text(status, "lifecycle"),
+                                 lifecycle_cell(text(status, "lifecycle")),
                                  availability_cell(node),
                                  TableCell(role, role.ends_with("(leader)") ? "leader" : role),
-                                 shown_group(node),
-                                 shown_capabilities(node),
+                                 group_cell(node),
+                                 capabilities_cell(node),
                                  health_cell(node, now, health, missed)};
       if (wide) {
         row.push_back(state_cell(text(status, "presence")));
@@ -154,7 +158,7 @@ class NodeLs final : public Command {
 
   std::vector<std::string> filters_;
   std::string selector_;
-  bool watch_ = false, none_at_all_ = false;
+  bool all_ = false, watch_ = false, none_at_all_ = false;
 };
 
 }  // namespace

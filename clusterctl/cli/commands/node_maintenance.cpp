@@ -15,7 +15,6 @@ class OutOfService : public JobCommand {
   using JobCommand::JobCommand;
 
  protected:
-  void targets(Options& o) { selection(o); }
   void leaving(Options& o) {
     value(o, "reason", "--reason", "TEXT", "reason for the maintenance, visible to all users");
     value(o, "owner", "--owner", "NAME", "person responsible for the maintenance; default: you");
@@ -34,10 +33,10 @@ class OutOfService : public JobCommand {
     run_modes(o);
   }
   bool has_no_targets() const { return selects_no_nodes({"selector", "host_group"}); }
-  Status check_choice(bool all) const {
-    if (has_no_targets() == all) return {};
+  Status check_choice() const {
+    if (!has_no_targets()) return {};
     return usage(
-        all ? "--all cannot be combined with a choice of nodes" : "name the nodes to " + name,
+        "name the nodes to " + name,
         fmt::format("clusterctl node {} NAME…, or --selector, --host-group or --all", name));
   }
 };
@@ -61,7 +60,7 @@ class Maintenance final : public OutOfService {
 
   void options(Options& o) override {
     o.argument("ACTION", action_, "enter or exit").choices = {"enter", "exit"};
-    targets(o);
+    selection(o, "select every commissioned node; with exit, all that are in maintenance");
     leaving(o);
     value(o, "for", "--for", "DUR", "expected duration, e.g. 90m, 2h, 1d");
     value(o, "until", "--until", "TIME", "expected end, e.g. 2026-11-30T22:00:00Z");
@@ -72,10 +71,12 @@ class Maintenance final : public OutOfService {
   std::string kind_name() const override { return name + "-" + action_; }
   Status check() const override {
     if (!has_no_targets()) return {};
-    return usage(fmt::format("name the nodes to {} maintenance", action_),
-                 fmt::format("clusterctl node maintenance {} NAME…, or --selector, or --host-group",
-                             action_));
+    return usage(
+        fmt::format("name the nodes to {} maintenance", action_),
+        fmt::format("clusterctl node maintenance {} NAME…, or --selector, --host-group or --all",
+                    action_));
   }
+  bool asks_for_all() const override { return action_ == "enter"; }
 
   std::string action_;
 };
@@ -92,24 +93,17 @@ class Reboot final : public OutOfService {
   }
 
   void options(Options& o) override {
-    targets(o);
-    o.flag("--all", all_, "reboot every commissioned node that answers");
+    selection(o, "reboot every commissioned node that answers");
     leaving(o);
     general(o);
   }
 
  private:
-  Status check() const override { return check_choice(all_); }
-  Status complete(Json& body) const override {
-    if (all_) body["all"] = true;
-    return {};
-  }
+  Status check() const override { return check_choice(); }
   bool asks() const override { return nodes().empty(); }
   std::string question(const std::vector<std::string>& nodes) const override {
     return fmt::format("Reboot {} ({})?", count(nodes.size(), "node"), brief_names(nodes, 40));
   }
-
-  bool all_ = false;
 };
 
 class Patch final : public OutOfService {
@@ -124,12 +118,11 @@ class Patch final : public OutOfService {
         "The job stops if the cluster gets worse. --plan lists the packages.\n\n"
         "Examples:\n"
         "  clusterctl node patch --all --plan\n"
-        "  clusterctl node patch --host-group=service-worker --canary 1");
+        "  clusterctl node patch --host-group=worker --canary 1");
   }
 
   void options(Options& o) override {
-    targets(o);
-    o.flag("--all", all_, "patch every commissioned node that answers");
+    selection(o, "patch every commissioned node that answers");
     flag(o, "with_services", "--with-services",
          "also install the fixes of Docker, containerd, runc and etcd, with a drain and a reboot");
     flag(o, "no_reboot", "--no-reboot",
@@ -143,13 +136,11 @@ class Patch final : public OutOfService {
   }
 
  private:
-  Status check() const override { return check_choice(all_); }
+  Status check() const override { return check_choice(); }
   bool asks() const override { return true; }
   std::string question(const std::vector<std::string>& nodes) const override {
     return fmt::format("Patch {} ({})?", count(nodes.size(), "node"), brief_names(nodes, 40));
   }
-
-  bool all_ = false;
 };
 
 }  // namespace

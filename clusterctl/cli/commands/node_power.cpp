@@ -23,8 +23,9 @@ class SwitchCommand : public JobCommand {
 
   Status require_targets(const std::string& words) const {
     if (!selects_no_nodes({"selector", "host_group"})) return {};
-    return usage("name the nodes to " + words,
-                 fmt::format("clusterctl node {} NAME…, or --selector, or --host-group", words));
+    return usage(
+        "name the nodes to " + words,
+        fmt::format("clusterctl node {} NAME…, or --selector, --host-group or --all", words));
   }
 };
 
@@ -60,8 +61,9 @@ class NodePower final : public SwitchCommand {
   Status check() const override { return require_targets("power " + action_); }
   bool looks() const override { return action_ == "cycle"; }
   bool asks() const override { return action_ != "on"; }
-  std::string question(const std::vector<std::string>&) const override {
-    return fmt::format("Switch {} {}?", nodes().empty() ? "these nodes" : brief_names(nodes(), 40),
+  bool asks_for_all() const override { return false; }  // Only `on` is left.
+  std::string question(const std::vector<std::string>& planned) const override {
+    return fmt::format("Switch {} {}?", brief_names(nodes().empty() ? planned : nodes(), 40),
                        action_ == "off" ? "off" : "off and on");
   }
 
@@ -83,6 +85,7 @@ class NodeLocate final : public SwitchCommand {
 
  private:
   Status check() const override { return require_targets(name); }
+  bool asks_for_all() const override { return false; }
 };
 
 class BmcScan final : public SwitchCommand {

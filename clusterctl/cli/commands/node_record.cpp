@@ -6,6 +6,7 @@
 #include <set>
 
 #include "base/strings.h"
+#include "cli/commands/all_nodes.h"
 #include "cli/commands/bulk.h"
 #include "cli/commands/each_node.h"
 #include "cli/commands/node_commands.h"
@@ -24,7 +25,10 @@ tl::unexpected<Error> usage(std::string message, std::string hint) {
 // The nodes of a command: named, or selected by label and host group.
 class NodeChoice {
  public:
+  explicit NodeChoice(AllNodes all) : all_(std::move(all)) {}
+
   void options(Options& o) {
+    all_.options(o);
     o.value("-l,--selector", "SELECTOR", selector_,
             "select nodes by label instead of by name: k=v,k2!=v2");
     o.value("-g,--host-group", "GROUP", group_,
@@ -32,7 +36,8 @@ class NodeChoice {
   }
 
   Result<std::vector<Json>> nodes(Session& session, const std::vector<std::string>& names,
-                                  const std::string& command) const {
+                                  const std::string& command, bool plan) const {
+    if (all_.given()) return all_.nodes(session, !names.empty() || selects(), plan);
     if (names.empty() != selects()) {
       return usage(names.empty() ? "name the nodes, or select them"
                                  : "names exclude --selector and --host-group",
@@ -56,7 +61,7 @@ class NodeChoice {
   std::vector<NodeTarget> targets(const std::vector<Json>& nodes,
                                   const std::string& version = "") const {
     std::vector<NodeTarget> out = targets_of(nodes, version);
-    for (size_t i = 0; selects() && i < out.size(); ++i)
+    for (size_t i = 0; (selects() || all_.given()) && i < out.size(); ++i)
       out[i].version = text(nodes[i], "resource_version");
     return out;
   }
@@ -64,6 +69,7 @@ class NodeChoice {
  private:
   bool selects() const { return !selector_.empty() || !group_.empty(); }
 
+  AllNodes all_;
   std::string selector_, group_;
 };
 
@@ -121,7 +127,7 @@ class NodeLabel final : public Command {
       return usage("no labels given: nothing was changed", "k=v sets, k- removes");
     if (!version_.empty() && names.size() != 1)
       return usage("--if-match works with only one node", "name one node");
-    const auto nodes = choice_.nodes(session, names, name);
+    const auto nodes = choice_.nodes(session, names, name, plan_);
     if (!nodes) return fail(nodes.error());
     warn_of_dashed_values(session, words_);
     warn_of_idle_removals(session, *labels, label_keys_of(*nodes), "label");
@@ -135,7 +141,7 @@ class NodeLabel final : public Command {
 
  private:
   std::vector<std::string> words_;
-  NodeChoice choice_;
+  NodeChoice choice_{AllNodes(kEveryNode, "Label")};
   std::string version_;
   bool plan_ = false;
 };
@@ -143,8 +149,12 @@ class NodeLabel final : public Command {
 // An action that takes only nodes and a reason: `reject` or `forget-hostkey`. `spec` is its effect.
 class NodeAction final : public Command {
  public:
-  NodeAction(const std::string& name, std::string done, Json spec, const std::string& summary)
-      : Command(name, summary), done_(std::move(done)), spec_(std::move(spec)) {}
+  NodeAction(const std::string& name, std::string done, Json spec, const std::string& summary,
+             AllNodes all)
+      : Command(name, summary),
+        done_(std::move(done)),
+        spec_(std::move(spec)),
+        choice_(std::move(all)) {}
   void options(Options& o) override {
     o.arguments("NAMES", names_, "names or ids of the nodes");
     choice_.options(o);
@@ -152,7 +162,7 @@ class NodeAction final : public Command {
     o.flag("--plan", plan_, "show what would change without changing it");
   }
   Result<int> run(Session& session) override {
-    const auto nodes = choice_.nodes(session, names_, name);
+    const auto nodes = choice_.nodes(session, names_, name, plan_);
     if (!nodes) return fail(nodes.error());
     const auto targets = choice_.targets(*nodes);
     Json body = Json::object();
@@ -187,7 +197,7 @@ class NodeAllocate final : public Command {
     o.flag("--plan", plan_, "show what would change without changing it");
   }
   Result<int> run(Session& session) override {
-    const auto nodes = choice_.nodes(session, names_, name);
+    const auto nodes = choice_.nodes(session, names_, name, plan_);
     if (!nodes) return fail(nodes.error());
     const auto targets = choice_.targets(*nodes);
     EachNode each(session, "PATCH", "", {{"spec", {{"allocation", word_}}}}, spec_of);
@@ -196,7 +206,7 @@ class NodeAllocate final : public Command {
 
  private:
   std::vector<std::string> names_;
-  NodeChoice choice_;
+  NodeChoice choice_{AllNodes(kNodesNotCommissioned, "Mark")};
   std::string word_;
   bool plan_ = false;
 };
@@ -208,12 +218,14 @@ CommandPtr make_node_label() {
 }
 CommandPtr make_node_reject() {
   return std::make_unique<NodeAction>("reject", "rejected", Json{{"acceptance", "rejected"}},
-                                      "Reject nodes so that they cannot be commissioned");
+                                      "Reject nodes so that they cannot be commissioned",
+                                      AllNodes(kPendingNodes, "Reject"));
 }
 CommandPtr make_node_forget_hostkey() {
-  auto command = std::make_unique<NodeAction>(
-      "forget-hostkey", "has no pinned host key now", Json{{"ssh", {{"host_key", ""}}}},
-      "Forget the pinned SSH host key of reinstalled nodes");
+  auto command = std::make_unique<NodeAction>("forget-hostkey", "has no pinned host key now",
+                                              Json{{"ssh", {{"host_key", ""}}}},
+                                              "Forget the pinned SSH host key of reinstalled nodes",
+                                              AllNodes(kEveryNode, "Forget the host keys of"));
   command->details = "The next check or other job pins the key that the machine presents.";
   return command;
 }

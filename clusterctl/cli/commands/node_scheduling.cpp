@@ -25,8 +25,9 @@ class Scheduling : public JobCommand {
  private:
   Status check() const final {
     if (selects_no_nodes({"selector", "host_group"})) {
-      return usage(fmt::format("name the nodes to {}", name),
-                   fmt::format("clusterctl node {} NAME…, or --selector, or --host-group", name));
+      return usage(
+          fmt::format("name the nodes to {}", name),
+          fmt::format("clusterctl node {} NAME…, or --selector, --host-group or --all", name));
     }
     if (nodes().empty() || !given("host_group")) return {};
     return usage(

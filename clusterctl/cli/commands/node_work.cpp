@@ -29,11 +29,15 @@ class Check final : public JobCommand {
   void options(Options& o) override {
     names(o);
     selector(o);
+    all(o, "select every accepted node, as without names");
     value(o, "host_group", "-g,--host-group", "GROUP",
           "with names: the host group to check them for; without: select all nodes in this group");
     machines_in_use(o);
     common(o);
   }
+
+ private:
+  bool asks_for_all() const override { return false; }
 };
 
 class Commission final : public JobCommand {
@@ -49,14 +53,15 @@ class Commission final : public JobCommand {
         "record is refused. --keep-existing keeps them; --wipe lists them, asks and deletes "
         "them.\n\n"
         "Examples:\n"
-        "  clusterctl node commission --host-group=service-master\n"
-        "  clusterctl node commission n4 -g service-worker -e '{\"docker_version\": \"20.10\"}'");
+        "  clusterctl node commission --host-group=manager\n"
+        "  clusterctl node commission n4 -g worker -e '{\"docker_version\": \"20.10\"}'");
   }
   void options(Options& o) override {
     names(o);
     selector(o);
+    all(o, "select every accepted node that has a host group and is not yet commissioned");
     value(o, "host_group", "-g,--host-group", "GROUP",
-          "host group of the nodes, e.g. service-master or service-worker");
+          "host group of the nodes, e.g. manager or worker");
     capabilities(o, "capabilities of the nodes; default: those of the host group");
     value(o, "availability", "--availability", "WORD",
           "initial availability: active, pause or drain")
@@ -80,7 +85,7 @@ class Commission final : public JobCommand {
     if (!selects_no_nodes({"selector", "host_group"})) return {};
     return usage(
         "name the nodes, or give a host group to commission all of its uncommissioned nodes",
-        "clusterctl node commission NAME…, or --host-group=GROUP");
+        "clusterctl node commission NAME…, or --host-group=GROUP, or --all");
   }
   Status complete(Json& body) const override {
     auto labels = parse_labels(labels_, false);
@@ -111,7 +116,7 @@ class Decommission final : public JobCommand {
         "power it off and pass --force --i-have-powered-it-off.");
   }
   void options(Options& o) override {
-    selection(o);
+    selection(o, "select every commissioned node, which ends the cluster");
     removal(o);
     flag(o, "wipe", "--wipe", "also delete the containers and volumes of adopted nodes");
     force(o);
@@ -123,11 +128,12 @@ class Decommission final : public JobCommand {
   Status check() const override {
     if (!selects_no_nodes({"selector", "host_group"})) return {};
     return usage("name the nodes to decommission",
-                 "clusterctl node decommission NAME…, or --selector, or --host-group");
+                 "clusterctl node decommission NAME…, or --selector, --host-group or --all");
   }
   bool asks() const override { return true; }
   std::string question(const std::vector<std::string>& nodes) const override {
-    return fmt::format("{} {}?", wipes() ? "Decommission and wipe" : "Decommission", listed(nodes));
+    return fmt::format("{} {}{}?", wipes() ? "Decommission and wipe" : "Decommission",
+                       listed(nodes), selects_all() ? ", and end the cluster" : "");
   }
 };
 
@@ -191,12 +197,13 @@ class Update final : public RollingCommand {
         "Examples:\n"
         "  clusterctl node update --plan\n"
         "  clusterctl node update --service=etcd --var etcd_log_level=debug\n"
-        "  clusterctl node update -g service-worker --max-unavailable 10%\n"
-        "  clusterctl node update n4 --host-group=service-master");
+        "  clusterctl node update -g worker --max-unavailable 10%\n"
+        "  clusterctl node update n4 --host-group=manager");
   }
   void options(Options& o) override {
     names(o);
     selector(o);
+    all(o, "select every commissioned node, as without names");
     capabilities(o, "new capabilities of the named nodes; default: those of the host group");
     batches(o);
     list(o, "services", "--service,--services", "NAMES",

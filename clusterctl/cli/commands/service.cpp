@@ -212,7 +212,7 @@ class ServiceUpgrade final : public RollingCommand {
         "--max-unavailable at once. Each batch is verified before the next starts. If the\n"
         "vendor has an upgrade tool, that tool is used. Other services are neither changed nor\n"
         "restarted. Nodes commissioned later also get the new version.\n\n"
-        "The job first backs up the data of etcd, UCP or DTR, or the swarm's for docker. If that\n"
+        "The job first backs up the service's data, or the swarm's for docker. If that\n"
         "fails, nothing is upgraded.\n\n"
         "Packages and images are fetched on all nodes before the first drain. The job stops if\n"
         "the cluster gets worse. Downgrades are refused, and some services cannot skip a minor\n"
@@ -224,6 +224,7 @@ class ServiceUpgrade final : public RollingCommand {
   void options(Options& o) override {
     o.argument("NAME", name_, "name of the service; see clusterctl service ls");
     names(o, "NODES", "upgrade only these nodes, which may be in maintenance; default: all");
+    all(o, "select every node that runs the service, as without names");
     value(o, "version", "--version", "VERSION",
           "new version or version prefix; 24.0 means any 24.0.x")
         .required = true;

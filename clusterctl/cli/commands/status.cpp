@@ -9,6 +9,7 @@
 #include "cli/session.h"
 #include "cli/text.h"
 #include "cli/version_check.h"
+#include "cli/views/plain_words.h"
 #include "cli/views/status_view.h"
 
 namespace clusterctl::cli {
@@ -19,7 +20,10 @@ constexpr const char* kStatusFields =
     "health,nodes,services,vip,warnings,running_jobs.id,running_jobs.state,running_jobs.title,"
     "failed_jobs.id,failed_jobs.state,failed_jobs.title,failed_jobs.error";
 
-Json with_short_job_ids(Json status) {
+Json for_terminal(Json status) {
+  Json counts = Json::object();
+  for (const auto& [word, n] : field(status, "nodes").items()) counts[plain_lifecycle(word)] = n;
+  status["nodes"] = std::move(counts);
   for (const char* list : {"running_jobs", "failed_jobs"}) {
     if (!field(status, list).is_array()) continue;
     for (Json& job : status[list]) {
@@ -60,7 +64,7 @@ class StatusCommand final : public Command {
     if (!session.structured()) {
       const auto status = session.get("/v1/status", {{"fields", kStatusFields}});
       if (status && field(*status, "health").is_object())
-        return status_text(session.view_width() > 0 ? with_short_job_ids(*status) : *status,
+        return status_text(session.view_width() > 0 ? for_terminal(*status) : *status,
                            screen(session), session.color);
       if (!status && !is_unknown_to_daemon(status.error())) return fail(status.error());
     }
@@ -91,11 +95,11 @@ class VersionCommand final : public Command {
     auto answer = session.get("/v1/version");
     const Json daemon = answer ? *answer : Json();
     if (session.structured()) {
-      session.data({{"client", {{"version", session.version}, {"api", kApi}}}, {"daemon", daemon}});
+      session.data({{"client", client_version(session)}, {"daemon", daemon}});
     } else {
-      session.line("client:    " + session.version);
+      session.line("client:    " + version_with_build(client_version(session)));
       if (answer) {
-        session.line("daemon:    " + text(daemon, "version"));
+        session.line("daemon:    " + version_with_build(daemon));
         session.line("api:       " + text(daemon, "api"));
         session.line("ansible:   " + text(daemon, "ansible"));
         session.line("playbooks: " + text(daemon, "playbooks"));

@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <set>
 
+#include "base/plain_names.h"
 #include "base/strings.h"
 #include "cli/commands/job_kinds.h"
 #include "cli/context_file.h"
 #include "cli/text.h"
 #include "cli/views/node_row.h"
+#include "cli/views/plain_words.h"
 
 namespace clusterctl::cli {
 namespace {
@@ -179,7 +181,7 @@ std::vector<Candidate> variables(client::RestClient& rest, const std::string& be
   return out;
 }
 
-std::vector<Candidate> capabilities(client::RestClient& rest) {
+std::vector<Candidate> capabilities(client::RestClient& rest, std::string_view word) {
   const Json cluster = ask(rest, "/v1/cluster");
   const auto known = texts(field(cluster, "capabilities"));
   std::set<std::string> found(known.begin(), known.end());
@@ -188,6 +190,10 @@ std::vector<Candidate> capabilities(client::RestClient& rest) {
     for (const std::string& name : texts(field(field(node, "spec"), "capabilities")))
       found.insert(name);
   }
+  const auto plain = capabilities_to_show({found.begin(), found.end()});
+  // A stored name is offered to those who have begun to type it.
+  if (word.empty()) found.clear();
+  found.insert(plain.begin(), plain.end());
   std::vector<Candidate> out;
   for (const std::string& name : found) out.push_back({name, ""});
   return out;
@@ -238,11 +244,17 @@ std::vector<Candidate> fetch_names(NameKind name_kind, const std::string& word,
     case NameKind::kGroups: {
       std::vector<Candidate> out;
       const Json answer = ask(rest, "/v1/cluster");
-      for (const std::string& name : texts(field(answer, "host_groups"))) out.push_back({name, ""});
+      const auto stored = texts(field(answer, "host_groups"));
+      for (const std::string& name : plain_host_groups(stored)) out.push_back({name, ""});
+      // A stored name is offered to those who have begun to type it.
+      for (const std::string& name : stored) {
+        if (!word.empty() && plain_name(NameOf::kHostGroup, name) != name)
+          out.push_back({name, ""});
+      }
       return out;
     }
     case NameKind::kCapabilities:
-      return capabilities(rest);
+      return capabilities(rest, word);
     case NameKind::kFailingChecks:
     case NameKind::kMutedChecks:
       return failing_checks(rest, name_kind == NameKind::kMutedChecks);

@@ -11,6 +11,7 @@
 #include "base/time.h"
 #include "cli/text.h"
 #include "cli/views/job_failures.h"
+#include "cli/views/plain_words.h"
 #include "cli/views/remarks.h"
 #include "cli/views/result_view.h"
 
@@ -198,12 +199,13 @@ void add_stage_table(FittedText& out, const Json& job, const Json& timeline) {
   Table table(headers);
   for (const StageRow& row : rows) {
     const bool within_site = row.run.empty() && row.state == "succeeded";
-    std::string slowest = within_site && !whole ? "(ran within site)" : "";
+    std::string slowest = within_site && !whole ? "(ran within " + plain_stage("site") + ")" : "";
     if (!row.slowest.empty())
       slowest = fmt::format("{} ({})", fit(row.slowest, whole ? 40 : 30), took(row.slowest_ms));
-    std::vector<std::string> cells{
-        row.stages == 1 ? row.name : fmt::format("{} ×{}", row.name, row.stages), row.state,
-        std::to_string(row.nodes), row.ms && !within_site ? took(*row.ms) : "", slowest};
+    const std::string name = whole ? row.name : plain_stage(row.name);
+    std::vector<std::string> cells{row.stages == 1 ? name : fmt::format("{} ×{}", name, row.stages),
+                                   row.state, std::to_string(row.nodes),
+                                   row.ms && !within_site ? took(*row.ms) : "", slowest};
     if (whole) cells.push_back(within_site ? "within site" : row.run);
     table.add(std::move(cells));
   }
@@ -241,8 +243,9 @@ void add_node_timeline(FittedText& out, const Json& timeline) {
   }
   Table table({"NODE", "STAGE", "BUSY", "SERVICES"});
   for (const auto& [stage, node] : rows) {
-    table.add({text(*node, "name"), text(*stage, "name"), took(field(*node, "busy_ms")),
-               services_line(field(*node, "services"))});
+    const std::string name = text(*stage, "name");
+    table.add({text(*node, "name"), shows_result_table(out.viewport()) ? name : plain_stage(name),
+               took(field(*node, "busy_ms")), services_line(field(*node, "services"))});
   }
   add_job_table(out, table, 20);
 }

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <map>
 
+#include "base/plain_names.h"
 #include "base/strings.h"
 #include "cli/cells.h"
 #include "cli/text.h"
+#include "cli/views/plain_words.h"
 
 namespace clusterctl::cli {
 namespace {
@@ -21,8 +23,7 @@ std::string arrow(const std::string& applied, const std::string& wanted) {
   return applied == wanted || applied.empty() ? wanted : applied + "→" + wanted;
 }
 
-std::string list(const Json& value) {
-  std::vector<std::string> names = texts(value);
+std::string list(std::vector<std::string> names) {
   std::sort(names.begin(), names.end());
   return join(names, ",");
 }
@@ -76,14 +77,23 @@ bool is_commissioned(const Json& node) {
   return lifecycle != "Unallocated" && lifecycle != "Decommissioned";
 }
 
-std::string shown_group(const Json& node) {
-  return arrow(text(field(status(node, "applied"), "host_group")), text(spec(node, "host_group")));
+TableCell group_cell(const Json& node) {
+  const std::string applied = text(field(status(node, "applied"), "host_group"));
+  const std::string wanted = text(spec(node, "host_group"));
+  return {arrow(applied, wanted),
+          arrow(plain_name(NameOf::kHostGroup, applied), plain_name(NameOf::kHostGroup, wanted))};
 }
 
-std::string shown_capabilities(const Json& node) {
-  const std::string applied = list(field(status(node, "applied"), "capabilities"));
-  const std::string wanted = list(spec(node, "capabilities"));
-  return wanted.empty() ? applied : arrow(applied, wanted);  // empty means the group's defaults
+TableCell capabilities_cell(const Json& node) {
+  const auto shown = [](const std::vector<std::string>& applied,
+                        const std::vector<std::string>& wanted) {
+    // No wanted capabilities means the group's defaults.
+    return wanted.empty() ? list(applied) : arrow(list(applied), list(wanted));
+  };
+  const Json& applied = status(node, "applied");
+  const auto has = texts(field(applied, "capabilities")), wants = texts(spec(node, "capabilities"));
+  if (contains(texts(field(applied, "services")), "ucp")) return shown(has, wants);
+  return {shown(has, wants), shown(capabilities_to_show(has), capabilities_to_show(wants))};
 }
 
 std::string shown_availability(const Json& node) {

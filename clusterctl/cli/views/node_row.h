@@ -15,8 +15,8 @@ namespace clusterctl::cli {
 // Returns true unless the node is Unallocated or Decommissioned.
 bool is_commissioned(const Json& node);
 // These return the desired value, or "applied→desired" while the two differ.
-std::string shown_group(const Json& node);
-std::string shown_capabilities(const Json& node);
+TableCell group_cell(const Json& node);
+TableCell capabilities_cell(const Json& node);
 std::string shown_availability(const Json& node);
 // Returns the reason, owner and period of the node's maintenance, or "" if none was requested.
 std::string shown_maintenance(const Json& node);

@@ -11,6 +11,7 @@
 #include "base/strings.h"
 #include "cli/text.h"
 #include "cli/views/loss_view.h"
+#include "cli/views/plain_words.h"
 #include "cli/views/plan_steps.h"
 #include "cli/views/remarks.h"
 
@@ -43,7 +44,10 @@ void add_every_stage(FittedText& out, const Json& plan) {
 void add_folded_stages(FittedText& out, const Json& plan) {
   const Viewport& viewport = out.viewport();
   int i = 0;
-  for (const PlanStep& step : fold_stages(plan)) {
+  for (PlanStep& step : fold_stages(plan)) {
+    for (PlanStep::Stage& stage : step.stages) {
+      if (viewport.terminal) stage.label = plain_stage(stage.label);
+    }
     const std::string lead = fmt::format("{:>3}. ", ++i);
     out.add_optional(-8, "numbered line", [&](const Brevity& brevity) {
       return viewport.paragraph(lead, plan_step_text(step, brevity.names));
@@ -95,7 +99,9 @@ void add_order(FittedText& out, const Json& plan) {
     ++i;
     if (!first.empty() || name == "check" || name == "observe" || name == "verify") continue;
     if (field(stage, "changes") == false) continue;
-    first = viewport.verbose ? fmt::format("{} ({})", i, name) : name;
+    first = viewport.verbose    ? fmt::format("{} ({})", i, name)
+            : viewport.terminal ? plain_stage(name)
+                                : name;
   }
   if (first.empty()) return out.add_lines({"nothing is changed on nodes"});
   Lines lines = viewport.paragraph("order: ", order_of_plan(plan));

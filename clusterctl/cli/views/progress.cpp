@@ -10,6 +10,7 @@
 #include "base/time.h"
 #include "cli/text.h"
 #include "cli/views/job_view.h"
+#include "cli/views/plain_words.h"
 
 namespace clusterctl::cli {
 namespace {
@@ -254,7 +255,7 @@ Lines Progress::end_stage() {
   if (round_.stages.empty()) round_.start = stage_.start;
   round_.batch = stage_.batch;
   round_.end = stage_.end ? stage_.end : last_;
-  round_.stages.push_back(stage_.name);
+  round_.stages.push_back(style_ == Style::kLive ? plain_stage(stage_.name) : stage_.name);
   if (stage_.name != "observe") {
     for (const auto& [name, node] : stage_.nodes) round_.nodes.insert(name);
     append_lines(round_.failed, stage_.failed);

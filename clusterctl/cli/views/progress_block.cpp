@@ -7,6 +7,7 @@
 #include "base/strings.h"
 #include "base/time.h"
 #include "cli/text.h"
+#include "cli/views/plain_words.h"
 #include "cli/views/progress.h"
 
 namespace clusterctl::cli {
@@ -23,7 +24,8 @@ std::string time_in_stage(const std::optional<Time>& start, const std::optional<
 std::string Progress::headline(Ms now) const {
   const auto daemon_now = epoch_ ? std::optional(*epoch_ + now) : std::nullopt;
   std::string out = stage_.batch > 0 ? fmt::format("batch {}, ", stage_.batch) : "";
-  out += stage_.name + "  " + time_in_stage(stage_.start, stage_.end ? stage_.end : daemon_now);
+  out += plain_stage(stage_.name) + "  " +
+         time_in_stage(stage_.start, stage_.end ? stage_.end : daemon_now);
   if (!stage_.task.empty())
     out += "  " + (stage_.service.empty() ? "" : stage_.service + ": ") + stage_.task;
   return out;

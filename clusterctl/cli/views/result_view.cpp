@@ -10,6 +10,7 @@
 #include "base/strings.h"
 #include "cli/text.h"
 #include "cli/views/job_failures.h"
+#include "cli/views/plain_words.h"
 #include "cli/views/remarks.h"
 
 namespace clusterctl::cli {
@@ -63,7 +64,7 @@ std::string place_of_failure(const Json& node) {
   const std::string cleanup = text(node, "cleanup");
   std::vector<std::string> parts;
   if (!service.empty()) parts.push_back("service " + service);
-  if (!stage.empty()) parts.push_back("stage " + stage);
+  if (!stage.empty()) parts.push_back("stage " + plain_stage(stage));
   if (!cleanup.empty() && !cleanup.starts_with(kCleanupFailed)) parts.push_back(cleanup);
   return parts.empty() ? "" : " (" + join(parts, ", ") + ")";
 }

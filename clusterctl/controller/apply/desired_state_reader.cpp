@@ -8,6 +8,7 @@
 #include "base/host_name.h"
 #include "base/name_ranges.h"
 #include "base/strings.h"
+#include "controller/vars/stored_names.h"
 #include "controller/vars/unknown_words.h"
 #include "fleet/name_index.h"
 #include "fleet/problems.h"
@@ -193,6 +194,7 @@ Status DesiredStateReader::read_node(NodeEntry& entry, plan::DesiredFleet& out) 
   if (auto ok = find_node(entry, out.reading); !ok) return ok;
   matcher_.drop_guesses(entry);
   if (out.reading != plan::Reading::kChanges) matcher_.keep_management_user(entry);
+  entry.spec = StoredNames(catalog_, types_, *now_.fleet).request(std::move(entry.spec));
   plan::DesiredNode node{entry.name, std::move(entry.spec), entry.identity};
   const fleet::Node* known = matcher_.by_name(node.name);
   const Json none = Json::object();
@@ -222,6 +224,7 @@ Status DesiredStateReader::read_globals(const Json& source, bool changes, plan::
   if (!source.contains("globals") || source["globals"].is_null()) return {};
   auto globals = get_object(source, "globals");
   if (!globals) return fail(globals.error());
+  *globals = StoredNames(catalog_, types_, *now_.fleet).variables(std::move(*globals));
   if (auto ok = ansible::check_var_names(*globals, "globals"); !ok) return ok;
   if (auto ok = check_types(*globals, types_, "globals"); !ok) return ok;
   auto hidden = hide_secrets(*globals, now_.fleet->globals, names_, "globals", now_, values_);

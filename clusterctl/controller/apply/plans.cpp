@@ -11,6 +11,7 @@
 #include "controller/apply/revert.h"
 #include "controller/jobs/job_queue.h"
 #include "controller/jobs/surveys.h"
+#include "controller/nodes/node_records.h"
 #include "controller/state/by_prefix.h"
 #include "controller/state/change.h"
 #include "controller/state/core.h"
@@ -52,8 +53,9 @@ Result<std::shared_ptr<const StoredPlan>> plan_of_key(const Edit& edit, const st
 }
 
 // Plans a single job request. Fills in `stored`, its secret `values` and the answer `shown`.
-Status plan_job(Core& core, const State& now, const Json& body, const Caller& caller,
+Status plan_job(Core& core, const State& now, const Json& given, const Caller& caller,
                 StoredPlan& stored, std::map<std::string, Json>& values, Json& shown) {
+  const Json body = with_stored_names(core, given);
   auto request = plan::parse_request(body);
   if (!request) return fail(request.error());
   if (auto ok = check_may_request(core, caller, *request); !ok) return ok;

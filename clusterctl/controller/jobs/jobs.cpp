@@ -6,6 +6,7 @@
 #include "base/time.h"
 #include "controller/jobs/job_queue.h"
 #include "controller/jobs/request_hooks.h"
+#include "controller/nodes/node_records.h"
 #include "controller/state/by_prefix.h"
 #include "controller/state/core.h"
 #include "controller/state/edit.h"
@@ -53,7 +54,7 @@ Result<JobPtr> active_job(const State& now) {
 
 Result<Accepted> Jobs::create(const Json& body, const Caller& caller, const std::string& key,
                               const IfMatch& if_match) {
-  auto request = plan::parse_request(body);
+  auto request = plan::parse_request(with_stored_names(core_, body));
   if (!request) return fail(request.error());
   if (auto ok = check_may_request(core_, caller, *request); !ok) return fail(ok.error());
   if (auto ok = check_request_values(core_, *request); !ok) return fail(ok.error());

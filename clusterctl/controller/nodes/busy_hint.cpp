@@ -21,6 +21,16 @@ const job::Job* changing(const State& now, const fleet::Node& node) {
   return nullptr;
 }
 
+const job::Job* adding_managers(const State& now) {
+  for (const auto& [id, job] : now.jobs) {
+    if (job::is_final(job->state) || !plan::kind_of(job->kind).joins) continue;
+    for (const auto& [node, role] : job->work.roles) {
+      if (role == fleet::Role::kManager) return job.get();
+    }
+  }
+  return nullptr;
+}
+
 }  // namespace
 
 std::string busy_hint(const job::Job& job) {
@@ -33,9 +43,10 @@ Error name_blocking_jobs(Error refusal, const State& now) {
   for (Problem& p : refusal.problems) {
     const fleet::Node* node = p.code == "transition" ? now.fleet->by_name(p.node) : nullptr;
     const job::Job* job = node ? changing(now, *node) : nullptr;
+    if (p.code == "no_manager") job = adding_managers(now);
     if (!job) continue;
-    const std::string names =
-        fmt::format(": job {} ({}, {}) works on it", job->id, job->kind, to_word(job->state));
+    const std::string names = fmt::format(": job {} ({}, {}) works on {}", job->id, job->kind,
+                                          to_word(job->state), node ? "it" : "the first managers");
     if (refusal.message.ends_with(p.message)) {  // the headline is this problem
       refusal.message += names;
       refusal.hint = busy_hint(*job);

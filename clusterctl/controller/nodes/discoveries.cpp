@@ -7,6 +7,7 @@
 #include "base/time.h"
 #include "controller/nodes/discovery_records.h"
 #include "controller/nodes/discovery_scan.h"
+#include "controller/nodes/node_records.h"
 #include "controller/state/core.h"
 #include "controller/state/ssh_keys.h"
 #include "fleet/input_checks.h"
@@ -20,7 +21,7 @@ constexpr size_t kKeptDiscoveries = 32;
 }  // namespace
 
 Result<Json> Discoveries::start(const Json& body, const Caller& caller) {
-  auto request = parse_discovery(body, core_.catalog(), *core_.fleet());
+  auto request = parse_discovery(with_stored_names(core_, body), core_.catalog(), *core_.fleet());
   if (!request) return fail(request.error());
   if (ssh_public_key(core_.settings(), *core_.state()).empty()) {
     return fail(Code::kConflict, "no_ssh_key", "the controller has no SSH key to log in with",

@@ -8,6 +8,7 @@
 #include "controller/state/core.h"
 #include "controller/state/edit.h"
 #include "controller/vars/secrets.h"
+#include "controller/vars/stored_names.h"
 #include "controller/vars/unknown_words.h"
 #include "controller/vars/variable_types.h"
 #include "fleet/input_checks.h"
@@ -16,8 +17,10 @@
 
 namespace clusterctl::controller {
 
-Result<std::vector<Problem>> Globals::set(const Json& vars, bool merge, const IfMatch& if_match,
+Result<std::vector<Problem>> Globals::set(const Json& given, bool merge, const IfMatch& if_match,
                                           const Caller& caller) {
+  const Json vars =
+      StoredNames(core_.catalog(), core_.variables().types, *core_.fleet()).variables(given);
   if (!vars.is_object())
     return fail(Code::kInvalid, "not_an_object", "global variables must be a JSON object");
   if (auto ok = ansible::check_var_names(vars, "globals"); !ok) return fail(ok.error());

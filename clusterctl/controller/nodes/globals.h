@@ -20,7 +20,7 @@ class Globals {
   // Replaces all variables, or with `merge` only the given ones, where null removes a variable.
   // Returns warnings about rules that the change breaks and names that no role knows. `if_match`
   // holds revisions of the globals.
-  Result<std::vector<Problem>> set(const Json& vars, bool merge, const IfMatch& if_match,
+  Result<std::vector<Problem>> set(const Json& given, bool merge, const IfMatch& if_match,
                                    const Caller& caller);
 
  private:

@@ -86,7 +86,7 @@ Result<Joined> JoinRequests::join(const Json& body, const Trace& trace) {
   // This comes first, so that a caller without a token learns nothing.
   auto token = tokens_.authenticate(body);
   if (!token) return fail(token.error());
-  auto machine = fleet::parse_announcement(body);
+  auto machine = fleet::parse_announcement(with_stored_names(core_, body));
   if (!machine) return fail(machine.error());
   if (auto ok = check_announcement(*machine, core_.catalog(), *core_.fleet()); !ok)
     return fail(ok.error());

@@ -5,11 +5,14 @@
 #include <algorithm>
 #include <vector>
 
+#include "base/plain_names.h"
 #include "base/strings.h"
 #include "controller/nodes/busy_hint.h"
 #include "controller/nodes/secret_records.h"
+#include "controller/state/core.h"
 #include "controller/state/removed_machines.h"
 #include "controller/vars/secrets.h"
+#include "controller/vars/stored_names.h"
 #include "fleet/conditions.h"
 #include "fleet/node_json.h"
 #include "fleet/recognize.h"
@@ -33,11 +36,16 @@ std::string changed_fields(const fleet::Node& before, const fleet::Node& after) 
 
 }  // namespace
 
+Json with_stored_names(const Core& core, Json request) {
+  const auto fleet = core.fleet();
+  return StoredNames(core.catalog(), core.variables().types, *fleet).request(std::move(request));
+}
+
 Status check_host_group(const catalog::Catalog& catalog, const std::string& group) {
   if (group.empty() || catalog.host_group(group)) return {};
   return fail(Code::kInvalid, "unknown_host_group",
               fmt::format("there is no host group \"{}\"", group),
-              "known: " + join(catalog.host_group_names(), ", "));
+              "known: " + join(plain_host_groups(catalog.host_group_names()), ", "));
 }
 
 Status check_not_reserved(const catalog::Catalog& catalog, const std::string& name,

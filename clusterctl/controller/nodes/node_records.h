@@ -14,6 +14,9 @@
 
 namespace clusterctl::controller {
 
+// Returns a request with the stored names in place of plain ones (vars/stored_names.h).
+Json with_stored_names(const Core& core, Json request);
+
 // Checks that the catalog has the host group. An empty name passes.
 Status check_host_group(const catalog::Catalog& catalog, const std::string& group);
 

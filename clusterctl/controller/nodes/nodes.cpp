@@ -38,7 +38,7 @@ Result<const fleet::Node*> within_reach(const Edit& edit, Result<const fleet::No
 }  // namespace
 
 Result<fleet::Node> Nodes::add(const Json& body, const Caller& caller, Idempotency* idempotency) {
-  auto request = fleet::parse_new_node(body);
+  auto request = fleet::parse_new_node(with_stored_names(core_, body));
   if (!request) return fail(request.error());
   if (auto ok = ansible::check_var_names(request->spec.vars, "spec.vars"); !ok)
     return fail(ok.error());
@@ -78,8 +78,9 @@ Result<fleet::Node> Nodes::add(const Json& body, const Caller& caller, Idempoten
   return edit.fleet()->nodes.at(node->id);
 }
 
-Result<fleet::Node> Nodes::patch(std::string_view ref, const Json& patch, const IfMatch& if_match,
+Result<fleet::Node> Nodes::patch(std::string_view ref, const Json& given, const IfMatch& if_match,
                                  const Caller& caller) {
+  const Json patch = with_stored_names(core_, given);
   Edit edit(core_, caller);
   const auto snapshot = edit.fleet();
   const auto found = within_reach(edit, snapshot->find(ref));

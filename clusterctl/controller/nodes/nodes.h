@@ -23,7 +23,7 @@ class Nodes {
   // A repeated idempotency key returns the current record of the node that it created.
   Result<fleet::Node> add(const Json& body, const Caller& caller,
                           Idempotency* idempotency = nullptr);
-  Result<fleet::Node> patch(std::string_view ref, const Json& patch, const IfMatch& if_match,
+  Result<fleet::Node> patch(std::string_view ref, const Json& given, const IfMatch& if_match,
                             const Caller& caller);
   Status remove(std::string_view ref, const IfMatch& if_match, const Caller& caller);
   // Accepts the hardware that was last seen as the node's own. Fails with kConflict if there is

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/edit_distance.h"
+#include "base/plain_names.h"
 #include "base/strings.h"
 
 namespace clusterctl::controller {
@@ -45,7 +46,9 @@ bool is_carried(const fleet::Snapshot& fleet, const std::string& word) {
 
 Status check_capabilities(const std::vector<std::string>& wanted, const catalog::Catalog& catalog,
                           const fleet::Snapshot& fleet) {
-  const std::set<std::string>& known = catalog.capabilities();
+  std::set<std::string> known = catalog.capabilities();
+  for (const std::string& name : catalog.capabilities())
+    known.insert(plain_name(NameOf::kCapability, name));
   for (const std::string& word : wanted) {
     if (known.count(word)) continue;
     const std::string meant = meant_by(word, known);

@@ -9,6 +9,7 @@
 
 #include "ansible/ssh_args.h"
 #include "base/name_ranges.h"
+#include "base/plain_names.h"
 #include "base/strings.h"
 #include "plan/plan.h"
 
@@ -57,7 +58,9 @@ std::string command_of(const Cure& cure) {
     out += fmt::format(" {}", option);
     if (value->is_boolean()) continue;
     const auto list = get_strings(request, key);
-    out += " " + ansible::shell_word(list ? join(*list, ",") : plain_text(*value));
+    std::string word = list ? join(plain_capabilities(*list), ",") : plain_text(*value);
+    if (key == "host_group") word = plain_name(NameOf::kHostGroup, word);
+    out += " " + ansible::shell_word(word);
   }
   return out;
 }

@@ -372,6 +372,9 @@ version:
   json: ["version"]
   refuse: ["version x"]
   complete: ["ver"]
+bug-report:
+  refuse: ["bug-report ls"]
+  complete: ["bug"]
 backup:
   show: ["backup {dir}/b.tar --config {dir}/clusterctl.yml --state-dir {dir}/state"]
   refuse: ["backup", "backup {dir}/b.tar --config {dir}/clusterctl.yml --state-dir {dir}/state",

@@ -180,9 +180,9 @@ TEST_F(AttachTest, RedrawsOnATerminal) {
               R"({"event":"task","t":"2026-11-30T10:00:01.000Z","service":"base","task":"install a very long list of packages"})") +
           first + stage("site", "failed") + sse("", "end", "{}"));
   run({"node", "commission", "n1", "n2"});
-  EXPECT_THAT(out(), HasSubstr("site  0s\n  n1  waiting\n  n2  waiting\r\x1b[2A\r\x1b[J"));
+  EXPECT_THAT(out(), HasSubstr("set up  0s\n  n1  waiting\n  n2  waiting\r\x1b[2A\r\x1b[J"));
   EXPECT_THAT(out(), Not(HasSubstr("1s base\n")));
-  EXPECT_THAT(out(), HasSubstr("9s site on n1, n2\n"));
+  EXPECT_THAT(out(), HasSubstr("9s set up on n1, n2\n"));
 }
 
 TEST_F(AttachTest, AStageThatIsToldOnceIsEnough) {

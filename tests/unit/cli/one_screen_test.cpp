@@ -105,8 +105,9 @@ TEST_F(OneScreen, NamesBecomeRangesWithinAWidth) {
 TEST_F(OneScreen, BatchesThatRepeatAreOneEntry) {
   EXPECT_EQ(plan_text(rolling_plan(), screen), R"(plan: update 1003 nodes
   1. m[1-3], worker[1-1000] (1003 nodes): check
-  2. m1, m2, m3 in 3 batches of 1: observe, drain, site, verify, restore
-  3. worker[1-1000] in 200 batches of 5: drain, site, verify, restore
+  2. m1, m2, m3 in 3 batches of 1: check quorum, drain, set up, verify, end
+      drain
+  3. worker[1-1000] in 200 batches of 5: drain, set up, verify, end drain
 services of m[1-3], worker[1-1000]: base docker
 order: each batch is verified before the next begins; those for the last 515
     nodes are planned while the job runs
@@ -122,7 +123,7 @@ TEST_F(OneScreen, APlanSaysWhereAStageDiffersFromItsBatch) {
                     stage_on("site", {"a", "b"}, 1)};
   plan["stages"][1]["services"]["b"] = Lines{"etcd"};
   EXPECT_THAT(plan_text(plan, screen),
-              HasSubstr("1. a, b: drain (only a), cleanup of etcd (only b), site\n"));
+              HasSubstr("1. a, b: drain (only a), cleanup of etcd (only b), set up\n"));
   plan["stages"] = {stage_on("site", {"a"})};
   EXPECT_THAT(plan_text(plan, screen), Not(HasSubstr("order:"))) << "one node has no order";
 }
@@ -210,7 +211,7 @@ TEST_F(OneScreen, AFailureIsToldOnceAndWithoutItsTask) {
   EXPECT_EQ(result_of(failed), R"(198 succeeded: worker[1-16,18-199]
 1 untouched: worker200
 1 failed: worker17
-  worker17: no space left on device (service docker, stage site, cleaned)
+  worker17: no space left on device (service docker, stage set up, cleaned)
     hint: free some space
 error: job 01mar0w52zc2qed8zk0btr7j8w failed; nothing was changed
 hint: clusterctl job logs 01mar0w52zc2qed8zk0btr7j8w shows the full output
@@ -313,7 +314,7 @@ TEST_F(OneScreen, ALateWatcherSeesTheTimeOfTheStage) {
   message.event = "task";
   message.data = R"({"event":"task","task":"Install","t":"2026-11-30T10:00:01.000Z"})";
   progress.feed(message, std::chrono::seconds(70));
-  EXPECT_EQ(progress.block(79, 9, std::chrono::seconds(73))[0], "site  5m03s  Install");
+  EXPECT_EQ(progress.block(79, 9, std::chrono::seconds(73))[0], "set up  5m03s  Install");
 }
 
 }  // namespace

@@ -16,7 +16,7 @@ TEST(Spellings, BecomeWhatTheCommandDeclares) {
       {"--server help help node ls", "--server help node ls --help"},
       {"nodes help label", "nodes label --help"},
       {"node inspect help", "node inspect help"},
-      {"node rm n1 -y --dry-run", "node rm n1 --plan"},
+      {"node rename n1 n2 -y --dry-run", "node rename n1 n2 --plan"},
       {"-y node decommission --group=g", "node decommission --host-group g --yes"},
       {"node reject n1 --reason -y", "node reject n1 --reason -y"},
       {"node rm -- -y", "node rm -- -y"},

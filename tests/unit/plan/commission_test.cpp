@@ -99,7 +99,7 @@ TEST_F(PlanTest, GroupsAndCapabilities) {
   EXPECT_EQ(refused(commission({"n"})), Codes{"no_group"});
   EXPECT_EQ(plan(commission({"n"})).error().code, Code::kInvalid);
   EXPECT_EQ(refused(commission({"n"}, "service-workers")), Codes{"unknown_group"});
-  EXPECT_NE(plan(commission({"n"}, "service-workers")).error().hint.find("service-worker"),
+  EXPECT_NE(plan(commission({"n"}, "service-workers")).error().hint.find("manager, worker"),
             std::string::npos);
   Plan p = accepted(commission({"n"}, "service-worker"));
   EXPECT_EQ(p.work.changes.at(fleet_["n"].id).capabilities, Names{"storage"});

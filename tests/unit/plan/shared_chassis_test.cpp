@@ -121,7 +121,7 @@ TEST_F(SharedChassisTest, TheAdviceFitsTheSite) {
            {"AAA", "BB", "", "a full cure takes a node in a further domain; until then, make w1"},
            {"AAB", "", "C",
             "make n1 a manager instead of m2: `clusterctl node commission n1 "
-            "--host-group=service-master`, then `clusterctl node demote m2`"},
+            "--host-group=manager`, then `clusterctl node demote m2`"},
            {"AABC", "D", "", "demote m2, and no domain holds the majority"},
            {"AAABC", "B", "", "make w1 a manager instead of m3"},
            {"AAABC", "", "", "demote m2, m3, and no domain"}}) {
@@ -164,7 +164,7 @@ TEST_F(SharedChassisTest, ARegistryInOneDomainIsNamedWithAPlaceForAReplica) {
                           "carry a replica"));
   fleet_["n2"].spec.labels["failure_domain"] = "right";
   EXPECT_THAT(warned(beside), ElementsAre(HasSubstr("`clusterctl node commission n2 --host-group="
-                                                    "service-worker --capabilities=dtr-replica`")));
+                                                    "worker --capabilities=registry-replica`")));
   EXPECT_THAT(warned(commission({"n1", "n2"}, "service-worker", {"dtr-replica"})), IsEmpty());
 }
 
