@@ -104,6 +104,12 @@ services:
     least: {ucp: {"29": "3.8.11"}}  # Engine 29 refuses the old versions of its API.
     memory: 256M
     disrupts: node
+  docker_users:
+    "on": all
+    when: docker_users
+    needs: [docker]
+    needs_cluster: false
+    disrupts: nothing
   registry:
     "on": all
     when: registry_address

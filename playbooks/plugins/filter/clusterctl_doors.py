@@ -6,7 +6,7 @@ from typing import Any, Callable, Dict, List, Mapping, Optional
 IMPERATIVES = {"wrote": "write", "made": "make", "removed": "remove", "emptied": "empty", "started": "start", "restarted": "restart",
                "stopped": "stop", "enabled": "enable", "disabled": "disable", "unmasked": "unmask", "loaded": "load", "installed": "install",
                "uploaded": "upload", "gave": "give", "joined": "join", "reconfigured": "reconfigure", "upgraded": "upgrade", "closed": "close",
-               "opened": "open", "reloaded": "reload"}
+               "opened": "open", "reloaded": "reload", "added": "add"}
 # These changes show that a service does not work, or will not after a reboot. All others are drift.
 FAULTS = {"started": "%s is not running", "enabled": "%s is not enabled for boot", "unmasked": "%s is masked"}
 

@@ -1,0 +1,3 @@
+---
+# Every variable is described in meta/argument_specs.yml.
+docker_users: []

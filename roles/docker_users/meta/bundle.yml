@@ -1,0 +1,3 @@
+---
+# The action clusterctl_doors may run these doors (docs/run-contract.md, "Bundled doors").
+doors: [check, main, verify, compare]

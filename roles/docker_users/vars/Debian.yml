@@ -1,0 +1,3 @@
+---
+# The base system brings gpasswd.
+docker_users_packages: []
