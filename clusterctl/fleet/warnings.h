@@ -17,6 +17,8 @@ inline constexpr std::string_view kOtherVersionWarning = "other_version";
 inline constexpr std::string_view kDiskSpaceWarning = "disk_space";
 // The repositories have security updates that `node patch` would install.
 inline constexpr std::string_view kSecurityUpdatesWarning = "security_updates";
+// The repositories have security updates for the packages of services.
+inline constexpr std::string_view kServiceUpdatesWarning = "service_updates";
 // Installed updates take effect only after a reboot.
 inline constexpr std::string_view kRebootDueWarning = "reboot_due";
 // The controller has no key of the service's authority, so an update renews no certificate.

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "base/strings.h"
+#include "fleet/warnings.h"
 #include "plan/kinds.h"
 
 namespace clusterctl::job {
@@ -114,6 +115,8 @@ void add_node_warnings(Job& job, const fleet::Snapshot& fleet) {
     if (node == fleet.nodes.end() || !examined.contains(outcome.node)) continue;
     for (const fleet::Warning& w : node->second.status.warnings) {
       if (w.service + w.message == outcome.service + outcome.message) continue;  // It is the error.
+      // This was found before the upgrade that installs them.
+      if (!job.request.version.empty() && w.code == fleet::kServiceUpdatesWarning) continue;
       if (++count <= kMaxWarningsOfJob)
         job.warnings.push_back({w.code, w.service + ": " + w.message, w.hint, node->second.name});
     }

@@ -226,8 +226,8 @@ class ServiceUpgrade final : public RollingCommand {
     names(o, "NODES", "upgrade only these nodes, which may be in maintenance; default: all");
     all(o, "select every node that runs the service, as without names");
     value(o, "version", "--version", "VERSION",
-          "new version or version prefix; 24.0 means any 24.0.x")
-        .required = true;
+          "new version or version prefix; 24.0 means any 24.0.x; default: the newest that service "
+          "ls offers");
     flag(o, "skip_backup", "--skip-backup", "do not back up the service's data first");
     canary(o);
     batches(o);
@@ -239,18 +239,41 @@ class ServiceUpgrade final : public RollingCommand {
     common(o);
   }
 
+  Result<int> run(Session& session) override {
+    if (given("version")) return RollingCommand::run(session);
+    const auto services = session.get_all("/v1/services", {}, "services");
+    if (!services) return fail(services.error());
+    const auto service =
+        std::ranges::find(*services, name_, [](const Json& one) { return text(one, "name"); });
+    if (service == services->end() || !service->contains("offered")) {
+      return usage(fmt::format("no offers of {} are known", clean(name_)),
+                   "pass --version, or see `clusterctl service ls --refresh`");
+    }
+    const auto offered = texts(field(*service, "offered"));
+    if (offered.empty()) {
+      session.note(
+          fmt::format("nothing to do: no newer version of {} is on offer to all its nodes", name_));
+      session.note("`clusterctl service ls --refresh` reads their package lists anew");
+      return kExitOk;
+    }
+    newest_ = offered[0];
+    return RollingCommand::run(session);
+  }
+
  private:
   bool asks() const override { return true; }
   std::string question(const std::vector<std::string>& nodes) const override {
-    return fmt::format("Upgrade {} on {} ({})?", clean(name_), count(nodes.size(), "node"),
+    return fmt::format("Upgrade {}{} on {} ({})?", clean(name_),
+                       newest_.empty() ? "" : " to " + newest_, count(nodes.size(), "node"),
                        brief_names(nodes, 40));
   }
   Status complete(Json& body) const override {
     body["services"] = Json::array({name_});
+    if (!newest_.empty()) body["version"] = newest_;
     return RollingCommand::complete(body);
   }
 
-  std::string name_;
+  std::string name_, newest_;
 };
 
 }  // namespace

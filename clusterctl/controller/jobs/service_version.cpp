@@ -23,6 +23,26 @@ bool is_out(const fleet::Node& node, bool in_steps) {
          node.status.presence == fleet::Presence::kDisappeared;
 }
 
+// An upgrade verifies only its own service, so the lists of packages are still those from before.
+// Without this, the installed package would stay on offer until the next full look.
+void note_installed_packages(const State& now, const job::Job& job, Change& change) {
+  const std::string& service = job.request.services[0];
+  for (const job::NodeOutcome& outcome : job.nodes) {
+    const auto stored = now.fleet->nodes.find(outcome.node);
+    if (outcome.state != job::OutcomeState::kSucceeded || stored == now.fleet->nodes.end())
+      continue;
+    fleet::Node node =
+        change.nodes.contains(outcome.node) ? change.nodes.at(outcome.node) : stored->second;
+    for (auto [name, status] : node.status.services) {
+      if (!status.offered || !status.offered->contains(service) ||
+          !contains(status.offered->at(service), job.request.version))
+        continue;
+      status.installed[service] = job.request.version;
+      if (fleet::record_service(node, name, std::move(status))) change.nodes[node.id] = node;
+    }
+  }
+}
+
 }  // namespace
 
 void settle_version(const State& now, const catalog::Catalog& catalog, const job::Job& job,
@@ -30,6 +50,7 @@ void settle_version(const State& now, const catalog::Catalog& catalog, const job
   if (job.state != job::State::kSucceeded || job.request.version.empty()) return;
   const catalog::Service* service = catalog.service(job.request.services[0]);
   if (!service) return;
+  note_installed_packages(now, job, change);
   const std::string& variable = service->version_variable;
   const auto has_it = [&](const fleet::Snapshot& fleet, const fleet::Node& node) {
     const Json vars = plan::operator_vars(fleet, catalog, node, node.status.applied->host_group);
