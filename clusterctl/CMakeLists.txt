@@ -5,6 +5,7 @@ clusterctl_library(controller DEPS job health look monitor notify backup store p
 clusterctl_library(cli DEPS client inventory backup lead scan access base LIBS CLI11::CLI11)
 clusterctl_embed(clusterctl_cli ../packaging/clusterctl.service clusterctl::cli kUnitText)
 clusterctl_embed(clusterctl_cli ../packaging/clusterctl-etcd.service clusterctl::cli kEtcdUnitText)
+clusterctl_embed(clusterctl_cli ../packaging/docker-context clusterctl::cli kDockerContextScript)
 
 clusterctl_library(access DEPS base LIBS OpenSSL::Crypto)
 clusterctl_library(scan DEPS base)

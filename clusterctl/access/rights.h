@@ -55,6 +55,7 @@ enum class Right {
   kCopyState,
   kReadMachines,
   kManageBmcs,
+  kGetRegistryLogin,
   kCount,  // not a right
 };
 
@@ -194,6 +195,8 @@ inline constexpr std::array kRights{
     RightRule{Right::kReadMachines, "read-machines", "list BMCs and their machines", kReaders,
               Scoped::kYes, ReadOnly::kAllowed},
     RightRule{Right::kManageBmcs, "manage-bmcs", "add, change or remove BMCs"},
+    // Whoever can push an image can run it on the nodes.
+    RightRule{Right::kGetRegistryLogin, "get-registry-login", "get the password of the registry"},
 };
 
 static_assert(

@@ -53,6 +53,7 @@ void add_routes(Router& router, Controller& controller, About about,
   add_sealing_key_route(router, controller, about.rotate_sealing_key);
   add_backup_routes(router, controller);
   add_bmc_routes(router, controller);
+  add_docker_routes(router, controller);
   add_controller_routes(router, about.controllers, about.packages);
   add_sign_in_routes(router, controller, about.sessions);
   add_meta_routes(router, controller, std::move(about));

@@ -70,6 +70,8 @@ void add_metrics_route(Router& router, const controller::Controller& controller,
 void add_token_routes(Router& router, controller::Controller& controller);
 // Adds /v1/bmcs with the routes below it, and GET /v1/machines.
 void add_bmc_routes(Router& router, controller::Controller& controller);
+// Adds GET /v1/docker-context and POST /v1/registry-login.
+void add_docker_routes(Router& router, controller::Controller& controller);
 // Adds GET /v1/audit and /v1/audit/verify.
 void add_audit_routes(Router& router, controller::Controller& controller);
 // Adds /v1/backups and the routes below it.

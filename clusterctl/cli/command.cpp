@@ -130,6 +130,7 @@ Tree make_tree() {
   tree.nouns.push_back(context_noun());
   tree.commands.push_back(make_status());
   tree.commands.push_back(make_ui());
+  tree.commands.push_back(make_docker_context());
   tree.commands.push_back(make_events());
   tree.commands.push_back(make_backup());
   tree.commands.push_back(make_restore());

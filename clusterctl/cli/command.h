@@ -129,6 +129,7 @@ CommandPtr make_backup();
 CommandPtr make_restore();
 CommandPtr make_status();
 CommandPtr make_ui();
+CommandPtr make_docker_context();
 CommandPtr make_version();
 CommandPtr make_bug_report();
 CommandPtr make_events();

@@ -87,6 +87,7 @@ SCENES = {
     ("docs/roles.md", "Give somebody a role"): Scene(
         "add_cluster; clusterctl node label 'node[4-5]' rack=a", codes=(77,),
         after="nodes_are Allocated node4 '.spec.availability == \"drain\"'; nodes_are Allocated node6 '.spec.availability == \"active\"'"),
+    ("docs/applications.md", "Say who may use Docker"): Scene(after="""nodes_are Allocated 'node[1-6]' '.status.applied.services[2] == "docker_users"'"""),
     ("docs/audit.md", "Who did it?"): Scene(
         "add_cluster 7; clusterctl node commission node7 --yes; clusterctl node decommission node7 --yes --reason 'disk failed'; "
         "clusterctl node rm node7", shows="disk failed"),
@@ -175,7 +176,7 @@ SCENES = {
     ("docs/monitoring.md", "Notifications"): Scene("", after="answers notifications '.receivers | length == 1'"),
     ("docs/monitoring.md", "Delivery"): Scene("", after=RECEIVE),
     ("docs/operations.md", "See the state"): Scene("add_cluster; until_true clusterctl health", shows="OK: 6 nodes are healthy"),
-    ("docs/operations.md", "Run a service"): Scene(
+    ("docs/operations.md", "See the applications"): Scene(
         orders(workloads=WEB) + "add_cluster; until_true answers workloads '.workloads != []'", shows="(?s)web +global +1 of 1.*node4"),
     ("docs/operations.md", "Add nodes"): Scene("add_cluster 6", after="nodes_are Allocated node7"),
     ("docs/operations.md", "Maintenance and reboot"): Scene(after="""

@@ -160,6 +160,14 @@ def tour_of_work(daemon):
     assert "event: event" in body_of_stream(daemon, "/v1/events?follow=true")
 
 
+def tour_of_docker(daemon):
+    registry = {"registry_provider": "distribution", "registry_address": "192.0.2.4:5000", "registry_username": "ann", "registry_password": "s3cret"}
+    daemon.send("PATCH", "/v1/globals", {"vars": dict(registry, docker_users=["ann"])}).ok()
+    daemon.get("/v1/docker-context?node=m1").ok()
+    daemon.ask("POST", "/v1/registry-login").ok()
+    daemon.send("PATCH", "/v1/globals", {"vars": dict.fromkeys([*registry, "docker_users"])}).ok()
+
+
 def tour_of_backups(daemon):
     daemon.send("POST", "/v1/jobs", {"kind": "backup", "dry_run": True}).ok()
     for _ in range(2):
@@ -289,7 +297,8 @@ def test_every_answer_is_as_described_and_everything_described_exists(stopped):
     faults = []
     contract = Contract(daemon.get("/openapi.json").json)
     watched(daemon, contract, faults)
-    for tour in (tour_of_the_cluster, tour_of_nodes, tour_of_jobs, tour_of_backups, tour_of_hardware, tour_of_work, tour_of_plans, tour_of_ways_in):
+    for tour in (tour_of_the_cluster, tour_of_nodes, tour_of_jobs, tour_of_backups, tour_of_hardware, tour_of_work, tour_of_docker, tour_of_plans,
+                 tour_of_ways_in):
         tour(daemon)
     tour_of_discovery(bare)
     assert daemon.get("/v1/notifications?limit=1").ok()["next"] == "hook"

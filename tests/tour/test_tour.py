@@ -18,6 +18,10 @@ def changed(before, after):
     return [node for node in before if before[node] != after[node]]
 
 
+def manager_of_the_context(cluster):
+    return cluster.sh("su - ops -c \"docker info --format '{{.Name}}'\"", on=WORKER)
+
+
 def test_the_commands_of_the_readme_make_three_healthy_managers(lab, cluster):
     package_build.install(lab, "node1")
     with open(lab.settings["LAB_SSH_KEY"], "rb") as key:
@@ -38,11 +42,19 @@ def test_adding_a_registry_and_haproxy_restarts_no_engine(lab, cluster):
     cluster.sh("docker swarm update --autolock=true >/dev/null; "
                "(umask 077; echo \"swarm_unlock_key: $(docker swarm unlock-key -q)\" >key.yml); clusterctl global set -e @key.yml")
     cluster.sh(f"clusterctl global set registry_provider=distribution registry_address={cluster.registry} "
-               f"haproxy_on=managers 'haproxy_ports={json.dumps({PORT: 30080})}'")
+               f"docker_users=ops haproxy_on=managers 'haproxy_ports={json.dumps({PORT: 30080})}'")
     cluster.run(f"node commission {WORKER} --capabilities=dtr-controller,can-run-user-containers")
     cluster.run("node update")
     assert changed(engines, cluster.engine_starts()) == [WORKER]
     cluster.wait_until_healthy()
+
+
+def test_one_command_gives_a_workstation_a_docker_context_and_the_login(lab, cluster):
+    with open(lab.settings["LAB_SSH_KEY"], "rb") as key:
+        lab.feed(WORKER, "su ops -c 'umask 077; cat >~/.ssh/id_ed25519'", key.read())
+    said = lab.feed(WORKER, "su - ops -c sh", cluster.sh("clusterctl docker-context --script --use").encode() + b"\n").decode()
+    assert "it works on these managers: node1 node2 node3" in said and f"you are logged in at {cluster.registry}" in said
+    assert manager_of_the_context(cluster) in holders(lab, MANAGERS)
 
 
 def test_a_stack_from_the_registry_answers_at_the_virtual_address(cluster, app):

@@ -19,6 +19,16 @@ std::string task_state(const Json& task) {
   return unwanted ? "running (to be stopped)" : state;
 }
 
+// Swarm says the same of an image that does not exist and of one that it may not pull.
+void add_hint_at_login(Lines& reasons, int width) {
+  const std::string said = join(split(join(reasons, " "), ' ', true), " ");
+  if (said.find("No such image") == std::string::npos) return;
+  append_lines(reasons, wrap_text("hint: ",
+                                  "if the image exists, log in to its registry (clusterctl "
+                                  "docker-context does that), and deploy with --with-registry-auth",
+                                  {width, 2}));
+}
+
 }  // namespace
 
 bool lacks_replicas(const Json& workload) {
@@ -65,6 +75,7 @@ std::string workload_reasons(const Json& workloads, int width) {
     if (lacks_replicas(one))
       append_lines(out, wrap_text(text(one, "name") + ": ", text(one, "reason"), {width, 2}));
   }
+  add_hint_at_login(out, width);
   return lines_text(out);
 }
 
@@ -82,6 +93,7 @@ std::string task_reasons(const Json& tasks, int width) {
         names.size() == 1 ? names[0] : fmt::format("{} tasks of {}", names.size(), service);
     append_lines(out, wrap_text(fmt::format("{} ({}): ", who, state), message, {width, 2}));
   }
+  add_hint_at_login(out, width);
   return lines_text(out);
 }
 

@@ -57,6 +57,7 @@ constexpr std::pair<std::string_view, std::string_view> kActs[] = {
     {"POST /v1/bmcs", "bmc-add"},
     {"PATCH /v1/bmcs/{name}", "bmc-update"},
     {"DELETE /v1/bmcs/{name}", "bmc-remove"},
+    {"POST /v1/registry-login", "registry-login"},
     {"POST /v1/tokens", "token-create"},
     {"DELETE /v1/tokens/{t}", "token-revoke"},
     {"POST /v1/join-tokens", "join-token-create"},

@@ -1,0 +1,149 @@
+"""`docker-context` with the real docker and the real parser of ssh. A script takes the place of each login, so nothing is contacted."""
+
+import json
+import re
+import shutil
+import subprocess
+
+import pytest
+import yaml
+
+import wanted
+from callers import holder
+
+VIP = "192.0.2.100"
+MANAGERS = ["m1", "m2", "m3"]
+PASSWORD = "it's $(a) \"secret\""
+CA = "-----BEGIN CERTIFICATE-----\nQUJD\n-----END CERTIFICATE-----\n"
+REGISTRY = {"registry_provider": "distribution", "registry_address": "192.0.2.4:5000"}
+
+
+def host_key(number):
+    return f"ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA{number}"
+
+
+def set_globals(cluster, **variables):
+    cluster.send("PATCH", "/v1/globals", {"vars": variables}).ok()
+
+
+class Workstation:
+    def __init__(self, cluster, home):
+        self.cluster, self.home = cluster, home
+        (home / "bin").mkdir()
+        self.env = {"HOME": str(home), "PATH": f"{home}/bin:/usr/bin:/bin", "USER": "ann"}
+        self.ssh_says("ann@host: Permission denied (publickey).")
+
+    def ssh_says(self, text):
+        (self.home / "bin/ssh").write_text(f"#!/bin/sh\necho '{text}' >&2; exit 255\n")
+        (self.home / "bin/ssh").chmod(0o755)
+
+    def run(self, *arguments):
+        return self.cluster.cli("docker-context", *arguments, env=self.env)
+
+    def docker(self, *arguments):
+        return subprocess.run([shutil.which("docker", path=self.env["PATH"]), *arguments], env=self.env, check=True, capture_output=True, text=True).stdout
+
+    def url(self, name):
+        return json.loads(self.docker("context", "inspect", name))[0]["Endpoints"]["docker"]["Host"]
+
+
+@pytest.fixture(name="desk")
+def workstation_of_a_cluster(cluster, tmp_path):
+    for number, name in enumerate(MANAGERS + ["w1"], 1):
+        cluster.send("PATCH", "/v1/nodes/" + name, {"spec": {"ssh": {"host_key": host_key(number)}}}).ok()
+    set_globals(cluster, docker_users="ann, ben")
+    (tmp_path / "a home").mkdir()
+    return Workstation(cluster, tmp_path / "a home")
+
+
+@pytest.fixture(name="registry")
+def files_of_the_registry(cluster):
+    folder = cluster.state_dir / "pki/registry"
+    folder.mkdir(parents=True, exist_ok=True)
+    (folder / "ca.crt").write_text("-----BEGIN PRIVATE KEY-----\nS0VZ\n-----END PRIVATE KEY-----\n" + CA)
+    (folder / "password").write_text(PASSWORD + "\n")
+    set_globals(cluster, **REGISTRY)
+
+
+def test_the_context_leads_to_the_virtual_address_and_trusts_only_the_managers(desk):
+    done = desk.run()
+    assert (done.returncode, desk.url("clusterctl")) == (69, "ssh://ann@" + VIP)
+    assert "does not accept your SSH key for ann" in done.stderr and "leads to" not in done.stdout
+    keys = desk.home / f".ssh/clusterctl/{VIP}.keys"
+    found = subprocess.check_output(["ssh-keygen", "-F", VIP, "-f", keys], text=True)
+    assert [host_key(number) in found for number in range(1, 5)] == [True, True, True, False]
+    settings = subprocess.check_output(["ssh", "-G", "-F", keys.with_suffix(".conf"), VIP], text=True, stderr=subprocess.DEVNULL)
+    assert f"ssh_known_hosts2 {keys}\n" in settings
+
+
+def test_a_second_run_keeps_the_users_linked_ssh_config_and_adds_one_line(desk):
+    (desk.home / ".ssh").mkdir()
+    (desk.home / "dotfile").write_text("Host *\n  User me")
+    (desk.home / ".ssh/config").symlink_to(desk.home / "dotfile")
+    desk.run("prod")
+    desk.run("prod", "--user", "ben")
+    assert (desk.home / "dotfile").read_text() == "Include clusterctl/*.conf\n\nHost *\n  User me"
+    assert (desk.home / ".ssh/config").is_symlink() and desk.url("prod") == "ssh://ben@" + VIP
+
+
+def test_a_context_of_the_user_is_not_replaced(desk):
+    desk.docker("context", "create", "prod", "--docker", "host=unix:///mine")
+    done = desk.run("prod")
+    assert (done.returncode, desk.url("prod"), (desk.home / ".ssh").exists()) == (65, "unix:///mine", False)
+
+
+def test_a_context_for_one_node_has_its_address_and_key(desk):
+    desk.run("--node", "w1")
+    address = desk.cluster.node("w1")["spec"]["addr"]
+    assert desk.url("clusterctl-w1") == "ssh://ann@" + address
+    assert (desk.home / f".ssh/clusterctl/{address}.keys").read_text().split()[1:] == [*host_key(4).split(), "w1"]
+
+
+def test_an_account_outside_the_group_is_led_to_the_variable(desk):
+    desk.ssh_says("dial unix /var/run/docker.sock: connect: permission denied")
+    assert "add ann to the variable docker_users" in desk.run().stderr
+
+
+def test_bad_input_gets_one_error_and_writes_nothing(desk):
+    for arguments in (["default"], ["a b"], ["--user", "-oProxyCommand=x"], ["--user", "a'b"], ["--node", "nobody"]):
+        done = desk.run(*arguments)
+        assert done.returncode in (64, 65) and done.stderr.count("error:") == 1, arguments
+    desk.env["USER"] = "carl"
+    assert "pass --user with one of ann, ben" in desk.run().stderr
+    set_globals(desk.cluster, docker_users=None)
+    assert "clusterctl global set docker_users=NAME" in desk.run().stderr
+    assert [path.name for path in desk.home.iterdir()] == ["bin"]
+
+
+@pytest.mark.usefixtures("registry")
+def test_only_an_admin_gets_the_password_and_the_audit_records_it(desk):
+    cluster = desk.cluster
+    context = holder(cluster, "reader", "viewer").send("GET", "/v1/docker-context").ok()
+    assert context["registry"] == {"address": REGISTRY["registry_address"], "ca": CA, "has_login": True}
+    holder(cluster, "worker", "operator").send("POST", "/v1/registry-login").problem(403, "missing_right")
+    values = desk.run("--script").stdout.replace("main </dev/null", 'printf %s "$registry_user:$registry_password"')
+    assert subprocess.check_output(["sh"], input=values, text=True) == "clusterctl:" + PASSWORD
+    assert len(cluster.get("/v1/audit?act=registry-login&outcome=done").ok()["records"]) == 1
+    assert PASSWORD not in desk.run("-o", "json").stdout + cluster.log()
+
+
+@pytest.mark.usefixtures("registry")
+def test_the_login_follows_the_variables_but_never_leaves_for_a_foreign_registry(desk):
+    set_globals(desk.cluster, registry_username="robot", registry_password="given")
+    assert desk.cluster.ask("POST", "/v1/registry-login").ok() == {"address": REGISTRY["registry_address"], "username": "robot", "password": "given"}
+    set_globals(desk.cluster, registry_provider="external")
+    desk.cluster.ask("POST", "/v1/registry-login").problem(409, "no_registry_login")
+    assert desk.cluster.get("/v1/docker-context").ok()["registry"] == {"address": REGISTRY["registry_address"], "ca": "", "has_login": False}
+
+
+def test_a_cluster_without_a_manager_has_no_context(fleet):
+    fleet.get("/v1/docker-context").problem(409, "no_engine")
+    fleet.get("/v1/docker-context?node=m1").problem(409, "no_engine")
+
+
+@pytest.mark.parametrize("variables", [{"docker_users": "ann"}, dict(REGISTRY, registry_provider="external"), REGISTRY])
+def test_new_users_or_a_registry_drain_no_node(cluster, variables):
+    fleet = yaml.safe_load(cluster.cli("inventory", "export").stdout)
+    fleet["all"]["vars"].update(variables)
+    stages = re.findall(r'"name": "([a-z-]+)"', json.dumps(wanted.plan(cluster, "-f", wanted.write(cluster, fleet))))
+    assert "site" in stages and "drain" not in stages
