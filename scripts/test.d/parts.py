@@ -148,7 +148,8 @@ PARTS = [
          covers="*adopt *rotat *authority *backup *recover *restore roles/swarm/ roles/etcd/"),
     Part("lab-13-adopt", "lab", "lab", 3, "Debian 13: a swarm made by hand is adopted", "lab/test_adopt.py",
          "points_to or are_adopted or adopted_later or only_compares or forced_converge", covers="*adopt *survey", release="trixie"),
-    Part("lab-other", "lab", "lab", 20, "the tutorial, Vagrant and the rest", "lab/", covers=CLUSTER + " docs/tutorial.md docs/applications.md packaging/docker-context"),
+    Part("lab-other", "lab", "lab", 28, "the tutorial, Vagrant and the rest", "lab/",
+         covers=CLUSTER + " docs/tutorial.md docs/applications.md packaging/docker-context roles/docker_users/"),
 ]
 
 

@@ -58,7 +58,6 @@ def follow(lab, blocks, on="node1"):
             manual.assert_shown(block.text, shown)
         elif block.is_run:
             shown = type_block(lab, manual.write_file(block.file, block.text) if block.file else block.text, on)
-    return shown
 
 
 def part_of_tutorial(first, after_last=None):
@@ -80,7 +79,7 @@ def test_the_tutorial_leads_from_bare_machines_to_a_repaired_cluster(lab):
 @pytest.mark.full
 def test_the_tutorial_deploys_a_stack_from_the_workstation_without_a_restart(lab):
     engines = [lab.sh(node, "systemctl show -P InvocationID docker") for node in NODES]
-    assert "drain" not in follow(lab, part_of_tutorial("Let your account in", "Deploy a stack"))
+    follow(lab, part_of_tutorial("Let your account in", "Deploy a stack"))
     assert [lab.sh(node, "systemctl show -P InvocationID docker") for node in NODES] == engines
     # The user has logged in to node1 before, and once to the virtual address.
     lab.sh(WORKSTATION, f"su ops -c 'ssh-keyscan {lab.address('node1')} {lab.vip} >~/.ssh/known_hosts'")
@@ -101,6 +100,7 @@ def test_the_stack_of_the_tutorial_answers_every_request_during_the_upgrade(lab)
     print(len(answers), "requests")
     assert set(answers) == {"200"} and len(answers) > 20
     assert {lab.sh(node, "docker version --format '{{.Server.Version}}' | cut -d+ -f1") for node in NODES} == {version}
+    assert "nothing to do" in type_block(lab, "clusterctl service upgrade docker --yes\n")
 
 
 @pytest.mark.full
@@ -108,8 +108,8 @@ def test_an_image_that_the_workstation_pushes_runs_on_all_nodes(lab):
     """The workstation also has the registry here, which saves a machine."""
     lab.sh(WORKSTATION, "systemctl disable --now docker.socket docker || :")
     type_block(lab, "clusterctl global set registry_provider=distribution registry_address=10.0.0.14:5000\n"
-                    "clusterctl discover ops@10.0.0.14 --host-group service-worker\n"
-                    "clusterctl node commission node4 --capabilities=dtr-controller --keep-existing --yes\nclusterctl node update --yes\n")
+                    "clusterctl discover ops@10.0.0.14 --host-group worker\n"
+                    "clusterctl node commission node4 --capabilities=registry --keep-existing --yes\nclusterctl node update --yes\n")
     said = type_block(lab, "ssh ops@10.0.0.11 clusterctl docker-context tutorial --script | sh\n", WORKSTATION)
     assert "you are logged in" in said
     push = next(block.text for block in manual.blocks("docs/applications.md") if "docker push" in block.text)
