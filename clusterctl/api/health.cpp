@@ -1,4 +1,4 @@
-// Routes for the cluster's health, its checks and mutes, and the workloads of its scheduler.
+// Routes for the cluster's health, its checks and mutes, its workloads and the load of its nodes.
 
 #include "controller/health/health.h"
 
@@ -10,6 +10,7 @@
 #include "controller/health/look_requests.h"
 #include "controller/state/permission.h"
 #include "controller/views/health_view.h"
+#include "controller/views/load_view.h"
 #include "http/body.h"
 #include "http/paging.h"
 
@@ -74,6 +75,15 @@ Result<Response> list_tasks(const Controller& c, const Request& request) {
   return paged_answer(request, std::move(*tasks), "tasks", false, "id");
 }
 
+Result<Response> list_load(const Controller& c, const Request& request) {
+  const auto fleet = c.core().fleet();
+  const auto named = nodes_of_filter(request, *fleet);
+  if (!named) return fail(named.error());
+  Json all = controller::load_view(named->empty() ? fleet->sorted() : *named, c.looks().loads(),
+                                   *c.looks().looked(), c.core().catalog(), c.core().clock().now());
+  return paged_answer(request, std::move(all), "load", true);
+}
+
 Result<Response> examine_disks(Controller& c, const Request& request) {
   if (auto ok = http::no_body(request); !ok) return fail(ok.error());
   const auto fleet = c.core().fleet();
@@ -104,6 +114,9 @@ void add_health_routes(Router& router, Controller& c) {
   router.get(
       "/v1/workloads/tasks", Right::kRead, [&c](const Request& r) { return list_tasks(c, r); },
       http::paged({"node", "service"}));
+  router.get(
+      "/v1/load", Right::kRead, [&c](const Request& r) { return list_load(c, r); },
+      http::paged({"node"}));
   router.post("/v1/nodes/{n}/disk-usage", Right::kExamineNodes,
               [&c](const Request& r) { return examine_disks(c, r); });
 }

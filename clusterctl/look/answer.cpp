@@ -14,6 +14,8 @@ constexpr double kLargestSkew = 1e10;
 constexpr size_t kMaxWarnings = 10, kMaxWorkloads = 2000, kMaxTasks = 20000, kMaxUsageRows = 30;
 constexpr size_t kMaxEndpoints = 16, kMaxTries = 64;
 constexpr int64_t kOldestEndpoint = 86400;  // seconds
+constexpr size_t kMaxDisks = 8;
+constexpr int64_t kLargestFigure = 1'000'000'000'000'000;  // Its percentages do not overflow.
 
 std::string line_of(const Json& object, const char* key, size_t limit = 256) {
   return truncate_utf8(one_line(get_string(object, key).value_or("")), limit);
@@ -94,6 +96,23 @@ SeenOverlay decode_overlay(const Json& given, Time asked) {
   return out;
 }
 
+Load decode_load(const Json& given, Time asked) {
+  const auto figure = [](const Json& object, const char* key) {
+    return std::min(count_of(object, key), kLargestFigure);
+  };
+  Load out;
+  out.observed = asked;
+  out.counters = {line_of(given, "boot", 64), figure(given, "cpus"), figure(given, "uptime_ms"),
+                  figure(given, "busy"), figure(given, "idle")};
+  out.memory_mb = figure(given, "memory_mb");
+  out.memory_used_mb = std::min(figure(given, "memory_used_mb"), out.memory_mb);
+  for (const Json* one : objects_of(given, "disks", kMaxDisks)) {
+    DiskUse disk{line_of(*one, "mount"), figure(*one, "used_mb"), figure(*one, "free_mb")};
+    if (disk.used_mb + disk.free_mb > 0) out.disks.push_back(std::move(disk));
+  }
+  return out;
+}
+
 Json decode_usage(const Json& given) {
   Json out{{"disks", Json::array()},
            {"largest", Json::array()},
@@ -135,6 +154,8 @@ Result<Answer> decode_answer(std::string_view text, Time asked, Time answered) {
     out.workloads = std::make_shared<fleet::Workloads>(decode_workloads(*it, asked));
   if (const auto it = given->find("overlay"); it != given->end() && it->is_object())
     out.overlay = decode_overlay(*it, asked);
+  if (const auto it = given->find("load"); it != given->end() && it->is_object())
+    out.load = decode_load(*it, asked);
   if (const auto it = given->find("usage"); it != given->end() && it->is_object())
     out.usage = decode_usage(*it);
   return out;

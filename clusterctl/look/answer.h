@@ -15,6 +15,7 @@
 #include "base/json.h"
 #include "fleet/looked.h"
 #include "fleet/node.h"
+#include "look/load.h"
 
 namespace clusterctl::look {
 
@@ -39,6 +40,7 @@ struct Answer {
   std::string files;
   std::shared_ptr<const fleet::Workloads> workloads;
   std::optional<SeenOverlay> overlay;
+  std::optional<Load> load;
   Json usage;  // null unless it was asked for
 };
 

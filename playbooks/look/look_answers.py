@@ -10,6 +10,7 @@ import time
 from functools import partial
 from typing import Any, Callable, Dict, List, Optional
 
+from ansible.module_utils import look_load
 from ansible.module_utils.look_node import Fact, Fault, Node, fact, stamp_of
 
 MARK = "clusterctl-look "
@@ -91,6 +92,8 @@ class Session:
             work["overlay"] = partial(modules[carrier].overlay, node)
         if request.get("usage"):
             work["usage"] = lambda: importlib.import_module("ansible.module_utils.look_usage").usage(node)
+        work["disks"] = look_load.disks
+        load = look_load.counters()
         done = self.run(work, node.deadline)
         facts = {name: finished(done.get("service " + name) or fact("the look at %s does not end in time" % name, "slow")) for name in services}
         if scheduler and not facts[scheduler].get("members"):
@@ -99,7 +102,7 @@ class Session:
             done.pop("overlay", None)
         self.files = done.get("files") or self.files
         extras = {name: done[name] for name in ("workloads", "overlay", "usage") if done.get(name)}
-        return dict(extras, v=1, services=facts, files=self.files, time=time.time())
+        return dict(extras, v=1, services=facts, files=self.files, load=dict(load, disks=done.get("disks", [])), time=time.time())
 
     def run(self, work: Dict[str, Callable[[], Any]], deadline: float) -> Dict[str, Any]:
         """Returns the results that have come in time. Work whose thread still hangs from an earlier look is not started again."""

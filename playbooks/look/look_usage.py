@@ -152,11 +152,20 @@ def engine_rows(walk: Walk, root: str, mounts: List[str]) -> List[Row]:
     return rows + (image_rows(walk, layers) if layers else [])
 
 
+def store_folders() -> List[Tuple[str, str, str]]:
+    """Returns rows like those of KNOWN_FOLDERS."""
+    return [(os.path.realpath(applied_places(config)[0]), what, "") for config, what in STORES.items() if applied_places(config)[0]]
+
+
+def data_mounts() -> List[str]:
+    """Returns / and the mount points that hold the data of the engine and etcd."""
+    folders = ["/", configured_root(), CONTAINERD_DATA] + [folder for folder, _what, _hint in store_folders()]
+    return sorted({mount_of(folder) for folder in folders if os.path.isdir(folder)})
+
+
 def usage(node: Node) -> Dict[str, Any]:
-    root, walk = configured_root(), Walk(node)
-    stores = [(os.path.realpath(applied_places(config)[0]), what, "") for config, what in STORES.items() if applied_places(config)[0]]
-    folders = ["/", root, CONTAINERD_DATA] + [folder for folder, _what, _hint in stores]
-    disks = [disk(mount) for mount in sorted({mount_of(folder) for folder in folders if os.path.isdir(folder)})]
+    root, walk, stores = configured_root(), Walk(node), store_folders()
+    disks = [disk(mount) for mount in data_mounts()]
     # Disks that have room are left out, because their files would hide the answer.
     mounts = [one["mount"] for one in sorted(list(filter(is_tight, disks)) or disks, key=lambda one: one["free_mb"])]
     rows = [(what, walk.measure(folder, 0, 0.1).size, hint) for folder, what, hint in stores + list(KNOWN_FOLDERS) if mount_of(folder) in mounts]

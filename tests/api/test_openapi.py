@@ -220,12 +220,13 @@ def tour_of_health(daemon):
     daemon.add("w6", "service-worker")
     daemon.double.orders(site="fail:2")
     daemon.commission("w6", state="failed", vars={"mtu": 1400})
-    daemon.double.orders(quick=["stopped:m3:etcd"], workloads=WORKLOADS)
+    daemon.double.orders(quick=["stopped:m3:etcd", "load:m1:5,5,5", "load:m2:5,5,5"], workloads=WORKLOADS)
     turn_looks_on(daemon).restart()
     wait_for(lambda: any(row["folded"] for row in health(daemon)["checks"]), "a look to find the stopped member")
     wait_for(lambda: any("incident" in event for event in daemon.get("/v1/events?limit=1000").ok()["events"]), "the incident")
+    wait_for(lambda: sum("cpu" in one for one in daemon.get("/v1/load").ok()["load"]) == 2, "two looks at two nodes")
     daemon.send("PUT", "/v1/health/mutes/Failed", {"for": "1h", "reason": "it is known"}).ok()
-    for path in ("health", "health/checks?limit=1", "health/checks/Failed", "workloads?limit=1", "workloads/tasks?limit=1", "nodes/m3"):
+    for path in ("health", "health/checks?limit=1", "health/checks/Failed", "workloads?limit=1", "workloads/tasks?limit=1", "load?limit=1", "nodes/m3"):
         daemon.get("/v1/" + path).ok()
     daemon.ask("DELETE", "/v1/health/mutes/Failed").ok(204)
     daemon.ask("POST", "/v1/nodes/m3/disk-usage").ok()

@@ -35,6 +35,10 @@ void read_answer(std::string_view line) {
   for (const auto& [name, service] : answer->services) {
     for (const fleet::Warning& warning : service.warnings) require_line(warning.message);
   }
+  const look::Load load = answer->load.value_or(look::Load{});
+  require(load.memory_percent() <= 100, "no more than all memory is used");
+  for (const look::DiskUse& disk : load.disks)
+    require(disk.percent() <= 100, "no more than a whole disk is used");
 }
 
 void redact(std::string_view input) {

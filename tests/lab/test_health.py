@@ -63,6 +63,16 @@ def test_a_fault_is_named_everywhere_and_its_cure_repairs_it(lab, watchers, c, f
     assert len({one["event"]["incident"] for one in watchers.incidents()[told:]}) == 1
 
 
+def test_the_load_of_a_node_agrees_with_free_and_df(lab, c):
+    def agrees():
+        load, = c.rest("GET", "/v1/load?node=node1", status=200)["load"]
+        size, available = map(int, lab.sh("node1", "free -m | awk '/^Mem/ {print $2, $7}'").split())
+        disks = [abs(disk["percent"] - int(lab.sh("node1", "df --output=pcent " + disk["mount"]).split()[-1][:-1])) for disk in load["disks"]]
+        return load["current"] and "cpu" in load and abs(load["memory"]["used_mb"] - (size - available)) < size / 50 and max(disks) <= 1
+
+    c.until(agrees, 180, "figures like those of free and df")  # The node shares its memory and disk with the host, so they move.
+
+
 def test_a_full_disk_and_an_edited_file_are_found_in_the_round(lab, watchers, c):
     c.rest("PATCH", "/v1/nodes/node5", {"spec": {"vars": {"docker_min_free_mb": 100}}}, status=200)
     c.do("update", ["node5"])

@@ -7,6 +7,7 @@
 #include "base/plain_names.h"
 #include "base/ssh_key.h"
 #include "base/strings.h"
+#include "base/time.h"
 #include "cli/cells.h"
 #include "cli/commands/all_nodes.h"
 #include "cli/commands/bulk.h"
@@ -172,6 +173,50 @@ std::string machine_rows(const Json& machine, const NodePageStyle& style) {
   return out;
 }
 
+std::string size_from_mb(const Json& mb) {
+  const int64_t n = number(mb);
+  return n < 1024 ? fmt::format("{} MiB", n)
+                  : fmt::format("{:.1f} GiB", static_cast<double>(n) / 1024);
+}
+
+// Shows the node's use of processor, memory and disks. Old figures are left out.
+std::string load_rows(const Json& load, const NodePageStyle& style) {
+  const TableCell seen = style.time(field(load, "observed"));
+  if (field(load, "current") != true) {
+    const std::string words = "not known now; last measured ";
+    return style.row("Load", {words + seen.exact, words + seen.brief});
+  }
+  const Json& cpu = field(load, "cpu");
+  const Json& memory = field(load, "memory");
+  std::string out = style.row(
+      "Processor",
+      cpu.is_object()
+          ? fmt::format("{}% of {}, averaged over {}", text(cpu, "percent"),
+                        count(static_cast<size_t>(number(field(cpu, "count"))), "CPU"),
+                        format_duration(std::chrono::seconds(number(field(cpu, "seconds")))))
+          : std::string("known after the next look"));
+  if (memory.is_object()) {
+    out += style.row("Memory", fmt::format("{}%, {} of {}", text(memory, "percent"),
+                                           size_from_mb(field(memory, "used_mb")),
+                                           size_from_mb(field(memory, "size_mb"))));
+  }
+  for (const Json& disk : field(load, "disks")) {
+    out +=
+        style.row("Disk", fmt::format("{}% of {}, {} free", text(disk, "percent"),
+                                      text(disk, "mount"), size_from_mb(field(disk, "free_mb"))));
+  }
+  return out + style.row("Measured", seen);
+}
+
+Result<std::string> load_of(Session& session, const Json& node, const NodePageStyle& style) {
+  if (!is_commissioned(node)) return "";
+  const auto answer = session.get("/v1/load", {{"node", text(node, "id")}});
+  if (!answer && is_unknown_to_daemon(answer.error())) return "";
+  if (!answer) return fail(answer.error());
+  const Json& list = field(*answer, "load");
+  return list.is_array() && !list.empty() ? load_rows(list.front(), style) : "";
+}
+
 Result<std::string> workloads_on(Session& session, const Json& node, const FleetHealth& health) {
   if (!health.is_known() || !is_commissioned(node)) return "";
   const auto tasks =
@@ -181,7 +226,7 @@ Result<std::string> workloads_on(Session& session, const Json& node, const Fleet
 }
 
 std::string details_of(const Json& node, const NodePageStyle& style, const FleetHealth& health,
-                       const std::string& workloads) {
+                       const std::string& looked) {
   const Json& spec = field(node, "spec");
   const Json& ssh = field(spec, "ssh");
   const Json& status = field(node, "status");
@@ -200,7 +245,7 @@ std::string details_of(const Json& node, const NodePageStyle& style, const Fleet
          row("Allocation", text(spec, "allocation")) + row("Group", group_cell(node)) +
          row("Role", text(node, "role")) + row("Capabilities", capabilities_cell(node)) +
          row("Availability", availability_cell(node)) +
-         row("Health", health_cell(node, style.now, health)) + workloads +
+         row("Health", health_cell(node, style.now, health)) + looked +
          row("Certificates", certificates_text(field(status, "services"))) +
          row("Requested", requested_text(field(status, "requested"), style.width > 0)) +
          other_text_fields(spec, style) + row("Labels", map_text(field(spec, "labels"))) +
@@ -235,7 +280,10 @@ Result<int> show(Session& session, const std::vector<std::string>& names) {
   for (size_t i = 0; i < nodes.size(); ++i) {
     const auto workloads = workloads_on(session, nodes[i], *health);
     if (!workloads) return fail(workloads.error());
-    session.terminal.out((i > 0 ? "\n" : "") + details_of(nodes[i], style, *health, *workloads));
+    const auto load = load_of(session, nodes[i], style);
+    if (!load) return fail(load.error());
+    session.terminal.out((i > 0 ? "\n" : "") +
+                         details_of(nodes[i], style, *health, *load + *workloads));
   }
   return kExitOk;
 }

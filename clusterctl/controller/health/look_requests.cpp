@@ -90,6 +90,11 @@ std::vector<look::Target> look_targets(const State& state, const catalog::Catalo
   return out;
 }
 
+std::chrono::seconds allowed_age(const fleet::Node& node, const catalog::Catalog& catalog,
+                                 const fleet::Looked& looked) {
+  return is_watched(node, catalog) ? fleet::kManagersAge : health::allowed_age_of_workers(looked);
+}
+
 std::string scheduler_on(const fleet::Node& node, const catalog::Catalog& catalog) {
   for (const std::string& name : node.status.applied->services) {
     const catalog::Service* service = catalog.service(name);

@@ -17,6 +17,10 @@ namespace clusterctl::controller {
 std::vector<look::Target> look_targets(const State& state, const catalog::Catalog& catalog,
                                        const fleet::Looked& looked);
 
+// Returns for how long the figures from a look at a commissioned node count as current.
+std::chrono::seconds allowed_age(const fleet::Node& node, const catalog::Catalog& catalog,
+                                 const fleet::Looked& looked);
+
 // Returns the service of a commissioned node that schedules work, or "".
 std::string scheduler_on(const fleet::Node& node, const catalog::Catalog& catalog);
 // Returns the request of docs/look-contract.md, without its optional fields.

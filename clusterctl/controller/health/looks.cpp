@@ -55,6 +55,11 @@ std::shared_ptr<const fleet::Looked> Looks::looked() const {
   return looked_;
 }
 
+look::Loads Looks::loads() const {
+  const MutexLock lock(mutex_);
+  return loads_;
+}
+
 template <typename Work>
 void Looks::launch(Work work) {
   Flight& flight = flights_.emplace_back();
@@ -99,6 +104,7 @@ void Looks::read_targets(look::Steady now) {
     return node == state->fleet->nodes.end() || !plan::serves(node->second);
   };
   std::erase_if(visits_, is_gone);
+  std::erase_if(loads_, is_gone);
   republish(looked_,
             [&, round = schedule_.round(), behind = schedule_.catching_up()](fleet::Looked& l) {
               std::erase_if(l.sights, is_gone);
@@ -128,6 +134,7 @@ void Looks::visit(const std::string& id, Visit visit, const std::stop_token& sto
       if (answer->workloads || (able && request.contains("workloads")))
         note_workloads(id, answer->workloads);
       if (answer->overlay || !able) note_overlay(id, peers, *answer);
+      if (answer->load) note_load(node->second, *answer->load);
       outcome = take(id, std::move(*answer), visit);
     } else {
       const bool silent = answer.error().reason == look::kNoConnection;
@@ -230,6 +237,15 @@ void Looks::note_overlay(const std::string& id, const std::vector<look::OverlayP
     overlay->erase(id);
   }
   republish(looked_, [&](fleet::Looked& l) { l.overlay = std::move(overlay); });
+}
+
+void Looks::note_load(const fleet::Node& node, look::Load load) {
+  const MutexLock lock(mutex_);
+  if (const auto before = loads_.find(node.id); before != loads_.end()) {
+    load.cpu = look::cpu_use(before->second.counters, load.counters,
+                             allowed_age(node, core_.catalog(), *looked_));
+  }
+  loads_[node.id] = std::move(load);
 }
 
 void Looks::note_sight(const std::string& id, const fleet::Sight& sight) {

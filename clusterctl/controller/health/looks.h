@@ -29,6 +29,7 @@ class Looks {
   void start();
   void stop() EXCLUDES(mutex_);
   std::shared_ptr<const fleet::Looked> looked() const EXCLUDES(mutex_);
+  look::Loads loads() const EXCLUDES(mutex_);
 
  private:
   // The session and the notes that are kept of a node between two looks.
@@ -59,6 +60,7 @@ class Looks {
   // `answer` has no overlay if the node's scheduler is unhealthy.
   void note_overlay(const std::string& id, const std::vector<look::OverlayPeer>& peers,
                     const look::Answer& answer) EXCLUDES(mutex_);
+  void note_load(const fleet::Node& node, look::Load load) EXCLUDES(mutex_);
   void note_sight(const std::string& id, const fleet::Sight& sight) EXCLUDES(mutex_);
 
   Core& core_;
@@ -67,6 +69,7 @@ class Looks {
   look::Schedule schedule_ GUARDED_BY(mutex_);
   std::map<std::string, Visit> visits_ GUARDED_BY(mutex_);
   std::shared_ptr<const fleet::Looked> looked_ GUARDED_BY(mutex_);
+  look::Loads loads_ GUARDED_BY(mutex_);  // Each look changes one, so they are not in `looked_`.
   std::string workloads_from_ GUARDED_BY(mutex_);  // the id of the manager that reported them last
   std::list<Flight> flights_;                      // only the loop's thread uses it
   std::jthread thread_;
