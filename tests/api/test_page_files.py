@@ -12,13 +12,18 @@ POLICY = ("default-src 'none'; script-src 'self'; style-src 'self'; connect-src 
 
 
 def without_comments(script):
-    return re.sub(r"(?m)^ *(//.*|/\*\*[^*\n]*\*/|\* [^*\n]*)?", "", script)
+    script = re.sub(r"(?m)^ *(//.*|\* [^*\n]*)?|/\*\*[^*\n]*\*/ ?|(?<=[;,{]) // .*", "", script)
+    return re.sub(r"/\*\*(\n+)\*/", r"\1", script)
+
+
+def without_spaces(style):
+    style = re.sub(r"(?m)^ *(/\*[^*\n]*\*/)?", "", style)
+    return re.sub(r" ?([{};,])\n+", r"\1", re.sub(r"(?m)^([a-z-]+:) ", r"\1", style))
 
 
 def page_files():
-    yield "/", "text/html", (WEB / "index.html").read_text()
-    style = "".join(path.read_text() for path in sorted(WEB.glob("css/**/*.css"), key=str))
-    yield "/style.css", "text/css", re.sub(r"(?m)^ *(/\*[^*\n]*\*/)?", "", style)
+    yield "/", "text/html", re.sub(r"(?m)^ *(<!--.*-->)?", "", (WEB / "index.html").read_text())
+    yield "/style.css", "text/css", "".join(without_spaces(path.read_text()) for path in sorted(WEB.glob("css/**/*.css"), key=str))
     for pattern, kind in (("icon.svg", "image/svg+xml"), ("js/**/*.js", "text/javascript")):
         for path in WEB.glob(pattern):
             yield f"/{path.relative_to(WEB)}", kind, without_comments(path.read_text()) if path.suffix == ".js" else path.read_text()

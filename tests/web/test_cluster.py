@@ -25,7 +25,7 @@ def test_a_swarm_is_looked_at_and_adopted(page, empty):
 
 
 def test_a_backup_is_made_checked_downloaded_and_removed(page, cluster, tmp_path):
-    page.open(cluster).click("Backups and keys")
+    page.open(cluster).click("Backups")
     page.shows("No schedule is set")
     page.act("Back up")
     page.job_is("succeeded")

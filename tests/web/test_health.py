@@ -25,8 +25,8 @@ def test_a_lost_majority_is_the_headline_and_one_row_with_its_cure(page, watched
     page.lists("h1", ["Critical · m[2-3]: the majority is lost"])
     page.lists(".problems .what a", ["m[2-3]: the majority is lost", "m[2-3]: the engine is down", "m[2-3]: etcd is unhealthy"])
     assert page.texts(".verdict > .mark.fault") and "may fail" not in page.texts(".verdict p")[0]
-    page.lists(".row:has([data-node=m2]) .version", ["stopped", "stopped", "1.5.2", "stopped"])
-    assert page.texts(".row:has([data-node=w1]) .version")[1:3] == ["", ""]
+    page.lists(".row:has([data-node=m2]) .version", ["stopped", "stopped"])
+    assert page.texts(".row:has([data-node=w1]) .version") == ["20.10.24", ""]
     page.click("Copy", ".cure")
     assert page.run("return String(getSelection())") == "clusterctl node update 'm[2-3]'"
     page.click("MajorityLost · critical")
@@ -132,3 +132,20 @@ def test_workloads_that_nobody_reports_are_said_to_be_missing(page, cluster):
     page.open(cluster, "/workloads").shows("There is no list: looks are turned off.", ".old")
     page.go("/nodes/w1")
     page.shows("There is no list", ".one .old")
+
+
+def test_the_load_of_a_node_is_shown_only_while_it_is_current(page, watched):
+    watched.double.orders(quick=["load:m1:12,25,40"])
+    wait_for(lambda: any("cpu" in one for one in watched.get("/v1/load").ok()["load"]), "two looks")
+    page.open(watched, "/nodes").lists(".row:has([data-node=m1]) .use", ["12%", "25%", "40%"])
+    assert page.texts(".row:has([data-node=w1]) .use") == ["", "", ""]
+    page.go("/nodes/m1")
+    page.shows("12% of 4 CPUs, averaged over", ".load dd")
+    assert page.texts(".load dd")[1:] == ["25%, 2.0 GiB of 8.0 GiB", "40% of /, 60.0 GiB free"]
+    watched.double.orders(quick=["cut:m1"])
+    wait_for(lambda: not watched.get("/v1/load").ok()["load"][0]["current"], "a failed look")
+    page.go("/nodes")
+    page.go("/nodes/m1")
+    page.shows("It is not known now.")
+    page.go("/nodes")
+    page.until(lambda: page.texts(".row:has([data-node=m1]) .use") == ["", "", ""] and not page.texts(".load"), "no figures")

@@ -48,7 +48,7 @@ def test_a_refusal_has_every_reason_a_remedy_and_no_start(page, cluster):
     page.click("Only m2…")
     page.find(START)
     assert page.texts(".quorum tbody tr:first-child > *") == ["etcd", "3", "1", "0", "1"]
-    assert page.texts(".gate + li b") == ["handover"]
+    assert page.texts(".gate + li b") == ["divert traffic"]
     page.press(Keys.ESCAPE)
     page.lacks("dialog[open]")
 

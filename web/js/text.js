@@ -44,6 +44,9 @@ export const number = n => String(n).replace(/\B(?=(\d{3})+$)/g, ",");
 /** @param {number} n @param {string} one */
 export const count = (n, one, many = `${one}s`) => `${number(n)} ${n === 1 ? one : many}`;
 
+/** @param {number} mb */
+export const size = mb => (mb < 1024 ? `${mb} MiB` : `${(mb / 1024).toFixed(1)} GiB`);
+
 /**
  * Returns "a, b, c and 5 more".
  * @param {string[]} names
@@ -61,6 +64,33 @@ export const nameOrCount = names => (names.length === 1 ? names[0] : count(names
 export const dotted = (...parts) => parts.filter(Boolean).join(" · ");
 
 export const shortVersion = (version = "") => version.replace(/\+.*$/, "");
+
+/** The command line shows the same words for these groups, capabilities, states and stages. */
+const PLAIN = new Map([
+  ["service-master", "manager"],
+  ["service-worker", "worker"],
+  ["dtr-controller", "registry"],
+  ["dtr-replica", "registry-replica"],
+  ["Allocated", "Commissioned"],
+  ["Unallocated", "Unused"],
+  ["site", "set up"],
+  ["observe", "check quorum"],
+  ["handover", "divert traffic"],
+  ["takeback", "admit traffic"],
+  ["restore", "end drain"],
+  ["return", "end drain"],
+  ["forget", "remove member"],
+]);
+
+export const plain = (stored = "") => PLAIN.get(stored) ?? stored;
+
+/** Leaves out those that mean nothing in a plain swarm. */
+export const plainCapabilities = (/** @type {string[]} */ names = []) =>
+  names.filter(name => name !== "ucp-controller" && name !== "service-worker").map(plain);
+
+/** Puts the plain words for groups and states into the title of a job or the text of an event. */
+export const plainText = (text = "") =>
+  text.replace(/(?<![^ ])(service-(master|worker)|(Una|A)llocated)(?![^ ,):])/g, plain);
 
 /** @param {string} initiator */
 export const person = initiator => initiator.replace(/^token:/, "");

@@ -39,6 +39,7 @@ interface ViewData {
   problem?: Problem;
   node?: FleetNode;
   history?: HistoryEntry[];
+  load?: NodeLoad[];
   workloads?: WorkloadList;
   tasks?: TaskList;
   backups?: Backup[];

@@ -109,6 +109,15 @@ interface Discovery {
   silent: string[];
 }
 
+interface NodeLoad {
+  name: string;
+  observed: string;
+  current: boolean;
+  cpu?: { percent: number; count: number; seconds: number };
+  memory?: { percent: number; used_mb: number; size_mb: number };
+  disks: { mount: string; percent: number; free_mb: number }[];
+}
+
 interface DiskUsage {
   disks: { mount: string; size_mb: number; free_mb: number; free_inodes: number }[];
   largest: { what: string; size_mb: number; hint: string }[];

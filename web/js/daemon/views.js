@@ -8,7 +8,9 @@ export const JOB_FIELDS = "id title state initiator created started ended error 
   .split(" ")
   .concat("stages.name", "stages.state", "stages.batch");
 export const LOG_LINES = 5000;
+export const MOST_LISTED = 24; // The overview lists so many nodes.
 const MOST_LANES = 60;
+const LOAD_MS = 5000; // Events come more often than looks.
 const NO_LOG = {
   status: 403,
   code: "missing_right",
@@ -17,6 +19,7 @@ const NO_LOG = {
 
 let loadedPath = "";
 let latestLoad = 0;
+let loadReadAt = 0;
 
 /** @param {TaskEvent} event */
 const isWorthALine = event =>
@@ -114,15 +117,22 @@ async function loadAudit({ node, who, act, outcome, since, after, as }) {
 }
 
 /** @returns {Promise<ViewData>} */
-async function load(polls = false) {
+async function loadOpenView(polls = false) {
   const { view, id, name, query } = address();
   if (view === "nodes" && id) {
-    const [node, { history }, tasks] = await Promise.all([
+    const [node, { history }, tasks, { load }] = await Promise.all([
       get(nodePath(id)),
       get(`${nodePath(id)}/history`),
       loadTasks({ node: id }),
+      get(`load?node=${id}`),
     ]);
-    return { node, history, tasks };
+    return { node, history, tasks, load };
+  }
+  if (view === "nodes" || (!view && (state.fleet?.nodes.length ?? 0) <= MOST_LISTED)) {
+    if (state.view.load && Date.now() - loadReadAt < LOAD_MS) return { load: state.view.load };
+    const load = await loadAll("load");
+    loadReadAt = Date.now();
+    return { load };
   }
   if (view === "workloads") {
     const ofService = id ? loadTasks({ service: name }) : undefined;
@@ -149,7 +159,7 @@ export async function loadView(polls = false) {
   const thisLoad = ++latestLoad;
   if (loadedPath !== address().path) state.view = {};
   loadedPath = address().path;
-  const view = await load(polls).catch(error => {
+  const view = await loadOpenView(polls).catch(error => {
     const problem = problemOf(error);
     return problem.status === 404 ? { problem } : { ...state.view, problem };
   });

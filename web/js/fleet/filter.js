@@ -1,6 +1,6 @@
 // Parses the filter line: the keys of `node ls --filter`, services, labels and parts of names.
 import { lookUp } from "../collections.js";
-import { shortVersion } from "../text.js";
+import { plain, shortVersion } from "../text.js";
 import { MARKS, summary } from "./marks.js";
 import { expand, namedNodes } from "./names.js";
 
@@ -26,7 +26,7 @@ function valuesOf(node, key) {
   const version = lookUp(node.status.services, key)?.version;
   const label = lookUp(node.spec.labels, key);
   return [
-    ...(lookUp(KEYS, key)?.(node) ?? []),
+    ...(lookUp(KEYS, key)?.(node) ?? []).flatMap(value => [value, plain(value)]),
     ...(version === undefined ? [] : [version, shortVersion(version)]),
     ...(label === undefined ? [] : [label]),
   ];

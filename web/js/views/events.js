@@ -3,7 +3,7 @@ import { nodesHref } from "../address.js";
 import { EVENTS_KEPT } from "../daemon/sync.js";
 import { h } from "../dom.js";
 import { state } from "../state.js";
-import { nameOrCount } from "../text.js";
+import { nameOrCount, plainText } from "../text.js";
 import { link, section, time } from "./parts.js";
 
 /** @typedef {FleetEvent & {nodes: string[]}} Line */
@@ -37,7 +37,7 @@ function wording({ type, nodes, message, job }, fleet) {
   const what = !SELF_EXPLANATORY.includes(type) && type.replace("node.", "").replace(/[._]/g, " ");
   return [
     nodes.length > 0 && h("b", nameOrCount(nodes), " "),
-    [title || what, message].filter(Boolean).join(": "),
+    plainText([title || what, message].filter(Boolean).join(": ")),
   ];
 }
 

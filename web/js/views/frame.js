@@ -19,7 +19,7 @@ import { scrollLog } from "./job_log.js";
 import { nodeView } from "./node.js";
 import { nodesView } from "./node_list.js";
 import { overview } from "./overview.js";
-import { link, placeholder, plainButton, sign } from "./parts.js";
+import { MORE_VIEWS, link, placeholder, plainButton, sign } from "./parts.js";
 import { workloadView, workloadsView } from "./workloads.js";
 
 /**
@@ -73,6 +73,7 @@ function navigation(fleet) {
       tab("nodes", "Nodes"),
       tab("workloads", "Workloads"),
       tab("jobs", "Jobs", status.running_jobs.length),
+      MORE_VIEWS.map(label => tab(label.toLowerCase(), label)),
       tab("events", "Events"),
       has("read-audit") && tab("audit", "Audit"),
     ),

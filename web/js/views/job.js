@@ -2,7 +2,7 @@
 import { naturalOrder } from "../collections.js";
 import { h } from "../dom.js";
 import { state } from "../state.js";
-import { clock, count, dotted, someNames } from "../text.js";
+import { clock, count, dotted, plainText, someNames } from "../text.js";
 import { actionLink } from "../work/links.js";
 import { maySteer } from "../work/rights.js";
 import { jobFacts, progress, stateMark } from "./job_list.js";
@@ -119,7 +119,7 @@ export function jobView() {
   if (!job || !log) return placeholder(problem);
   const facts = dotted(jobFacts(job), job.ended && `ended ${clock(job.ended)}`, job.request.reason);
   return [
-    headline(stateMark(job), job.title, facts, controls(job)),
+    headline(stateMark(job), plainText(job.title), facts, controls(job)),
     activity(job, timeline?.current),
     h("p.unseen", { key: "spoken", role: "status" }, `Job ${job.state}`),
     !job.ended && remaining(log),

@@ -3,7 +3,7 @@ import { viewHref } from "../address.js";
 import { groupBy } from "../collections.js";
 import { h } from "../dom.js";
 import { state } from "../state.js";
-import { dotted, duration, now, number, person } from "../text.js";
+import { dotted, duration, now, number, person, plain, plainText } from "../text.js";
 import { link, placeholder, section, sign, time } from "./parts.js";
 
 /**
@@ -43,7 +43,8 @@ export function progress(job) {
 function currentStage({ stages }) {
   const index = stages.findIndex(stage => stage.state === "running");
   if (index < 0) return "";
-  const { batch, name } = stages[index];
+  const { batch } = stages[index];
+  const name = plain(stages[index].name);
   return batch ? `batch ${batch}: ${name}` : `stage ${index + 1} of ${stages.length}: ${name}`;
 }
 
@@ -66,7 +67,7 @@ function jobLine(job) {
     sign(stateMark(job)),
     h(
       "div.what",
-      link(`#/jobs/${job.id}`, job.title),
+      link(`#/jobs/${job.id}`, plainText(job.title)),
       h("small.cause", { title: job.error || null }, job.error),
       h("small", jobFacts(job)),
     ),

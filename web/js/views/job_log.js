@@ -5,7 +5,7 @@ import { jobPath, problemOf, request } from "../daemon/requests.js";
 import { LOG_LINES } from "../daemon/views.js";
 import { find, h } from "../dom.js";
 import { redraw, state } from "../state.js";
-import { count, dotted, number } from "../text.js";
+import { count, dotted, number, plain } from "../text.js";
 import { link, plainButton, section } from "./parts.js";
 
 const BLOCK_LINES = 100;
@@ -19,7 +19,7 @@ const line = cached((/** @type {TaskEvent} */ result) => {
   const columns = [
     new Date(result.t).toTimeString().slice(0, 8),
     result.host.padEnd(Math.max(0, ...names.map(node => node.name.length))),
-    (result.service || "-").padEnd(9),
+    (result.service || "-").padEnd(13),
     outcome.padEnd(7),
     (result.ms >= 1000 ? `${(result.ms / 1000).toFixed(1)} s` : "").padStart(7),
     result.task,
@@ -86,7 +86,12 @@ function resultLines(log) {
     result => (!node || result.host === node) && (!stage || result.stage === stage),
   );
   return {
-    about: dotted(count(shown.length, "result"), node, stage, log.cut && "earlier ones left out"),
+    about: dotted(
+      count(shown.length, "result"),
+      node,
+      plain(stage),
+      log.cut && "earlier ones left out",
+    ),
     links: [
       link(viewHref({ as: "output" }), "Ansible's output"),
       (node || stage) && link(viewHref({ node: "", stage: "" }), "Show all"),

@@ -2,7 +2,7 @@
 import { address, viewHref } from "../address.js";
 import { groupBy, naturalOrder } from "../collections.js";
 import { h } from "../dom.js";
-import { dotted, duration, now } from "../text.js";
+import { dotted, duration, now, plain } from "../text.js";
 import { stateMark } from "./job_list.js";
 import { sign } from "./parts.js";
 
@@ -13,11 +13,21 @@ const ROUND_TIMES = [1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1200, 1800, 3600, 7
   seconds => seconds * 1000,
 );
 const OUTCOMES = ["failed", "running", "changed", "unchanged"];
-const LETTER_PX = 7;
+const LETTER_PX = 8;
 const TICK_PX = 90;
 
 /** @param {Job} job */
 const longestName = job => Math.max(5, ...job.nodes.map(node => node.name.length));
+
+/**
+ * Returns as many words as fit into so many letters.
+ * @param {string} text @param {number} letters
+ */
+function wholeWords(text, letters) {
+  if (text.length <= letters) return text;
+  const start = text.slice(0, Math.max(0, letters)).replace(/,? ?\S*$/, "");
+  return start && `${start}…`;
+}
 
 /**
  * The scale of a running job grows in steps, so that the chart stands still.
@@ -33,10 +43,9 @@ function scaleOf(job) {
   const percent = ms => `${((ms / length) * 100).toFixed(2)}%`;
   /** @param {Piece} piece */
   function box({ from, to, name, outcome }) {
-    const fits = ((to - from) / length) * pixels > (Math.min(name.length, 8) + 1) * LETTER_PX;
     const style = { left: percent(from - start), width: percent(Math.max(0, to - from)) };
     return {
-      label: fits && name,
+      label: wholeWords(name, (((to - from) / length) * pixels) / LETTER_PX - 1),
       style,
       class: outcome,
       title: dotted(name, duration(to - from), outcome),
@@ -61,7 +70,11 @@ function outcomeOf(status, changed) {
 function stageLink(stage, scale) {
   const { name } = stage;
   const chosen = address().query.stage === name;
-  const { label, ...props } = scale.box({ ...timesOf(stage), name, outcome: stage.state });
+  const { label, ...props } = scale.box({
+    ...timesOf(stage),
+    name: plain(name),
+    outcome: stage.state,
+  });
   return h(
     "a.stage",
     { ...props, href: viewHref({ stage: !chosen && name }), "aria-current": chosen },

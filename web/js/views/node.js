@@ -5,10 +5,19 @@ import { isSilent, rowsOf, untold } from "../fleet/checks.js";
 import { MARKS, summary, troubleOf } from "../fleet/marks.js";
 import { place } from "../fleet/places.js";
 import { isCutOff, state } from "../state.js";
-import { dotted, pairs, person, shortVersion } from "../text.js";
+import {
+  dotted,
+  pairs,
+  person,
+  plain,
+  plainCapabilities,
+  plainText,
+  shortVersion,
+} from "../text.js";
 import { nodeActions } from "../work/links.js";
 import { causeLists } from "./causes.js";
 import { powerOf } from "./hardware.js";
+import { loadSection } from "./load.js";
 import { headline, link, placeholder, section, sign, table, time, warnings } from "./parts.js";
 import { rackFront } from "./racks.js";
 import { taskSection } from "./workloads.js";
@@ -47,8 +56,8 @@ function machine({ id, spec, status, failure_domain: domain }) {
   const facts = {
     Address: spec.addr,
     Login: dotted(spec.ssh.user, `port ${spec.ssh.port}`),
-    Group: spec.host_group,
-    Capabilities: (status.applied ?? spec).capabilities.join(", "),
+    Group: plain(spec.host_group),
+    Capabilities: plainCapabilities((status.applied ?? spec).capabilities).join(", "),
     Model: dotted(hardware.vendor, hardware.model),
     Serial: hardware.serial,
     Enclosure: domain?.chassis,
@@ -72,7 +81,7 @@ function machine({ id, spec, status, failure_domain: domain }) {
 function historyLine({ time: when, type, message, by, reason, job }, node) {
   const text = [
     type === "node.added" && "added at ",
-    message,
+    plainText(message),
     reason && `: ${reason}`,
     by && h("span.dim", ` by ${person(by)}`),
   ];
@@ -86,7 +95,7 @@ function historyLine({ time: when, type, message, by, reason, job }, node) {
 
 /** @param {Fleet} fleet */
 export function nodeView(fleet) {
-  const { node: loaded, history = [], tasks, problem } = state.view;
+  const { node: loaded, history = [], tasks, load, problem } = state.view;
   if (!loaded) return placeholder(problem);
   const { name } = loaded;
   const node = { ...loaded, checks: fleet.nodes.find(one => one.name === name)?.checks };
@@ -104,7 +113,7 @@ export function nodeView(fleet) {
     headline(
       mark === "well" && isCutOff() ? "unknown" : mark,
       name,
-      dotted(how, node.status.lifecycle, node.role),
+      dotted(how, plain(node.status.lifecycle), node.role),
       whereabouts(node),
     ),
     h("div.acts.hands", nodeActions([node])),
@@ -118,7 +127,12 @@ export function nodeView(fleet) {
         tasks && node.status.applied && taskSection("What runs here", tasks, fleet),
         section("History", null, h("ol.events", lines)),
       ),
-      h("div", neighbours.length > 1 && section("In its rack", null, front), machine(node)),
+      h(
+        "div",
+        node.status.applied && loadSection(load?.[0]),
+        neighbours.length > 1 && section("In its rack", null, front),
+        machine(node),
+      ),
     ),
   ];
 }

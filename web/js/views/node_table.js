@@ -5,18 +5,30 @@ import { h } from "../dom.js";
 import { MARKS, deviations, summary, troubleOf } from "../fleet/marks.js";
 import { place, placeText, sortedGroups } from "../fleet/places.js";
 import { state, toggleSelection } from "../state.js";
-import { count, shortVersion } from "../text.js";
+import { clock, count, plain, shortVersion } from "../text.js";
+import { ifCurrent } from "./load.js";
 import { sign, tallyWords } from "./parts.js";
 
 /** @type {Record<string, {label: string, keyOf: (node: FleetNode) => string}>} */
 export const GROUPINGS = {
   rack: { label: "rack", keyOf: node => place(node).rack && `Rack ${place(node).rack}` },
   is: { label: "health", keyOf: node => MARKS[summary(node).mark].word },
-  group: { label: "group", keyOf: node => node.spec.host_group },
-  status: { label: "status", keyOf: node => node.status.lifecycle },
+  group: { label: "group", keyOf: node => plain(node.spec.host_group) },
+  status: { label: "status", keyOf: node => plain(node.status.lifecycle) },
   none: { label: "nothing", keyOf: () => "" },
 };
-const HEADS = { name: "Node", how: "State", place: "Place", role: "Role", addr: "Address" };
+// The columns that a window has no room for are left out, from the right.
+const HEADS = [
+  ["name", "Node"],
+  ["how", "State"],
+  ["role", "Role"],
+  ["use", "CPU"],
+  ["use", "Memory"],
+  ["use", "Disk"],
+  ["addr", "Address"],
+  ["place", "Place"],
+];
+const LETTER_PX = 9;
 const BLOCK_ROWS = 20;
 
 /** @type {(node: FleetNode) => {inputs?: string, view?: View}} */
@@ -44,12 +56,51 @@ function serviceCell(fact) {
   return cell("version", fact && (shortVersion(fact.version) || "runs"));
 }
 
-/** @param {FleetNode} node @param {string[]} services @param {boolean} isTabStop */
-function row(node, services, isTabStop) {
+/**
+ * The disk is the fullest one.
+ * @param {NodeLoad} [load]
+ */
+function loadCells(load) {
+  const fullest = load?.disks.map(disk => disk.percent).sort((a, b) => b - a)[0];
+  const title = load && `Measured at ${clock(load.observed, true)}`;
+  return [load?.cpu?.percent, load?.memory?.percent, fullest].map(percent =>
+    h("span.use", { role: "cell", title }, percent !== undefined && `${percent}%`),
+  );
+}
+
+/**
+ * Rows are laid out one by one, so the table gives each column the width of its longest text.
+ * @param {FleetNode[]} nodes @param {string[]} services
+ */
+function widths(nodes, services) {
+  /** @param {(node: FleetNode) => string} textOf */
+  const longest = textOf => nodes.reduce((most, node) => Math.max(most, textOf(node).length), 0);
+  const versions = services.map(name =>
+    Math.max(
+      name.length,
+      longest(node => shortVersion(node.status.services[name]?.version)),
+    ),
+  );
+  const letters = {
+    name: longest(node => node.name) + 4,
+    addr: longest(node => node.spec.addr),
+    place: longest(placeText),
+    version: Math.max(...versions, 0),
+  };
+  return Object.fromEntries(
+    Object.entries(letters).map(([key, n]) => [`--${key}`, `${Math.max(n, 8) * LETTER_PX}px`]),
+  );
+}
+
+/**
+ * @param {FleetNode} node @param {string[]} services @param {boolean} isTabStop
+ * @param {NodeLoad} [load]
+ */
+function row(node, services, isTabStop, load) {
   const { name, status } = node;
   const selected = state.selection.has(name);
   const last = lastRow(node);
-  const inputs = `${selected} ${isTabStop} ${services}`;
+  const inputs = `${selected} ${isTabStop} ${services} ${load?.observed}`;
   if (last.inputs === inputs) return last.view;
   const { mark, words } = summary(node);
   const link = h(
@@ -64,10 +115,11 @@ function row(node, services, isTabStop) {
     { key: name, role: "row", class: selected && "selected" },
     cell("pick", checkbox(`Select ${name}`, [name], -1)),
     h("span.name", { role: "rowheader" }, sign(mark), link),
-    h("span.how", { role: "cell", title: words || null }, words || status.lifecycle),
-    cell("place", placeText(node)),
+    h("span.how", { role: "cell", title: words || null }, words || plain(status.lifecycle)),
     cell("role", node.role),
+    loadCells(load),
     cell("addr", node.spec.addr),
+    cell("place", placeText(node)),
     versions,
   );
   return last.view;
@@ -75,7 +127,7 @@ function row(node, services, isTabStop) {
 
 /** @param {string[]} names @param {string[]} services */
 function head(names, services) {
-  const titles = [...Object.entries(HEADS), ...services.map(name => ["version", name])];
+  const titles = [...HEADS, ...services.map(name => ["version", name])];
   const cells = [
     cell("pick", checkbox("Select all shown nodes", names, 0)),
     titles.map(([name, text]) => h("span", { role: "columnheader", class: name }, text)),
@@ -96,13 +148,16 @@ function groupTitle(title, nodes) {
 
 /** @param {FleetNode[]} nodes @param {Fleet} fleet @param {string} by */
 export function nodeTable(nodes, fleet, by) {
-  const services = fleet.services.map(service => service.name).filter(name => name !== "base");
+  const services = fleet.services.filter(one => one.upgradable).map(one => one.name);
+  const loads = new Map(state.view.load?.map(load => [load.name, ifCurrent(load)]));
   const groups = sortedGroups(nodes, GROUPINGS[by].keyOf);
   const names = groups.flatMap(([, group]) => group.map(node => node.name));
   const tabStop = names.includes(state.tabStop) ? state.tabStop : names[0];
   const blocks = groups.map(([title, group]) =>
     chunks(group, BLOCK_ROWS).map((block, i) => {
-      const rows = block.map(node => row(node, services, node.name === tabStop));
+      const rows = block.map(node =>
+        row(node, services, node.name === tabStop, loads.get(node.name)),
+      );
       if (i === 0 && by !== "none") rows.unshift(groupTitle(title || `No ${by}`, group));
       return h(
         "div.group",
@@ -116,6 +171,7 @@ export function nodeTable(nodes, fleet, by) {
     role: "table",
     "aria-label": "Nodes",
     class: !fleet.nodes.some(placeText) && "noplace",
+    style: widths(fleet.nodes, services),
   };
   return h("div.nodes", props, head(names, services), blocks);
 }

@@ -1,5 +1,6 @@
 // The overview: whether all is well, what needs the operator, and what is running.
 import { filterHref, nodesHref } from "../address.js";
+import { MOST_LISTED } from "../daemon/views.js";
 import { h } from "../dom.js";
 import { hasMajority, rowsOf, untold } from "../fleet/checks.js";
 import { filterTerm } from "../fleet/filter.js";
@@ -11,11 +12,15 @@ import { recentEvents } from "./events.js";
 import { jobList } from "./job_list.js";
 import { firstSteps } from "./node_list.js";
 import { nodeTable } from "./node_table.js";
-import { link, section, table, warnings } from "./parts.js";
+import { MORE_VIEWS, link, section, table, warnings } from "./parts.js";
 import { room } from "./racks.js";
 import { managersAreSeen, verdictHeadline } from "./verdict.js";
 
-const MOST_LISTED = 24;
+/**
+ * The names of these two services do not tell them apart.
+ * @type {Record<string, string>}
+ */
+const PURPOSES = { registry: "trust and login", distribution: "the registry" };
 
 /** @param {Service["quorum"]} quorum @param {Fleet} fleet */
 function mayFail(quorum, fleet) {
@@ -40,23 +45,27 @@ function serviceRow(service, fleet) {
     ?.slice(0, 1)
     .find(offer => Object.keys(versions).some(one => shortVersion(one) !== shortVersion(offer)));
   const href = nodesHref(unhealthy.map(node => node.name));
+  const upgrade =
+    upgradable &&
+    mayUpgrade(fleet.nodes) &&
+    actionLink("service-upgrade", { services: name, ...(newer && { version: newer }) }, [
+      "Upgrade",
+      h("span.unseen", ` ${name}`),
+    ]);
   return [
-    name,
-    [versionLines, newer && h("div.dim", `${shortVersion(newer)} is on offer`)],
+    [name, h("small", PURPOSES[name])],
+    [
+      h("div.acts", h("div", versionLines), upgrade),
+      newer && h("small", `${shortVersion(newer)} is on offer`),
+    ],
     [number(nodes), healthy < nodes && h("a.ill", { href }, `${number(nodes - healthy)} faulty`)],
     mayFail(quorum, fleet),
-    upgradable &&
-      mayUpgrade(fleet.nodes) &&
-      actionLink("service-upgrade", { services: name, ...(newer && { version: newer }) }, [
-        "Upgrade",
-        h("span.unseen", ` ${name}`),
-      ]),
   ];
 }
 
 /** @param {Fleet} fleet */
 function serviceTable(fleet) {
-  const heads = ["Service", "Version", "Nodes", "May fail", h("span.unseen", "Action")];
+  const heads = ["Service", "Version", "Nodes", "May fail"];
   const mayUpdate = mayUpdateAll(fleet.nodes);
   const isShutDown = fleet.nodes.some(node =>
     node.status.conditions.some(one => one.type === "ShutDown"),
@@ -67,9 +76,7 @@ function serviceTable(fleet) {
     actionLink("observe"),
     actionLink("prune"),
     actionLink(isShutDown ? "start" : "shutdown"),
-    h("a.act", { href: "#/backups" }, "Backups and keys"),
-    h("a.act", { href: "#/hardware" }, "Hardware"),
-    h("a.act", { href: "#/controllers" }, "Controllers"),
+    MORE_VIEWS.map(label => h("a.act.narrow", { href: `#/${label.toLowerCase()}` }, label)),
   ];
   const rows = fleet.services.map(service => serviceRow(service, fleet));
   return section("Services", actions, table("services", heads, rows));

@@ -11,6 +11,9 @@ export const LEVEL_MARKS = {
   unknown: "unknown",
 };
 
+/** A narrow window has no room for these views in its top bar, so the overview links to them. */
+export const MORE_VIEWS = ["Backups", "Controllers", "Hardware"];
+
 /**
  * Give a word unless one stands beside the sign.
  * @param {Mark} mark @param {string} [word]

@@ -1,7 +1,7 @@
 // Draws the one dialog that all actions share: fields, plan, command line and buttons.
 import { find, h, show, withValue } from "../dom.js";
 import { state } from "../state.js";
-import { someNames } from "../text.js";
+import { plain, someNames } from "../text.js";
 import { copyable } from "../views/parts.js";
 import { commandOf } from "./command.js";
 import { FIELDS } from "./fields.js";
@@ -30,7 +30,11 @@ function fieldView(key, form, fleet) {
   const changed = withValue(text => setInput(form, key, text));
   if (choices) {
     const options = [...new Set(["", ...choices(fleet), value])].map(choice =>
-      h("option", { value: choice }, choice || (required ? "choose…" : "–")),
+      h(
+        "option",
+        { value: choice },
+        (key === "host_group" ? plain(choice) : choice) || (required ? "choose…" : "–"),
+      ),
     );
     return h(
       "label",

@@ -1,5 +1,6 @@
 // The table of form fields, by their names in the REST API, and the parsing of their text.
 import { Refused } from "../daemon/requests.js";
+import { plain } from "../text.js";
 import { hasRole } from "./offers.js";
 
 /** @type {Record<string, Field>} */
@@ -17,7 +18,11 @@ export const FIELDS = {
   peer_port: { label: "etcd's peer port", type: "number", hint: "9009" },
   jump: { label: "Jump host", hint: "user@host:port" },
   host_key: { label: "Host key", hint: "ssh-ed25519 AAAA…" },
-  host_group: { label: "Group", choices: fleet => fleet.cluster.host_groups },
+  host_group: {
+    label: "Group",
+    choices: fleet => fleet.cluster.host_groups,
+    words: value => ["--host-group", plain(value)],
+  },
   capabilities: { label: "Capabilities", type: "list" },
   availability: { label: "Availability", choices: () => ["active", "pause", "drain"] },
   allocation: { label: "Use", option: "--as", choices: () => ["in-service", "spare", "retired"] },

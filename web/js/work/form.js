@@ -4,7 +4,7 @@ import { lookUp } from "../collections.js";
 import { problemOf } from "../daemon/requests.js";
 import { refreshNow } from "../daemon/sync.js";
 import { noticeOnArrival, redraw, state } from "../state.js";
-import { someNames } from "../text.js";
+import { plain, someNames } from "../text.js";
 import { ACTIONS } from "./actions.js";
 import { badInput, FIELDS, parseInput } from "./fields.js";
 import { job } from "./methods.js";
@@ -58,7 +58,7 @@ export function currentForm() {
 export function titleOf({ action, input }) {
   const nodes = input.nodes
     ? someNames(input.nodes.split(","))
-    : `all ${input.host_group ?? ""} nodes`;
+    : `all ${plain(input.host_group)} nodes`;
   const what = input.services ? `${input.services} on ${nodes}` : nodes;
   return (action.title ?? `${action.label} %s`).replace("%s", () =>
     input.job ? `job ${input.job}` : (input.check ?? what),

@@ -1,7 +1,7 @@
 // Shows what the daemon would do, or every reason why it refuses.
 import { groupBy } from "../collections.js";
 import { h } from "../dom.js";
-import { count, dotted, pairs, someNames } from "../text.js";
+import { count, dotted, pairs, plain, plainCapabilities, someNames } from "../text.js";
 import {
   copyable,
   failure,
@@ -60,7 +60,7 @@ function steps({ stages, later }) {
       row === firstChange && h("li.gate", "From here on, nodes are changed"),
       h(
         "li",
-        h("b", name),
+        h("b", plain(name)),
         h("span", STAGES[name], condition === "needs_reboot" && ", if a reboot is due"),
         h("span.dim", nodes, row.length > 1 && `, ${row.length} turns`),
       ),
@@ -141,7 +141,7 @@ function changeTable({ nodes, globals }) {
 function hostKeys(applicants, form) {
   const rows = applicants.map(({ node, fingerprint }) => {
     const { host_group: group, capabilities, labels = {} } = node.status.requested ?? {};
-    const wishes = dotted(group, capabilities?.join(), ...pairs(labels));
+    const wishes = dotted(plain(group), plainCapabilities(capabilities).join(), ...pairs(labels));
     const others = form.input.nodes
       .split(",")
       .filter(name => name !== node.name)

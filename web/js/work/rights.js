@@ -1,5 +1,6 @@
 // Tells what the caller's roles and scope allow. The daemon checks each request again.
 import { state } from "../state.js";
+import { plain } from "../text.js";
 
 /**
  * The rights that actions need. An action without a row starts a job of its name.
@@ -72,6 +73,6 @@ export const mayReadLog = job =>
 
 /** @param {Me} me */
 export const roleOf = ({ roles, scope, read_only: readOnly }) =>
-  [roles.join(", ") || (readOnly && "read-only"), scope?.host_group, scope?.selector]
+  [roles.join(", ") || (readOnly && "read-only"), plain(scope?.host_group), scope?.selector]
     .filter(Boolean)
     .join(" of ");

@@ -1,10 +1,7 @@
 // Shows what takes the space on the disks of a node.
 import { h } from "../dom.js";
-import { number } from "../text.js";
+import { number, size } from "../text.js";
 import { copyable, table } from "../views/parts.js";
-
-/** @param {number} mb */
-const size = mb => (mb < 1024 ? `${mb} MiB` : `${(mb / 1024).toFixed(1)} GiB`);
 
 /** @param {DiskUsage} usage */
 export function usageView({ disks, largest, complete }) {
