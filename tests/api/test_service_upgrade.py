@@ -166,11 +166,9 @@ def test_no_minor_version_is_left_out_where_that_counts(cluster):
 
 
 def test_an_upgrade_without_a_version_takes_the_newest_on_offer_once(cluster):
-    assert cluster.cli("service", "upgrade", "docker", "--yes").returncode == 64
+    assert "service ls --refresh" in cluster.cli("service", "upgrade", "docker", "--plan").stderr
     cluster.double.orders(verify=["offered:docker:24.0.7-1", "installed:docker:20.10.24-3"])
-    cluster.wait(cluster.submit("verify")["id"], "succeeded")
-    assert "24.0.7-1" in cluster.cli("service", "upgrade", "docker", "--plan").stdout
-    cluster.double.orders()
     assert cluster.cli("service", "upgrade", "docker", "--yes").returncode == 0
+    cluster.double.orders()
     done = cluster.cli("service", "upgrade", "docker", "--yes")
     assert (done.returncode, "nothing to do" in done.stderr, cluster.get("/v1/globals").ok()["vars"]["docker_version"]) == (0, True, "24.0.7-1")

@@ -74,6 +74,29 @@ TableCell healthy_count(const Json& service, const Json& old_nodes) {
   return {shown, shown, unknown == 0 ? StateTone::kGood : StateTone::kWarning};
 }
 
+// A failed verify has still recorded what the nodes told, and the list shows what is unhealthy.
+Status refresh_offers(Session& session) {
+  const auto job = run_quietly(session, {{"kind", job_kind_of_command("node", "verify")->name},
+                                         {"vars", {{"base_refresh_package_lists", true}}}});
+  if (!job) return fail(job.error());
+  if (text(*job, "state") != "succeeded")
+    session.note(
+        fmt::format("job {} {}: {}", text(*job, "id"), text(*job, "state"), text(*job, "error")));
+  return {};
+}
+
+// Returns the versions on offer, the newest first, or null if the nodes have not told them.
+Result<Json> offers_of(Session& session, const std::string& name) {
+  const auto services = session.get_all("/v1/services", {}, "services");
+  if (!services) return fail(services.error());
+  for (const Json& service : *services) {
+    if (text(service, "name") == name) return field(service, "offered");
+  }
+  return fail(Code::kNotFound, "no_such_service",
+              fmt::format("no node has the service {}", clean(name)),
+              "clusterctl service ls lists the services");
+}
+
 class ServiceLs final : public Command {
  public:
   ServiceLs() : Command("ls", "List services with their versions and health") {
@@ -92,7 +115,7 @@ class ServiceLs final : public Command {
   }
   Result<int> run(Session& session) override {
     if (refresh_) {
-      if (auto done = refresh(session); !done) return fail(done.error());
+      if (auto done = refresh_offers(session); !done) return fail(done.error());
     }
     auto services = session.get_all("/v1/services", {}, "services");
     if (!services) return fail(services.error());
@@ -115,17 +138,6 @@ class ServiceLs final : public Command {
   }
 
  private:
-  // A failed verify has still recorded what the nodes told, and the list shows what is unhealthy.
-  static Status refresh(Session& session) {
-    const auto job = run_quietly(session, {{"kind", job_kind_of_command("node", "verify")->name},
-                                           {"vars", {{"base_refresh_package_lists", true}}}});
-    if (!job) return fail(job.error());
-    if (text(*job, "state") != "succeeded")
-      session.note(
-          fmt::format("job {} {}: {}", text(*job, "id"), text(*job, "state"), text(*job, "error")));
-    return {};
-  }
-
   static Table table(const Json& services, const FleetHealth& health, const Json& old_nodes,
                      bool wide) {
     std::vector<std::string> headers{"NAME", "VERSION", "NODES", "HEALTHY", "MEMBERS"};
@@ -241,22 +253,24 @@ class ServiceUpgrade final : public RollingCommand {
 
   Result<int> run(Session& session) override {
     if (given("version")) return RollingCommand::run(session);
-    const auto services = session.get_all("/v1/services", {}, "services");
-    if (!services) return fail(services.error());
-    const auto service =
-        std::ranges::find(*services, name_, [](const Json& one) { return text(one, "name"); });
-    if (service == services->end() || !service->contains("offered")) {
-      return usage(fmt::format("no offers of {} are known", clean(name_)),
-                   "pass --version, or see `clusterctl service ls --refresh`");
+    auto offered = offers_of(session, name_);
+    if (offered && offered->empty() && !only_plans()) {
+      session.note("the nodes are reading their package lists");
+      if (auto done = refresh_offers(session); !done) return fail(done.error());
+      offered = offers_of(session, name_);
     }
-    const auto offered = texts(field(*service, "offered"));
-    if (offered.empty()) {
+    if (!offered) return fail(offered.error());
+    if (offered->is_null()) {
+      return usage(fmt::format("no offers of {} are known", name_),
+                   only_plans() ? "pass --version, or first run `clusterctl service ls --refresh`"
+                                : "pass --version");
+    }
+    if (offered->empty()) {
       session.note(
           fmt::format("nothing to do: no newer version of {} is on offer to all its nodes", name_));
-      session.note("`clusterctl service ls --refresh` reads their package lists anew");
       return kExitOk;
     }
-    newest_ = offered[0];
+    newest_ = text(offered->front());
     return RollingCommand::run(session);
   }
 

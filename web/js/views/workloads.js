@@ -91,6 +91,12 @@ export function workloadsView() {
     freshness(list),
     rows.length > 0 && table("workloads", heads, rows),
     !rows.length && list.observed && h("p.none", "The swarm has no services."),
+    h(
+      "p.none",
+      "Deploy with Docker. ",
+      h("code", "clusterctl docker-context"),
+      " connects your workstation to this cluster and its registry.",
+    ),
   ];
 }
 
