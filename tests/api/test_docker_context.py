@@ -104,10 +104,11 @@ def test_an_account_outside_the_group_is_led_to_the_variable(desk):
     assert "add ann to the variable docker_users" in desk.run().stderr
 
 
-def test_bad_input_gets_one_error_and_writes_nothing(desk):
+def test_bad_input_and_a_plan_write_nothing(desk):
     for arguments in (["default"], ["a b"], ["--user", "-oProxyCommand=x"], ["--user", "a'b"], ["--node", "nobody"]):
         done = desk.run(*arguments)
         assert done.returncode in (64, 65) and done.stderr.count("error:") == 1, arguments
+    assert "would lead to ann@" + VIP in desk.run("--plan").stdout
     desk.env["USER"] = "carl"
     assert "pass --user with one of ann, ben" in desk.run().stderr
     set_globals(desk.cluster, docker_users=None)

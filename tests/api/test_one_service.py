@@ -84,8 +84,8 @@ def test_only_what_stops_the_node_drains_it(cluster):
 
 
 @pytest.mark.parametrize("body, status, words", [
-    ({"services": ["ectd"]}, 400, ["there is no service ectd", "did you mean etcd", "docker, registry, etcd, "]),
-    ({"services": ["netplugin"], "nodes": ["m1"]}, 400, ["there is no service netplugin", "docker, registry, etcd, "]),
+    ({"services": ["ectd"]}, 400, ["there is no service ectd", "did you mean etcd", "docker, docker_users, registry, etcd, "]),
+    ({"services": ["netplugin"], "nodes": ["m1"]}, 400, ["there is no service netplugin", "docker, docker_users, registry, etcd, "]),
     ({"services": ["etcd"], "nodes": ["w1"]}, 409, ["w1 has no service etcd", "its services are: base, docker, swarm"]),
     ({"services": ["etcd"], "nodes": ["m1"], "host_group": "service-worker"}, 400, ["does not apply to update"]),
     ({"services": ["etcd"], "nodes": ["m1"], "capabilities": ["service-worker"]}, 400, ["does not apply to update"]),

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <map>
 
 #include "base/process.h"
 #include "base/ssh_key.h"
@@ -19,7 +20,7 @@ extern const std::string_view kDockerContextScript;  // packaging/docker-context
 
 namespace {
 
-using ScriptValues = std::vector<std::pair<std::string, std::string>>;
+using ScriptValues = std::map<std::string, std::string>;
 
 // Such a word is safe in ssh's files, in a URL and in a path, and no program takes it for an
 // option.
@@ -65,6 +66,22 @@ Result<int> run_script(Session& session, const std::string& script) {
   return ended->signal == 0 ? ended->code : kExitInternal;
 }
 
+int show_what_is_written(Session& session, const Json& context, const ScriptValues& values) {
+  std::vector<std::string> hosts;
+  for (const Json& host : field(context, "hosts")) hosts.push_back(text(host, "name"));
+  session.line(fmt::format("the Docker context {} would lead to {}@{}", values.at("name"),
+                           values.at("user"), values.at("address")));
+  session.line(fmt::format(
+      "~/.ssh/clusterctl would get the host keys of {}, and ~/.ssh/config would include it",
+      join(hosts, ", ")));
+  const Json& registry = field(context, "registry");
+  if (!text(registry, "ca").empty())
+    session.line("~/.docker/certs.d would get the CA of " + text(registry, "address"));
+  if (field(registry, "has_login") == true)
+    session.line("an admin would be logged in at " + text(registry, "address"));
+  return kExitOk;
+}
+
 class DockerContextCommand final : public Command {
  public:
   DockerContextCommand()
@@ -88,6 +105,7 @@ class DockerContextCommand final : public Command {
     o.value("--node", "NAME", node_, "lead to this node, as docker exec needs for its containers");
     o.flag("--use", use_, "make it Docker's current context");
     o.flag("--script", script_, "print a shell script for a workstation without clusterctl");
+    o.flag("--plan", plan_, "show what would be done without doing it");
   }
 
   Result<int> run(Session& session) override {
@@ -101,9 +119,10 @@ class DockerContextCommand final : public Command {
     }
     auto values = values_of(session, *context);
     if (!values) return fail(values.error());
+    session.warnings(*context);
+    if (plan_) return show_what_is_written(session, *context, *values);
     if (auto added = add_registry(session, field(*context, "registry"), *values); !added)
       return fail(added.error());
-    session.warnings(*context);
     std::string script = std::string(kDockerContextScript) + "\n";
     for (const auto& [key, value] : *values) script += key + "=" + quoted_for_sh(value) + "\n";
     script += "main </dev/null\n";
@@ -171,8 +190,8 @@ class DockerContextCommand final : public Command {
     const std::string address = text(registry, "address");
     if (!address.empty() && !is_plain_word(address, ".:[]_-"))
       return fail(Code::kInvalid, "bad_value", fmt::format("{} is no registry's address", address));
-    values.emplace_back("registry", address);
-    values.emplace_back("registry_ca", clean_lines(get_string(registry, "ca").value_or("")));
+    values.emplace("registry", address);
+    values.emplace("registry_ca", clean_lines(get_string(registry, "ca").value_or("")));
     if (field(registry, "has_login") != true) return {};
     if (script_ && session.terminal.text_width() > 0) {
       session.note("on a terminal, the script leaves out the registry's password");
@@ -180,13 +199,13 @@ class DockerContextCommand final : public Command {
     }
     const auto login = session.call("POST", "/v1/registry-login", Json());
     if (!login) return login.error().code == Code::kForbidden ? Status() : fail(login.error());
-    values.emplace_back("registry_user", text(*login, "username"));
-    values.emplace_back("registry_password", get_string(*login, "password").value_or(""));
+    values.emplace("registry_user", text(*login, "username"));
+    values.emplace("registry_password", get_string(*login, "password").value_or(""));
     return {};
   }
 
   std::string name_, user_, node_;
-  bool use_ = false, script_ = false;
+  bool use_ = false, script_ = false, plan_ = false;
 };
 
 }  // namespace

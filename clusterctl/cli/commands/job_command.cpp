@@ -26,14 +26,21 @@ std::string job_help(const std::string& details) {
   return details.substr(0, examples) + "\n\n" + note + details.substr(examples);
 }
 
+bool JobCommand::has_to_ask() const {
+  return !plan_ && !yes_ && (asks() || (all_ && asks_for_all()));
+}
+
+Status JobCommand::check_can_ask(const Session& session) const {
+  if (!has_to_ask() || session.terminal.can_ask()) return {};
+  return usage("this needs a confirmation and there is no terminal to ask on",
+               "pass --yes, or preview the job with --plan");
+}
+
 Result<int> JobCommand::run(Session& session) {
   if (auto fine = check_all(); !fine) return fail(fine.error());
   if (auto fine = check(); !fine) return fail(fine.error());
-  const bool ask = !plan_ && !yes_ && (asks() || (all_ && asks_for_all()));
-  if (ask && !session.terminal.can_ask()) {
-    return usage("this needs a confirmation and there is no terminal to ask on",
-                 "pass --yes, or preview the job with --plan");
-  }
+  if (auto can = check_can_ask(session); !can) return fail(can.error());
+  const bool ask = has_to_ask();
   if (ask) resolve_node_names(session);
   auto body = request(session);
   if (!body) return fail(body.error());

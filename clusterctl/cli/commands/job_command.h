@@ -71,6 +71,8 @@ class JobCommand : public Command {
   void run_modes(Options& o);  // --plan, --detach, --if-busy-refuse, --yes
   void common(Options& o);     // the four groups above; most commands end with them
 
+  // Fails if the job needs a confirmation and there is no terminal.
+  Status check_can_ask(const Session& session) const;
   Result<Json> request(Session& session) const;
   bool selects_all() const { return all_; }
   bool only_plans() const { return plan_; }
@@ -85,6 +87,7 @@ class JobCommand : public Command {
 
  private:
   Status check_all() const;
+  bool has_to_ask() const;
   void resolve_node_names(Session& session);
   bool confirm(Session& session, const Json& plan) const;
 

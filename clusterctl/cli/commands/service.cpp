@@ -92,7 +92,7 @@ Result<Json> offers_of(Session& session, const std::string& name) {
   for (const Json& service : *services) {
     if (text(service, "name") == name) return field(service, "offered");
   }
-  return fail(Code::kNotFound, "no_such_service",
+  return fail(Code::kNotFound, "unknown_service",
               fmt::format("no node has the service {}", clean(name)),
               "clusterctl service ls lists the services");
 }
@@ -253,6 +253,7 @@ class ServiceUpgrade final : public RollingCommand {
 
   Result<int> run(Session& session) override {
     if (given("version")) return RollingCommand::run(session);
+    if (auto can = check_can_ask(session); !can) return fail(can.error());
     auto offered = offers_of(session, name_);
     if (offered && offered->empty() && !only_plans()) {
       session.note("the nodes are reading their package lists");

@@ -367,6 +367,11 @@ ui:
   json: ["ui --link"]
   refuse: ["ui x"]
   complete: ["ui --l"]
+docker-context:
+  show: ["docker-context --user ann --plan"]
+  json: ["docker-context"]
+  refuse: ["docker-context", "docker-context default --user ann", "docker-context --node nobody"]
+  complete: ["docker-context --u", "docker-context --node "]
 version:
   show: ["version"]
   json: ["version"]
