@@ -162,15 +162,14 @@ void add_docker_hosts(const DockerHosts& hosts, DockerAccess& out) {
                     {"port", ssh.port},
                     {"host_key", ssh.host_key}});
     if (ssh.host_key.empty()) {
-      out.warnings.push_back({"no_host_key",
-                              fmt::format("the host key of {} is not known", node->name),
+      out.warnings.push_back({"no_host_key", "its host key is not known",
                               "`clusterctl node verify " + node->name + "` pins it", node->name});
     }
     if (ssh.port != hosts[0]->spec.ssh.port) {
       out.warnings.push_back(
           {"other_ssh_port",
-           fmt::format("{} has SSH on port {}, so the context fails while it holds the address",
-                       node->name, ssh.port),
+           fmt::format("its SSH port is {}, so the context fails while it holds the address",
+                       ssh.port),
            "give all managers the same port", node->name});
     }
   }
@@ -202,7 +201,7 @@ Result<DockerAccess> docker_access(const Core& core, const std::optional<std::st
     out.warnings.push_back(
         {"no_virtual_address",
          "the managers hold no virtual address, so the context depends on " + first.name,
-         "make further contexts with --node", first.name});
+         "make further contexts with --node", ""});
     hosts->resize(1);
   }
   out.context = {

@@ -33,7 +33,8 @@ def three_bare_machines(tmp_path_factory):
     lab.feed("node1", "mkdir -p /root/build/package; cat >/root/build/package/clusterctl_1.deb", package())
     for node, user in (("node1", "root"), (WORKSTATION, "ops")):
         lab.feed(node, f"su {user} -c 'umask 077; cat >~/.ssh/id_ed25519'", pathlib.Path(lab.settings["LAB_SSH_KEY"]).read_bytes())
-    lab.sh(WORKSTATION, "apt-get install -y --no-install-recommends curl openssh-client $(apt-cache search -n '^docker-cli$' | grep -o ^docker-cli || echo docker.io)")
+    client = "docker.io" if product.HOST_RELEASE == "bookworm" else "docker-cli"
+    lab.sh(WORKSTATION, "apt-get install -y --no-install-recommends curl openssh-client " + client)
     # Ansible's collections take long to install, and no playbook uses them.
     lab.sh("node1", "echo 'APT::Install-Recommends false;' >/etc/apt/apt.conf.d/99lean; apt-get install -y ansible-core openssh-client curl")
     for node in NODES:

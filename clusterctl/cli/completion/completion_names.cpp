@@ -106,9 +106,10 @@ std::vector<Candidate> nodes(client::RestClient& rest, const std::string& word,
   const Json answer = ask(rest, "/v1/nodes", page_at(word));
   for (const Json& node : field(answer, "nodes")) {
     if (!is_for(name_kind, node)) continue;
-    const std::string group = text(field(node, "spec"), "host_group");
-    out.push_back({text(node, "name"),
-                   text(field(node, "status"), "lifecycle") + (group.empty() ? "" : ", " + group)});
+    const std::string group =
+        plain_name(NameOf::kHostGroup, text(field(node, "spec"), "host_group"));
+    out.push_back({text(node, "name"), plain_lifecycle(text(field(node, "status"), "lifecycle")) +
+                                           (group.empty() ? "" : ", " + group)});
   }
   return out;
 }

@@ -123,7 +123,7 @@ TEST_F(WatchTest, OnATerminalOnePictureTakesTheOthersPlace) {
 TEST_F(CliTest, CompletionOffersWhatFits) {
   rest.on("GET /v1/nodes?limit=200&after=m~", {{"nodes", {node("n1"), node("n2"), node("o1")}}});
   EXPECT_EQ(run({"__complete", "node", "drain", "n2", "n"}), 0);
-  EXPECT_EQ(out(), "n1\tAllocated, service-worker\n");
+  EXPECT_EQ(out(), "n1\tCommissioned, worker\n");
   EXPECT_LT(settings.request_timeout, std::chrono::seconds(1));
   env["CLUSTERCTL_SERVER"] = "unix:/a,unix:/b,unix:/c";
   EXPECT_EQ(run({"__complete", "node", "drain", "n2", "n"}), 0);
@@ -145,7 +145,7 @@ TEST_F(CliTest, WhatADaemonSaysIsNotTrustedInAShell) {
   }
   rest.on("GET /v1/nodes?limit=200&after=m~", {{"nodes", evil}});
   EXPECT_EQ(run({"__complete", "node", "inspect", "n"}), 0);
-  EXPECT_EQ(out(), "n-fine\tAllocated, service-worker\n");
+  EXPECT_EQ(out(), "n-fine\tCommissioned, worker\n");
 }
 
 TEST_F(CliTest, CompletionNeverFails) {
