@@ -2,6 +2,7 @@
 
 #include <cctype>
 
+#include "base/versions.h"
 #include "fleet/conditions.h"
 #include "fleet/operation.h"
 #include "plan/drift.h"
@@ -29,7 +30,7 @@ bool has_wanted_version(const Request& request, const fleet::Node& node) {
   // A program does not report the revision of its package, as in 3.4.23-4.
   const std::string package = fleet::installed_package(node, request.services[0]);
   return meets_version(seen->second.version, request.version) ||
-         (!package.empty() && meets_version(package, seen->second.version) &&
+         (!package.empty() && version_numbers(package) == version_numbers(seen->second.version) &&
           meets_version(package, request.version));
 }
 

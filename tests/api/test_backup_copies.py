@@ -172,6 +172,7 @@ def test_a_backup_host_fetches_only_encrypted_backups(cluster, key, place):
     admin.send("PATCH", "/v1/backups/policy", {"keep": 3}).ok()
     made, = wait_for(lambda: host.get("/v1/backups/controller").json.get("cluster_backups"), "the controller's backup")
     settled(cluster)
+    place = place / "new folder"
     for _ in range(2):
         done = host.cli("cluster", "backups", "fetch", "controller", "--to", str(place))
         assert done.returncode == 0 and len(names(place)) == 2, done.stderr

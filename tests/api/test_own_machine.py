@@ -1,11 +1,15 @@
 """A job reboots the machine of its own controller last, and goes on afterwards."""
 
+import contextlib
+import re
 import subprocess
 
 import pytest
 
 import group
 from conftest import add_fleet
+from harness import BINARY
+from terminal import InTerminal
 from test_maintenance import in_service, out_of_service
 from working import do, rebooted, said, stages_run
 
@@ -46,6 +50,13 @@ def test_a_reboot_of_all_takes_the_controllers_machine_last_and_goes_on_after_it
     assert stages_run(job)[-6:] == ["reboot", "boot", "verify", "takeback", "restore", "rebalance"]
     assert "the controller's machine has restarted" in hosting.get("/v1/events?limit=1000").body
     in_service(hosting, "m1")
+
+
+def test_the_plan_on_a_terminal_lists_the_controllers_machine_last(hosting):
+    terminal = InTerminal([str(BINARY), "--server", f"unix:{hosting.socket}", "node", "reboot", "--all", "--plan"], hosting.environment())
+    with contextlib.closing(terminal):
+        assert terminal.end() == 0
+    assert re.findall(r"^  \d\. (.*?)(?: in |:)", terminal.said, re.M) == ["m2, m3", "w1", "m1"]
 
 
 def test_a_patch_goes_on_after_the_boot_too(hosting):

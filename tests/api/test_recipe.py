@@ -20,8 +20,8 @@ def recipe_after_its_first_run(cluster):
 
 def is_as_listed(recipe):
     nodes = [(recipe.daemon.node(one["name"]), one["spec"]) for one in recipe.machines]
-    return all(node["status"]["lifecycle"] == "Allocated" and node["status"]["conditions"] == [] and spec.items() <= node["spec"].items()
-               for node, spec in nodes)
+    return all(node["status"]["lifecycle"] == "Allocated" and node["status"]["conditions"] == [] and spec["addr"] == node["spec"]["addr"]
+               and spec.get("labels", {}).items() <= node["spec"]["labels"].items() for node, spec in nodes)
 
 
 def history(daemon):
@@ -59,13 +59,14 @@ def test_the_recipe_fails_on_a_bad_machine_and_succeeds_after_its_repair(recipe,
 
 
 @pytest.mark.full
-def test_check_mode_reports_a_changed_label_and_a_real_run_keeps_the_variables(recipe, cluster):
+def test_check_mode_reports_a_changed_label_and_a_real_run_keeps_other_labels_and_the_variables(recipe, cluster):
     cluster.send("PATCH", "/v1/nodes/node7", {"spec": {"vars": {"docker_log_max_size": "5m"}}}).ok()
     recipe.machines[0]["spec"]["labels"] = {"tier": "db"}
     before = history(cluster)
     assert recipe.run("--check") == CHANGED and history(cluster) == before
     assert recipe.run() == CHANGED and is_as_listed(recipe)
     assert cluster.node("node7")["spec"]["vars"] == {"docker_log_max_size": "5m"}
+    assert cluster.node("node7")["spec"]["labels"] == {"rack": "r1", "tier": "db"}
     assert recipe.run("--check") == UNCHANGED
 
 

@@ -1,4 +1,4 @@
-// Returns the words that are cut off or broken in two, and those that stick out of their box.
+// Collects in `found` the words that are cut off or broken in two, and those that stick out of their box.
 const LONGEST_WORD = 24; // Longer ones, such as keys and URLs, may be broken.
 const found = new Set();
 const root = document.querySelector("dialog[open]") ?? document.body;
@@ -35,4 +35,3 @@ for (let text = walker.nextNode(); text; text = walker.nextNode()) {
   }
 }
 if (document.documentElement.scrollWidth > innerWidth) found.add("the page is too wide");
-return [...found];

@@ -8,7 +8,7 @@ import pytest
 from looking import WORKLOADS, turn_looks_on, wait_for_checks
 from test_accessibility import VIEWS
 
-FIND_CLIPPED = pathlib.Path(__file__).with_name("clipped.js").read_text(encoding="utf-8")
+FIND_CLIPPED = pathlib.Path(__file__).with_name("clipped.js").read_text(encoding="utf-8") + "return [...found];"
 VARIABLES = {"haproxy_on": "managers", "registry_provider": "distribution", "registry_address": "192.0.2.101:5000", "registry_vip": "192.0.2.101",
              "dtr_storage": "nfs"}
 STORED_WORDS = r"(?i)\b(?:ucp|dtr|service-master|service-worker|(?:un)?allocated)\w*"

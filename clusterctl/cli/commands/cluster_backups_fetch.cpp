@@ -105,6 +105,11 @@ Result<std::string> fetch_backup_archive(Session& session, const Json& backup,
 
 Result<Json> fetch_backup_set(Session& session, const Json& backup, const std::string& target) {
   std::error_code ec;
+  // A file would hold only one half of a pair, so it takes the name of an archive to get one.
+  const bool names_archive = target == "-" || target.ends_with(".tar") || target.ends_with(".age");
+  if (backup.contains("cluster_backups") && !names_archive && !target.empty()) {
+    if (auto made = make_dirs(target, 0700); !made) return fail(made.error());
+  }
   const bool to_folder = target != "-" && (target.empty() || fs::is_directory(target, ec));
   std::vector<Json> wanted;
   for (const std::string& id : texts(to_folder ? field(backup, "cluster_backups") : Json())) {

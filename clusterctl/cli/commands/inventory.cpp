@@ -8,6 +8,7 @@
 #include "cli/commands/inventory_source.h"
 #include "cli/session.h"
 #include "cli/text.h"
+#include "inventory/sheet_options.h"
 
 namespace clusterctl::cli {
 namespace {
@@ -72,7 +73,8 @@ class Import final : public Command {
       if (result) drop_warnings_of_moves(*result);
     }
     if (!result) return fail(result.error());
-    show_import(session, *result, inventory->notes, typed_sheet_options(reading_));
+    const std::string source = path_ == "-" ? "FILE" : trim(inventory::typed_option("", path_));
+    show_import(session, *result, inventory->notes, source + typed_sheet_options(reading_));
     return kExitOk;
   }
 

@@ -118,7 +118,7 @@ void import_note(Session& session, const std::string& text) {
 }
 
 void show_import(Session& session, const Json& result, const std::vector<std::string>& notes,
-                 const std::string& sheet_options) {
+                 const std::string& source) {
   const int width = session.format == Format::kWide ? 0 : session.terminal.table_width();
   const bool dry_run = field(result, "dry_run") == true;
   show_import_warnings(session, field(result, "warnings"), width == 0);
@@ -135,10 +135,10 @@ void show_import(Session& session, const Json& result, const std::vector<std::st
   session.terminal.out(
       lines_text(width == 0 ? import_details(result) : import_summary(result, width)));
   session.line((dry_run ? "would be: " : "") + import_counts(result));
-  session.next(
-      dry_run ? "run it again without --dry-run to import"
-              : "clusterctl discover FILE" + sheet_options +
-                    " gives the controller its login, and node commission installs the services");
+  session.next(dry_run ? "run it again without --dry-run to import"
+                       : "clusterctl discover " + source +
+                             " --user USER gives the controller its login, and node commission "
+                             "installs the services");
 }
 
 }  // namespace clusterctl::cli

@@ -16,7 +16,8 @@ Result<Json> send_import(Session& session, const Json& request);
 void import_note(Session& session, const std::string& text);
 
 // A terminal gets counts and ranges. Wide and redirected output has a line for each node.
+// `source` is the file with the options that choose its rows, as the user would type them.
 void show_import(Session& session, const Json& result, const std::vector<std::string>& notes,
-                 const std::string& sheet_options);
+                 const std::string& source);
 
 }  // namespace clusterctl::cli

@@ -13,6 +13,8 @@
 namespace clusterctl::cli {
 namespace {
 
+constexpr size_t kStepsInOrder = 5;
+
 // One batch, or consecutive stages outside batches that have the same nodes.
 struct PlanTurn {
   std::vector<const Json*> stages;
@@ -166,6 +168,11 @@ std::vector<PlanStep> fold_stages(const Json& plan) {
   for (PlanStep& step : unfolded_steps(plan)) {
     const bool batch = step.batches;
     const bool observes = step.stages.size() == 1 && step.stages[0].label == "observe";
+    // A batch joins an earlier step out of order only if the plan would otherwise get long.
+    const auto earlier = index.find(signature_of_step(step));
+    if (batch && earlier != index.end() && earlier->second != last_batch &&
+        out.size() < kStepsInOrder)
+      index.erase(earlier);
     const size_t at = observes
                           ? out.size()
                           : index.try_emplace(signature_of_step(step), out.size()).first->second;

@@ -168,7 +168,7 @@ void NodeMatcher::drop_guesses(NodeEntry& entry) {
     if (guess.is_null() || guess == take_spec_field(current, row.field)) continue;
     warnings_.push_back(
         {"guess_ignored",
-         fmt::format("is in service and keeps its {}, because {} is only a guess from the sheet",
+         fmt::format("is in service and keeps its {}, because {} is not stated for it in the sheet",
                      row.called, fleet::shown(plain_text(guess))),
          fmt::format("to change it, {}", row.remedy), entry.name});
   }

@@ -128,8 +128,10 @@ TEST_F(ImportTest, OneRequestCarriesNodesAndGlobals) {
   EXPECT_EQ(out(),
             "n1: updated (addr, vars)\nn2: created\nglobals: service_vip\n1 created, 1 updated, 0 "
             "unchanged\n"
-            "next: clusterctl discover FILE gives the controller its login, and node commission "
-            "installs the services\n");
+            "next: clusterctl discover " +
+                dir +
+                "/hosts.yml --user USER gives the controller its login, and node commission "
+                "installs the services\n");
   EXPECT_EQ(rest.seen().back(), route);
   const Json body = rest.body("POST", "/v1/inventory/import");
   EXPECT_EQ(
