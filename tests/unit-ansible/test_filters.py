@@ -116,7 +116,8 @@ def test_whoever_begins_the_registry_is_the_first_worker(filters):
 
 def test_the_catalog_names_what_needs_no_cluster(filters):
     services = list(filters.read_catalog()["services"])
-    assert [name for name in services if name not in filters.clusterctl_clustered(services)] == ["base", "slices", "docker", "registry", "distribution", "haproxy_agent", "haproxy"]
+    assert [name for name in services if name not in filters.clusterctl_clustered(services)] == [
+        "base", "slices", "docker", "docker_users", "registry", "distribution", "haproxy_agent", "haproxy"]
 
 
 def test_standing_back_when_the_first_manager_failed(filters):
