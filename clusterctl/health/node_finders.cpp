@@ -155,6 +155,23 @@ constexpr WarningCheck kChecksOfWarnings[] = {
     {"security_kept_back", code::kUpdatesKeptBack},
     {"packages_unfinished", code::kPackagesUnfinished}};
 
+// A patch keeps the version of each service, so it cannot install a new one.
+void offer_upgrade(Finding& finding) {
+  for (const auto& [name, status] : finding.node->status.services) {
+    if (!status.offered) continue;
+    for (const auto& [service, versions] : *status.offered) {
+      const auto installed = status.installed.find(service);
+      if (versions.empty() || installed == status.installed.end() ||
+          installed->second == versions[0])
+        continue;
+      finding.subject = service;
+      finding.advice = "an upgrade installs the new version node by node";
+      finding.command = "clusterctl service upgrade " + service;
+      return;
+    }
+  }
+}
+
 }  // namespace
 
 bool is_on_duty(const Facts& facts, const fleet::Node& node) {
@@ -281,6 +298,8 @@ void find_warnings(const Facts& facts, Findings& out) {
         // The role knows whose disk it is.
         if (finding.code == code::kDiskLow && w.hint.find("node prune") != std::string::npos)
           offer_prune(finding);
+        if (finding.code == code::kServiceUpdates && w.hint.find("node patch") == std::string::npos)
+          offer_upgrade(finding);
       } else if (w.code == fleet::kDriftedWarning && !drift_is_told) {
         finding.code = fleet::condition::kDrifted;
       } else {

@@ -36,6 +36,7 @@ def test_ansible_gets_groups_by_label_and_state(workers):
     members = {group: sorted(body.get("hosts", [])) for group, body in listed.items()}
     assert members["label_rack_r_7"] == members["label_gpu"] == ["w1", "w2"] and members["state_maintenance"] == ["w2"]
     assert members["state_allocated"] == members["availability_active"] == ["m1", "m2", "m3", "w1", "w3", "w4"]
+    assert members["manager"] == members["service-master"] == ["m1", "m2", "m3"]
     w2 = listed["_meta"]["hostvars"]["w2"]
     assert (w2["clusterctl_state"], w2["clusterctl_availability"], w2["clusterctl_labels"]["rack"]) == ("Maintenance", "drain", "r-7")
     assert len(members["clusterctl_targets"]) == 7 and "service_vip" in w2

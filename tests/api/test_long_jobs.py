@@ -170,6 +170,13 @@ def test_all_is_refused_beside_a_choice_of_nodes_and_never_assumed(cluster):
     assert cluster.cli("node", "reboot", "w1", "--all").returncode == 64
 
 
+def test_a_security_update_with_a_new_version_is_cured_by_an_upgrade(cluster):
+    cluster.double.orders(verify=["warning:w1:base:service_updates:docker.io", "offered:docker:24.0.7-1", "installed:docker:20.10.24-3"])
+    do(cluster, "verify")
+    row = next(row for row in cluster.get("/v1/health").ok()["checks"] if row["code"] == "ServiceUpdates")
+    assert [remedy["command"] for remedy in row["remedies"]] == ["clusterctl service upgrade docker"]
+
+
 def test_what_a_patch_leaves_behind_is_a_health_check_with_a_cure(cluster):
     cluster.double.orders(verify=["warning:w1:base:service_updates:runc", "warning:m1:base:security_kept_back:libssl3",
                                   "warning:m2:base:packages_unfinished:exim4"])

@@ -170,5 +170,6 @@ def test_an_upgrade_without_a_version_takes_the_newest_on_offer_once(cluster):
     cluster.double.orders(verify=["offered:docker:24.0.7-1", "installed:docker:20.10.24-3"])
     assert cluster.cli("service", "upgrade", "docker", "--yes").returncode == 0
     cluster.double.orders()
+    assert cluster.cli("service", "upgrade", "docker", "-g", "worker", "--version", "25", "--plan", "-q").stdout.split() == ["w1"]
     done = cluster.cli("service", "upgrade", "docker", "--yes")
     assert (done.returncode, "nothing to do" in done.stderr, cluster.get("/v1/globals").ok()["vars"]["docker_version"]) == (0, True, "24.0.7-1")

@@ -143,7 +143,7 @@ class DockerContextCommand final : public Command {
       return out;
     return fail(Code::kInvalid, "usage",
                 fmt::format("Docker takes no context named {}", clean(out)),
-                "give a name of letters and digits, such as `clusterctl docker-context prod`");
+                "give two or more letters and digits, as in `clusterctl docker-context prod`");
   }
 
   Result<std::string> account(const Session& session, const Json& context) const {

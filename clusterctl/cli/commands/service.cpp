@@ -237,6 +237,8 @@ class ServiceUpgrade final : public RollingCommand {
     o.argument("NAME", name_, "name of the service; see clusterctl service ls");
     names(o, "NODES", "upgrade only these nodes, which may be in maintenance; default: all");
     all(o, "select every node that runs the service, as without names");
+    selector(o);
+    value(o, "host_group", "-g,--host-group", "GROUP", "upgrade only the nodes of this host group");
     value(o, "version", "--version", "VERSION",
           "new version or version prefix; 24.0 means any 24.0.x; default: the newest that service "
           "ls offers");

@@ -121,6 +121,7 @@ class WorkloadRebalance final : public JobCommand {
   }
   void options(Options& o) override {
     o.arguments("SERVICES", workloads_, "spread only these services; default: all");
+    o.flag("--all", every_workload_, "spread all services, as without names");
     change_services(o);
     value(o, "deadline", "--deadline", "TIME",
           "time limit, e.g. 90s, 10m, 2h; default: 10 minutes for each task (swarm_drain_wait)");
@@ -132,11 +133,14 @@ class WorkloadRebalance final : public JobCommand {
  private:
   bool looks() const override { return true; }
   Status complete(Json& body) const override {
+    if (every_workload_ && !workloads_.empty())
+      return usage("--all takes no names of services", "give one or the other");
     if (!workloads_.empty()) body["workloads"] = workloads_;
     return {};
   }
 
   std::vector<std::string> workloads_;
+  bool every_workload_ = false;
 };
 
 }  // namespace
