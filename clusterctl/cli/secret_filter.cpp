@@ -149,7 +149,8 @@ void SecretFilter::remember(const Json& value) {
 }
 
 void SecretFilter::hide(Json& value) {
-  if (value.is_boolean() || value.is_null() || value == "") return;
+  if (value.is_boolean() || value.is_null() || (value.is_string() && plain_text(value).empty()))
+    return;
   remember(value);
   value = kHiddenMark;
 }

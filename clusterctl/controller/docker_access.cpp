@@ -124,7 +124,7 @@ class RegistrySettings {
   }
 
   std::string password() const {
-    const std::string given = value("registry_password");
+    std::string given = value("registry_password");
     if (!given.empty() || !has_generated_login()) return given;
     return trim(read_file(folder_ / "password", kLargestRegistryFile).value_or(""));
   }

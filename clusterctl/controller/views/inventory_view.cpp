@@ -27,14 +27,11 @@ std::string ansible_group_name(std::string text) {
   return text;
 }
 
-std::set<std::string> inventory_groups_of(const fleet::Snapshot& fleet, const fleet::Node& node) {
+std::set<std::string> inventory_groups_of(const fleet::Node& node) {
   std::set<std::string> out{node.status.applied->host_group,
                             "state_" + lower(fleet::word(node.status.lifecycle)),
                             "availability_" + lower(fleet::word(listed_availability(node))),
                             "presence_" + lower(fleet::word(node.status.presence))};
-  // Ansible would take the name of a node for the group of the same name.
-  const std::string plain = plain_name(NameOf::kHostGroup, node.status.applied->host_group);
-  if (!fleet.by_name(plain)) out.insert(plain);
   for (const auto& [key, value] : node.spec.labels)
     out.insert(ansible_group_name("label_" + key + (value.empty() ? "" : "_" + value)));
   return out;
@@ -87,8 +84,14 @@ Json inventory_without_variables(const State& state, const catalog::Catalog& cat
   for (const auto& [id, node] : state.fleet->nodes) {
     if (!node.status.applied) continue;
     hostvars[node.name] = listed_facts(catalog, node);
-    for (const std::string& group : inventory_groups_of(*state.fleet, node))
+    for (const std::string& group : inventory_groups_of(node))
       out[group]["hosts"].push_back(node.name);
+  }
+  for (const std::string& group : catalog.host_group_names()) {
+    // A group would hide a node of the same name from Ansible's patterns.
+    const std::string plain = plain_name(NameOf::kHostGroup, group);
+    if (out.contains(group) && !out.contains(plain) && !hostvars.contains(plain))
+      out[plain] = Json(out[group]);
   }
   out["_meta"]["hostvars"] = std::move(hostvars);
   return out;
