@@ -86,6 +86,15 @@ def test_a_second_run_keeps_the_users_linked_ssh_config_and_adds_one_line(desk):
     assert (desk.home / ".ssh/config").is_symlink() and desk.url("prod") == "ssh://ben@" + VIP
 
 
+def test_a_run_after_a_broken_one_keeps_the_saved_ssh_config(desk):
+    saved = desk.home / ".ssh/clusterctl/config.before"
+    saved.parent.mkdir(parents=True)
+    saved.write_text("Host mine\n")
+    (desk.home / ".ssh/config").write_text("")
+    done = desk.run()
+    assert (done.returncode, saved.read_text(), str(saved) in done.stderr) == (74, "Host mine\n", True)
+
+
 def test_a_context_of_the_user_is_not_replaced(desk):
     desk.docker("context", "create", "prod", "--docker", "host=unix:///mine")
     done = desk.run("prod")
