@@ -195,7 +195,7 @@ inline constexpr std::array kRights{
     RightRule{Right::kReadMachines, "read-machines", "list BMCs and their machines", kReaders,
               Scoped::kYes, ReadOnly::kAllowed},
     RightRule{Right::kManageBmcs, "manage-bmcs", "add, change or remove BMCs"},
-    // Whoever can push an image can run it on the nodes.
+    // Only admins have this right, because the login can replace the images that nodes run.
     RightRule{Right::kGetRegistryLogin, "get-registry-login", "get the password of the registry"},
 };
 

@@ -9,7 +9,7 @@
 
 namespace clusterctl::inventory {
 
-// What is worth saying about the rows. Each list names its rows as a message shows them.
+// These lists name the rows that get a note or a warning, as the message shows them.
 struct RowFindings {
   std::vector<std::string> totals, remarks;  // numbers of lines
   std::vector<std::string> unchosen, other_devices, inactive, renamed, several_addresses;

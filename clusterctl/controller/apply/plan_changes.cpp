@@ -20,7 +20,7 @@
 namespace clusterctl::controller {
 namespace {
 
-// Of several jobs, a node gets the oldest, unless a later one may take it out of the cluster.
+// Returns the oldest job of each busy node, or a later one that may take it out of the cluster.
 std::map<std::string, plan::Busy> busy_nodes(const State& now) {
   std::map<std::string, plan::Busy> out;
   for (const auto& [id, job] : now.jobs) {
