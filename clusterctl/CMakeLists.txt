@@ -33,9 +33,10 @@ clusterctl_library(inventory DEPS base)
 clusterctl_embed(clusterctl_inventory inventory/clusterctl_values.py clusterctl::inventory kValuesPlugin)
 clusterctl_library(client DEPS base LIBS CURL::libcurl OpenSSL::SSL OpenSSL::Crypto)
 
-add_executable(clusterctl main.cpp serve.cpp serve_arguments.cpp daemon.cpp daemon_config.cpp daemon_moves.cpp daemon_setup.cpp group_desk.cpp
-               installation.cpp leader.cpp listeners.cpp own_report.cpp sealed_state.cpp standby.cpp)
-target_link_libraries(clusterctl PRIVATE clusterctl_cli clusterctl_api clusterctl_http clusterctl_access clusterctl_controller clusterctl_monitor clusterctl_notify clusterctl_run clusterctl_scan clusterctl_lead clusterctl_store)
-target_compile_definitions(clusterctl PRIVATE CLUSTERCTL_VERSION="${PROJECT_VERSION}")
-clusterctl_name_commit(clusterctl)
+clusterctl_library(daemon DEPS api controller job look monitor notify backup lead store plan run fleet catalog ansible http scan access base)
+target_compile_definitions(clusterctl_daemon PUBLIC CLUSTERCTL_VERSION="${PROJECT_VERSION}")
+clusterctl_name_commit(clusterctl_daemon)
+
+add_executable(clusterctl main.cpp)
+target_link_libraries(clusterctl PRIVATE clusterctl_cli clusterctl_daemon)
 clusterctl_keep_sanitizer_reports(clusterctl)

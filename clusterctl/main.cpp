@@ -9,13 +9,13 @@
 
 #include "backup/save_process.h"
 #include "cli/app.h"
-#include "installation.h"
+#include "daemon/installation.h"
+#include "daemon/serve.h"
+#include "daemon/serve_arguments.h"
 #include "lead/etcd_process.h"
 #include "run/held_start.h"
 #include "run/runs.h"
 #include "scan/dialogue.h"
-#include "serve.h"
-#include "serve_arguments.h"
 
 namespace {
 
@@ -64,7 +64,7 @@ bool fill_closed_streams() {
 }
 
 constexpr Subcommand kSubcommands[] = {
-    {"serve", clusterctl::serve},
+    {"serve", clusterctl::daemon::serve},
     {"run-shim", run_shim},
     {"run-etcd", run_etcd},
     {"run-backup", run_backup},
@@ -79,7 +79,7 @@ int main(int argc, char** argv, char** env) {
   if (const char* socket = std::getenv(clusterctl::scan::kAskpassVariable); socket && argc == 2)
     return clusterctl::scan::askpass(socket, argv[1]);
   if (argc == 3 && name == "help" && std::string_view(argv[2]) == "serve")
-    return std::fputs(clusterctl::kServeUsage, stdout) < 0 ? clusterctl::kExitOutput : 0;
+    return std::fputs(clusterctl::daemon::kServeUsage, stdout) < 0 ? clusterctl::kExitOutput : 0;
   for (const Subcommand& subcommand : kSubcommands) {
     if (subcommand.name == name) return subcommand.run(argc, argv);
   }
@@ -87,5 +87,6 @@ int main(int argc, char** argv, char** env) {
     std::fprintf(stderr, "error: standard output is closed; nothing was done\nhint: >/dev/null\n");
     return clusterctl::kExitOutput;
   }
-  return clusterctl::cli::run(argc, argv, env, CLUSTERCTL_VERSION, clusterctl::this_build());
+  return clusterctl::cli::run(argc, argv, env, CLUSTERCTL_VERSION,
+                              clusterctl::daemon::this_build());
 }

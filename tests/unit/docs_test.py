@@ -34,8 +34,8 @@ def test_every_package_is_explained():
 
 
 def settings_of_the_daemon():
-    """Names as in the file: what daemon_config.cpp reads."""
-    text = (TOP / "clusterctl/daemon_config.cpp").read_text()
+    """Names as in the file: what daemon/config.cpp reads."""
+    text = (TOP / "clusterctl/daemon/config.cpp").read_text()
     found = set()
     for section, keys in re.findall(r'Section \w+\(\s*document,\s*"(\w*)",\s*\{([^}]*)\}', text):
         found |= {section + "." + key if section else key for key in re.findall(r'"(\w+)"', keys)}

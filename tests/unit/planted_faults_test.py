@@ -16,7 +16,7 @@ FAULTS = [
     ("docs", "ids_of_their_own", "tests/requirements.md", "| R-999 | A need | no test |\n"),
     ("docs", "every_package", "scripts/setup", "more=(planted)\n"),
     ("docs", "every_package", "scripts/setup", "if true; then lab+=(planted); fi\n"),
-    ("docs", "every_setting", "clusterctl/daemon_config.cpp", 'Section more(document, "more", {"planted"});\n'),
+    ("docs", "every_setting", "clusterctl/daemon/config.cpp", 'Section more(document, "more", {"planted"});\n'),
     ("docs", "example_configuration", "packaging/clusterctl.yml", "planted: 1\n"),
     ("docs", "placement_code", "clusterctl/fleet/placement.cpp", 'out.refuse("planted");\n'),
     ("docs", "files_that_exist", "docs/lab.md", "Run `scripts/planted`.\n"),

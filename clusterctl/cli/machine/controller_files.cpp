@@ -309,7 +309,7 @@ Status write_controller(const ControllerSetup& setup, const std::string& policy,
   if (auto made = make_key(setup, done); !made) return made;
   if (auto made = make_dirs(setup.state_dir, 0700); !made) return made;
   if (policy.empty()) return {};
-  // The daemon (leader.cpp) uses this file only when it creates a new cluster.
+  // The daemon (daemon/leader.cpp) uses this file only when it creates a new cluster.
   return write_file_atomic(setup.state_dir / "new-cluster.json",
                            dump_json(Json{{"accept_policy", policy}}) + "\n", 0600);
 }

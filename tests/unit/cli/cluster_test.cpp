@@ -1,7 +1,7 @@
 #include <stdlib.h>
 
 #include "base/files.h"
-#include "cli_fixture.h"
+#include "cli/cli_fixture.h"
 
 namespace clusterctl::cli {
 namespace {

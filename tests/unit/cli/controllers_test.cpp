@@ -1,9 +1,9 @@
 #include <stdlib.h>
 
 #include "base/files.h"
+#include "cli/cli_fixture.h"
 #include "cli/commands/controller_group.h"
 #include "cli/machine/standby_files.h"
-#include "cli_fixture.h"
 
 namespace clusterctl::cli {
 namespace {

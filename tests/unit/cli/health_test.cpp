@@ -3,10 +3,10 @@
 
 #include "base/name_ranges.h"
 #include "base/strings.h"
+#include "cli/cli_fixture.h"
 #include "cli/text.h"
 #include "cli/views/node_row.h"
 #include "cli/views/status_view.h"
-#include "cli_fixture.h"
 
 namespace clusterctl::cli {
 namespace {

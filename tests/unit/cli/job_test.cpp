@@ -1,6 +1,6 @@
 #include <algorithm>
 
-#include "cli_fixture.h"
+#include "cli/cli_fixture.h"
 
 namespace clusterctl::cli {
 namespace {

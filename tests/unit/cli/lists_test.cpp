@@ -6,10 +6,10 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "cli/cli_fixture.h"
 #include "cli/commands/filters.h"
 #include "cli/completion/completion_names.h"
 #include "cli/text.h"
-#include "cli_fixture.h"
 
 namespace clusterctl::cli {
 namespace {

@@ -1,7 +1,7 @@
 // What the command line knows of the machine that it runs on.
+#include "cli/cli_fixture.h"
 #include "cli/controller_url.h"
 #include "cli/machine/membership.h"
-#include "cli_fixture.h"
 #include "fakes/temp_dir.h"
 
 namespace clusterctl::cli {

@@ -3,11 +3,11 @@
 
 #include "base/name_lists.h"
 #include "base/strings.h"
+#include "cli/cli_fixture.h"
 #include "cli/text.h"
 #include "cli/views/difference_view.h"
 #include "cli/views/plan_view.h"
 #include "cli/views/progress.h"
-#include "cli_fixture.h"
 
 namespace clusterctl::cli {
 namespace {

@@ -1,7 +1,7 @@
 #include "cli/spellings.h"
 
 #include "base/strings.h"
-#include "cli_fixture.h"
+#include "cli/cli_fixture.h"
 
 namespace clusterctl::cli {
 namespace {

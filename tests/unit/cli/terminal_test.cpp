@@ -3,11 +3,11 @@
 
 #include "base/strings.h"
 #include "cli/cells.h"
+#include "cli/cli_fixture.h"
 #include "cli/help.h"
 #include "cli/session.h"
 #include "cli/text.h"
 #include "cli/wrap.h"
-#include "cli_fixture.h"
 
 namespace clusterctl::cli {
 namespace {

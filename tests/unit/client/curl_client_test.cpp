@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "client/sse_reader.h"
-#include "tiny_server.h"
+#include "client/tiny_server.h"
 
 namespace clusterctl::client {
 namespace {

@@ -7,10 +7,10 @@
 #include "client/curl_client.h"
 #include "client/leader_client.h"
 #include "client/server_trust.h"
+#include "client/tiny_server.h"
 #include "fakes/temp_dir.h"
 #include "fakes/test_tls.h"
 #include "http/engine.h"
-#include "tiny_server.h"
 
 namespace clusterctl::client {
 namespace {

@@ -3,8 +3,8 @@
 
 #include "backup/age.h"
 #include "controller/backups/backup_folder.h"
+#include "controller/fixture.h"
 #include "fakes/temp_dir.h"
-#include "fixture.h"
 
 namespace clusterctl::controller {
 namespace {

@@ -3,7 +3,7 @@
 #include <rapidcheck/gtest.h>
 
 #include "fleet/input_checks.h"
-#include "recognize_fixture.h"
+#include "fleet/recognize_fixture.h"
 
 namespace clusterctl::fleet {
 namespace {

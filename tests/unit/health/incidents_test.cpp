@@ -1,4 +1,4 @@
-#include "health_fixture.h"
+#include "health/health_fixture.h"
 
 namespace clusterctl::health {
 namespace {

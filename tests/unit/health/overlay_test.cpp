@@ -4,7 +4,7 @@
 #include <functional>
 
 #include "health/finders.h"
-#include "health_fixture.h"
+#include "health/health_fixture.h"
 
 namespace clusterctl::health {
 namespace {

@@ -1,5 +1,5 @@
 #include "fleet/operation.h"
-#include "health_fixture.h"
+#include "health/health_fixture.h"
 
 namespace clusterctl::health {
 namespace {

@@ -1,5 +1,5 @@
 // The verdict on a registry that is down, on services that are slow, and on the order of the rows.
-#include "health_fixture.h"
+#include "health/health_fixture.h"
 
 namespace clusterctl::health {
 namespace {

@@ -5,10 +5,10 @@
 #include <random>
 #include <thread>
 
-#include "engine_fixture.h"
 #include "fakes/pause.h"
 #include "fakes/sanitized.h"
 #include "fakes/seed.h"
+#include "http/engine_fixture.h"
 
 namespace clusterctl::http {
 namespace {

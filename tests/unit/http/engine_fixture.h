@@ -12,7 +12,7 @@
 
 #include "fakes/fake_steady.h"
 #include "http/engine.h"
-#include "raw_client.h"
+#include "http/raw_client.h"
 
 namespace clusterctl::http {
 

@@ -2,8 +2,8 @@
 #include <gtest/gtest.h>
 #include <sys/stat.h>
 
-#include "engine_fixture.h"
 #include "fakes/pause.h"
+#include "http/engine_fixture.h"
 
 namespace clusterctl::http {
 namespace {

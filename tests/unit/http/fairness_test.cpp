@@ -4,8 +4,8 @@
 
 #include <list>
 
-#include "engine_fixture.h"
 #include "fakes/pause.h"
+#include "http/engine_fixture.h"
 
 namespace clusterctl::http {
 namespace {

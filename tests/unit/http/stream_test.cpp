@@ -3,8 +3,8 @@
 
 #include <thread>
 
-#include "engine_fixture.h"
 #include "fakes/pause.h"
+#include "http/engine_fixture.h"
 
 namespace clusterctl::http {
 namespace {

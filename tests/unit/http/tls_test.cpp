@@ -8,8 +8,8 @@
 #include <thread>
 
 #include "base/process.h"
-#include "engine_fixture.h"
 #include "fakes/test_tls.h"
+#include "http/engine_fixture.h"
 
 namespace clusterctl::http {
 namespace {

@@ -1,5 +1,5 @@
 // Lists of machines as spreadsheets, launchpad and k0sctl write them.
-#include "machine_list_fixture.h"
+#include "inventory/machine_list_fixture.h"
 
 namespace clusterctl::inventory {
 namespace {

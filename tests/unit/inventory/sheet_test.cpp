@@ -1,5 +1,5 @@
 // Sheets as NetBox, other registers and wikis write them: the guesses, and the choice of rows.
-#include "machine_list_fixture.h"
+#include "inventory/machine_list_fixture.h"
 
 namespace clusterctl::inventory {
 namespace {

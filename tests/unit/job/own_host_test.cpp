@@ -2,9 +2,9 @@
 
 #include <gtest/gtest.h>
 
-#include "../plan/plan_fixture.h"
 #include "fakes/fleet_builder.h"
 #include "job/result_checks.h"
+#include "plan/plan_fixture.h"
 
 namespace clusterctl::job {
 namespace {

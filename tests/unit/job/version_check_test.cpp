@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
-#include "../plan/plan_fixture.h"
 #include "job/result_checks.h"
+#include "plan/plan_fixture.h"
 
 namespace clusterctl::job {
 namespace {

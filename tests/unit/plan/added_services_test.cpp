@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "plan/drift.h"
-#include "plan_fixture.h"
+#include "plan/plan_fixture.h"
 
 namespace clusterctl::plan {
 namespace {

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "plan/adopted.h"
-#include "plan_fixture.h"
+#include "plan/plan_fixture.h"
 
 namespace clusterctl::plan {
 namespace {

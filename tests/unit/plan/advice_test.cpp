@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "plan/compared.h"
-#include "plan_fixture.h"
+#include "plan/plan_fixture.h"
 
 namespace clusterctl::plan {
 namespace {

@@ -2,7 +2,7 @@
 #include "plan/bystanders.h"
 
 #include "plan/pending.h"
-#include "plan_fixture.h"
+#include "plan/plan_fixture.h"
 
 namespace clusterctl::plan {
 namespace {

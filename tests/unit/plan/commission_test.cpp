@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "plan_fixture.h"
+#include "plan/plan_fixture.h"
 
 namespace clusterctl::plan {
 namespace {

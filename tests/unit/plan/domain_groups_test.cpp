@@ -6,8 +6,8 @@
 #include <map>
 #include <set>
 
-#include "draw.h"
-#include "plan_fixture.h"
+#include "plan/draw.h"
+#include "plan/plan_fixture.h"
 
 namespace clusterctl::plan {
 namespace {

@@ -1,7 +1,7 @@
 // These tests cover the plan that rotates the authority of etcd.
 #include <gtest/gtest.h>
 
-#include "plan_fixture.h"
+#include "plan/plan_fixture.h"
 
 namespace clusterctl::plan {
 namespace {

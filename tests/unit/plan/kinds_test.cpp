@@ -8,7 +8,7 @@
 
 #include "fleet/conditions.h"
 #include "plan/context.h"
-#include "plan_fixture.h"
+#include "plan/plan_fixture.h"
 
 namespace clusterctl::plan {
 namespace {

@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 
 #include "fleet/found.h"
-#include "plan_fixture.h"
+#include "plan/plan_fixture.h"
 
 namespace clusterctl::plan {
 namespace {

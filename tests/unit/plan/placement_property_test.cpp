@@ -5,10 +5,10 @@
 
 #include <set>
 
-#include "draw.h"
 #include "fleet/lifecycle.h"
+#include "plan/draw.h"
 #include "plan/pending.h"
-#include "ucp_fixture.h"
+#include "plan/ucp_fixture.h"
 
 namespace clusterctl::plan {
 namespace {

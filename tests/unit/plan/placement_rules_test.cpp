@@ -8,7 +8,7 @@
 
 #include "fleet/conditions.h"
 #include "fleet/placement.h"
-#include "ucp_fixture.h"
+#include "plan/ucp_fixture.h"
 
 namespace clusterctl::plan {
 namespace {

@@ -4,8 +4,8 @@
 
 #include "fleet/conditions.h"
 #include "fleet/found.h"
+#include "plan/plan_fixture.h"
 #include "plan/recovery.h"
-#include "plan_fixture.h"
 
 namespace clusterctl::plan {
 namespace {

@@ -5,8 +5,8 @@
 
 #include <set>
 
-#include "draw.h"
-#include "plan_fixture.h"
+#include "plan/draw.h"
+#include "plan/plan_fixture.h"
 
 namespace clusterctl::plan {
 namespace {

@@ -10,7 +10,7 @@
 #include <set>
 #include <sstream>
 
-#include "plan_fixture.h"
+#include "plan/plan_fixture.h"
 
 namespace clusterctl::plan {
 namespace {

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "plan/kinds.h"
-#include "plan_fixture.h"
+#include "plan/plan_fixture.h"
 
 namespace clusterctl::plan {
 namespace {

@@ -2,7 +2,7 @@
 #include "plan/recovery.h"
 
 #include "base/strings.h"
-#include "plan_fixture.h"
+#include "plan/plan_fixture.h"
 
 namespace clusterctl::plan {
 namespace {

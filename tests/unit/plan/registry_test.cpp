@@ -1,7 +1,7 @@
 // Where the registry may go, which role that gives, and how its members are counted.
 #include <gtest/gtest.h>
 
-#include "ucp_fixture.h"
+#include "plan/ucp_fixture.h"
 
 namespace clusterctl::plan {
 namespace {

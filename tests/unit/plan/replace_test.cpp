@@ -1,7 +1,7 @@
 // replace: both halves as one plan, in the order that the members allow.
 #include <gtest/gtest.h>
 
-#include "plan_fixture.h"
+#include "plan/plan_fixture.h"
 
 namespace clusterctl::plan {
 namespace {

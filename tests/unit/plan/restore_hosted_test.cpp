@@ -3,7 +3,7 @@
 
 #include <gmock/gmock.h>
 
-#include "plan_fixture.h"
+#include "plan/plan_fixture.h"
 
 namespace clusterctl::plan {
 namespace {

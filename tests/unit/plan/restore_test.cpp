@@ -3,7 +3,7 @@
 
 #include "fleet/backups.h"
 #include "fleet/conditions.h"
-#include "plan_fixture.h"
+#include "plan/plan_fixture.h"
 
 namespace clusterctl::plan {
 namespace {

@@ -2,7 +2,7 @@
 #include "fleet/conditions.h"
 #include "plan/drift.h"
 #include "plan/key_rotations.h"
-#include "plan_fixture.h"
+#include "plan/plan_fixture.h"
 
 namespace clusterctl::plan {
 namespace {

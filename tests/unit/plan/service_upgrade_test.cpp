@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "plan/kinds.h"
-#include "plan_fixture.h"
+#include "plan/plan_fixture.h"
 
 namespace clusterctl::plan {
 namespace {

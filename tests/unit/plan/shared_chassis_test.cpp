@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 
 #include "plan/difference.h"
-#include "ucp_fixture.h"
+#include "plan/ucp_fixture.h"
 
 namespace clusterctl::plan {
 namespace {

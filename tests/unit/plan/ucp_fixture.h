@@ -2,7 +2,7 @@
 // yet.
 #pragma once
 
-#include "plan_fixture.h"
+#include "plan/plan_fixture.h"
 
 namespace clusterctl::plan {
 

@@ -2,7 +2,7 @@
 // warns a cluster that already runs so.
 #include <gtest/gtest.h>
 
-#include "plan_fixture.h"
+#include "plan/plan_fixture.h"
 
 namespace clusterctl::plan {
 namespace {

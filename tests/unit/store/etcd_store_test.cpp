@@ -3,10 +3,10 @@
 
 #include <gtest/gtest.h>
 
-#include "etcd_fence.h"
 #include "fakes/etcd_relay.h"
-#include "operations.h"
 #include "store/copy.h"
+#include "store/etcd_fence.h"
+#include "store/operations.h"
 
 namespace clusterctl::store {
 namespace {

@@ -7,7 +7,7 @@
 #include "base/digest.h"
 #include "fakes/failing_store.h"
 #include "fakes/temp_dir.h"
-#include "operations.h"
+#include "store/operations.h"
 
 namespace clusterctl::store {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "fakes/failing_store.h"
 #include "fakes/temp_dir.h"
-#include "operations.h"
+#include "store/operations.h"
 
 namespace clusterctl::store {
 namespace {

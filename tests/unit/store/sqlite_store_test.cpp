@@ -10,7 +10,7 @@
 
 #include "base/files.h"
 #include "fakes/temp_dir.h"
-#include "operations.h"
+#include "store/operations.h"
 #include "store/store.h"
 
 namespace clusterctl::store {

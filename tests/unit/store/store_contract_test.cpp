@@ -6,10 +6,10 @@
 #include <thread>
 
 #include "base/strings.h"
-#include "etcd_fence.h"
 #include "fakes/real_etcd.h"
 #include "fakes/temp_dir.h"
-#include "operations.h"
+#include "store/etcd_fence.h"
+#include "store/operations.h"
 #include "store/store.h"
 
 namespace clusterctl::store {

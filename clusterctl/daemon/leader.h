@@ -13,16 +13,16 @@
 #include "controller/jobs/log_keeper.h"
 #include "controller/state/settings.h"
 #include "controller/views/notifications.h"
-#include "daemon_setup.h"
-#include "group_desk.h"
-#include "listeners.h"
+#include "daemon/controllers_handler.h"
+#include "daemon/listeners.h"
+#include "daemon/sealed_state.h"
+#include "daemon/setup.h"
 #include "monitor/prober_thread.h"
 #include "notify/notify_thread.h"
 #include "run/runs.h"
-#include "sealed_state.h"
 #include "store/store.h"
 
-namespace clusterctl {
+namespace clusterctl::daemon {
 
 class Leader {
  public:
@@ -81,4 +81,4 @@ class Leader {
   std::unique_ptr<Listeners> listeners_;
 };
 
-}  // namespace clusterctl
+}  // namespace clusterctl::daemon

@@ -1,4 +1,4 @@
-#include "sealed_state.h"
+#include "daemon/sealed_state.h"
 
 #include <fmt/format.h>
 
@@ -8,10 +8,10 @@
 #include "base/log.h"
 #include "base/pause.h"
 #include "controller/state/secret_salt.h"
-#include "installation.h"
+#include "daemon/installation.h"
 #include "store/migration_copies.h"
 
-namespace clusterctl {
+namespace clusterctl::daemon {
 namespace {
 
 // In a group, playbooks wait until their new files are stored.
@@ -130,4 +130,4 @@ Result<api::SealingKeyView> SealedState::rotate(bool dry_run) {
   return api::SealingKeyView{sealed_->key_id(), sealed_->keys().place().file.string()};
 }
 
-}  // namespace clusterctl
+}  // namespace clusterctl::daemon

@@ -1,4 +1,4 @@
-#include "leader.h"
+#include "daemon/leader.h"
 
 #include <fmt/format.h>
 #include <unistd.h>
@@ -19,13 +19,13 @@
 #include "controller/nodes/presence.h"
 #include "controller/state/core.h"
 #include "controller/state/ssh_keys.h"
+#include "daemon/installation.h"
+#include "daemon/own_report.h"
 #include "fleet/placement_host.h"
-#include "installation.h"
 #include "lead/own_disk.h"
-#include "own_report.h"
 #include "store/timed_store.h"
 
-namespace clusterctl {
+namespace clusterctl::daemon {
 namespace {
 
 // Returns a function that yields a new random number in [0, 1) on each call.
@@ -311,4 +311,4 @@ Status Leader::open_listeners() {
   return listeners_->open(router_, *controller_, meters_);
 }
 
-}  // namespace clusterctl
+}  // namespace clusterctl::daemon

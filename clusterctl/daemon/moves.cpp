@@ -7,12 +7,12 @@
 #include "backup/places.h"
 #include "base/log.h"
 #include "base/pause.h"
-#include "daemon.h"
-#include "installation.h"
+#include "daemon/daemon.h"
+#include "daemon/installation.h"
 #include "lead/admission.h"
 #include "store/copy.h"
 
-namespace clusterctl {
+namespace clusterctl::daemon {
 namespace {
 
 constexpr std::chrono::seconds kForEtcd{30};
@@ -154,4 +154,4 @@ Status Daemon::leave_group() {
   return lead::remove_member(state_dir());
 }
 
-}  // namespace clusterctl
+}  // namespace clusterctl::daemon

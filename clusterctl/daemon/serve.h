@@ -2,8 +2,8 @@
 // Playbook runs continue after it exits.
 #pragma once
 
-namespace clusterctl {
+namespace clusterctl::daemon {
 
 int serve(int argc, char** argv);
 
-}  // namespace clusterctl
+}  // namespace clusterctl::daemon

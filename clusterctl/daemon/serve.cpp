@@ -1,4 +1,4 @@
-#include "serve.h"
+#include "daemon/serve.h"
 
 #include <signal.h>
 #include <sys/stat.h>
@@ -12,11 +12,11 @@
 #include "base/service_manager.h"
 #include "base/strings.h"
 #include "cli/terminal.h"
-#include "daemon.h"
-#include "installation.h"
-#include "serve_arguments.h"
+#include "daemon/daemon.h"
+#include "daemon/installation.h"
+#include "daemon/serve_arguments.h"
 
-namespace clusterctl {
+namespace clusterctl::daemon {
 namespace {
 
 // With a `file`, an error about one of its settings gets the line.
@@ -86,4 +86,4 @@ int serve(int argc, char** argv) {
   return alive ? kExitOk : print_error(alive.error(), arguments->config);
 }
 
-}  // namespace clusterctl
+}  // namespace clusterctl::daemon

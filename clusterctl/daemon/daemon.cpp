@@ -1,4 +1,4 @@
-#include "daemon.h"
+#include "daemon/daemon.h"
 
 #include <algorithm>
 
@@ -6,10 +6,10 @@
 #include "base/log.h"
 #include "base/pause.h"
 #include "controller/state/core.h"
-#include "installation.h"
-#include "own_report.h"
+#include "daemon/installation.h"
+#include "daemon/own_report.h"
 
-namespace clusterctl {
+namespace clusterctl::daemon {
 namespace {
 
 using lead::Order;
@@ -240,4 +240,4 @@ Status Daemon::watch_as_standby(const std::stop_token& stop) {
   return {};
 }
 
-}  // namespace clusterctl
+}  // namespace clusterctl::daemon

@@ -1,4 +1,4 @@
-#include "standby.h"
+#include "daemon/standby.h"
 
 #include <algorithm>
 #include <cstdio>
@@ -9,13 +9,13 @@
 #include "base/pause.h"
 #include "base/strings.h"
 #include "client/curl_client.h"
+#include "daemon/installation.h"
+#include "daemon/listeners.h"
+#include "daemon/own_report.h"
 #include "http/problem.h"
-#include "installation.h"
-#include "listeners.h"
-#include "own_report.h"
 #include "store/sealing_keys.h"
 
-namespace clusterctl {
+namespace clusterctl::daemon {
 namespace {
 
 using std::chrono::steady_clock;
@@ -190,4 +190,4 @@ void Standby::keep_copying(const std::stop_token& stop) {
   }
 }
 
-}  // namespace clusterctl
+}  // namespace clusterctl::daemon

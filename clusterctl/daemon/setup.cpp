@@ -1,15 +1,15 @@
-#include "daemon_setup.h"
+#include "daemon/setup.h"
 
 #include <unistd.h>
 
 #include "backup/places.h"
 #include "controller/vars/own_files.h"
+#include "daemon/installation.h"
+#include "daemon/listeners.h"
 #include "fleet/placement.h"
-#include "installation.h"
-#include "listeners.h"
 #include "store/sealing_keys.h"
 
-namespace clusterctl {
+namespace clusterctl::daemon {
 
 Status DaemonSetup::check() {
   if (auto ok = open_catalog(); !ok) return ok;
@@ -85,4 +85,4 @@ Result<controller::RoleVariables> DaemonSetup::read_variables() const {
   return out;
 }
 
-}  // namespace clusterctl
+}  // namespace clusterctl::daemon

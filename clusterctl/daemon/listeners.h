@@ -14,12 +14,12 @@
 #include "api/service.h"
 #include "base/clock.h"
 #include "controller/controller.h"
-#include "daemon_config.h"
+#include "daemon/config.h"
 #include "http/engine.h"
 #include "http/router.h"
 #include "lead/group.h"
 
-namespace clusterctl {
+namespace clusterctl::daemon {
 
 bool is_any_address(const std::string& host);
 // Returns a name under which the TCP listener is reached and which its certificate covers.
@@ -89,4 +89,4 @@ class Listeners {
   std::unique_ptr<http::Engine> engine_;
 };
 
-}  // namespace clusterctl
+}  // namespace clusterctl::daemon

@@ -14,7 +14,7 @@
 #include "look/settings.h"
 #include "notify/receiver.h"
 
-namespace clusterctl {
+namespace clusterctl::daemon {
 
 struct DaemonConfig {
   fs::path file;  // the file that was read; empty: none
@@ -65,4 +65,4 @@ Result<DaemonConfig> read_daemon_config(const fs::path& file, bool required);
 std::string with_place_of_setting(const fs::path& file, const std::string& message,
                                   const std::string& hint);
 
-}  // namespace clusterctl
+}  // namespace clusterctl::daemon

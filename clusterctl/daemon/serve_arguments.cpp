@@ -1,4 +1,4 @@
-#include "serve_arguments.h"
+#include "daemon/serve_arguments.h"
 
 #include <fmt/format.h>
 
@@ -6,7 +6,7 @@
 
 #include "base/strings.h"
 
-namespace clusterctl {
+namespace clusterctl::daemon {
 
 const char* const kServeUsage =
     "usage: clusterctl serve [--config FILE] [--state-dir DIR] [--check-config]\n"
@@ -45,4 +45,4 @@ Result<ServeArguments> read_serve_arguments(int argc, char** argv) {
   return out;
 }
 
-}  // namespace clusterctl
+}  // namespace clusterctl::daemon

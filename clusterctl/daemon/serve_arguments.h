@@ -5,7 +5,7 @@
 #include "base/error.h"
 #include "base/files.h"
 
-namespace clusterctl {
+namespace clusterctl::daemon {
 
 extern const char* const kServeUsage;  // the text of --help
 
@@ -20,4 +20,4 @@ struct ServeArguments {
 // Parses the arguments of main() that follow "serve". Fails on wrong usage.
 Result<ServeArguments> read_serve_arguments(int argc, char** argv);
 
-}  // namespace clusterctl
+}  // namespace clusterctl::daemon

@@ -10,11 +10,11 @@
 
 #include "api/sealing_key.h"
 #include "base/annotations.h"
-#include "daemon_setup.h"
+#include "daemon/setup.h"
 #include "store/kept_files.h"
 #include "store/sealed_store.h"
 
-namespace clusterctl {
+namespace clusterctl::daemon {
 
 // The settings for sealing in a group. A single controller leaves them empty.
 struct GroupSealing {
@@ -55,4 +55,4 @@ class SealedState {
   std::jthread keeper_;
 };
 
-}  // namespace clusterctl
+}  // namespace clusterctl::daemon

@@ -1,4 +1,4 @@
-#include "listeners.h"
+#include "daemon/listeners.h"
 
 #include <fmt/format.h>
 #include <unistd.h>
@@ -18,7 +18,7 @@
 #include "controller/audit.h"
 #include "controller/state/core.h"
 
-namespace clusterctl {
+namespace clusterctl::daemon {
 namespace {
 
 // Enough for all connections and streams that the engine allows.
@@ -256,4 +256,4 @@ void Listeners::stop() {
   if (engine_) engine_->stop();
 }
 
-}  // namespace clusterctl
+}  // namespace clusterctl::daemon

@@ -10,9 +10,9 @@
 #include "base/ids.h"
 #include "catalog/catalog.h"
 #include "controller/vars/secrets.h"
-#include "daemon_config.h"
+#include "daemon/config.h"
 
-namespace clusterctl {
+namespace clusterctl::daemon {
 
 struct DaemonSetup {
   explicit DaemonSetup(DaemonConfig given) : config(std::move(given)) {}
@@ -38,4 +38,4 @@ struct DaemonSetup {
   std::optional<Result<std::string>> ansible_version_;
 };
 
-}  // namespace clusterctl
+}  // namespace clusterctl::daemon

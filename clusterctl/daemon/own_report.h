@@ -4,11 +4,11 @@
 #include <string>
 #include <vector>
 
-#include "daemon_config.h"
+#include "daemon/config.h"
 #include "lead/offer.h"
 #include "lead/roster.h"
 
-namespace clusterctl {
+namespace clusterctl::daemon {
 
 // Returns the name and the address that `controller enable` uses unless it is given others.
 lead::Seat default_seat(const DaemonConfig& config);
@@ -22,4 +22,4 @@ lead::Folders copied_folders(const DaemonConfig& config);
 // Reads the file, which a rotation or a leader may have changed.
 std::vector<std::string> sealing_key_ids(const DaemonConfig& config);
 
-}  // namespace clusterctl
+}  // namespace clusterctl::daemon

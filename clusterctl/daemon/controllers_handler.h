@@ -4,12 +4,12 @@
 
 #include "api/controllers.h"
 #include "controller/controller.h"
-#include "daemon_setup.h"
+#include "daemon/setup.h"
 #include "lead/group.h"
 #include "lead/orders.h"
 #include "store/sealing_keys.h"
 
-namespace clusterctl {
+namespace clusterctl::daemon {
 
 // The daemon's place among the controllers. Both outlive the leader or standby that is given them.
 struct Standing {
@@ -58,4 +58,4 @@ class GroupDesk final : public api::Controllers {
 // Waits until all controllers hold this sealing key, so that any of them can open the store.
 Status await_key_on_standbys(lead::Group& group, const std::string& key_id);
 
-}  // namespace clusterctl
+}  // namespace clusterctl::daemon

@@ -7,13 +7,13 @@
 #include <memory>
 #include <stop_token>
 
-#include "daemon_setup.h"
+#include "daemon/leader.h"
+#include "daemon/setup.h"
+#include "daemon/standby.h"
 #include "lead/group.h"
 #include "lead/orders.h"
-#include "leader.h"
-#include "standby.h"
 
-namespace clusterctl {
+namespace clusterctl::daemon {
 
 class Daemon {
  public:
@@ -30,7 +30,7 @@ class Daemon {
   using Instant = std::chrono::steady_clock::time_point;
   const fs::path& state_dir() const { return setup_.config.state_dir; }
 
-  // daemon.cpp: who leads
+  // daemon/daemon.cpp: who leads
   Status open_sqlite();
   Status lead_alone();
   Result<std::unique_ptr<lead::Group>> open_group(lead::Member member);
@@ -43,7 +43,7 @@ class Daemon {
   Status step_down(const std::stop_token& stop);
   bool may_lead() const;
 
-  // daemon_moves.cpp: the state moves between SQLite and etcd
+  // daemon/moves.cpp: the state moves between SQLite and etcd
   Status enable(lead::Seat seat, const std::stop_token& stop);
   Status move_to_etcd(lead::Group& group, const std::stop_token& stop);
   Status disable();
@@ -69,4 +69,4 @@ inline fs::path led_file(const fs::path& state_dir) {
   return lead::group_dir(state_dir) / "led";
 }
 
-}  // namespace clusterctl
+}  // namespace clusterctl::daemon

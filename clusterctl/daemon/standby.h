@@ -8,11 +8,11 @@
 
 #include "api/auth.h"
 #include "api/service.h"
-#include "group_desk.h"
+#include "daemon/controllers_handler.h"
 #include "http/engine.h"
 #include "lead/copier.h"
 
-namespace clusterctl {
+namespace clusterctl::daemon {
 
 class Standby {
  public:
@@ -38,4 +38,4 @@ class Standby {
   std::jthread copying_;
 };
 
-}  // namespace clusterctl
+}  // namespace clusterctl::daemon

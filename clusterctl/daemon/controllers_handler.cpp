@@ -1,4 +1,4 @@
-#include "group_desk.h"
+#include "daemon/controllers_handler.h"
 
 #include <fmt/format.h>
 
@@ -8,12 +8,12 @@
 #include "base/strings.h"
 #include "base/time.h"
 #include "controller/state/core.h"
+#include "daemon/own_report.h"
 #include "lead/admission.h"
 #include "lead/etcd_version.h"
 #include "lead/own_disk.h"
-#include "own_report.h"
 
-namespace clusterctl {
+namespace clusterctl::daemon {
 namespace {
 
 using lead::Order;
@@ -260,4 +260,4 @@ Status await_key_on_standbys(lead::Group& group, const std::string& key_id) {
   }
 }
 
-}  // namespace clusterctl
+}  // namespace clusterctl::daemon

@@ -1,4 +1,4 @@
-#include "own_report.h"
+#include "daemon/own_report.h"
 
 #include <arpa/inet.h>
 #include <fmt/format.h>
@@ -14,11 +14,11 @@
 #include "base/host_name.h"
 #include "base/names.h"
 #include "base/this_host.h"
-#include "installation.h"
-#include "listeners.h"
+#include "daemon/installation.h"
+#include "daemon/listeners.h"
 #include "store/sealing_keys.h"
 
-namespace clusterctl {
+namespace clusterctl::daemon {
 namespace {
 
 constexpr size_t kShownDigest = 12;
@@ -126,4 +126,4 @@ std::vector<std::string> sealing_key_ids(const DaemonConfig& config) {
   return out;
 }
 
-}  // namespace clusterctl
+}  // namespace clusterctl::daemon

@@ -8,11 +8,11 @@
 #include <vector>
 
 #include "base/build.h"
-#include "daemon_config.h"
+#include "daemon/config.h"
 #include "run/playbook_copies.h"
 #include "store/sealing_place.h"
 
-namespace clusterctl {
+namespace clusterctl::daemon {
 
 fs::path self_path();
 
@@ -60,4 +60,4 @@ Result<std::string> initial_accept_policy(const fs::path& state_dir);
 // Reads the program of quick looks. Without one, the looks are off.
 look::Settings look_settings(const DaemonConfig& config);
 
-}  // namespace clusterctl
+}  // namespace clusterctl::daemon

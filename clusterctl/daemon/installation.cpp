@@ -1,4 +1,4 @@
-#include "installation.h"
+#include "daemon/installation.h"
 
 #include <fmt/format.h>
 #include <sys/stat.h>
@@ -18,7 +18,7 @@
 #include "look/program.h"
 #include "run/runs.h"
 
-namespace clusterctl {
+namespace clusterctl::daemon {
 namespace {
 
 constexpr std::chrono::seconds kVersionWait{10};
@@ -218,4 +218,4 @@ Result<std::string> initial_accept_policy(const fs::path& state_dir) {
               "clusterctl cluster init recreates it");
 }
 
-}  // namespace clusterctl
+}  // namespace clusterctl::daemon

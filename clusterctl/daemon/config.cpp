@@ -1,4 +1,4 @@
-#include "daemon_config.h"
+#include "daemon/config.h"
 
 #include <fmt/format.h>
 
@@ -22,7 +22,7 @@
 #include "controller/jobs/capacity.h"
 #include "fleet/input_checks.h"
 
-namespace clusterctl {
+namespace clusterctl::daemon {
 namespace {
 
 // Reads one section; the first problem stops all further reading and is kept. Each message begins
@@ -396,4 +396,4 @@ std::string with_place_of_setting(const fs::path& file, const std::string& messa
                      message);
 }
 
-}  // namespace clusterctl
+}  // namespace clusterctl::daemon
