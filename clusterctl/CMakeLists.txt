@@ -1,15 +1,15 @@
 clusterctl_library(base LIBS nlohmann_json::nlohmann_json fmt::fmt spdlog::spdlog Threads::Threads yaml-cpp OpenSSL::Crypto)
 
 # Ninja compiles in this order. The two largest rooms begin early, so that no processor is idle at the end.
-clusterctl_library(controller DEPS job health look monitor notify backup store plan run fleet catalog ansible scan access base)
-clusterctl_library(cli DEPS client inventory backup lead scan access base LIBS CLI11::CLI11)
+clusterctl_library(controller DEPS job health look monitor notify backup store plan run fleet catalog ansible discover access base)
+clusterctl_library(cli DEPS client inventory backup lead discover access base LIBS CLI11::CLI11)
 clusterctl_embed(clusterctl_cli ../packaging/clusterctl.service clusterctl::cli kUnitText)
 clusterctl_embed(clusterctl_cli ../packaging/clusterctl-etcd.service clusterctl::cli kEtcdUnitText)
 clusterctl_embed(clusterctl_cli ../packaging/docker-context clusterctl::cli kDockerContextScript)
 
 clusterctl_library(access DEPS base LIBS OpenSSL::Crypto)
-clusterctl_library(scan DEPS base)
-clusterctl_embed(clusterctl_scan ../packaging/first-contact clusterctl::scan kFirstContactScript)
+clusterctl_library(discover DEPS base)
+clusterctl_embed(clusterctl_discover ../packaging/first-contact clusterctl::discover kFirstContactScript)
 clusterctl_library(http DEPS access base LIBS OpenSSL::SSL OpenSSL::Crypto ZLIB::ZLIB)
 clusterctl_library(fleet DEPS base)
 clusterctl_library(catalog DEPS fleet base)
@@ -33,7 +33,7 @@ clusterctl_library(inventory DEPS base)
 clusterctl_embed(clusterctl_inventory inventory/clusterctl_values.py clusterctl::inventory kValuesPlugin)
 clusterctl_library(client DEPS base LIBS CURL::libcurl OpenSSL::SSL OpenSSL::Crypto)
 
-clusterctl_library(daemon DEPS api controller job look monitor notify backup lead store plan run fleet catalog ansible http scan access base)
+clusterctl_library(daemon DEPS api controller job look monitor notify backup lead store plan run fleet catalog ansible http discover access base)
 target_compile_definitions(clusterctl_daemon PUBLIC CLUSTERCTL_VERSION="${PROJECT_VERSION}")
 clusterctl_name_commit(clusterctl_daemon)
 

@@ -12,10 +12,10 @@
 #include "daemon/installation.h"
 #include "daemon/serve.h"
 #include "daemon/serve_arguments.h"
+#include "discover/dialogue.h"
 #include "lead/etcd_process.h"
 #include "run/held_start.h"
 #include "run/runs.h"
-#include "scan/dialogue.h"
 
 namespace {
 
@@ -76,8 +76,8 @@ int main(int argc, char** argv, char** env) {
   const bool no_output = fill_closed_streams();
   const std::string_view name = argc > 1 ? argv[1] : "";
   // The ssh of `discover` starts this program to get a password.
-  if (const char* socket = std::getenv(clusterctl::scan::kAskpassVariable); socket && argc == 2)
-    return clusterctl::scan::askpass(socket, argv[1]);
+  if (const char* socket = std::getenv(clusterctl::discover::kAskpassVariable); socket && argc == 2)
+    return clusterctl::discover::askpass(socket, argv[1]);
   if (argc == 3 && name == "help" && std::string_view(argv[2]) == "serve")
     return std::fputs(clusterctl::daemon::kServeUsage, stdout) < 0 ? clusterctl::kExitOutput : 0;
   for (const Subcommand& subcommand : kSubcommands) {

@@ -9,12 +9,12 @@
 #include "base/time.h"
 #include "base/versions.h"
 #include "client/endpoint.h"
+#include "discover/targets.h"
 #include "fleet/selector.h"
 #include "fleet/subnet.h"
 #include "harness.h"
 #include "inventory/host_ranges.h"
 #include "inventory/ssh_arguments.h"
-#include "scan/targets.h"
 
 namespace clusterctl::fuzz {
 namespace {
@@ -52,21 +52,21 @@ void read_ranges(const std::string& input) {
 }
 
 void read_targets(std::string_view input) {
-  scan::Targets targets;
-  if (!accepted(scan::add_targets_in(targets, input))) return;
-  require(targets.size() <= scan::kMaxTargets, "targets are limited");
+  discover::Targets targets;
+  if (!accepted(discover::add_targets_in(targets, input))) return;
+  require(targets.size() <= discover::kMaxTargets, "targets are limited");
   std::vector<std::string> hosts, hosts_again;
-  for (const scan::Target& target : targets) {
+  for (const discover::Target& target : targets) {
     require(!target.host.empty() && target.host[0] != '-' && !target.user.starts_with('-'),
             "no target is an option of ssh", target.host);
     require_line(target.user + target.host);
     hosts.push_back(target.host);
   }
   if (hosts.size() > kMostJoined) return;
-  const std::string joined = join(scan::address_ranges(hosts), " ");
-  scan::Targets again;
-  const bool read = scan::add_targets_in(again, joined).has_value();
-  for (const scan::Target& target : again) hosts_again.push_back(target.host);
+  const std::string joined = join(discover::address_ranges(hosts), " ");
+  discover::Targets again;
+  const bool read = discover::add_targets_in(again, joined).has_value();
+  for (const discover::Target& target : again) hosts_again.push_back(target.host);
   require(read && set_of(hosts_again) == set_of(hosts), "joined targets give the same hosts",
           joined);
 }

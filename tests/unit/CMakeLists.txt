@@ -3,7 +3,7 @@ find_package(rapidcheck REQUIRED)
 
 # Each test program runs as two processes with half of its tests each: a process for every single test would spend most of its time on
 # starting. What the tests said is in results/<name>.xml; scripts/test.d/count reads it.
-set(threaded api base client controller http lead look monitor notify run scan store)  # rooms with something for the thread sanitizer to find
+set(threaded api base client controller http lead look monitor notify run discover store)  # rooms with something for the thread sanitizer to find
 function(clusterctl_add_tests name program)
   cmake_parse_arguments(ARG "" "FILTER" "ENVIRONMENT" ${ARGN})
   string(REPLACE _test "" room ${program})
@@ -49,7 +49,7 @@ function(clusterctl_prefer_optimised_code target room)
 endfunction()
 
 # One test program per room: tests/unit/<room>/*_test.cpp.
-foreach(room base access scan http fleet catalog ansible plan run store lead backup job monitor look health notify controller api inventory client cli)
+foreach(room base access discover http fleet catalog ansible plan run store lead backup job monitor look health notify controller api inventory client cli)
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${room}/*.cpp)
   if(sources)
     add_executable(${room}_test ${sources})

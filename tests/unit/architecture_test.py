@@ -10,10 +10,10 @@ import pytest
 TOP = pathlib.Path(__file__).resolve().parents[2] / "clusterctl"
 
 # Dependencies point to a lower number, or to a room of the same number without a cycle. The command line is a client: it shares
-# nothing with the daemon but `base`, `access` and `scan`, and reaches copies of the store only through `backup` and a group's folder through `lead`.
-LAYERS = {"base": 0, "access": 1, "scan": 1, "http": 1, "fleet": 1, "catalog": 1, "ansible": 1, "plan": 2, "run": 2, "store": 3, "job": 3, "monitor": 3, "notify": 3,
+# nothing with the daemon but `base`, `access` and `discover`, and reaches copies of the store only through `backup` and a group's folder through `lead`.
+LAYERS = {"base": 0, "access": 1, "discover": 1, "http": 1, "fleet": 1, "catalog": 1, "ansible": 1, "plan": 2, "run": 2, "store": 3, "job": 3, "monitor": 3, "notify": 3,
           "backup": 3, "lead": 3, "look": 3, "health": 3, "controller": 4, "api": 5, "daemon": 6}
-CLIENT_LAYERS = {"base": 0, "access": 1, "scan": 1, "client": 1, "inventory": 1, "backup": 1, "lead": 1, "cli": 2}
+CLIENT_LAYERS = {"base": 0, "access": 1, "discover": 1, "client": 1, "inventory": 1, "backup": 1, "lead": 1, "cli": 2}
 
 # A folder of these rooms includes only the folders before it. The files at the top of a room may include any of them.
 FOLDERS = {"controller": ["state", "vars", "nodes", "backups", "jobs", "apply", "health", "views"], "cli": ["machine", "views", "commands", "completion"]}

@@ -78,11 +78,11 @@ class ClusterAdopt final : public Command {
     const auto refuse = [](std::string message, std::string hint) {
       return fail(Code::kInvalid, "usage", std::move(message), std::move(hint));
     };
-    const auto targets = scan::parse_target(address_);
+    const auto targets = discover::parse_target(address_);
     if (!targets) return fail(targets.error());
     if (targets->size() != 1)
       return refuse("name one manager", "the other members are found through it");
-    const scan::Target& target = targets->front();
+    const discover::Target& target = targets->front();
     address_ = target.host;
     if (!target.user.empty()) login_ = target.user;
     if (target.port != 0) port_ = target.port;
@@ -130,7 +130,7 @@ class ClusterAdopt final : public Command {
     wish.rows = &rows;
     wish.passwords = &passwords_;
     for (const std::string& address : addresses) {
-      scan::Target& target = wish.targets.emplace_back();
+      discover::Target& target = wish.targets.emplace_back();
       target.user = login_;
       target.host = address;
       target.port = static_cast<int>(port_.value_or(0));
@@ -244,7 +244,8 @@ class ClusterAdopt final : public Command {
   }
 
   FirstContact wish_;
-  std::optional<scan::Passwords> passwords_;  // Both logins share them, so that one is typed once.
+  std::optional<discover::Passwords>
+      passwords_;  // Both logins share them, so that one is typed once.
   std::string address_, login_, jump_, reason_;
   std::optional<int64_t> port_;
   bool trust_notes_ = false, detach_ = false;

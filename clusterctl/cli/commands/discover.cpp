@@ -70,7 +70,7 @@ class Discover final : public Command {
     if (!labels) return fail(labels.error());
     auto targets = read_targets(session, words_, files_, reading_);
     if (!targets) return fail(targets.error());
-    for (scan::Target& target : *targets) {
+    for (discover::Target& target : *targets) {
       if (target.user.empty()) target.user = user_;
       if (target.port == 0) target.port = static_cast<int>(port_.value_or(0));
     }
@@ -106,8 +106,8 @@ class Discover final : public Command {
   Result<int> search_by_controller(Session& session) const {
     Json request = wish_.request;
     request["dry_run"] = wish_.plan;
-    for (const scan::Target& target : wish_.targets)
-      request["targets"].push_back(scan::login_text(target.user, target.host, target.port));
+    for (const discover::Target& target : wish_.targets)
+      request["targets"].push_back(discover::login_text(target.user, target.host, target.port));
     const auto discovery = run_discovery(session, request);
     if (!discovery) return fail(discovery.error());
     const Json& machines = field(*discovery, "machines");

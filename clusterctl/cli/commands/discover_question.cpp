@@ -20,8 +20,8 @@ namespace {
 std::string offered_lines(size_t place, const Prospect& p, size_t login_width,
                           const FirstContact& wish) {
   std::string out = fmt::format("{:>3}  {:<{}}  {}\n", place,
-                                scan::login_text(p.route.user, p.addr, p.route.port), login_width,
-                                ssh_fingerprint(p.host_key));
+                                discover::login_text(p.route.user, p.addr, p.route.port),
+                                login_width, ssh_fingerprint(p.host_key));
   std::vector<std::string> notes;
   if (p.node) notes.push_back("This is node " + text(*p.node, "name") + ".");
   if (p.twin) notes.push_back("Node " + text(*p.twin, "name") + " has the same host key.");
@@ -58,7 +58,7 @@ std::string known_lines(const std::vector<Prospect>& all) {
 // Reads numbers such as "1, 3-4". Returns nullopt for anything else.
 std::optional<std::vector<const Prospect*>> chosen_by_numbers(
     const std::string& answer, const std::vector<const Prospect*>& offered) {
-  const auto numbers = names_in_range("[" + join(scan::target_words(answer), ",") + "]");
+  const auto numbers = names_in_range("[" + join(discover::target_words(answer), ",") + "]");
   if (!numbers) return std::nullopt;
   std::set<std::string> left(numbers->begin(), numbers->end());
   std::vector<const Prospect*> out;
@@ -85,7 +85,7 @@ std::string survey_text(const std::vector<Prospect>& all, const FirstContact& wi
     if (p.state == Prospect::State::kSilent) silent[clean(p.why.message)].push_back(p.where());
     if (p.state != Prospect::State::kOffered) continue;
     offered.push_back(&p);
-    width = std::max(width, scan::login_text(p.route.user, p.addr, p.route.port).size());
+    width = std::max(width, discover::login_text(p.route.user, p.addr, p.route.port).size());
   }
   std::string out =
       offered.empty() ? "" : fmt::format("{:>3}  {:<{}}  HOST KEY\n", "#", "LOGIN", width);

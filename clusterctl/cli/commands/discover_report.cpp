@@ -13,7 +13,7 @@
 #include "cli/text.h"
 #include "cli/views/node_row.h"
 #include "cli/views/plain_words.h"
-#include "scan/targets.h"
+#include "discover/targets.h"
 
 namespace clusterctl::cli {
 namespace {
@@ -32,7 +32,7 @@ Result<NodesByName> nodes_by_name(Session& session) {
 }
 
 std::string row_address(const Json& row) {
-  return scan::login_text("", text(row, "addr"), static_cast<int>(number(field(row, "port"))));
+  return discover::login_text("", text(row, "addr"), static_cast<int>(number(field(row, "port"))));
 }
 
 std::string machine_size(const Json& hardware) {
@@ -94,7 +94,7 @@ Result<Json> run_discovery(Session& session, const Json& request) {
 }
 
 std::string addresses_text(const std::vector<std::string>& addresses) {
-  return join(scan::address_ranges(addresses), ", ");
+  return join(discover::address_ranges(addresses), ", ");
 }
 
 void print_failures(Session& session, const Json& machines, const std::string& label) {

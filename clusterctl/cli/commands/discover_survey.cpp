@@ -11,8 +11,8 @@
 #include "cli/controller_url.h"
 #include "cli/machine/facts.h"
 #include "cli/text.h"
-#include "scan/host_keys.h"
-#include "scan/parallel.h"
+#include "discover/host_keys.h"
+#include "discover/parallel.h"
 
 namespace clusterctl::cli {
 namespace {
@@ -104,7 +104,7 @@ class Surveyor {
   // Each record of a key has to match. The login is pinned to the one that weighs most.
   Status choose_key(Prospect& p) const {
     const auto among = [this, &p, shown = p.host_key](const std::set<std::string>& fingerprints) {
-      return scan::host_key_among(access_.client, p.destination, shown, fingerprints);
+      return discover::host_key_among(access_.client, p.destination, shown, fingerprints);
     };
     const std::string pin = p.node ? text(ssh_of_node(*p.node), "host_key") : "";
     if (!pin.empty() && among({ssh_fingerprint(pin)}).empty()) {
@@ -146,29 +146,30 @@ class Surveyor {
 
 }  // namespace
 
-Result<std::vector<Prospect>> survey_targets(const OwnAccess& access, const scan::Targets& targets,
-                                             const Json& nodes, const SurveyRules& rules) {
+Result<std::vector<Prospect>> survey_targets(const OwnAccess& access,
+                                             const discover::Targets& targets, const Json& nodes,
+                                             const SurveyRules& rules) {
   const Surveyor surveyor(access, nodes, rules);
   std::vector<Prospect> out(targets.size());
   std::vector<Status> ways(targets.size());
-  scan::in_parallel(out.size(), kParallelLookups, [&](size_t i) {
+  discover::in_parallel(out.size(), kParallelLookups, [&](size_t i) {
     out[i].target = targets[i];
     ways[i] = surveyor.find_way(out[i]);
   });
-  std::vector<scan::Destination> destinations;
+  std::vector<discover::Destination> destinations;
   for (size_t i = 0; i < out.size(); ++i) {
     if (!ways[i]) return fail(ways[i].error());
     destinations.push_back(out[i].destination);
   }
-  const auto keys = scan::collect_host_keys(access.client, destinations, kParallelHostKeys);
-  scan::in_parallel(out.size(), kParallelLookups, [&](size_t i) {
+  const auto keys = discover::collect_host_keys(access.client, destinations, kParallelHostKeys);
+  discover::in_parallel(out.size(), kParallelLookups, [&](size_t i) {
     if (keys[i]) {
       out[i].host_key = *keys[i];
       surveyor.judge(out[i]);
       return;
     }
     out[i].why = keys[i].error();
-    if (out[i].why.reason != scan::kSilent) out[i].state = Prospect::State::kBarred;
+    if (out[i].why.reason != discover::kSilent) out[i].state = Prospect::State::kBarred;
   });
   // A machine that was given by name and by address counts once.
   std::set<std::string> seen;

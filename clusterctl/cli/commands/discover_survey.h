@@ -9,7 +9,7 @@
 
 #include "base/json.h"
 #include "cli/machine/own_access.h"
-#include "scan/targets.h"
+#include "discover/targets.h"
 
 namespace clusterctl::cli {
 
@@ -21,8 +21,8 @@ struct Prospect {
     kOffered,  // It gets a login if the caller confirms it.
   };
   State state = State::kSilent;
-  scan::Target target;
-  scan::Destination destination;
+  discover::Target target;
+  discover::Destination destination;
   SshRoute route;
   std::string addr;  // the address for its node
   std::string host_key;
@@ -33,7 +33,7 @@ struct Prospect {
   Error why;
 
   // Returns the address with its port, unless that is 22.
-  std::string where() const { return scan::login_text("", addr, route.port); }
+  std::string where() const { return discover::login_text("", addr, route.port); }
 };
 
 struct SurveyRules {
@@ -42,7 +42,8 @@ struct SurveyRules {
 };
 
 // The result points into `nodes`, the list from the daemon.
-Result<std::vector<Prospect>> survey_targets(const OwnAccess& access, const scan::Targets& targets,
-                                             const Json& nodes, const SurveyRules& rules);
+Result<std::vector<Prospect>> survey_targets(const OwnAccess& access,
+                                             const discover::Targets& targets, const Json& nodes,
+                                             const SurveyRules& rules);
 
 }  // namespace clusterctl::cli

@@ -42,12 +42,12 @@ bool is_column_title(const std::string& line) {
 
 // Cells such as "n1,10.0.0.1" or "name,ip" would pass for host names. So a line has several targets
 // only if all are addresses, and of a line of /etc/hosts only the address counts.
-Result<scan::Targets> targets_of_line(const std::string& line) {
-  const std::vector<std::string> words = scan::target_words(line);
+Result<discover::Targets> targets_of_line(const std::string& line) {
+  const std::vector<std::string> words = discover::target_words(line);
   const bool like_hosts_file = line.find(',') == std::string::npos && is_ip(words[0]);
-  scan::Targets out;
+  discover::Targets out;
   for (const std::string& word : words) {
-    const auto targets = scan::parse_target(word);
+    const auto targets = discover::parse_target(word);
     if (!targets) return fail(targets.error());
     if (words.size() == 1 || is_ip(targets->front().host)) {
       out.insert(out.end(), targets->begin(), targets->end());
@@ -59,15 +59,15 @@ Result<scan::Targets> targets_of_line(const std::string& line) {
   return out;
 }
 
-Result<scan::Targets> targets_of_list(const std::string& content, const std::string& file) {
-  scan::Targets out;
+Result<discover::Targets> targets_of_list(const std::string& content, const std::string& file) {
+  discover::Targets out;
   size_t number = 0;
   for (const std::string& raw : split(content, '\n')) {
     ++number;
     const std::string line = bare_line(raw);
-    if (scan::target_words(line).empty() || (out.empty() && is_column_title(line))) continue;
+    if (discover::target_words(line).empty() || (out.empty() && is_column_title(line))) continue;
     const auto targets = targets_of_line(line);
-    const Status added = targets ? scan::add_targets(out, *targets) : fail(targets.error());
+    const Status added = targets ? discover::add_targets(out, *targets) : fail(targets.error());
     if (added) continue;
     Error error = added.error();
     error.message = fmt::format("{}:{}: {}", file, number, error.message);
@@ -87,17 +87,17 @@ bool has_structure(const std::string& content) {
   });
 }
 
-Result<scan::Targets> targets_of_inventory(Session& session, const std::string& path,
-                                           const ReadingOptions& reading) {
+Result<discover::Targets> targets_of_inventory(Session& session, const std::string& path,
+                                               const ReadingOptions& reading) {
   const auto inventory = read_inventory_source(session, path, reading);
   if (!inventory) return fail(inventory.error());
-  scan::Targets out;
+  discover::Targets out;
   for (const inventory::NodeDraft& node : inventory->nodes) {
     const Json& ssh = field(node.spec, "ssh");
     const std::string addr = text(node.spec, "addr");
-    const auto parsed = scan::parse_target(addr.empty() ? node.name : addr);
+    const auto parsed = discover::parse_target(addr.empty() ? node.name : addr);
     if (!parsed) return fail(parsed.error());
-    scan::Target& target = out.emplace_back(parsed->front());
+    discover::Target& target = out.emplace_back(parsed->front());
     target.user = text(ssh, "user");
     target.port = static_cast<int>(number(field(ssh, "port")));
     target.name = node.name;
@@ -107,8 +107,8 @@ Result<scan::Targets> targets_of_inventory(Session& session, const std::string& 
   return out;
 }
 
-Result<scan::Targets> targets_of_file(Session& session, const std::string& path,
-                                      const ReadingOptions& reading) {
+Result<discover::Targets> targets_of_file(Session& session, const std::string& path,
+                                          const ReadingOptions& reading) {
   std::error_code ec;
   if (fs::is_directory(path, ec) || reading.is_for_sheet())
     return targets_of_inventory(session, path, reading);
@@ -139,13 +139,14 @@ bool names_file(const std::string& word) {
 
 }  // namespace
 
-Result<scan::Targets> read_targets(Session& session, const std::vector<std::string>& words,
-                                   std::vector<std::string> files, const ReadingOptions& reading) {
-  scan::Targets out;
+Result<discover::Targets> read_targets(Session& session, const std::vector<std::string>& words,
+                                       std::vector<std::string> files,
+                                       const ReadingOptions& reading) {
+  discover::Targets out;
   for (const std::string& word : words) {
     if (word.starts_with('@') || names_file(word)) {
       files.push_back(word.substr(word.starts_with('@') ? 1 : 0));
-    } else if (auto added = scan::add_targets_in(out, word); !added) {
+    } else if (auto added = discover::add_targets_in(out, word); !added) {
       return fail(added.error());
     }
   }
@@ -154,7 +155,7 @@ Result<scan::Targets> read_targets(Session& session, const std::vector<std::stri
   for (const std::string& file : files) {
     const auto targets = targets_of_file(session, file, reading);
     if (!targets) return fail(targets.error());
-    if (auto added = scan::add_targets(out, *targets); !added) return fail(added.error());
+    if (auto added = discover::add_targets(out, *targets); !added) return fail(added.error());
   }
   if (!out.empty()) return out;
   return fail(Code::kInvalid, "usage", "name the machines to discover",

@@ -6,13 +6,14 @@
 
 #include "cli/commands/inventory_source.h"
 #include "cli/session.h"
-#include "scan/targets.h"
+#include "discover/targets.h"
 
 namespace clusterctl::cli {
 
 // A word that names a file counts as one of `files`. A file is a list with one target a line, or
 // anything that read_inventory_source() reads; "-" is a list on standard input.
-Result<scan::Targets> read_targets(Session& session, const std::vector<std::string>& words,
-                                   std::vector<std::string> files, const ReadingOptions& reading);
+Result<discover::Targets> read_targets(Session& session, const std::vector<std::string>& words,
+                                       std::vector<std::string> files,
+                                       const ReadingOptions& reading);
 
 }  // namespace clusterctl::cli

@@ -16,8 +16,8 @@
 #include "cli/commands/discover_survey.h"
 #include "cli/commands/fingerprints.h"
 #include "cli/text.h"
-#include "scan/parallel.h"
-#include "scan/visit.h"
+#include "discover/parallel.h"
+#include "discover/visit.h"
 
 namespace clusterctl::cli {
 namespace {
@@ -128,7 +128,7 @@ class Contacting {
       return {};
     }
     std::string given;
-    scan::Passwords::Ask ask;
+    discover::Passwords::Ask ask;
     if (session_.terminal.can_ask()) {
       ask = [&terminal = session_.terminal](const std::string& question) {
         return terminal.ask(clean(question), true);
@@ -185,25 +185,26 @@ class Contacting {
     return offered;
   }
 
-  Result<scan::Report> let_controller_in(const Prospect& p) const {
-    const scan::Errand errand =
-        scan::let_controller_in(controller_account(p, wish_), public_key_, cluster_id_);
-    if (p.is_this_machine && ::geteuid() == 0) return scan::run_here(errand);
-    return scan::visit(access_.client, p.destination, p.route.user, p.host_key, errand);
+  Result<discover::Report> let_controller_in(const Prospect& p) const {
+    const discover::Errand errand =
+        discover::let_controller_in(controller_account(p, wish_), public_key_, cluster_id_);
+    if (p.is_this_machine && ::geteuid() == 0) return discover::run_here(errand);
+    return discover::visit(access_.client, p.destination, p.route.user, p.host_key, errand);
   }
 
-  Json machine_request(const Prospect& p, const scan::Report& report) const {
+  Json machine_request(const Prospect& p, const discover::Report& report) const {
     // Behind a jump host, only the machine can tell the address that its name stands for.
     const auto connection = split(report.one("connection"), ' ');
     const bool asks_machine = !p.node && !is_ip(p.addr) && connection.size() == 4;
-    Json out{{"addr", asks_machine && is_ip(connection[2]) ? connection[2] : p.addr},
-             {"host_key", p.host_key},
-             {"ssh_user", controller_account(p, wish_)},
-             {"ssh_port", p.route.port},
-             {"name", wish_.name},
-             {"fallback_name", p.target.name},
-             // A machine that only happens to lie in a subnet was not chosen with care.
-             {"controller_host", p.is_this_machine && p.target.origin != scan::Origin::kSubnet}};
+    Json out{
+        {"addr", asks_machine && is_ip(connection[2]) ? connection[2] : p.addr},
+        {"host_key", p.host_key},
+        {"ssh_user", controller_account(p, wish_)},
+        {"ssh_port", p.route.port},
+        {"name", wish_.name},
+        {"fallback_name", p.target.name},
+        // A machine that only happens to lie in a subnet was not chosen with care.
+        {"controller_host", p.is_this_machine && p.target.origin != discover::Origin::kSubnet}};
     if (p.target.name.empty() && !is_ip(p.target.host)) out["fallback_name"] = p.target.host;
     const std::string jump = p.node ? text(field(field(*p.node, "spec"), "ssh"), "jump") : "";
     if (!jump.empty()) out["jump"] = jump;
@@ -213,9 +214,9 @@ class Contacting {
   }
 
   Status add(const Prospects& confirmed) {
-    std::vector<Result<scan::Report>> reports(confirmed.size());
-    scan::in_parallel(confirmed.size(), kParallelInstalls,
-                      [&](size_t i) { reports[i] = let_controller_in(*confirmed[i]); });
+    std::vector<Result<discover::Report>> reports(confirmed.size());
+    discover::in_parallel(confirmed.size(), kParallelInstalls,
+                          [&](size_t i) { reports[i] = let_controller_in(*confirmed[i]); });
     Json request = wish_.request;
     for (size_t i = 0; i < confirmed.size(); ++i) {
       const Prospect& p = *confirmed[i];
@@ -283,7 +284,7 @@ class Contacting {
       if (p.state == State::kOffered) machines.push_back(prospect_row(p, "unconfirmed"));
       const bool left_out = p.state == State::kSilent ||
                             (p.state == State::kOffered && rules_.fingerprints && !p.is_listed);
-      incomplete = incomplete || (left_out && p.target.origin == scan::Origin::kNamed);
+      incomplete = incomplete || (left_out && p.target.origin == discover::Origin::kNamed);
     }
     for (const Json& row : machines) incomplete = incomplete || text(row, "finding") == "failed";
     if (auto printed = print(machines, silent); !printed) return fail(printed.error());
@@ -298,7 +299,7 @@ class Contacting {
     if (wish_.rows) {
       *wish_.rows = machines;
     } else if (session_.structured()) {
-      session_.data({{"machines", machines}, {"silent", scan::address_ranges(silent)}});
+      session_.data({{"machines", machines}, {"silent", discover::address_ranges(silent)}});
     } else if (session_.names_only()) {
       for (const Json& row : rows_) {
         if (text(row, "finding") != "failed") session_.line(text(row, "node"));
@@ -315,8 +316,9 @@ class Contacting {
   const FirstContact& wish_;
   SurveyRules rules_;
   OwnAccess access_;
-  std::optional<scan::Passwords> own_passwords_;
-  std::optional<scan::Passwords>& passwords_ = wish_.passwords ? *wish_.passwords : own_passwords_;
+  std::optional<discover::Passwords> own_passwords_;
+  std::optional<discover::Passwords>& passwords_ =
+      wish_.passwords ? *wish_.passwords : own_passwords_;
   std::string public_key_, cluster_id_;
   Json nodes_;
   std::vector<Prospect> all_;

@@ -8,13 +8,13 @@
 
 #include "base/json.h"
 #include "cli/session.h"
-#include "scan/passwords.h"
-#include "scan/targets.h"
+#include "discover/passwords.h"
+#include "discover/targets.h"
 
 namespace clusterctl::cli {
 
 struct FirstContact {
-  scan::Targets targets;
+  discover::Targets targets;
   Json request = Json::object();  // the fields of POST /v1/discoveries that are for all machines
   std::string identity;           // the file of the caller's private key, or empty
   std::string controller_user;    // empty: that of the machine's node, or else "clusterctl"
@@ -27,7 +27,7 @@ struct FirstContact {
   // A command that goes on afterwards gets the rows of the machines in place of the closing report,
   // and keeps the passwords for its next contact.
   Json* rows = nullptr;
-  std::optional<scan::Passwords>* passwords = nullptr;
+  std::optional<discover::Passwords>* passwords = nullptr;
 };
 
 // Returns the exit code.

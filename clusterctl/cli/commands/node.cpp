@@ -105,10 +105,10 @@ class NodeAdd final : public Command {
           Code::kConflict, "name_taken", fmt::format("a node named {} exists", name_),
           fmt::format("clusterctl discover --known {}@{} installs the controller's key there",
                       login_, name_));
-    auto targets = scan::parse_target(login_ + "@" + text(spec, "addr"));
+    auto targets = discover::parse_target(login_ + "@" + text(spec, "addr"));
     if (!targets) return fail(targets.error());
     FirstContact wish;
-    scan::Target& target = wish.targets.emplace_back(targets->front());
+    discover::Target& target = wish.targets.emplace_back(targets->front());
     target.port = static_cast<int>(port_.value_or(0));
     target.jump = jump_;
     target.host_key = text(field(spec, "ssh"), "host_key");

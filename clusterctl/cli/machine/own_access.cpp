@@ -14,7 +14,7 @@
 #include "base/process.h"
 #include "base/ssh_key.h"
 #include "base/strings.h"
-#include "scan/targets.h"
+#include "discover/targets.h"
 
 namespace clusterctl::cli {
 namespace {
@@ -121,14 +121,15 @@ Result<OwnAccess> find_own_access(const std::map<std::string, std::string>& env,
   return out;
 }
 
-Result<SshRoute> find_route(const OwnAccess& access, const scan::Destination& to) {
+Result<SshRoute> find_route(const OwnAccess& access, const discover::Destination& to) {
   std::vector<std::string> argv = access.client.command;
   argv.emplace_back("-G");
-  for (std::string& word : scan::destination_words(to)) argv.push_back(std::move(word));
+  for (std::string& word : discover::destination_words(to)) argv.push_back(std::move(word));
   const auto output = run_ssh_tool(access, std::move(argv));
   if (!output) return fail(output.error());
   if (!output->status.ok()) {
-    return fail(Code::kInvalid, "bad_ssh_config", "ssh fails: " + scan::plain_line(output->text),
+    return fail(Code::kInvalid, "bad_ssh_config",
+                "ssh fails: " + discover::plain_line(output->text),
                 fmt::format("`ssh -G {}` shows the same", to.host));
   }
   std::map<std::string, std::string> values;
@@ -147,11 +148,11 @@ Result<SshRoute> find_route(const OwnAccess& access, const scan::Destination& to
 }
 
 std::string jump_host_of(const OwnAccess& access, const SshRoute& route) {
-  const auto hop = scan::parse_target(route.jump);
+  const auto hop = discover::parse_target(route.jump);
   if (!hop || hop->size() != 1) return "";
   const auto way = find_route(access, {hop->front().host, hop->front().user, hop->front().port});
   if (!way || !way->jump.empty()) return "";
-  const std::string login = scan::login_text(way->user, way->host, way->port);
+  const std::string login = discover::login_text(way->user, way->host, way->port);
   return read_login(login) ? login : "";
 }
 

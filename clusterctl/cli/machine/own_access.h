@@ -8,12 +8,12 @@
 #include <vector>
 
 #include "base/error.h"
-#include "scan/ssh_client.h"
+#include "discover/ssh_client.h"
 
 namespace clusterctl::cli {
 
 struct OwnAccess {
-  scan::SshClient client;
+  discover::SshClient client;
   std::vector<std::string> as_caller;  // It comes before a command, to undo a sudo. May be empty.
   std::string sudo_user;               // the user whose access is used instead of root's, or empty
 };
@@ -29,7 +29,7 @@ struct SshRoute {
   int port = 22;
   std::vector<std::string> known_hosts;  // files
 };
-Result<SshRoute> find_route(const OwnAccess& access, const scan::Destination& to);
+Result<SshRoute> find_route(const OwnAccess& access, const discover::Destination& to);
 // Returns the route's jump host as "user@host:port", or "" unless it has exactly one.
 std::string jump_host_of(const OwnAccess& access, const SshRoute& route);
 

@@ -13,9 +13,9 @@
 #include "controller/nodes/node_records.h"
 #include "controller/state/core.h"
 #include "controller/state/edit.h"
+#include "discover/targets.h"
 #include "fleet/spec_fields.h"
 #include "fleet/vars.h"
-#include "scan/targets.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -174,7 +174,8 @@ Json record_sights(Core& core, std::vector<Sight> sights, const Caller& caller) 
   std::vector<std::string> silent;
   for (Sight& sight : sights) {
     if (sight.kind == Sight::Kind::kSilent) {
-      silent.push_back(scan::login_text("", sight.machine.spec.addr, sight.machine.spec.ssh.port));
+      silent.push_back(
+          discover::login_text("", sight.machine.spec.addr, sight.machine.spec.ssh.port));
     } else {
       machines.push_back(recorder.row_of(sight));
     }
@@ -185,7 +186,7 @@ Json record_sights(Core& core, std::vector<Sight> sights, const Caller& caller) 
     if (row["finding"] == "failed")
       log::warn("discovery of {}: {}", plain_text(row["addr"]), plain_text(row["message"]));
   }
-  return {{"machines", std::move(machines)}, {"silent", scan::address_ranges(silent)}};
+  return {{"machines", std::move(machines)}, {"silent", discover::address_ranges(silent)}};
 }
 
 }  // namespace clusterctl::controller

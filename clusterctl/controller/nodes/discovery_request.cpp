@@ -3,10 +3,10 @@
 #include "base/host_name.h"
 #include "controller/nodes/node_records.h"
 #include "controller/vars/unknown_words.h"
+#include "discover/targets.h"
 #include "fleet/input_checks.h"
 #include "fleet/node_json.h"
 #include "fleet/problems.h"
-#include "scan/targets.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -59,14 +59,14 @@ Result<std::vector<Contact>> contacts_of_targets(const Json& body, const fleet::
   const auto words =
       get_strings(is_one ? Json{{"targets", Json::array({body["targets"]})}} : body, "targets");
   if (!words) return fail(words.error());
-  scan::Targets targets;
+  discover::Targets targets;
   std::string all;
   for (const std::string& word : *words) all += word + ",";
-  if (scan::target_words(all).size() > scan::kMaxTargets)
+  if (discover::target_words(all).size() > discover::kMaxTargets)
     return fail(Code::kInvalid, "too_many_targets", "there are more than 1,024 targets");
-  if (auto ok = scan::add_targets_in(targets, all); !ok) return fail(ok.error());
+  if (auto ok = discover::add_targets_in(targets, all); !ok) return fail(ok.error());
   std::vector<Contact> out;
-  for (const scan::Target& target : targets) {
+  for (const discover::Target& target : targets) {
     if (auto ok = fleet::check_addr(target.host, "target"); !ok) return fail(ok.error());
     fleet::NodeSpec& spec = out.emplace_back().machine.spec;
     spec = common;
@@ -100,7 +100,7 @@ Result<DiscoveryRequest> parse_discovery(const Json& body, const catalog::Catalo
   const Json machines = body.value("machines", Json());
   if (!machines.is_null() && !machines.is_array())
     return fail(Code::kInvalid, "wrong_type", "machines must be a list of objects");
-  if (out.contacts.size() + machines.size() > scan::kMaxTargets)
+  if (out.contacts.size() + machines.size() > discover::kMaxTargets)
     return fail(Code::kInvalid, "too_many_targets", "there are more than 1,024 addresses");
   for (const Json& machine : machines) {
     auto contact = confirmed_contact(machine, common, catalog);

@@ -9,11 +9,11 @@
 #include "ansible/ssh_args.h"
 #include "base/ssh_key.h"
 #include "base/strings.h"
+#include "discover/host_keys.h"
+#include "discover/parallel.h"
+#include "discover/visit.h"
 #include "fleet/evidence.h"
 #include "fleet/placement_vip.h"
-#include "scan/host_keys.h"
-#include "scan/parallel.h"
-#include "scan/visit.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -29,7 +29,7 @@ std::string series_of(const std::string& vendor, std::string model) {
   return is_ucs ? model.substr(3, 1) + "-series" : "other";
 }
 
-fleet::Hardware hardware_in(const scan::Report& report) {
+fleet::Hardware hardware_in(const discover::Report& report) {
   using fleet::Hardware;
   Hardware out;
   for (const auto& [word, member] : {std::pair{"vendor", &Hardware::vendor},
@@ -76,20 +76,20 @@ class Scanner {
   std::vector<Sight> run(const std::vector<Contact>& contacts) const {
     std::vector<Sight> out(contacts.size());
     std::vector<size_t> unconfirmed;
-    std::vector<scan::Destination> destinations;
+    std::vector<discover::Destination> destinations;
     for (size_t i = 0; i < contacts.size(); ++i) {
       out[i].machine = contacts[i].machine;
       if (out[i].machine.confirmed) continue;
       unconfirmed.push_back(i);
       destinations.push_back(destination(out[i].machine.spec));
     }
-    const auto keys = scan::collect_host_keys(client_, destinations, kParallelKeyScans);
+    const auto keys = discover::collect_host_keys(client_, destinations, kParallelKeyScans);
     for (size_t i = 0; i < keys.size(); ++i) {
       Sight& sight = out[unconfirmed[i]];
       sight.machine.spec.ssh.host_key = keys[i].value_or("");
-      if (!keys[i] && keys[i].error().reason != scan::kSilent) give_up(sight, keys[i].error());
+      if (!keys[i] && keys[i].error().reason != discover::kSilent) give_up(sight, keys[i].error());
     }
-    scan::in_parallel(out.size(), kParallelLogins, [&](size_t i) {
+    discover::in_parallel(out.size(), kParallelLogins, [&](size_t i) {
       if (out[i].machine.spec.ssh.host_key.empty() || client_.stop.stop_requested()) return;
       if (out[i].machine.confirmed || !recognize(out[i])) log_in(out[i], contacts[i].fallback_jump);
     });
@@ -103,7 +103,7 @@ class Scanner {
   }
 
   // The options of a run add the jump host and the controller's key; those on host keys come late.
-  scan::Destination destination(const fleet::NodeSpec& spec) const {
+  discover::Destination destination(const fleet::NodeSpec& spec) const {
     return {spec.addr, spec.ssh.user.empty() ? defaults_.user : spec.ssh.user, spec.ssh.port,
             ansible::connection_words(
                 {"unused", defaults_.private_key, "/dev/null", &spec.ssh, defaults_.other_keys}),
@@ -119,8 +119,8 @@ class Scanner {
     if (!node) return true;
     sight.node = node->name;
     const std::string& pinned = node->spec.ssh.host_key;
-    if (pinned.empty() || !scan::host_key_among(client_, destination(spec), spec.ssh.host_key,
-                                                {ssh_fingerprint(pinned)})
+    if (pinned.empty() || !discover::host_key_among(client_, destination(spec), spec.ssh.host_key,
+                                                    {ssh_fingerprint(pinned)})
                                .empty())
       return true;
     give_up(sight,
@@ -134,9 +134,9 @@ class Scanner {
 
   void log_in(Sight& sight, const std::string& fallback_jump) const {
     fleet::NodeSpec& spec = sight.machine.spec;
-    const scan::Destination to = destination(spec);
+    const discover::Destination to = destination(spec);
     const auto report =
-        scan::visit(client_, to, to.user, spec.ssh.host_key, scan::describe_machine());
+        discover::visit(client_, to, to.user, spec.ssh.host_key, discover::describe_machine());
     if (report) {
       sight.kind = Sight::Kind::kDescribed;
       sight.machine.hardware = hardware_in(*report);
@@ -153,7 +153,7 @@ class Scanner {
     give_up(sight, explained(report.error(), to, sight.machine.confirmed));
   }
 
-  Error explained(Error error, const scan::Destination& to, bool confirmed) const {
+  Error explained(Error error, const discover::Destination& to, bool confirmed) const {
     const bool lacks_root = error.reason == "no_root" || error.reason == "password_missing";
     if (error.reason == "login_refused") {
       error.message = fmt::format("the controller's key is refused for {}", to.user);
@@ -183,7 +183,7 @@ class Scanner {
   const job::RunDefaults& defaults_;
   const fleet::Snapshot& fleet_;
   const std::set<std::string> virtual_;
-  scan::SshClient client_;
+  discover::SshClient client_;
 };
 
 }  // namespace

@@ -1,4 +1,4 @@
-#include "scan/visit.h"
+#include "discover/visit.h"
 
 #include <fmt/format.h>
 
@@ -8,7 +8,7 @@
 #include "base/ids.h"
 #include "base/strings.h"
 
-namespace clusterctl::scan {
+namespace clusterctl::discover {
 
 extern const std::string_view kFirstContactScript;  // packaging/first-contact
 
@@ -228,4 +228,4 @@ Result<Report> run_here(const Errand& errand) {
   return Visit(**shell, nullptr, "root", "", errand).run();
 }
 
-}  // namespace clusterctl::scan
+}  // namespace clusterctl::discover

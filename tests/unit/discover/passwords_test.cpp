@@ -1,12 +1,12 @@
-#include "scan/passwords.h"
+#include "discover/passwords.h"
 
 #include <gtest/gtest.h>
 
 #include <atomic>
 
-#include "scan/parallel.h"
+#include "discover/parallel.h"
 
-namespace clusterctl::scan {
+namespace clusterctl::discover {
 namespace {
 
 // Logs in to 200 machines, of which `accepts` says which take a password. Returns the failed tries.
@@ -46,4 +46,4 @@ TEST(Passwords, AGivenPasswordIsNoPassphrase) {
 }
 
 }  // namespace
-}  // namespace clusterctl::scan
+}  // namespace clusterctl::discover

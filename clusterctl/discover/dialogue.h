@@ -15,7 +15,7 @@
 #include "base/files.h"
 #include "base/process.h"
 
-namespace clusterctl::scan {
+namespace clusterctl::discover {
 
 // This variable names the socket, and makes the program run as askpass().
 inline constexpr const char* kAskpassVariable = "CLUSTERCTL_ASKPASS";
@@ -59,4 +59,4 @@ class Dialogue {
   std::stop_token stop_;
 };
 
-}  // namespace clusterctl::scan
+}  // namespace clusterctl::discover

@@ -1,6 +1,6 @@
-#include "scan/passwords.h"
+#include "discover/passwords.h"
 
-namespace clusterctl::scan {
+namespace clusterctl::discover {
 namespace {
 
 // pam_faillock locks an account at the third failure, and fail2ban bans at the fifth.
@@ -73,4 +73,4 @@ bool PasswordUse::awaits_verdict_on_password() const {
   return !question_.empty() && !asks_for_passphrase(question_);
 }
 
-}  // namespace clusterctl::scan
+}  // namespace clusterctl::discover

@@ -1,10 +1,10 @@
-#include "scan/targets.h"
+#include "discover/targets.h"
 
 #include <gmock/gmock.h>
 
 #include "base/strings.h"
 
-namespace clusterctl::scan {
+namespace clusterctl::discover {
 namespace {
 
 // Returns the targets as words, or the code of the error.
@@ -81,4 +81,4 @@ TEST(Targets, AddressesAreWrittenAsRanges) {
 }
 
 }  // namespace
-}  // namespace clusterctl::scan
+}  // namespace clusterctl::discover

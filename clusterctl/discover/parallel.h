@@ -7,7 +7,7 @@
 #include <thread>
 #include <vector>
 
-namespace clusterctl::scan {
+namespace clusterctl::discover {
 
 // Calls `work` once with each index below `count`, and returns when all calls have ended.
 inline void in_parallel(size_t count, size_t threads, const std::function<void(size_t)>& work) {
@@ -20,4 +20,4 @@ inline void in_parallel(size_t count, size_t threads, const std::function<void(s
   }
 }
 
-}  // namespace clusterctl::scan
+}  // namespace clusterctl::discover

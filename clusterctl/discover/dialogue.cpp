@@ -1,4 +1,4 @@
-#include "scan/dialogue.h"
+#include "discover/dialogue.h"
 
 #include <poll.h>
 #include <signal.h>
@@ -14,7 +14,7 @@
 
 #include "base/ids.h"
 
-namespace clusterctl::scan {
+namespace clusterctl::discover {
 namespace {
 
 constexpr size_t kMaxLine = 4096;
@@ -157,4 +157,4 @@ void Dialogue::allow(std::chrono::seconds limit) {
   deadline_ = std::chrono::steady_clock::now() + limit;
 }
 
-}  // namespace clusterctl::scan
+}  // namespace clusterctl::discover

@@ -1,4 +1,4 @@
-#include "scan/host_keys.h"
+#include "discover/host_keys.h"
 
 #include <fmt/format.h>
 
@@ -8,9 +8,9 @@
 
 #include "base/ssh_key.h"
 #include "base/strings.h"
-#include "scan/parallel.h"
+#include "discover/parallel.h"
 
-namespace clusterctl::scan {
+namespace clusterctl::discover {
 namespace {
 
 // sshd begins to drop connections when ten of them have not logged in yet.
@@ -136,4 +136,4 @@ std::string host_key_among(const SshClient& client, const Destination& to, const
   }
 }
 
-}  // namespace clusterctl::scan
+}  // namespace clusterctl::discover

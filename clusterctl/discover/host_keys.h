@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "scan/ssh_client.h"
+#include "discover/ssh_client.h"
 
-namespace clusterctl::scan {
+namespace clusterctl::discover {
 
 // The reason of the Error for an address without an SSH server. Its message says why, in words
 // that are the same for all addresses with that cause.
@@ -25,4 +25,4 @@ std::vector<Result<std::string>> collect_host_keys(const SshClient& client,
 std::string host_key_among(const SshClient& client, const Destination& to, const std::string& shown,
                            const std::set<std::string>& fingerprints);
 
-}  // namespace clusterctl::scan
+}  // namespace clusterctl::discover

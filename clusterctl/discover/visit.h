@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "scan/ssh_client.h"
+#include "discover/ssh_client.h"
 
-namespace clusterctl::scan {
+namespace clusterctl::discover {
 
 // The lines that the script has reported, by their first word.
 struct Report {
@@ -36,4 +36,4 @@ Result<Report> visit(const SshClient& client, const Destination& to, const std::
 // Runs the errand on this machine, without SSH.
 Result<Report> run_here(const Errand& errand);
 
-}  // namespace clusterctl::scan
+}  // namespace clusterctl::discover

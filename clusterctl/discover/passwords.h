@@ -11,7 +11,7 @@
 
 #include "base/annotations.h"
 
-namespace clusterctl::scan {
+namespace clusterctl::discover {
 
 enum class Verdict { kAccepted, kRefused, kUnknown };
 
@@ -67,4 +67,4 @@ class PasswordUse {
   std::set<std::string> refused_;
 };
 
-}  // namespace clusterctl::scan
+}  // namespace clusterctl::discover

@@ -8,7 +8,7 @@
 
 #include "base/error.h"
 
-namespace clusterctl::scan {
+namespace clusterctl::discover {
 
 inline constexpr size_t kMaxTargets = 1024;
 
@@ -38,4 +38,4 @@ std::vector<std::string> address_ranges(const std::vector<std::string>& hosts);
 // Returns "user@host:port", without an empty user and without port 0 or 22.
 std::string login_text(const std::string& user, const std::string& host, int port);
 
-}  // namespace clusterctl::scan
+}  // namespace clusterctl::discover

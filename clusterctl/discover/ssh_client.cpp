@@ -1,4 +1,4 @@
-#include "scan/ssh_client.h"
+#include "discover/ssh_client.h"
 
 #include <fmt/format.h>
 
@@ -7,7 +7,7 @@
 
 #include "base/strings.h"
 
-namespace clusterctl::scan {
+namespace clusterctl::discover {
 namespace {
 
 constexpr size_t kMaxRemarks = 40, kMaxRemarkBytes = 256;
@@ -89,4 +89,4 @@ Error unanswered_question(const std::string& question) {
           {}};
 }
 
-}  // namespace clusterctl::scan
+}  // namespace clusterctl::discover

@@ -10,10 +10,10 @@
 #include <string>
 #include <vector>
 
-#include "scan/dialogue.h"
-#include "scan/passwords.h"
+#include "discover/dialogue.h"
+#include "discover/passwords.h"
 
-namespace clusterctl::scan {
+namespace clusterctl::discover {
 
 struct SshClient {
   std::vector<std::string> command{"ssh"};  // the program with the arguments for all machines
@@ -57,4 +57,4 @@ std::string plain_line(std::string_view text);
 // Describes a question of ssh that has no answer here, such as that for a one-time code.
 Error unanswered_question(const std::string& question);
 
-}  // namespace clusterctl::scan
+}  // namespace clusterctl::discover

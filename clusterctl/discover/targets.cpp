@@ -1,4 +1,4 @@
-#include "scan/targets.h"
+#include "discover/targets.h"
 
 #include <arpa/inet.h>
 #include <fmt/format.h>
@@ -13,7 +13,7 @@
 #include "base/names.h"
 #include "base/strings.h"
 
-namespace clusterctl::scan {
+namespace clusterctl::discover {
 namespace {
 
 using Hosts = std::vector<std::string>;
@@ -251,4 +251,4 @@ std::string login_text(const std::string& user, const std::string& host, int por
   return fmt::format("{}{}:{}", who, host.find(':') == kNowhere ? host : "[" + host + "]", port);
 }
 
-}  // namespace clusterctl::scan
+}  // namespace clusterctl::discover
