@@ -15,7 +15,7 @@
 #include "controller/backups/backup_folder.h"
 #include "controller/backups/backup_upkeep.h"
 #include "controller/backups/policy_change.h"
-#include "fleet/backup_policy.h"
+#include "fleet/backup/policy.h"
 #include "http/body.h"
 #include "http/paging.h"
 

@@ -4,7 +4,7 @@
 #include "api/fields.h"
 #include "api/resources.h"
 #include "controller/state/core.h"
-#include "fleet/machine_index.h"
+#include "fleet/power/machine_index.h"
 #include "http/body.h"
 #include "http/paging.h"
 

@@ -7,7 +7,7 @@
 #include "controller/health/health.h"
 #include "controller/jobs/jobs.h"
 #include "controller/state/core.h"
-#include "fleet/backup_policy.h"
+#include "fleet/backup/policy.h"
 #include "fleet/conditions.h"
 #include "fleet/words.h"
 #include "plan/backup.h"

@@ -6,7 +6,7 @@
 
 #include "base/names.h"
 #include "base/strings.h"
-#include "fleet/subnet.h"
+#include "fleet/placement/subnet.h"
 
 namespace clusterctl::api {
 namespace {

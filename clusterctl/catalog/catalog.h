@@ -13,7 +13,7 @@
 #include "base/json.h"
 #include "catalog/service.h"
 #include "fleet/node.h"
-#include "fleet/registry_capabilities.h"
+#include "fleet/placement/registry_capabilities.h"
 
 namespace clusterctl::catalog {
 

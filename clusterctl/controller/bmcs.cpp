@@ -6,7 +6,7 @@
 
 #include "controller/jobs/job_queue.h"
 #include "controller/state/core.h"
-#include "fleet/bmc_settings.h"
+#include "fleet/power/bmc_settings.h"
 #include "job/bmc_runs.h"
 
 namespace clusterctl::controller {

@@ -21,7 +21,7 @@
 #include "controller/state/ssh_keys.h"
 #include "daemon/installation.h"
 #include "daemon/own_report.h"
-#include "fleet/placement_host.h"
+#include "fleet/placement/host.h"
 #include "lead/own_disk.h"
 #include "store/timed_store.h"
 

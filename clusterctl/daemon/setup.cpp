@@ -6,7 +6,7 @@
 #include "controller/vars/own_files.h"
 #include "daemon/installation.h"
 #include "daemon/listeners.h"
-#include "fleet/placement.h"
+#include "fleet/placement/placement.h"
 #include "store/sealing_keys.h"
 
 namespace clusterctl::daemon {

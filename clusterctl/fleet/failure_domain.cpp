@@ -4,7 +4,7 @@
 #include <span>
 
 #include "base/strings.h"
-#include "fleet/identity.h"
+#include "fleet/identity/identity.h"
 
 namespace clusterctl::fleet {
 namespace {

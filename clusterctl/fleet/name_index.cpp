@@ -9,7 +9,7 @@
 #include "base/name_ranges.h"
 #include "base/names.h"
 #include "base/strings.h"
-#include "fleet/identity.h"
+#include "fleet/identity/identity.h"
 #include "fleet/input_checks.h"
 #include "fleet/names.h"
 

@@ -153,8 +153,8 @@ struct ScannedMachine {
   bool operator==(const ScannedMachine&) const = default;
 };
 
-// The evidence that identifies a node's machine (fleet/identity.h). The accepted identity may
-// differ from the last observed one. Placeholders are kept as they were reported.
+// The evidence that identifies a node's machine (fleet/identity/identity.h). The accepted identity
+// may differ from the last observed one. Placeholders are kept as they were reported.
 struct Identity {
   std::string serial, uuid, host_key;
   std::vector<std::string> macs;
@@ -175,8 +175,8 @@ struct Elsewhere {
   bool operator==(const Elsewhere&) const = default;
 };
 
-// The settings that a machine asked for when it joined (fleet/join.h). They have no effect until an
-// operator grants them.
+// The settings that a machine asked for when it joined (fleet/identity/join.h). They have no effect
+// until an operator grants them.
 struct Requested {
   std::string host_group;
   std::vector<std::string> capabilities;

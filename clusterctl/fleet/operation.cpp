@@ -7,10 +7,10 @@
 #include "base/data_loss.h"
 #include "base/strings.h"
 #include "base/time.h"
+#include "fleet/identity/recognize.h"
 #include "fleet/input_checks.h"
 #include "fleet/names.h"
-#include "fleet/placement_vip.h"
-#include "fleet/recognize.h"
+#include "fleet/placement/vip.h"
 
 namespace clusterctl::fleet {
 namespace {

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "base/time.h"
-#include "fleet/backup_policy.h"
+#include "fleet/backup/policy.h"
 #include "health/finders.h"
 #include "plan/backup.h"
 

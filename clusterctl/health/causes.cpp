@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "fleet/backups.h"
+#include "fleet/backup/backups.h"
 #include "fleet/service_causes.h"
 
 namespace clusterctl::health {

@@ -2,8 +2,8 @@
 #include <fmt/format.h>
 
 #include "base/digest.h"
-#include "fleet/bmcs.h"
-#include "fleet/machine_index.h"
+#include "fleet/power/bmcs.h"
+#include "fleet/power/machine_index.h"
 #include "fleet/words.h"
 #include "health/finders.h"
 #include "plan/power.h"

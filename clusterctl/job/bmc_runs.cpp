@@ -7,7 +7,7 @@
 #include "base/name_lists.h"
 #include "base/names.h"
 #include "base/strings.h"
-#include "fleet/identity.h"
+#include "fleet/identity/identity.h"
 #include "plan/kinds.h"
 #include "plan/power.h"
 

@@ -1,6 +1,6 @@
 #include "job/identity.h"
 
-#include "fleet/recognize.h"
+#include "fleet/identity/recognize.h"
 #include "job/locks.h"
 #include "job/quorum_guard.h"
 #include "plan/kinds.h"

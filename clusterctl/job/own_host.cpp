@@ -4,7 +4,7 @@
 #include <set>
 #include <string_view>
 
-#include "fleet/placement_host.h"
+#include "fleet/placement/host.h"
 #include "plan/kinds.h"
 
 namespace clusterctl::job {

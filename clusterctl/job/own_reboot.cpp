@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "fleet/placement_host.h"
+#include "fleet/placement/host.h"
 
 namespace clusterctl::job {
 

@@ -6,7 +6,7 @@
 #include <tuple>
 
 #include "base/strings.h"
-#include "fleet/backups.h"
+#include "fleet/backup/backups.h"
 #include "job/early_verify.h"
 #include "job/gate.h"
 #include "job/moved_tasks.h"

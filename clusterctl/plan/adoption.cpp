@@ -6,10 +6,10 @@
 
 #include "base/host_name.h"
 #include "base/strings.h"
-#include "fleet/found.h"
+#include "fleet/identity/found.h"
+#include "fleet/identity/recognize.h"
 #include "fleet/input_checks.h"
 #include "fleet/operation.h"
-#include "fleet/recognize.h"
 #include "fleet/words.h"
 #include "plan/adopted.h"
 

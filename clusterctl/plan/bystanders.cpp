@@ -7,7 +7,7 @@
 
 #include "base/names.h"
 #include "base/strings.h"
-#include "fleet/identity.h"
+#include "fleet/identity/identity.h"
 #include "fleet/words.h"
 #include "plan/context.h"
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "fleet/placement.h"
+#include "fleet/placement/placement.h"
 #include "plan/context.h"
 
 namespace clusterctl::plan {

@@ -2,7 +2,7 @@
 
 #include "base/strings.h"
 #include "fleet/conditions.h"
-#include "fleet/recognize.h"
+#include "fleet/identity/recognize.h"
 #include "plan/update_stages.h"
 
 namespace clusterctl::plan {

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "fleet/placement.h"
+#include "fleet/placement/placement.h"
 #include "fleet/problems.h"
 #include "fleet/quorum.h"
 #include "plan/plan.h"
@@ -157,7 +157,7 @@ std::vector<Problem> check_reassigning(const Context& context, const std::vector
 void warn_about_loss(Plan& plan);
 
 // Reports the targets (ids) that the request would change although their identity is in doubt
-// (fleet/recognize.h).
+// (fleet/identity/recognize.h).
 std::vector<Problem> check_identity(const Context& context,
                                     const std::vector<std::string>& targets);
 // Adds those problems to the refusal of a planner, since no option would get the request past them.

@@ -5,9 +5,9 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "fleet/identity/recognize.h"
 #include "fleet/input_checks.h"
 #include "fleet/node_json.h"
-#include "fleet/recognize.h"
 #include "fleet/spec_fields.h"
 
 namespace clusterctl::plan {

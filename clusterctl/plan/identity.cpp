@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "base/time.h"
-#include "fleet/recognize.h"
+#include "fleet/identity/recognize.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
 

@@ -16,7 +16,7 @@
 #include <string_view>
 #include <vector>
 
-#include "fleet/backups.h"
+#include "fleet/backup/backups.h"
 #include "fleet/lifecycle.h"
 #include "plan/plan.h"
 

@@ -6,8 +6,8 @@
 
 #include "base/name_lists.h"
 #include "base/strings.h"
+#include "fleet/identity/recognize.h"
 #include "fleet/quorum.h"
-#include "fleet/recognize.h"
 #include "plan/kinds.h"
 #include "plan/repair.h"
 

@@ -5,7 +5,7 @@
 #include <optional>
 #include <vector>
 
-#include "fleet/machine_index.h"
+#include "fleet/power/machine_index.h"
 #include "plan/context.h"
 
 namespace clusterctl::plan {

@@ -8,9 +8,9 @@
 
 #include "base/plain_names.h"
 #include "base/strings.h"
+#include "fleet/identity/recognize.h"
 #include "fleet/input_checks.h"
 #include "fleet/lifecycle.h"
-#include "fleet/recognize.h"
 #include "fleet/words.h"
 #include "plan/candidates.h"
 #include "plan/capabilities.h"

@@ -1,7 +1,7 @@
 #include "plan/rebalance.h"
 
 #include "base/name_lists.h"
-#include "fleet/recognize.h"
+#include "fleet/identity/recognize.h"
 #include "plan/context.h"
 #include "plan/majority.h"
 

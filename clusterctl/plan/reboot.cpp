@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "fleet/placement_host.h"
+#include "fleet/placement/host.h"
 #include "plan/kinds.h"
 #include "plan/long_jobs.h"
 #include "plan/no_drain.h"

@@ -7,8 +7,8 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "fleet/identity/recognize.h"
 #include "fleet/lifecycle.h"
-#include "fleet/recognize.h"
 #include "plan/kinds.h"
 #include "plan/power.h"
 #include "plan/restore_hosted.h"

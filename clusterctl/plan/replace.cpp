@@ -9,7 +9,7 @@
 #include "base/data_loss.h"
 #include "base/plain_names.h"
 #include "fleet/conditions.h"
-#include "fleet/found.h"
+#include "fleet/identity/found.h"
 #include "fleet/words.h"
 #include "plan/context.h"
 #include "plan/kinds.h"

@@ -10,7 +10,7 @@
 #include "base/strings.h"
 #include "base/time.h"
 #include "base/versions.h"
-#include "fleet/backups.h"
+#include "fleet/backup/backups.h"
 #include "fleet/input_checks.h"
 #include "fleet/name_index.h"
 #include "fleet/problems.h"

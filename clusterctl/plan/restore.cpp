@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "base/strings.h"
-#include "fleet/backups.h"
+#include "fleet/backup/backups.h"
 #include "fleet/conditions.h"
 #include "plan/context.h"
 #include "plan/kinds.h"

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "base/strings.h"
-#include "fleet/recognize.h"
+#include "fleet/identity/recognize.h"
 #include "plan/kinds.h"
 #include "plan/restore_rules.h"
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "fleet/backups.h"
+#include "fleet/backup/backups.h"
 #include "plan/context.h"
 
 namespace clusterctl::plan {

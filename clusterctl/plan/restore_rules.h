@@ -5,7 +5,7 @@
 #include <set>
 #include <string>
 
-#include "fleet/backups.h"
+#include "fleet/backup/backups.h"
 #include "plan/context.h"
 
 namespace clusterctl::plan {

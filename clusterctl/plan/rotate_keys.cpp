@@ -6,7 +6,7 @@
 #include <array>
 
 #include "fleet/conditions.h"
-#include "fleet/recognize.h"
+#include "fleet/identity/recognize.h"
 #include "fleet/vars.h"
 #include "fleet/words.h"
 #include "plan/context.h"

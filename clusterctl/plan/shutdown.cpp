@@ -8,8 +8,8 @@
 #include <algorithm>
 
 #include "fleet/conditions.h"
-#include "fleet/placement_host.h"
-#include "fleet/recognize.h"
+#include "fleet/identity/recognize.h"
+#include "fleet/placement/host.h"
 #include "fleet/words.h"
 #include "plan/kinds.h"
 #include "plan/maintenance.h"

@@ -3,7 +3,7 @@
 // swarm files of others. Pure; any thread.
 #pragma once
 
-#include "fleet/backups.h"
+#include "fleet/backup/backups.h"
 #include "plan/context.h"
 
 namespace clusterctl::plan {

@@ -9,7 +9,7 @@
 #include "base/plain_names.h"
 #include "base/strings.h"
 #include "fleet/conditions.h"
-#include "fleet/placement_host.h"
+#include "fleet/placement/host.h"
 #include "fleet/vars.h"
 #include "fleet/words.h"
 

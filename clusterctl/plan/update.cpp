@@ -14,7 +14,7 @@
 #include "base/strings.h"
 #include "fleet/conditions.h"
 #include "fleet/lifecycle.h"
-#include "fleet/placement_host.h"
+#include "fleet/placement/host.h"
 #include "fleet/words.h"
 #include "plan/compared.h"
 #include "plan/context.h"

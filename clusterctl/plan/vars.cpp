@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/digest.h"
-#include "fleet/backups.h"
+#include "fleet/backup/backups.h"
 #include "plan/drift.h"
 #include "plan/plan.h"
 

@@ -10,7 +10,7 @@
 #include "backup/cluster_archive.h"
 #include "backup/contents.h"
 #include "backup/s3_destination.h"
-#include "fleet/backups.h"
+#include "fleet/backup/backups.h"
 #include "harness.h"
 #include "inventory/inventory.h"
 #include "store/store.h"

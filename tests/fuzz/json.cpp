@@ -5,8 +5,8 @@
 #include "base/numbers.h"
 #include "base/ssh_key.h"
 #include "base/strings.h"
-#include "fleet/backup_policy.h"
-#include "fleet/join.h"
+#include "fleet/backup/policy.h"
+#include "fleet/identity/join.h"
 #include "fleet/node_json.h"
 #include "harness.h"
 

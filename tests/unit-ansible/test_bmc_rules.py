@@ -44,7 +44,7 @@ def test_a_placeholder_matches_nothing(kind):
 
 
 def test_placeholders_are_those_of_the_controller():
-    source = (TOP / "clusterctl/fleet/identity.cpp").read_text()
+    source = (TOP / "clusterctl/fleet/identity/identity.cpp").read_text()
     assert set(re.findall(r'"(.*)"', "".join(re.findall(r"(?s)> kPlaceholder\w+\{(.*?)\};", source)))) == identity.PLACEHOLDERS
 
 

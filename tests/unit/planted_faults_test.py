@@ -18,7 +18,7 @@ FAULTS = [
     ("docs", "every_package", "scripts/setup", "if true; then lab+=(planted); fi\n"),
     ("docs", "every_setting", "clusterctl/daemon/config.cpp", 'Section more(document, "more", {"planted"});\n'),
     ("docs", "example_configuration", "packaging/clusterctl.yml", "planted: 1\n"),
-    ("docs", "placement_code", "clusterctl/fleet/placement.cpp", 'out.refuse("planted");\n'),
+    ("docs", "placement_code", "clusterctl/fleet/placement/placement.cpp", 'out.refuse("planted");\n'),
     ("docs", "files_that_exist", "docs/lab.md", "Run `scripts/planted`.\n"),
     ("docs", "links_lead", "README.md", "[Link](docs/lab.md#planted)\n"),
     ("docs", "kinds_of_events", "clusterctl/job/planted.cpp", '"job.planted"\n'),

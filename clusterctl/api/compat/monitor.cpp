@@ -6,8 +6,8 @@
 #include "api/compat/views.h"
 #include "base/strings.h"
 #include "controller/nodes/presence.h"
+#include "fleet/identity/recognize.h"
 #include "fleet/input_checks.h"
-#include "fleet/recognize.h"
 
 namespace clusterctl::api::compat {
 namespace {

@@ -2,8 +2,8 @@
 
 #include "base/strings.h"
 #include "fleet/conditions.h"
+#include "fleet/identity/recognize.h"
 #include "fleet/names.h"
-#include "fleet/recognize.h"
 #include "fleet/words.h"
 #include "plan/kinds.h"
 

@@ -7,7 +7,7 @@
 #include "backup/destination.h"
 #include "controller/state/caller.h"
 #include "controller/state/core.h"
-#include "fleet/backups.h"
+#include "fleet/backup/backups.h"
 
 namespace clusterctl::controller {
 

@@ -8,7 +8,7 @@
 
 #include "controller/state/core.h"
 #include "controller/state/edit.h"
-#include "fleet/backups.h"
+#include "fleet/backup/backups.h"
 
 namespace clusterctl::controller {
 

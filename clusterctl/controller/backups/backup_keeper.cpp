@@ -5,7 +5,7 @@
 #include "base/pause.h"
 #include "controller/backups/backup_copies.h"
 #include "controller/backups/copy_round.h"
-#include "fleet/backup_sets.h"
+#include "fleet/backup/sets.h"
 #include "plan/kinds.h"
 
 namespace clusterctl::controller {

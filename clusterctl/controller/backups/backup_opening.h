@@ -4,7 +4,7 @@
 
 #include "backup/age.h"
 #include "controller/state/core.h"
-#include "fleet/backups.h"
+#include "fleet/backup/backups.h"
 
 namespace clusterctl::controller {
 

@@ -7,7 +7,7 @@
 
 #include "controller/backups/backup_folder.h"
 #include "controller/backups/backup_opening.h"
-#include "fleet/backup_policy.h"
+#include "fleet/backup/policy.h"
 
 namespace clusterctl::controller {
 namespace {

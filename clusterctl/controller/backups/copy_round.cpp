@@ -15,7 +15,7 @@
 #include "controller/backups/backup_folder.h"
 #include "controller/backups/backup_opening.h"
 #include "controller/backups/backup_upkeep.h"
-#include "fleet/backup_sets.h"
+#include "fleet/backup/sets.h"
 
 namespace clusterctl::controller {
 namespace {

@@ -8,8 +8,8 @@
 #include "backup/age.h"
 #include "controller/backups/backup_copies.h"
 #include "controller/state/permission.h"
-#include "fleet/backup_policy.h"
-#include "fleet/backup_sets.h"
+#include "fleet/backup/policy.h"
+#include "fleet/backup/sets.h"
 
 namespace clusterctl::controller {
 namespace {

@@ -3,7 +3,7 @@
 
 #include "controller/state/caller.h"
 #include "controller/state/core.h"
-#include "fleet/backups.h"
+#include "fleet/backup/backups.h"
 
 namespace clusterctl::controller {
 

@@ -7,7 +7,7 @@
 #include "controller/backups/backup_folder.h"
 #include "controller/backups/backup_hooks.h"
 #include "controller/jobs/job_queue.h"
-#include "fleet/backup_policy.h"
+#include "fleet/backup/policy.h"
 #include "plan/backup.h"
 #include "plan/kinds.h"
 #include "plan/shutdown.h"

@@ -4,7 +4,7 @@
 
 #include "base/clock.h"
 #include "controller/state/edit.h"
-#include "fleet/backups.h"
+#include "fleet/backup/backups.h"
 
 namespace clusterctl::controller {
 

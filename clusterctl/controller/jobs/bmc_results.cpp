@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "fleet/machine_index.h"
+#include "fleet/power/machine_index.h"
 
 namespace clusterctl::controller {
 namespace {

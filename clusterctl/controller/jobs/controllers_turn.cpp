@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "fleet/placement_host.h"
+#include "fleet/placement/host.h"
 #include "job/own_reboot.h"
 
 namespace clusterctl::controller {

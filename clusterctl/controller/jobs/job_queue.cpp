@@ -16,7 +16,7 @@
 #include "controller/state/permission.h"
 #include "controller/vars/unknown_words.h"
 #include "controller/vars/variable_types.h"
-#include "fleet/backups.h"
+#include "fleet/backup/backups.h"
 #include "fleet/name_index.h"
 #include "fleet/node.h"
 #include "fleet/operation.h"

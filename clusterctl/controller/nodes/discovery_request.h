@@ -7,7 +7,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "catalog/catalog.h"
-#include "fleet/found.h"
+#include "fleet/identity/found.h"
 #include "fleet/snapshot.h"
 
 namespace clusterctl::controller {

@@ -12,8 +12,8 @@
 #include "discover/host_keys.h"
 #include "discover/parallel.h"
 #include "discover/visit.h"
-#include "fleet/evidence.h"
-#include "fleet/placement_vip.h"
+#include "fleet/identity/evidence.h"
+#include "fleet/placement/vip.h"
 
 namespace clusterctl::controller {
 namespace {

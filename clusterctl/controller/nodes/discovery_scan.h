@@ -9,7 +9,7 @@
 
 #include "controller/nodes/discovery_request.h"
 #include "controller/state/settings.h"
-#include "fleet/found.h"
+#include "fleet/identity/found.h"
 
 namespace clusterctl::controller {
 

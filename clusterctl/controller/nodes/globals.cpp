@@ -12,7 +12,7 @@
 #include "controller/vars/unknown_words.h"
 #include "controller/vars/variable_types.h"
 #include "fleet/input_checks.h"
-#include "fleet/placement_vip.h"
+#include "fleet/placement/vip.h"
 #include "plan/variable_rules.h"
 
 namespace clusterctl::controller {

@@ -1,5 +1,5 @@
 // Handles the requests of machines to join and to leave the fleet.
-// The admission rules are in fleet/join.h. Any thread may call it.
+// The admission rules are in fleet/identity/join.h. Any thread may call it.
 #pragma once
 
 #include <string>
@@ -7,7 +7,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "controller/state/caller.h"
-#include "fleet/join.h"
+#include "fleet/identity/join.h"
 #include "fleet/node.h"
 
 namespace clusterctl::controller {

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "fleet/evidence.h"
+#include "fleet/identity/evidence.h"
 #include "fleet/input_checks.h"
 #include "fleet/problems.h"
 

@@ -10,8 +10,8 @@
 #include "base/json.h"
 #include "catalog/catalog.h"
 #include "controller/state/audit_record.h"
-#include "fleet/identity.h"
-#include "fleet/recognize.h"
+#include "fleet/identity/identity.h"
+#include "fleet/identity/recognize.h"
 
 namespace clusterctl::controller {
 

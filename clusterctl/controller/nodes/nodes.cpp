@@ -15,13 +15,13 @@
 #include "controller/vars/unknown_words.h"
 #include "controller/vars/variable_types.h"
 #include "fleet/conditions.h"
+#include "fleet/identity/recognize.h"
+#include "fleet/identity/tombstone.h"
 #include "fleet/node_json.h"
 #include "fleet/operation.h"
-#include "fleet/placement_vip.h"
-#include "fleet/recognize.h"
+#include "fleet/placement/vip.h"
 #include "fleet/snapshot.h"
 #include "fleet/spec_fields.h"
-#include "fleet/tombstone.h"
 #include "plan/plan.h"
 
 namespace clusterctl::controller {

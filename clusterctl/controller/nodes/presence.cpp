@@ -5,9 +5,9 @@
 #include "base/log.h"
 #include "controller/nodes/node_records.h"
 #include "controller/state/core.h"
-#include "fleet/identity.h"
+#include "fleet/identity/identity.h"
+#include "fleet/identity/recognize.h"
 #include "fleet/node.h"
-#include "fleet/recognize.h"
 
 namespace clusterctl::controller {
 namespace {

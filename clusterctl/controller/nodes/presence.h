@@ -1,5 +1,5 @@
 // Records which machines are reachable, as the prober and external monitors report it.
-// The rules that match machines to nodes are in fleet/recognize.h. Any thread may call it.
+// The rules that match machines to nodes are in fleet/identity/recognize.h. Any thread may call it.
 #pragma once
 
 #include <memory>

@@ -7,7 +7,7 @@
 
 #include "base/strings.h"
 #include "controller/state/change.h"
-#include "fleet/backup_policy.h"
+#include "fleet/backup/policy.h"
 #include "fleet/node_json.h"
 #include "plan/kinds.h"
 

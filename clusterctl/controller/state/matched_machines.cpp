@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "fleet/identity.h"
-#include "fleet/machine_index.h"
+#include "fleet/identity/identity.h"
+#include "fleet/power/machine_index.h"
 
 namespace clusterctl::controller {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "base/name_ranges.h"
 #include "base/strings.h"
-#include "fleet/found.h"
+#include "fleet/identity/found.h"
 #include "fleet/name_index.h"
 #include "plan/kinds.h"
 

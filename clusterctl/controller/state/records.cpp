@@ -5,8 +5,8 @@
 #include <set>
 
 #include "controller/state/secret_salt.h"
+#include "fleet/identity/tombstone.h"
 #include "fleet/node_json.h"
-#include "fleet/tombstone.h"
 #include "job/job_json.h"
 #include "job/record_pieces.h"
 

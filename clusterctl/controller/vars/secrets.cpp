@@ -9,7 +9,7 @@
 #include "base/yaml.h"
 #include "controller/state/change.h"
 #include "controller/vars/working_names.h"
-#include "fleet/backups.h"
+#include "fleet/backup/backups.h"
 
 namespace clusterctl::controller {
 namespace {

@@ -8,7 +8,7 @@
 #include "base/time_json.h"
 #include "base/versions.h"
 #include "fleet/operation.h"
-#include "fleet/placement_vip.h"
+#include "fleet/placement/vip.h"
 #include "fleet/words.h"
 #include "plan/plan.h"
 

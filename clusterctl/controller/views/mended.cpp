@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "fleet/bmcs.h"
 #include "fleet/conditions.h"
+#include "fleet/power/bmcs.h"
 #include "job/bmc_runs.h"
 #include "job/locks.h"
 #include "plan/kinds.h"

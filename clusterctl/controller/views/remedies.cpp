@@ -5,8 +5,8 @@
 
 #include "controller/jobs/resumable.h"
 #include "controller/vars/secrets.h"
+#include "fleet/identity/recognize.h"
 #include "fleet/lifecycle.h"
-#include "fleet/recognize.h"
 #include "fleet/words.h"
 #include "job/bmc_runs.h"
 #include "plan/context.h"

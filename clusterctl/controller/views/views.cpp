@@ -8,7 +8,7 @@
 #include "controller/views/mended.h"
 #include "controller/views/status_problems.h"
 #include "controller/views/status_warnings.h"
-#include "fleet/placement_vip.h"
+#include "fleet/placement/vip.h"
 #include "fleet/words.h"
 #include "job/job_json.h"
 #include "plan/plan.h"

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
 
-#include "fleet/subnet.h"
+#include "fleet/placement/subnet.h"
 
 namespace clusterctl::fleet {
 namespace {

@@ -7,8 +7,8 @@
 #include <string>
 
 #include "fakes/fleet_builder.h"
+#include "fleet/identity/recognize.h"
 #include "fleet/operation.h"
-#include "fleet/recognize.h"
 
 namespace clusterctl::fleet {
 

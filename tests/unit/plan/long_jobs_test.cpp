@@ -3,7 +3,7 @@
 
 #include <gmock/gmock.h>
 
-#include "fleet/found.h"
+#include "fleet/identity/found.h"
 #include "plan/plan_fixture.h"
 
 namespace clusterctl::plan {

@@ -7,7 +7,7 @@
 #include <set>
 
 #include "fleet/conditions.h"
-#include "fleet/placement.h"
+#include "fleet/placement/placement.h"
 #include "plan/ucp_fixture.h"
 
 namespace clusterctl::plan {

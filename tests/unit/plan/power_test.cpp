@@ -3,7 +3,7 @@
 #include "plan/power.h"
 
 #include "fleet/conditions.h"
-#include "fleet/found.h"
+#include "fleet/identity/found.h"
 #include "plan/plan_fixture.h"
 #include "plan/recovery.h"
 

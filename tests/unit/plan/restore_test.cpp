@@ -1,7 +1,7 @@
 // These tests cover the plan of a restore, its refusals, and what is left of it after a failure.
 #include <gmock/gmock.h>
 
-#include "fleet/backups.h"
+#include "fleet/backup/backups.h"
 #include "fleet/conditions.h"
 #include "plan/plan_fixture.h"
 

@@ -1,4 +1,4 @@
-"""Finds the one machine that is a node. The rules for serial numbers and UUIDs are those of clusterctl/fleet/identity.cpp."""
+"""Finds the one machine that is a node. The rules for serial numbers and UUIDs are those of clusterctl/fleet/identity/identity.cpp."""
 
 import dataclasses
 import re

@@ -1,0 +1,208 @@
+#include "fleet/backup/policy.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+#include <set>
+
+#include "base/time.h"
+#include "base/time_json.h"
+#include "fleet/backup/sets.h"
+#include "fleet/input_checks.h"
+#include "fleet/problems.h"
+
+namespace clusterctl::fleet {
+namespace {
+
+constexpr int kKeptByASchedule = 7, kMostKeptBackups = 1000;
+constexpr size_t kMostBackupRecipients = 20;
+
+tl::unexpected<Error> bad_policy(std::string message, std::string hint) {
+  return fail(Code::kInvalid, "bad_value", std::move(message), std::move(hint));
+}
+
+bool turns_off(const Json& value) {
+  return value.is_null() || value == false || value == "off" || value == "never";
+}
+
+Result<std::optional<std::chrono::seconds>> read_backup_interval(const Json& value) {
+  if (turns_off(value)) return std::nullopt;
+  const auto every = parse_duration(plain_text(value));
+  if (!every) return fail(every.error());
+  return *every;
+}
+
+Result<std::optional<std::chrono::minutes>> read_time_of_day(const Json& value) {
+  if (turns_off(value)) return std::nullopt;
+  const std::string text = plain_text(value);
+  const char* const end = text.data() + text.size();
+  unsigned hour = 24, minute = 60;
+  const char* const colon = std::from_chars(text.data(), end, hour).ptr;
+  const bool whole =
+      end - colon == 3 && *colon == ':' && std::from_chars(colon + 1, end, minute).ptr == end;
+  if (whole && hour < 24 && minute < 60) return std::chrono::minutes(hour * 60 + minute);
+  return bad_policy(fmt::format("{} is not a time of day", shown(text)),
+                    "give hours and minutes in UTC, such as 02:30");
+}
+
+Result<int> read_kept_backups(const Json& patch, const char* key) {
+  if (patch[key] == "all") return 0;
+  const auto keep = get_int(patch, key);
+  if (keep && *keep >= 0 && *keep <= kMostKeptBackups) return static_cast<int>(*keep);
+  return bad_policy(fmt::format("\"{}\" is {}", key, shown(plain_text(patch[key]))),
+                    fmt::format("give a number from 1 to {}, or all", kMostKeptBackups));
+}
+
+// Another URL inherits no setting, so that no key is sent to a server that it was not meant for.
+BackupDestination patched_destination(BackupDestination to, const Json& patch, Problems& problems) {
+  if (patch.contains("to")) {
+    std::string url = turns_off(patch["to"]) ? "" : problems.take(get_string(patch, "to"));
+    if (patch["to"].is_string() && patch["to"].get_ref<const std::string&>().empty())
+      problems.add(bad_policy("\"to\" is empty", "off ends the copies").value());
+    while (url.size() > 1 && url.ends_with('/')) url.pop_back();
+    if (url != to.url) to = {};
+    to.url = std::move(url);
+  }
+  to.region = problems.take(get_string(patch, "region", to.region));
+  to.access_key = problems.take(get_string(patch, "access_key", to.access_key));
+  to.ca = problems.take(get_string(patch, "ca", to.ca));
+  to.allow_same_disk = problems.take(get_bool(patch, "allow_same_disk", to.allow_same_disk));
+  if (to.url.empty() && (to != BackupDestination() || patch.contains("secret_key")))
+    problems.add(bad_policy("the policy has no destination", "name one with --to").value());
+  return to;
+}
+
+void patch_copies(BackupPolicy& policy, const Json& patch, Problems& problems) {
+  policy.to = patched_destination(policy.to, patch, problems);
+  policy.controller =
+      problems.take(get_bool(patch, "controller", policy.controller || !policy.to.url.empty()));
+  if (!patch.contains("keep_copies")) return;
+  policy.keep_copies.reset();
+  if (!turns_off(patch["keep_copies"]))
+    policy.keep_copies = problems.take(read_kept_backups(patch, "keep_copies"));
+}
+
+Status check_whole_policy(const BackupPolicy& policy) {
+  if (!policy.to.url.empty() && !policy.controller)
+    return bad_policy("a destination always gets the controller's backup too", "add --to off");
+  if (policy.at && (!policy.every || (*policy.every % std::chrono::days(1)).count() != 0))
+    return bad_policy("a time of day needs an interval of whole days",
+                      "set the interval to 1d, or the time of day to off");
+  if (policy.recipients.size() > kMostBackupRecipients)
+    return bad_policy(fmt::format("a backup can have at most {} recipients", kMostBackupRecipients),
+                      "name fewer keys");
+  return {};
+}
+
+// Returns the latest moment up to `time` at which the clock showed `at`.
+Time last_time_of_day(Time time, std::chrono::minutes at) {
+  return std::chrono::floor<std::chrono::days>(time - at) + at;
+}
+
+}  // namespace
+
+Result<BackupPolicy> patch_backup_policy(BackupPolicy policy, const Json& patch, Time now) {
+  const BackupPolicy before = policy;
+  Problems problems;
+  problems.take(
+      check_keys(patch,
+                 {"every", "at", "keep", "allow_outage", "recipients", "controller", "to", "region",
+                  "access_key", "secret_key", "ca", "allow_same_disk", "keep_copies"},
+                 "the policy for backups"));
+  if (patch.contains("every")) policy.every = problems.take(read_backup_interval(patch["every"]));
+  if (!policy.every) policy.at.reset();
+  if (patch.contains("at")) policy.at = problems.take(read_time_of_day(patch["at"]));
+  if (patch.contains("keep")) {
+    policy.keep = problems.take(read_kept_backups(patch, "keep"));
+  } else if (policy.every && !before.every && policy.keep == 0) {
+    policy.keep = kKeptByASchedule;  // Otherwise a new schedule would fill the disk.
+  }
+  policy.allow_outage = problems.take(get_bool(patch, "allow_outage", policy.allow_outage));
+  if (patch.contains("recipients"))
+    policy.recipients = problems.take(get_strings(patch, "recipients"));
+  patch_copies(policy, patch, problems);
+  if (problems.empty()) problems.take(check_whole_policy(policy));
+  if (!problems.empty()) return problems.refuse("the policy is not changed");
+  if (policy.every && !before.every) policy.since = now;
+  if (policy.at != before.at || !policy.every) {
+    policy.since = policy.every ? now : Time{};
+    policy.succeeded.reset();
+  }
+  if (policy != before) policy.tries = 0;  // The change may be the cure.
+  if (!policy.every) policy.trouble.clear();
+  return policy;
+}
+
+std::optional<Time> next_backup_time(const BackupPolicy& policy) {
+  if (!policy.every) return std::nullopt;
+  Time due = policy.succeeded ? *policy.succeeded + *policy.every : policy.since;
+  if (policy.at) {
+    due = last_time_of_day(due, *policy.at);
+    if (!policy.succeeded) due += std::chrono::days(1);
+  }
+  if (policy.tries == 0 || !policy.tried) return due;
+  const std::chrono::seconds wait =
+      std::chrono::minutes(10) * (1 << std::min(policy.tries - 1, 16));
+  Time retry = *policy.tried + std::min(wait, *policy.every);
+  // The retries must not miss the next night's hour.
+  if (policy.at)
+    retry = std::min(retry, last_time_of_day(*policy.tried, *policy.at) + std::chrono::days(1));
+  return std::max(due, retry);
+}
+
+bool schedule_allows_outage(const BackupPolicy& policy, Time now) {
+  return policy.allow_outage &&
+         (!policy.at || now - last_time_of_day(now, *policy.at) < std::chrono::hours(1));
+}
+
+std::chrono::seconds allowed_backup_age(const BackupPolicy& policy) {
+  const std::chrono::seconds every = policy.every.value_or(std::chrono::seconds(0));
+  return every + std::min<std::chrono::seconds>(every, std::chrono::hours(6));
+}
+
+std::vector<const Backup*> expired_backups(const Backups& backups, int keep, Time now) {
+  std::vector<const Backup*> out;
+  if (keep <= 0) return out;
+  int kept = 0;
+  std::set<std::string> covered;
+  for (const Backup* backup : backups.newest_first()) {
+    if (backup->copied) continue;
+    if (backup->cause == BackupCause::kRecovery) {
+      if (kept >= keep && now - backup->time > kRecoverySaveKept) out.push_back(backup);
+      continue;
+    }
+    bool needed = false;
+    for (const auto& [service, saved] : backup->services) {
+      if (backup->state == BackupState::kOk && covered.insert(service).second) needed = true;
+    }
+    if (kept >= keep && !needed) out.push_back(backup);
+    kept += backup->usable();
+  }
+  return out;
+}
+
+Json backup_policy_view(const BackupPolicy& policy, const Json& globals) {
+  Json at;
+  if (policy.at) at = fmt::format("{:02}:{:02}", policy.at->count() / 60, policy.at->count() % 60);
+  const char* const without_recipients =
+      globals.contains(kBackupPassphrase) ? "passphrase" : "none";
+  return {{"every", policy.every ? Json(policy.every->count()) : Json()},
+          {"at", std::move(at)},
+          {"keep", policy.keep},
+          {"allow_outage", policy.allow_outage},
+          {"recipients", policy.recipients},
+          {"encryption", policy.recipients.empty() ? without_recipients : "recipients"},
+          {"next", time_or_null(next_backup_time(policy))},
+          {"trouble", policy.trouble},
+          {"controller", policy.controller},
+          {"to", policy.to.url},
+          {"region", policy.to.region},
+          {"access_key", policy.to.access_key},
+          {"private_ca", !policy.to.ca.empty()},
+          {"allow_same_disk", policy.to.allow_same_disk},
+          {"keep_copies", policy.keep_copies.value_or(policy.keep)},
+          {"copy", copy_progress_view(policy)}};
+}
+
+}  // namespace clusterctl::fleet

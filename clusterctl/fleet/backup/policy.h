@@ -1,0 +1,38 @@
+// These rules say when the next backup is due, when one is too old, and which ones expire.
+// Pure; any thread.
+#pragma once
+
+#include <chrono>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "fleet/backup/backups.h"
+
+namespace clusterctl::fleet {
+
+// The save of a recovery is the last copy of what was there before, so it has a lifetime of its
+// own.
+inline constexpr std::chrono::days kRecoverySaveKept{30};
+
+// Applies the body of PATCH /v1/backups/policy. The caller checks the form of the recipients and
+// of the destination, and keeps the secret key.
+Result<BackupPolicy> patch_backup_policy(BackupPolicy policy, const Json& patch, Time now);
+
+// Returns when the schedule starts its next job, or nullopt without a schedule. After a failure it
+// waits ten minutes, and twice as long after each further one, but never longer than the interval.
+std::optional<Time> next_backup_time(const BackupPolicy& policy);
+
+// With a time of day, an outage is allowed only in the hour that begins then.
+bool schedule_allows_outage(const BackupPolicy& policy, Time now);
+
+// Returns the age from which a backup is too old. The policy must have a schedule.
+std::chrono::seconds allowed_backup_age(const BackupPolicy& policy);
+
+// Returns the backups that go if `keep` usable ones stay. The newest good backup of each service
+// stays too, as do copies from elsewhere and recent saves of a recovery.
+std::vector<const Backup*> expired_backups(const Backups& backups, int keep, Time now);
+
+Json backup_policy_view(const BackupPolicy& policy, const Json& globals);
+
+}  // namespace clusterctl::fleet
