@@ -50,7 +50,7 @@
 #                  open it. "" as variable: fixed ports, one or a list
 #   forbids        {service: [names]}: may not be on the same node
 #   backup_live_from  the version from which the door `backup` stops nothing, whatever the key `backup` says
-#   formerly       digests of earlier entries (tests/unit/plan/drift_test.cpp): nodes that were made by them have not drifted
+#   formerly       digests of earlier entries (tests/unit/plan/drift/drift_test.cpp): nodes that were made by them have not drifted
 
 host_groups:
   service-master: {manager: true, capabilities: [ucp-controller]}

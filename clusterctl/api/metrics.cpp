@@ -10,9 +10,9 @@
 #include "fleet/backup/policy.h"
 #include "fleet/conditions.h"
 #include "fleet/words.h"
-#include "plan/backup.h"
+#include "plan/backup/backup.h"
 #include "plan/kinds.h"
-#include "plan/shutdown.h"
+#include "plan/power/shutdown.h"
 
 namespace clusterctl::api {
 namespace {

@@ -23,7 +23,7 @@
 #include "http/response_writer.h"
 #include "plan/empty_choice.h"
 #include "plan/plan.h"
-#include "plan/variable_rules.h"
+#include "plan/rules/variable_rules.h"
 
 namespace clusterctl::api {
 namespace {

@@ -60,7 +60,7 @@ struct Applied {
   // A digest of the operator's variables and the catalog version. It covers nothing derived from
   // other nodes.
   std::string vars_fingerprint;
-  // Drift detection compares these digests (plan/drift.h). They are stored but never shown.
+  // Drift detection compares these digests (plan/drift/drift.h). They are stored but never shown.
   std::map<std::string, std::string> vars;     // variable -> digest of its value
   std::map<std::string, std::string> catalog;  // service -> digest of its entry
   // Names of the managers that have moved since the node's hosts file was written. Never shown.
@@ -114,7 +114,7 @@ struct WarningReport {
   bool operator==(const WarningReport&) const = default;
 };
 
-// The labels that have gone out to the scheduler (plan/labels.h).
+// The labels that have gone out to the scheduler (plan/drift/labels.h).
 struct SentLabels {
   std::map<std::string, std::string> asked;  // the labels of the spec at that time
   std::map<std::string, std::string> given;  // those of them that nobody else had set

@@ -6,7 +6,7 @@
 #include "base/time.h"
 #include "fleet/backup/policy.h"
 #include "health/finders.h"
-#include "plan/backup.h"
+#include "plan/backup/backup.h"
 
 namespace clusterctl::health {
 namespace {

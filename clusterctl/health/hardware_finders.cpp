@@ -6,7 +6,7 @@
 #include "fleet/power/machine_index.h"
 #include "fleet/words.h"
 #include "health/finders.h"
-#include "plan/power.h"
+#include "plan/power/power.h"
 
 namespace clusterctl::health {
 

@@ -1,5 +1,5 @@
 // Finds the failure domains that hold the managers' majority or the whole registry.
-#include "plan/shared_chassis.h"
+#include "plan/rules/shared_chassis.h"
 
 #include "health/finders.h"
 

@@ -9,7 +9,7 @@
 #include "base/strings.h"
 #include "fleet/identity/identity.h"
 #include "plan/kinds.h"
-#include "plan/power.h"
+#include "plan/power/power.h"
 
 namespace clusterctl::job {
 namespace {

@@ -5,8 +5,8 @@
 #include "base/digest.h"
 #include "base/strings.h"
 #include "fleet/service_causes.h"
-#include "plan/compared.h"
-#include "plan/drift.h"
+#include "plan/drift/drift.h"
+#include "plan/update/compared.h"
 
 namespace clusterctl::job {
 namespace {

@@ -16,11 +16,11 @@
 #include "job/shutdown.h"
 #include "job/survey.h"
 #include "job/undo.h"
-#include "plan/drift.h"
-#include "plan/installed_version.h"
-#include "plan/key_rotations.h"
+#include "plan/drift/drift.h"
+#include "plan/drift/installed_version.h"
+#include "plan/drift/key_rotations.h"
 #include "plan/kinds.h"
-#include "plan/power.h"
+#include "plan/power/power.h"
 
 namespace clusterctl::job {
 namespace {

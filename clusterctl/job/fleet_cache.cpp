@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "plan/carriers.h"
+#include "plan/drift/carriers.h"
 
 namespace clusterctl::job {
 namespace {

@@ -4,8 +4,8 @@
 #include <map>
 
 #include "plan/kinds.h"
-#include "plan/machines.h"
-#include "plan/shared_chassis.h"
+#include "plan/rules/machines.h"
+#include "plan/rules/shared_chassis.h"
 
 namespace clusterctl::job {
 

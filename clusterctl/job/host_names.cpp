@@ -1,6 +1,6 @@
 #include "job/host_names.h"
 
-#include "plan/host_names.h"
+#include "plan/rules/host_names.h"
 
 namespace clusterctl::job {
 

@@ -195,8 +195,8 @@ struct Job {
   // The spec values that work.changes replaced, by node id.
   SharedValue<std::map<std::string, plan::SpecChange>> undo_specs;
   SharedList<UndoEntry> undo_steps;  // oldest first (undo.h)
-  // The fingerprint (plan/drift.h) of the variables that each node was converged with, by node id.
-  // Variables may change while the job runs.
+  // The fingerprint (plan/drift/drift.h) of the variables that each node was converged with, by
+  // node id. Variables may change while the job runs.
   std::map<std::string, std::string> rendered;
   // The keys of the outages that the cluster had when the job began (verdict_gate.h).
   std::optional<std::set<std::string>> troubles_before;

@@ -6,7 +6,7 @@
 #include "job/shutdown.h"
 #include "job/survey.h"
 #include "plan/kinds.h"
-#include "plan/rebalance.h"
+#include "plan/maintenance/rebalance.h"
 
 namespace clusterctl::job {
 namespace {

@@ -6,8 +6,8 @@
 #include "base/strings.h"
 #include "job/comparison.h"
 #include "job/rolling.h"
-#include "plan/long_jobs.h"
 #include "plan/plan.h"
+#include "plan/rules/long_jobs.h"
 
 namespace clusterctl::job {
 namespace {

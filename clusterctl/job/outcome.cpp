@@ -11,7 +11,7 @@
 #include "job/moved_tasks.h"
 #include "job/rollback.h"
 #include "plan/kinds.h"
-#include "plan/power.h"
+#include "plan/power/power.h"
 
 namespace clusterctl::job {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "fleet/conditions.h"
-#include "plan/shutdown.h"
+#include "plan/power/shutdown.h"
 
 namespace clusterctl::job {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "ansible/events.h"
 #include "job/job.h"
-#include "plan/losses.h"
+#include "plan/rules/losses.h"
 
 namespace clusterctl::job {
 

@@ -10,7 +10,7 @@
 #include "job/gate.h"
 #include "job/maintenance.h"
 #include "plan/kinds.h"
-#include "plan/shutdown.h"
+#include "plan/power/shutdown.h"
 
 namespace clusterctl::job {
 namespace {

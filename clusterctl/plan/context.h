@@ -135,7 +135,7 @@ std::vector<Problem> check_restarting_service(const Context& context, std::strin
                                               std::map<std::string, QuorumView>& views);
 
 // Checks the managers of an update, which repairs the members that are down before it stops others
-// (plan/repair.h).
+// (plan/rules/repair.h).
 std::vector<Problem> check_updating(const Context& context, const NodeList& managers,
                                     std::map<std::string, QuorumView>& views);
 

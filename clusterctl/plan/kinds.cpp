@@ -3,12 +3,12 @@
 #include <array>
 
 #include "fleet/conditions.h"
-#include "plan/backup.h"
+#include "plan/backup/backup.h"
+#include "plan/backup/recovery.h"
 #include "plan/context.h"
-#include "plan/key_rotations.h"
-#include "plan/power.h"
-#include "plan/recovery.h"
-#include "plan/shutdown.h"
+#include "plan/drift/key_rotations.h"
+#include "plan/power/power.h"
+#include "plan/power/shutdown.h"
 
 namespace clusterctl::plan {
 

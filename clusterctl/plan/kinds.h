@@ -164,7 +164,7 @@ struct Kind {
   // not list, such as `nodes` and `timeout`.
   Fields takes = {};
   // The options that `clusterctl apply` passes on to jobs of this kind. Leave it empty unless
-  // apply_jobs.cpp creates such jobs.
+  // plan/apply/jobs.cpp creates such jobs.
   Fields from_apply = {};
   // The lifecycle events of the job's nodes. Without them the lifecycle does not change. Work that
   // changes nodes in service batch by batch uses kMaintained from kinds.cpp.

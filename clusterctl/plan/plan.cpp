@@ -7,15 +7,15 @@
 #include "base/strings.h"
 #include "fleet/input_checks.h"
 #include "plan/context.h"
-#include "plan/host_names.h"
 #include "plan/kinds.h"
-#include "plan/last_holder.h"
-#include "plan/last_replica.h"
-#include "plan/long_jobs.h"
-#include "plan/losses.h"
-#include "plan/majority.h"
-#include "plan/shared_chassis.h"
-#include "plan/shutdown.h"
+#include "plan/power/shutdown.h"
+#include "plan/rules/host_names.h"
+#include "plan/rules/last_holder.h"
+#include "plan/rules/last_replica.h"
+#include "plan/rules/long_jobs.h"
+#include "plan/rules/losses.h"
+#include "plan/rules/majority.h"
+#include "plan/rules/shared_chassis.h"
 
 namespace clusterctl::plan {
 namespace {

@@ -19,9 +19,9 @@
 #include "plan/context.h"
 #include "plan/empty_choice.h"
 #include "plan/kinds.h"
-#include "plan/long_jobs.h"
 #include "plan/plain_fields.h"
 #include "plan/request_fields.h"
+#include "plan/rules/long_jobs.h"
 
 namespace clusterctl::plan {
 namespace {

@@ -77,7 +77,7 @@ struct StageType {
   bool any_target = false;
   // The run only downloads what a later stage installs, so its failure is no fault of the node.
   bool downloads = false;
-  // The run gives the scheduler the labels of its targets (plan/labels.h).
+  // The run gives the scheduler the labels of its targets (plan/drift/labels.h).
   bool sends_labels = false;
   // The run installs the operating system's updates.
   bool patches = false;
@@ -89,7 +89,7 @@ struct StageType {
   bool revives = false;
   // The run works on the tasks of all nodes, so its inventory has them all (job/moved_tasks.h).
   bool spreads = false;
-  // The run gets what the controller has recorded about all nodes (plan/node_records.h).
+  // The run gets what the controller has recorded about all nodes (plan/backup/node_records.h).
   bool gets_records = false;
   // A plan asks the nodes what the stage would do, by a survey with the stage's variables.
   bool previews = false;

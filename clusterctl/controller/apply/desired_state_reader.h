@@ -12,7 +12,7 @@
 #include "controller/state/change.h"
 #include "controller/vars/secrets.h"
 #include "controller/vars/variable_types.h"
-#include "plan/difference.h"
+#include "plan/apply/difference.h"
 
 namespace clusterctl::controller {
 

@@ -14,7 +14,7 @@
 #include "fleet/snapshot.h"
 #include "job/job.h"
 #include "job/locks.h"
-#include "plan/apply_jobs.h"
+#include "plan/apply/jobs.h"
 #include "plan/plan.h"
 
 namespace clusterctl::controller {

@@ -9,7 +9,7 @@
 #include "controller/state/core.h"
 #include "controller/state/edit.h"
 #include "controller/state/stored_plan.h"
-#include "plan/difference.h"
+#include "plan/apply/difference.h"
 
 namespace clusterctl::controller {
 

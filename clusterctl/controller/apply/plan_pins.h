@@ -9,7 +9,7 @@
 #include "controller/state/stored_plan.h"
 #include "fleet/node.h"
 #include "fleet/snapshot.h"
-#include "plan/difference.h"
+#include "plan/apply/difference.h"
 
 namespace clusterctl::controller {
 

@@ -21,7 +21,7 @@
 #include "controller/vars/unknown_words.h"
 #include "fleet/node.h"
 #include "fleet/problems.h"
-#include "plan/difference.h"
+#include "plan/apply/difference.h"
 #include "plan/kinds.h"
 #include "plan/plan.h"
 

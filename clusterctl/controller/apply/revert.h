@@ -7,7 +7,7 @@
 #include "controller/state/caller.h"
 #include "controller/state/change.h"
 #include "controller/state/core.h"
-#include "plan/difference.h"
+#include "plan/apply/difference.h"
 
 namespace clusterctl::controller {
 

@@ -14,8 +14,8 @@
 #include "controller/backups/backup_opening.h"
 #include "controller/backups/backup_upkeep.h"
 #include "job/backup_stages.h"
+#include "plan/backup/restore_hosted.h"
 #include "plan/kinds.h"
-#include "plan/restore_hosted.h"
 
 namespace clusterctl::controller {
 namespace {

@@ -12,7 +12,7 @@
 #include "controller/state/core.h"
 #include "fleet/node_json.h"
 #include "job/causes.h"
-#include "plan/drift.h"
+#include "plan/drift/drift.h"
 
 namespace clusterctl::controller {
 namespace {

@@ -9,7 +9,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "fleet/node.h"
-#include "plan/adoption_report.h"
+#include "plan/rules/adoption_report.h"
 
 namespace clusterctl::controller {
 

@@ -12,9 +12,9 @@
 #include "controller/state/term.h"
 #include "controller/vars/variable_types.h"
 #include "fleet/input_checks.h"
-#include "plan/adopted.h"
-#include "plan/adoption.h"
+#include "plan/adopt/adoption.h"
 #include "plan/kinds.h"
+#include "plan/rules/adopted.h"
 
 namespace clusterctl::controller {
 namespace {

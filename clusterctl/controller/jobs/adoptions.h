@@ -13,7 +13,7 @@
 #include "base/annotations.h"
 #include "controller/jobs/job_queue.h"
 #include "controller/jobs/jobs.h"
-#include "plan/adoption_report.h"
+#include "plan/rules/adoption_report.h"
 
 namespace clusterctl::controller {
 

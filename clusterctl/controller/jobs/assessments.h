@@ -6,7 +6,7 @@
 
 #include "base/error.h"
 #include "job/job.h"
-#include "plan/recovery.h"
+#include "plan/backup/recovery.h"
 
 namespace clusterctl::controller {
 

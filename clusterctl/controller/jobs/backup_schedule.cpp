@@ -8,9 +8,9 @@
 #include "controller/backups/backup_hooks.h"
 #include "controller/jobs/job_queue.h"
 #include "fleet/backup/policy.h"
-#include "plan/backup.h"
+#include "plan/backup/backup.h"
 #include "plan/kinds.h"
-#include "plan/shutdown.h"
+#include "plan/power/shutdown.h"
 
 namespace clusterctl::controller {
 namespace {

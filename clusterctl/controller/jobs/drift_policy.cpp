@@ -16,10 +16,10 @@
 #include "fleet/node.h"
 #include "job/job.h"
 #include "job/locks.h"
-#include "plan/drift.h"
+#include "plan/drift/drift.h"
 #include "plan/kinds.h"
 #include "plan/plan.h"
-#include "plan/shutdown.h"
+#include "plan/power/shutdown.h"
 
 namespace clusterctl::controller {
 namespace {

@@ -18,8 +18,8 @@
 #include "fleet/snapshot.h"
 #include "job/rolling.h"
 #include "plan/kinds.h"
-#include "plan/losses.h"
 #include "plan/plan.h"
+#include "plan/rules/losses.h"
 
 namespace clusterctl::controller {
 namespace {

@@ -10,8 +10,8 @@
 #include "controller/state/edit.h"
 #include "job/continue.h"
 #include "job/job.h"
-#include "plan/losses.h"
 #include "plan/plan.h"
+#include "plan/rules/losses.h"
 
 namespace clusterctl::controller {
 

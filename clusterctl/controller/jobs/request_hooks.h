@@ -8,7 +8,7 @@
 
 #include "controller/jobs/job_queue.h"
 #include "controller/jobs/jobs.h"
-#include "plan/losses.h"
+#include "plan/rules/losses.h"
 
 namespace clusterctl::controller {
 

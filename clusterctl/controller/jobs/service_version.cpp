@@ -6,7 +6,7 @@
 
 #include "base/strings.h"
 #include "fleet/operation.h"
-#include "plan/drift.h"
+#include "plan/drift/drift.h"
 
 namespace clusterctl::controller {
 namespace {

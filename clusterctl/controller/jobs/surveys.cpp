@@ -5,9 +5,9 @@
 #include "controller/jobs/side_runs.h"
 #include "controller/state/core.h"
 #include "job/survey.h"
+#include "plan/drift/labels.h"
 #include "plan/kinds.h"
-#include "plan/labels.h"
-#include "plan/rebalance.h"
+#include "plan/maintenance/rebalance.h"
 
 namespace clusterctl::controller {
 namespace {

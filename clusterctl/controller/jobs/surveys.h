@@ -6,8 +6,8 @@
 #include <optional>
 
 #include "base/error.h"
-#include "plan/difference.h"
-#include "plan/losses.h"
+#include "plan/apply/difference.h"
+#include "plan/rules/losses.h"
 
 namespace clusterctl::controller {
 

@@ -13,7 +13,7 @@
 #include "controller/vars/variable_types.h"
 #include "fleet/input_checks.h"
 #include "fleet/placement/vip.h"
-#include "plan/variable_rules.h"
+#include "plan/rules/variable_rules.h"
 
 namespace clusterctl::controller {
 

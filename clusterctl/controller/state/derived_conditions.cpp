@@ -15,10 +15,10 @@
 #include "fleet/snapshot.h"
 #include "fleet/spec_fields.h"
 #include "job/job.h"
-#include "plan/carriers.h"
-#include "plan/drift.h"
-#include "plan/labels.h"
-#include "plan/pending.h"
+#include "plan/drift/carriers.h"
+#include "plan/drift/drift.h"
+#include "plan/drift/labels.h"
+#include "plan/membership/pending.h"
 
 namespace clusterctl::controller {
 namespace {

@@ -1,4 +1,4 @@
-// The records of unfinished rotations (plan/key_rotations.h).
+// The records of unfinished rotations (plan/drift/key_rotations.h).
 // One exists exactly as long as a node has the rotation's condition. Any thread.
 #pragma once
 
@@ -6,7 +6,7 @@
 #include <string>
 
 #include "controller/state/edit.h"
-#include "plan/key_rotations.h"
+#include "plan/drift/key_rotations.h"
 
 namespace clusterctl::controller {
 

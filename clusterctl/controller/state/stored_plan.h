@@ -9,7 +9,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "plan/difference.h"
+#include "plan/apply/difference.h"
 
 namespace clusterctl::controller {
 

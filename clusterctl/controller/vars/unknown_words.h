@@ -11,7 +11,7 @@
 #include "base/json.h"
 #include "catalog/catalog.h"
 #include "fleet/snapshot.h"
-#include "plan/difference.h"
+#include "plan/apply/difference.h"
 
 namespace clusterctl::controller {
 

@@ -8,7 +8,7 @@
 #include "base/plain_names.h"
 #include "base/strings.h"
 #include "fleet/words.h"
-#include "plan/carriers.h"
+#include "plan/drift/carriers.h"
 #include "plan/plan.h"
 
 namespace clusterctl::controller {

@@ -7,7 +7,7 @@
 #include "job/bmc_runs.h"
 #include "job/locks.h"
 #include "plan/kinds.h"
-#include "plan/power.h"
+#include "plan/power/power.h"
 
 namespace clusterctl::controller {
 

@@ -11,7 +11,7 @@
 #include "job/bmc_runs.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
-#include "plan/power.h"
+#include "plan/power/power.h"
 
 namespace clusterctl::controller {
 namespace {

@@ -8,7 +8,7 @@
 #include "controller/state/records.h"
 #include "job/fleet_cache.h"
 #include "job/limits.h"
-#include "plan/carriers.h"
+#include "plan/drift/carriers.h"
 
 namespace clusterctl::controller {
 namespace {

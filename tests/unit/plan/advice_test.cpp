@@ -1,8 +1,8 @@
 // A refusal comes before the work, says its cause once, and advises a command that fits.
 #include <gtest/gtest.h>
 
-#include "plan/compared.h"
 #include "plan/plan_fixture.h"
+#include "plan/update/compared.h"
 
 namespace clusterctl::plan {
 namespace {

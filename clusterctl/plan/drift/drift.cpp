@@ -1,0 +1,240 @@
+#include "plan/drift/drift.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "base/digest.h"
+#include "base/strings.h"
+#include "plan/drift/carriers.h"
+#include "plan/drift/key_rotations.h"
+#include "plan/drift/labels.h"
+#include "plan/plan.h"
+
+namespace clusterctl::plan {
+namespace {
+
+constexpr size_t kDigestLength =
+    16;  // enough to tell values apart; the record of a node is read often
+constexpr size_t kShownItems = 8;
+
+std::string short_digest(const Json& value) {
+  return sha256_hex(dump_json(value)).substr(0, kDigestLength);
+}
+
+// Replaces each secret's name by the digest of its value: a value that is set again gets a new
+// name.
+Json with_secret_digests(const fleet::Snapshot& snapshot, const Json& value) {
+  if (value.is_object() && value.size() == 1 && value.contains("secret") &&
+      value["secret"].is_string()) {
+    const auto digest = snapshot.secret_digests.find(value["secret"].get<std::string>());
+    if (digest != snapshot.secret_digests.end()) return Json{{"secret", digest->second}};
+    return value;
+  }
+  Json out = value;
+  if (value.is_structured()) {
+    for (auto it = out.begin(); it != out.end(); ++it) *it = with_secret_digests(snapshot, *it);
+  }
+  return out;
+}
+
+Json digested(const catalog::Conditions& when) {
+  Json out = Json::object();
+  for (const auto& [name, value] : when) out[name] = value ? Json(*value) : Json();
+  return out;
+}
+
+Json digested(const catalog::Place& place) {
+  Json out{{"all", place.all},
+           {"role", place.role ? Json(static_cast<int>(*place.role)) : Json()},
+           {"groups", place.host_groups},
+           {"capabilities", place.capabilities}};
+  if (!place.when.empty()) out["when"] = digested(place.when);
+  return out;
+}
+
+Json digested(const std::vector<catalog::Port>& ports) {
+  Json out = Json::object();
+  for (const catalog::Port& p : ports) {
+    Json& known = out[p.variable];
+    known = known.is_null() ? Json(p.port) : Json::array({known, p.port});
+  }
+  return out;
+}
+
+bool in_service(const fleet::Node& node) {
+  return node.status.applied && (node.status.lifecycle == fleet::Lifecycle::kAllocated ||
+                                 node.status.lifecycle == fleet::Lifecycle::kMaintenance);
+}
+
+class Comparison {
+ public:
+  Comparison(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
+             const fleet::Node& node)
+      : snapshot_(snapshot), catalog_(catalog), node_(node), applied_(*node.status.applied) {}
+
+  std::vector<std::string> items() {
+    services();
+    variables();
+    if (labels_drift(node_) && takes_labels(catalog_, applied_.services))
+      items_.emplace_back("labels");
+    for (const std::string& name : applied_.moved_managers)
+      items_.push_back(fmt::format("address of {} in /etc/hosts", name));
+    return std::move(items_);
+  }
+
+ private:
+  void services() {
+    const Json vars = effective_vars(snapshot_, catalog_, node_, applied_.host_group);
+    const auto wanted = catalog_.services_for(
+        applied_.host_group, catalog_.capabilities_for(applied_.host_group, applied_.capabilities),
+        vars);
+    wanted_.insert(wanted.begin(), wanted.end());
+    const std::set<std::string> have(applied_.services.begin(), applied_.services.end());
+    for (const std::string& name : wanted_) {
+      if (!have.count(name)) items_.push_back(fmt::format("service {} is not there yet", name));
+    }
+    for (const std::string& name : have) {
+      if (!wanted_.count(name))
+        items_.push_back(fmt::format("service {} is not wanted any more", name));
+    }
+    for (const auto& [name, digest] : applied_.catalog) {
+      const catalog::Service* service = catalog_.service(name);
+      if (service && wanted_.count(name) && entry_digest(*service) != digest &&
+          !contains(service->formerly, digest))
+        items_.push_back(fmt::format("service {} has another entry in the catalog", name));
+    }
+  }
+
+  void variables() {
+    const auto now = variable_digests(snapshot_, catalog_, node_, applied_.host_group);
+    const std::string& known = applied_.vars_fingerprint;
+    if (applied_.catalog.empty()) {  // an older record, without digests
+      if (!known.empty() &&
+          known != vars_fingerprint(snapshot_, catalog_, node_, applied_.host_group))
+        items_.emplace_back("variables");
+      return;
+    }
+    if (known.empty()) {
+      items_.emplace_back("variables were changed while it was converged");
+      return;
+    }
+    std::set<std::string> names;
+    for (const auto& [name, digest] : now) names.insert(name);
+    for (const auto& [name, digest] : applied_.vars) names.insert(name);
+    for (const std::string& name : names) {
+      const auto was = applied_.vars.find(name);
+      const auto is = now.find(name);
+      if (was == applied_.vars.end() || is == now.end() || was->second != is->second) add(name);
+    }
+  }
+
+  void add(const std::string& name) {
+    if (name == unlock_key_variable(catalog_)) return;  // It is written to no node.
+    const std::string owner = owner_among(catalog_, name, applied_.services);
+    const auto carries = [&](const std::string& service) {
+      return wanted_.count(service) != 0 ||
+             std::find(applied_.services.begin(), applied_.services.end(), service) !=
+                 applied_.services.end();
+    };
+    if (!owner.empty() && !carries(owner)) return;
+    if (name == followed_variable(owner)) {
+      if (contains(applied_.services, owner) && wanted_.contains(owner))
+        items_.push_back(followed_item(owner));
+      return;
+    }
+    for (const catalog::Service& service : catalog_.services()) {
+      if (service.version_variable != name) continue;
+      items_.push_back(fmt::format("version of service {}", service.name));
+      return;
+    }
+    items_.push_back(fmt::format("variable {}", name));
+  }
+
+  const fleet::Snapshot& snapshot_;
+  const catalog::Catalog& catalog_;
+  const fleet::Node& node_;
+  const fleet::Applied& applied_;
+  std::set<std::string> wanted_;
+  std::vector<std::string> items_;
+};
+
+}  // namespace
+
+std::string owner_of(const catalog::Catalog& catalog, const std::string& variable) {
+  std::string owner;
+  for (const catalog::Service& service : catalog.services()) {
+    const bool fits = variable == service.name || variable.starts_with(service.name + "_");
+    if (fits && service.name.size() > owner.size()) owner = service.name;
+  }
+  return owner;
+}
+
+std::string owner_among(const catalog::Catalog& catalog, const std::string& variable,
+                        const std::vector<std::string>& services) {
+  std::string owner = owner_of(catalog, variable);
+  if (owner.empty() || contains(services, owner)) return owner;
+  for (const std::string& name : services) {
+    const catalog::Service* service = catalog.service(name);
+    if (service && contains(service->reads, variable)) return name;
+  }
+  return owner;
+}
+
+std::string followed_item(const std::string& service) {
+  return "the nodes behind " + service;
+}
+
+std::map<std::string, std::string> variable_digests(const fleet::Snapshot& snapshot,
+                                                    const catalog::Catalog& catalog,
+                                                    const fleet::Node& node,
+                                                    std::string_view host_group) {
+  std::map<std::string, std::string> out;
+  const Json vars = operator_vars(snapshot, catalog, node, host_group);
+  for (const auto& [name, value] : vars.items())
+    out[name] = short_digest(with_secret_digests(snapshot, value));
+  const auto& given =
+      node.status.applied ? node.status.applied->capabilities : node.spec.capabilities;
+  for (const catalog::Service& s : catalog.services()) {
+    if (s.follows &&
+        catalog.places(s, host_group, catalog.capabilities_for(host_group, given), vars))
+      out[followed_variable(s.name)] = short_digest(known_nodes(snapshot, catalog, {s.name}));
+  }
+  return out;
+}
+
+// The digests are stored. An unchanged entry must keep its digest in later releases, or every node
+// would appear to have drifted after an upgrade of the controller.
+std::string entry_digest(const catalog::Service& s) {
+  Json places = Json::array();
+  for (const catalog::Place& place : s.on) places.push_back(digested(place));
+  return short_digest({{"on", places.size() == 1 ? places[0] : places},
+                       {"when", digested(s.when)},
+                       {"needs", s.needs},
+                       {"needs_when", s.needs_when},
+                       {"version", s.version_variable},
+                       {"ports", digested(s.ports)}});
+}
+
+std::string config_fingerprint(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
+                               const fleet::Node& node, std::string_view host_group) {
+  const Json digests(variable_digests(snapshot, catalog, node, host_group));
+  return sha256_hex(dump_json(digests) + "\n" + catalog.version()).substr(0, 2 * kDigestLength);
+}
+
+std::vector<std::string> drift_of(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
+                                  const fleet::Node& node) {
+  if (!in_service(node)) return {};
+  return Comparison(snapshot, catalog, node).items();
+}
+
+std::string drift_reason(const std::vector<std::string>& items) {
+  std::vector<std::string> shown(
+      items.begin(), items.begin() + static_cast<ptrdiff_t>(std::min(items.size(), kShownItems)));
+  std::string out = join(shown, ", ");
+  if (items.size() > shown.size()) out += fmt::format(" and {} more", items.size() - shown.size());
+  return "differs from what was applied: " + out;
+}
+
+}  // namespace clusterctl::plan

@@ -1,0 +1,186 @@
+// drain, pause, activate: a stage that sets the availability in the scheduler, through a manager.
+// A drained worker is also out of the load balancers until it is activated.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "fleet/words.h"
+#include "plan/context.h"
+#include "plan/kinds.h"
+#include "plan/maintenance/out_of_service.h"
+#include "plan/rules/majority.h"
+
+namespace clusterctl::plan {
+namespace {
+
+using fleet::Availability;
+
+class SetAvailability {
+ public:
+  explicit SetAvailability(const Context& context)
+      : context_(context),
+        kind_(context.request().kind),
+        to_(kind_of(kind_).sets.value_or(Availability::kActive)) {}
+
+  Result<Plan> make() {
+    find_targets();
+    for (const Node* node : targets_) check(*node);
+    if (problems_.empty()) check_manager_access();
+    if (!problems_.empty())
+      return problems_.refuse(fmt::format("nothing is {}", kind_of(kind_).done));
+    fill();
+    return std::move(plan_);
+  }
+
+ private:
+  void find_targets() {
+    const Request& r = context_.request();
+    if (!r.nodes.empty()) {
+      targets_ = context_.named(problems_);
+      return;
+    }
+    if (r.selector.empty() && r.host_group.empty() && !r.all) {
+      problems_.add(Code::kInvalid, Problem{"no_nodes", "no nodes are named",
+                                            fmt::format("`clusterctl node {} NAME…`", kind_), ""});
+      return;
+    }
+    for (const Node* node : context_.selected(problems_)) {
+      const bool in_group =
+          r.host_group.empty() ||
+          (node->status.applied && node->status.applied->host_group == r.host_group);
+      if (serves(*node) && in_group) targets_.push_back(node);
+    }
+    if (targets_.empty() && problems_.empty()) {
+      problems_.add(Code::kNotFound,
+                    Problem{"no_nodes", "no commissioned node matches",
+                            "`clusterctl node ls` shows the nodes and their groups", ""});
+    }
+  }
+
+  void check(const Node& node) {
+    if (!serves(node)) {
+      problems_.add(Code::kConflict,
+                    Problem{"transition",
+                            fmt::format("{} is {}, and only nodes in service can be {}", node.name,
+                                        fleet::word(node.status.lifecycle), kind_of(kind_).done),
+                            into_service_hint(node), node.name});
+    } else if (!context_.is_scheduled(node)) {
+      problems_.add(
+          Code::kConflict,
+          Problem{"no_scheduler",
+                  fmt::format("{} has no scheduler such as swarm, so it runs no tasks", node.name),
+                  "`clusterctl node ls -o wide` shows the services", node.name});
+    } else if (node.status.presence == fleet::Presence::kDisappeared &&
+               to_ == Availability::kDrain) {
+      plan_.warnings.push_back({"not_seen",
+                                fmt::format("{} did not answer the last probe: it may be "
+                                            "impossible to confirm that its tasks have stopped",
+                                            node.name),
+                                "", node.name});
+    }
+  }
+
+  // Checks that a manager is reachable and that drained tasks can move elsewhere.
+  void check_manager_access() {
+    const NodeList managers = context_.managers();
+    const bool through_itself =
+        managers.size() == 1 && targets_.size() == 1 && targets_[0] == managers[0];
+    if (!through_itself && !context_.peer({})) {
+      problems_.add(
+          Code::kConflict,
+          no_usable_manager(context_, managers, "this needs a manager, and no manager answers"));
+    }
+    if (to_ == Availability::kDrain) check_workers();
+    if (to_ == Availability::kDrain && !context_.others_take_work(ids_of(targets_))) {
+      plan_.warnings.push_back(
+          {"no_place", "no active node is left to take over the tasks of the drained nodes",
+           "activate another node: `clusterctl node activate NAME`", ""});
+    }
+  }
+
+  void check_workers() {
+    std::vector<std::string> ids;
+    for (const Node* node : targets_) ids.push_back(node->id);
+    const Budget left =
+        budget_for(context_.snapshot(), context_.catalog(), context_.request(), ids);
+    if (!left.fits()) problems_.add(Code::kConflict, over_budget(left, context_.snapshot()));
+  }
+
+  void fill() {
+    plan_.kind = kind_;
+    plan_.title = targets_.size() == 1 ? fmt::format("{} {}", kind_, targets_[0]->name)
+                                       : fmt::format("{} {} nodes", kind_, targets_.size());
+    std::map<std::string, Availability> availability;
+    for (const Node* node : targets_) {
+      plan_.targets.push_back(node->id);
+      plan_.work.roles[node->id] =
+          role_of(context_.catalog(), *node).value_or(fleet::Role::kWorker);
+      plan_.work.changes[node->id] = {node->spec.host_group, node->spec.capabilities, to_, {}, {}};
+      availability[node->id] = to_;
+    }
+    // The nodes may be dead although nobody has noticed yet, so no step needs them.
+    const WayOut out{.withdrawn = targets_, .drained = targets_, .needs_nodes = false};
+    WayBack back = reverse_of(context_, out);
+    if (to_ == Availability::kDrain) {
+      plan_.stages = stages_of(context_, out);
+      std::erase_if(back.withdrawn, [&](const Node* n) { return only_serves_tasks(context_, *n); });
+      for (Stage& stage : stages_of(context_, back)) plan_.stages.push_back(std::move(stage));
+      return;
+    }
+    if (to_ == Availability::kPause) back.withdrawn.clear();
+    back.availability = std::move(availability);
+    back.name = kind_;
+    back.restores = false;
+    plan_.stages = stages_of(context_, back);
+    plan_.stages.back().nodes = plan_.targets;  // in the order in which they were named
+    plan_.stages.back().vars.drain_deadline.reset();
+  }
+
+  const Context& context_;
+  const std::string kind_;
+  const Availability to_;
+  fleet::Problems problems_;
+  NodeList targets_;
+  Plan plan_;
+};
+
+}  // namespace
+
+Result<Plan> plan_availability(const Context& context) {
+  return SetAvailability(context).make();
+}
+
+fleet::Availability last_availability(const fleet::Node& node) {
+  return node.status.applied ? node.status.applied->availability : node.spec.availability;
+}
+
+Stage availability_stage(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
+                         const std::string& name,
+                         const std::map<std::string, Availability>& availability,
+                         const std::set<std::string>& not_through) {
+  const Request none;
+  const Context context(snapshot, catalog, none);
+  NodeList nodes;
+  std::set<std::string> except = not_through;
+  for (const auto& [id, wanted] : availability) {
+    const auto it = snapshot.nodes.find(id);
+    if (it == snapshot.nodes.end()) continue;
+    nodes.push_back(&it->second);
+    except.insert(id);
+  }
+  sort_by_name(nodes);
+  const NodeList managers = context.managers();
+  const Json vars = managers.empty() ? Json::object()
+                                     : effective_vars(snapshot, catalog, *managers[0],
+                                                      managers[0]->status.applied->host_group);
+  Stage out = context.stage(name, nodes, context.run_vars(managers, context.peer(except), vars));
+  out.playbook = "availability.yml";
+  // If all managers are targets, they work through each other, so list only the reachable ones.
+  std::erase_if(out.vars.managers, [&](const std::string& name) {
+    return snapshot.by_name(name)->status.presence == fleet::Presence::kDisappeared;
+  });
+  out.availability = availability;
+  return out;
+}
+
+}  // namespace clusterctl::plan

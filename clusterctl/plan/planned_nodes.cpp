@@ -1,0 +1,107 @@
+#include "plan/planned_nodes.h"
+
+#include <algorithm>
+#include <map>
+
+#include "base/strings.h"
+#include "fleet/failure_domain.h"
+#include "plan/kinds.h"
+
+namespace clusterctl::plan {
+namespace {
+
+bool includes_registry(const catalog::Catalog& catalog, const std::vector<std::string>& services) {
+  return std::ranges::any_of(catalog.registry_services(), [&](const catalog::Service* service) {
+    return contains(services, service->name);
+  });
+}
+
+// The registry's capabilities install nothing with some providers, so the services decide.
+Seat present_seat(const catalog::Catalog& catalog, const Node& node) {
+  Seat out{.node = &node};
+  const auto& applied = node.status.applied;
+  if (!applied) return out;
+  out.in_cluster = true;
+  out.manages = role_of(catalog, node) == fleet::Role::kManager;
+  out.has_registry = catalog.registry().carried(applied->capabilities) &&
+                     includes_registry(catalog, applied->services);
+  return out;
+}
+
+Seat planned_seat(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
+                  const Node& node, const SpecChange& change) {
+  const std::string& group = change.host_group;
+  const auto capabilities = catalog.capabilities_for(group, change.capabilities);
+  Seat out{.node = &node, .change = &change, .in_cluster = true};
+  out.manages = catalog.role(group, capabilities) == fleet::Role::kManager;
+  if (catalog.registry().carried(capabilities)) {
+    const Json vars = effective_vars(snapshot, catalog, node, group);
+    out.has_registry = includes_registry(catalog, catalog.services_for(group, capabilities, vars));
+  }
+  return out;
+}
+
+// Returns the new values of the nodes that the plans add or move, and null for those that leave.
+std::map<std::string_view, const SpecChange*> seat_changes(const std::vector<const Plan*>& plans) {
+  std::map<std::string_view, const SpecChange*> out;
+  for (const Plan* plan : plans) {
+    if (!changes_seats(*plan)) continue;
+    for (const std::string& id : plan->targets) {
+      const auto part = plan->work.parts.find(id);
+      const auto change = plan->work.changes.find(id);
+      if (kind_of(part == plan->work.parts.end() ? plan->kind : part->second).leaves) {
+        out[id] = nullptr;
+      } else if (change != plan->work.changes.end()) {
+        out[id] = &change->second;
+      }
+    }
+  }
+  return out;
+}
+
+}  // namespace
+
+const std::string& Seat::host_group() const {
+  if (change) return change->host_group;
+  return node->status.applied ? node->status.applied->host_group : node->spec.host_group;
+}
+
+std::string Seat::domain() const {
+  const auto name_of_domain = [](const Node& one) {
+    const auto found = fleet::failure_domain(one);
+    return found ? found->name : "";
+  };
+  if (!change || !change->labels) return name_of_domain(*node);
+  Node relabelled = *node;
+  relabelled.spec.labels = *change->labels;
+  return name_of_domain(relabelled);
+}
+
+bool changes_seats(const Plan& plan) {
+  const Kind& kind = kind_of(plan.kind);
+  return kind.joins || kind.leaves || kind.makes || kind.targets == Targets::kPair ||
+         kind.targets == Targets::kHeirs || (kind.regroups && !plan.work.changes.empty());
+}
+
+Seating seating_after(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
+                      const std::vector<const Plan*>& plans) {
+  const auto changes = seat_changes(plans);
+  Seating out;
+  out.seats.reserve(snapshot.nodes.size());
+  for (const auto& [id, node] : snapshot.nodes) {
+    const Seat now = present_seat(catalog, node);
+    const auto change = changes.find(id);
+    if (change == changes.end()) {
+      out.seats.push_back(now);
+      continue;
+    }
+    const Seat then =
+        change->second ? planned_seat(snapshot, catalog, node, *change->second) : Seat();
+    if (then.node) out.seats.push_back(then);
+    out.concerns_managers = out.concerns_managers || now.manages || then.manages;
+    out.concerns_registry = out.concerns_registry || now.has_registry || then.has_registry;
+  }
+  return out;
+}
+
+}  // namespace clusterctl::plan

@@ -1,0 +1,18 @@
+// Tells in a plan which packages a patch installs, and which tasks are moved or displaced.
+// Internal to this room; pure.
+#pragma once
+
+#include "plan/rules/losses.h"
+
+namespace clusterctl::plan {
+
+void note_changes(const fleet::Snapshot& snapshot, const Survey& survey, Plan& plan);
+// Says how tasks and the virtual address leave the nodes.
+void note_way_out(const Request& request, Plan& plan);
+// Names the moves of a rebalance. Fails if the request names a service that the swarm lacks.
+Status note_moves(const Survey& survey, Plan& plan);
+
+// Adds what the nodes have said about the stage with a preview, if the plan has one.
+void note_previews(const fleet::Snapshot& snapshot, const Survey& survey, Plan& plan);
+
+}  // namespace clusterctl::plan
