@@ -7,7 +7,7 @@
 #include "controller/jobs/job_queue.h"
 #include "controller/state/core.h"
 #include "fleet/power/bmc_settings.h"
-#include "job/bmc_runs.h"
+#include "job/hooks/power.h"
 
 namespace clusterctl::controller {
 namespace {

@@ -25,7 +25,7 @@
 #include "fleet/operation.h"
 #include "job/continue.h"
 #include "job/locks.h"
-#include "job/next_batches.h"
+#include "job/rolling/next_batches.h"
 #include "plan/kinds.h"
 #include "plan/plan.h"
 

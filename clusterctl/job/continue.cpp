@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "base/strings.h"
-#include "job/bmc_runs.h"
+#include "job/hooks/power.h"
 #include "plan/kinds.h"
 
 namespace clusterctl::job {

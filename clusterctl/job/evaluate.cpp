@@ -11,7 +11,7 @@
 #include "fleet/words.h"
 #include "job/causes.h"
 #include "job/early_verify.h"
-#include "job/node_warnings.h"
+#include "job/hooks/node_warnings.h"
 #include "job/run_hosts.h"
 
 namespace clusterctl::job {

@@ -9,8 +9,8 @@
 
 #include "ansible/events.h"
 #include "base/clock.h"
+#include "job/environment.h"
 #include "job/job.h"
-#include "job/surroundings.h"
 #include "run/runs.h"
 
 namespace clusterctl::job {

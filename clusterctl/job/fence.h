@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
+#include "job/environment.h"
 #include "job/evaluate.h"
 #include "job/job.h"
-#include "job/surroundings.h"
 
 namespace clusterctl::job {
 

@@ -6,8 +6,8 @@
 
 #include "catalog/catalog.h"
 #include "fleet/snapshot.h"
+#include "job/environment.h"
 #include "job/job.h"
-#include "job/surroundings.h"
 
 namespace clusterctl::job {
 

@@ -70,7 +70,7 @@ struct StageStatus {
 enum class OutcomeState { kPending, kRunning, kSucceeded, kFailed, kCancelled, kUntouched };
 std::string_view to_word(OutcomeState s);
 
-// The differences that an update has found on one node (job/comparison.h).
+// The differences that an update has found on one node (job/hooks/update.h).
 struct Comparison {
   std::map<std::string, std::string> differences;  // service, or "" for the node -> one line
   bool disrupts = false;                           // Converging the node would stop its workloads.

@@ -5,11 +5,11 @@
 #include <algorithm>
 
 #include "base/strings.h"
-#include "job/bmc_runs.h"
 #include "job/causes.h"
 #include "job/gate.h"
-#include "job/moved_tasks.h"
-#include "job/rollback.h"
+#include "job/hooks/moved_tasks.h"
+#include "job/hooks/power.h"
+#include "job/rolling/rollback.h"
 #include "plan/kinds.h"
 #include "plan/power/power.h"
 

@@ -2,19 +2,19 @@
 
 #include <array>
 
-#include "job/adopted_health.h"
-#include "job/comparison.h"
 #include "job/fence.h"
-#include "job/hardware_fit.h"
-#include "job/host_names.h"
-#include "job/moved_tasks.h"
-#include "job/node_warnings.h"
+#include "job/hooks/adopt.h"
+#include "job/hooks/hardware_fit.h"
+#include "job/hooks/host_names.h"
+#include "job/hooks/moved_tasks.h"
+#include "job/hooks/node_warnings.h"
+#include "job/hooks/own_host.h"
+#include "job/hooks/shutdown.h"
+#include "job/hooks/update.h"
+#include "job/hooks/version_check.h"
 #include "job/outcome.h"
-#include "job/own_host.h"
 #include "job/run_hosts.h"
-#include "job/shutdown.h"
 #include "job/undo.h"
-#include "job/version_check.h"
 
 namespace clusterctl::job {
 namespace {

@@ -1,7 +1,7 @@
 #include "job/run_hosts.h"
 
-#include "job/bmc_runs.h"
-#include "job/identity.h"
+#include "job/hooks/identity.h"
+#include "job/hooks/power.h"
 #include "job/run_input.h"
 
 namespace clusterctl::job {

@@ -9,7 +9,7 @@
 #include "fleet/backup/backups.h"
 #include "job/early_verify.h"
 #include "job/gate.h"
-#include "job/moved_tasks.h"
+#include "job/hooks/moved_tasks.h"
 #include "job/run_hosts.h"
 #include "job/undo.h"
 #include "plan/backup/node_records.h"

@@ -4,8 +4,8 @@
 
 #include "ansible/render.h"
 #include "base/error.h"
+#include "job/environment.h"
 #include "job/job.h"
-#include "job/surroundings.h"
 
 namespace clusterctl::job {
 

@@ -9,9 +9,9 @@
 #include <string>
 
 #include "ansible/events.h"
+#include "job/environment.h"
 #include "job/job.h"
-#include "job/rolling.h"
-#include "job/surroundings.h"
+#include "job/rolling/rolling.h"
 
 namespace clusterctl::job {
 

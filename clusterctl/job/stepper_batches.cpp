@@ -4,13 +4,13 @@
 #include <algorithm>
 
 #include "base/pause.h"
-#include "job/backup_stages.h"
-#include "job/conditional.h"
+#include "job/hooks/backup.h"
 #include "job/locks.h"
-#include "job/next_batches.h"
-#include "job/rolling.h"
+#include "job/rolling/conditional.h"
+#include "job/rolling/next_batches.h"
+#include "job/rolling/rolling.h"
+#include "job/rolling/verdict_gate.h"
 #include "job/stepper.h"
-#include "job/verdict_gate.h"
 
 namespace clusterctl::job {
 namespace {

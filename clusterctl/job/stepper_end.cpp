@@ -3,10 +3,10 @@
 
 #include <utility>
 
-#include "job/backup_stages.h"
-#include "job/bmc_runs.h"
 #include "job/finish.h"
-#include "job/node_warnings.h"
+#include "job/hooks/backup.h"
+#include "job/hooks/node_warnings.h"
+#include "job/hooks/power.h"
 #include "job/stepper.h"
 
 namespace clusterctl::job {

@@ -4,14 +4,14 @@
 #include <algorithm>
 
 #include "base/log.h"
-#include "job/conditional.h"
 #include "job/early_verify.h"
 #include "job/evaluate.h"
 #include "job/gate.h"
+#include "job/hooks/own_reboot.h"
 #include "job/outcome.h"
-#include "job/own_reboot.h"
-#include "job/quorum_guard.h"
 #include "job/result_checks.h"
+#include "job/rolling/conditional.h"
+#include "job/rolling/quorum_guard.h"
 #include "job/stepper.h"
 #include "run/output_log.h"
 

@@ -8,7 +8,7 @@
 #include "fleet/conditions.h"
 #include "fleet/words.h"
 #include "job/gate.h"
-#include "job/maintenance.h"
+#include "job/hooks/maintenance.h"
 #include "plan/kinds.h"
 #include "plan/power/shutdown.h"
 

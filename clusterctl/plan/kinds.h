@@ -128,7 +128,7 @@ enum class Targets {
   kPair,      // one node and its replacement (Request::with)
   kHeirs      // the named successors of all managers; the planner adds those and the workers
 };
-// Says what a job does with the maintenance record of its nodes (job/maintenance.h).
+// Says what a job does with the maintenance record of its nodes (job/hooks/maintenance.h).
 enum class MaintenanceAction {
   kNone,   // the job creates no record, even if its nodes pass through the state Maintenance
   kEnter,  // it creates the record, and the nodes remain out of service afterwards
@@ -194,7 +194,7 @@ struct Kind {
   // The job only records what is on its nodes. They count as having their variables afterwards, and
   // a failure leaves nothing to clean.
   bool only_records = false;
-  // A service that is not healthy fails no node of the job (job/adopted_health.h).
+  // A service that is not healthy fails no node of the job (job/hooks/adopt.h).
   bool tolerates_unhealthy = false;
   // The job removes its nodes from the cluster, and success clears their applied state. Short id
   // prefixes are refused as names, and replaced hardware need not be confirmed first.
@@ -215,7 +215,7 @@ struct Kind {
   // batches (see budget_for).
   BudgetCheck asks_budget = BudgetCheck::kNever;
   // The check of plan_rolling also compares the nodes, and only those that differ are worked on
-  // (job/comparison.h). Such a kind should take Field::kAlways, which turns this off.
+  // (job/hooks/update.h). Such a kind should take Field::kAlways, which turns this off.
   bool compares = false;
   // The job gives up managers that may come back with their old data, and the daemon follows them
   // from then on (controller/jobs/former_managers.h).

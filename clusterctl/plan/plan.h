@@ -132,9 +132,10 @@ struct Stage {
   bool restores = false;  // the stage reverts the job's temporary changes, such as a drain
   bool optional = false;  // If it fails on a node, the job warns and goes on.
   // In rolling work, stages with the same number form a batch. The job checks before each batch
-  // whether it may continue (job/rolling.h).
+  // whether it may continue (job/rolling/rolling.h).
   int batch = 0;
-  // The stage runs only on nodes whose latest report with this key has it set (job/conditional.h).
+  // The stage runs only on nodes whose latest report with this key has it set
+  // (job/rolling/conditional.h).
   std::string only_if;
   // The inventory gives the targets their applied role and group instead of the desired ones.
   bool as_before = false;

@@ -81,19 +81,20 @@ struct StageType {
   bool sends_labels = false;
   // The run installs the operating system's updates.
   bool patches = false;
-  // The run gives this action to the BMCs of its targets, and contacts no node (job/bmc_runs.h).
+  // The run gives this action to the BMCs of its targets, and contacts no node (job/hooks/power.h).
   std::string_view bmc_action = {};
   // That action switches the machines off.
   bool cuts_power = false;
   // The stage brings back a machine that is off, so no observation of the quorum may hold it up.
   bool revives = false;
-  // The run works on the tasks of all nodes, so its inventory has them all (job/moved_tasks.h).
+  // The run works on the tasks of all nodes, so its inventory has them all
+  // (job/hooks/moved_tasks.h).
   bool spreads = false;
   // The run gets what the controller has recorded about all nodes (plan/backup/node_records.h).
   bool gets_records = false;
   // A plan asks the nodes what the stage would do, by a survey with the stage's variables.
   bool previews = false;
-  // All nodes of the job count as shut down once the stage begins (job/shutdown.h).
+  // All nodes of the job count as shut down once the stage begins (job/hooks/shutdown.h).
   bool begins_shutdown = false;
   // The run waits until its targets no longer answer.
   bool leaves_silent = false;

@@ -13,7 +13,7 @@
 #include "controller/backups/backup_folder.h"
 #include "controller/backups/backup_opening.h"
 #include "controller/backups/backup_upkeep.h"
-#include "job/backup_stages.h"
+#include "job/hooks/backup.h"
 #include "plan/backup/restore_hosted.h"
 #include "plan/kinds.h"
 

@@ -12,7 +12,7 @@
 #include "controller/health/looks.h"
 #include "controller/state/core.h"
 #include "health/report.h"
-#include "job/surroundings.h"
+#include "job/environment.h"
 
 namespace clusterctl::controller {
 

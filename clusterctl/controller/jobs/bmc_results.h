@@ -2,7 +2,7 @@
 #pragma once
 
 #include "controller/state/edit.h"
-#include "job/surroundings.h"
+#include "job/environment.h"
 
 namespace clusterctl::controller {
 

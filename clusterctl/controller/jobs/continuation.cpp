@@ -10,7 +10,7 @@
 #include "controller/jobs/resumable.h"
 #include "controller/nodes/secret_records.h"
 #include "controller/vars/secrets.h"
-#include "job/backup_stages.h"
+#include "job/hooks/backup.h"
 #include "job/locks.h"
 #include "plan/kinds.h"
 

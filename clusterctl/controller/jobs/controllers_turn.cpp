@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "fleet/placement/host.h"
-#include "job/own_reboot.h"
+#include "job/hooks/own_reboot.h"
 
 namespace clusterctl::controller {
 

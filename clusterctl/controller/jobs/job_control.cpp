@@ -16,7 +16,7 @@
 #include "controller/state/permission.h"
 #include "controller/vars/secrets.h"
 #include "fleet/snapshot.h"
-#include "job/rolling.h"
+#include "job/rolling/rolling.h"
 #include "plan/kinds.h"
 #include "plan/plan.h"
 #include "plan/rules/losses.h"

@@ -5,7 +5,7 @@
 #include "base/log.h"
 #include "controller/state/core.h"
 #include "job/limits.h"
-#include "job/rolling.h"
+#include "job/rolling/rolling.h"
 
 namespace clusterctl::controller {
 namespace {

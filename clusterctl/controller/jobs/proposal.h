@@ -3,7 +3,7 @@
 
 #include "base/error.h"
 #include "controller/state/edit.h"
-#include "job/surroundings.h"
+#include "job/environment.h"
 
 namespace clusterctl::controller {
 

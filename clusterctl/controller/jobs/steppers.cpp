@@ -14,10 +14,10 @@
 #include "controller/state/ssh_keys.h"
 #include "controller/vars/secrets.h"
 #include "fleet/node.h"
+#include "job/hooks/moved_tasks.h"
+#include "job/hooks/own_reboot.h"
 #include "job/locks.h"
-#include "job/moved_tasks.h"
-#include "job/own_reboot.h"
-#include "job/rolling.h"
+#include "job/rolling/rolling.h"
 #include "job/stepper.h"
 #include "plan/kinds.h"
 

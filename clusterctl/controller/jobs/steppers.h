@@ -15,8 +15,8 @@
 #include "base/json.h"
 #include "controller/state/edit.h"
 #include "fleet/snapshot.h"
+#include "job/environment.h"
 #include "job/job.h"
-#include "job/surroundings.h"
 
 namespace clusterctl::controller {
 

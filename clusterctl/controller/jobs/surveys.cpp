@@ -4,7 +4,7 @@
 
 #include "controller/jobs/side_runs.h"
 #include "controller/state/core.h"
-#include "job/survey.h"
+#include "job/hooks/survey.h"
 #include "plan/drift/labels.h"
 #include "plan/kinds.h"
 #include "plan/maintenance/rebalance.h"

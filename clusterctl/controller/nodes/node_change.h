@@ -8,7 +8,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "fleet/node.h"
-#include "job/surroundings.h"
+#include "job/environment.h"
 
 namespace clusterctl::controller {
 

@@ -11,7 +11,7 @@
 #include "base/time.h"
 #include "controller/state/audit_words.h"
 #include "controller/state/change.h"
-#include "job/bmc_runs.h"
+#include "job/hooks/power.h"
 
 namespace clusterctl::controller {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "base/files.h"
 #include "fleet/snapshot.h"
-#include "job/surroundings.h"
+#include "job/environment.h"
 #include "look/settings.h"
 
 namespace clusterctl::controller {

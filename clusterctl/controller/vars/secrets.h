@@ -13,7 +13,7 @@
 #include "base/files.h"
 #include "base/json.h"
 #include "controller/vars/variable_types.h"
-#include "job/surroundings.h"
+#include "job/environment.h"
 
 namespace clusterctl::controller {
 

@@ -4,7 +4,7 @@
 
 #include "fleet/conditions.h"
 #include "fleet/power/bmcs.h"
-#include "job/bmc_runs.h"
+#include "job/hooks/power.h"
 #include "job/locks.h"
 #include "plan/kinds.h"
 #include "plan/power/power.h"

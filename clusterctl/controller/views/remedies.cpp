@@ -8,7 +8,7 @@
 #include "fleet/identity/recognize.h"
 #include "fleet/lifecycle.h"
 #include "fleet/words.h"
-#include "job/bmc_runs.h"
+#include "job/hooks/power.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
 #include "plan/power/power.h"

@@ -46,7 +46,7 @@ class RestorePlanner {
     }
     if (parties_.reused) gone.targets.push_back(parties_.reused->id);
     fleet::Snapshot out = fleet_after(context_.snapshot(), catalog_, gone);
-    if (parties_.reused) {  // The job makes the same record of it (job/rolling.cpp).
+    if (parties_.reused) {  // The job makes the same record of it (job/rolling/rolling.cpp).
       Node& node = out.nodes.edit(parties_.reused->id);
       node.spec.availability = parties_.reused->spec.availability;
       fleet::set_condition(node.status, fleet::condition::kNotCleaned, "", "", {});

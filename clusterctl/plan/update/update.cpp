@@ -1,7 +1,7 @@
 // Plans update and the batches of service-upgrade, which converge nodes that stay in the cluster.
 // Managers go one at a time, each after an observation, and those that are down first
 // (plan/rules/repair.h). Workers follow in batches within the budget and one failure domain.
-// stages.h lists the stages, and job/rolling.h has the checks between batches.
+// stages.h lists the stages, and job/rolling/rolling.h has the checks between batches.
 //
 // If the request names services, only those are checked, converged and verified, except that an
 // unhealthy node is verified in full. Nodes that a service's own tool upgrades (`upgrade` in the

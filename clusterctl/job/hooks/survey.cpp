@@ -1,4 +1,4 @@
-#include "job/survey.h"
+#include "job/hooks/survey.h"
 
 #include <algorithm>
 

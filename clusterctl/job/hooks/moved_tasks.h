@@ -6,8 +6,8 @@
 #include <optional>
 
 #include "ansible/events.h"
+#include "job/environment.h"
 #include "job/job.h"
-#include "job/surroundings.h"
 
 namespace clusterctl::job {
 

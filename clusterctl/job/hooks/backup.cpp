@@ -1,4 +1,4 @@
-#include "job/backup_stages.h"
+#include "job/hooks/backup.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "job/own_reboot.h"
+#include "job/hooks/own_reboot.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "job/verdict_gate.h"
+#include "job/rolling/verdict_gate.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "job/node_warnings.h"
+#include "job/hooks/node_warnings.h"
 
 #include <fmt/format.h>
 

@@ -1,10 +1,10 @@
-#include "job/moved_tasks.h"
+#include "job/hooks/moved_tasks.h"
 
 #include <algorithm>
 
 #include "base/strings.h"
-#include "job/shutdown.h"
-#include "job/survey.h"
+#include "job/hooks/shutdown.h"
+#include "job/hooks/survey.h"
 #include "plan/kinds.h"
 #include "plan/maintenance/rebalance.h"
 

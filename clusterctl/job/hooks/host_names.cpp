@@ -1,4 +1,4 @@
-#include "job/host_names.h"
+#include "job/hooks/host_names.h"
 
 #include "plan/rules/host_names.h"
 

@@ -4,9 +4,9 @@
 
 #include <vector>
 
+#include "job/environment.h"
 #include "job/evaluate.h"
 #include "job/job.h"
-#include "job/surroundings.h"
 
 namespace clusterctl::job {
 

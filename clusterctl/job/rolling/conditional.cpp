@@ -1,4 +1,4 @@
-#include "job/conditional.h"
+#include "job/rolling/conditional.h"
 
 #include <algorithm>
 

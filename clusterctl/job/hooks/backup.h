@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "job/job.h"
-#include "job/rolling.h"
+#include "job/rolling/rolling.h"
 
 namespace clusterctl::job {
 

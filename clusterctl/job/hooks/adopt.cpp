@@ -1,4 +1,4 @@
-#include "job/adopted_health.h"
+#include "job/hooks/adopt.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "job/hardware_fit.h"
+#include "job/hooks/hardware_fit.h"
 
 #include <algorithm>
 #include <map>

@@ -1,4 +1,4 @@
-#include "job/rolling.h"
+#include "job/rolling/rolling.h"
 
 #include <fmt/format.h>
 
@@ -8,14 +8,14 @@
 #include <utility>
 
 #include "fleet/conditions.h"
-#include "job/bmc_runs.h"
 #include "job/causes.h"
-#include "job/conditional.h"
 #include "job/finish.h"
+#include "job/hooks/maintenance.h"
+#include "job/hooks/power.h"
+#include "job/hooks/shutdown.h"
+#include "job/hooks/survey.h"
 #include "job/locks.h"
-#include "job/maintenance.h"
-#include "job/shutdown.h"
-#include "job/survey.h"
+#include "job/rolling/conditional.h"
 #include "plan/kinds.h"
 
 namespace clusterctl::job {

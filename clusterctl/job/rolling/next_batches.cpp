@@ -1,11 +1,11 @@
-#include "job/next_batches.h"
+#include "job/rolling/next_batches.h"
 
 #include <algorithm>
 #include <iterator>
 
 #include "base/strings.h"
-#include "job/comparison.h"
-#include "job/rolling.h"
+#include "job/hooks/update.h"
+#include "job/rolling/rolling.h"
 #include "plan/plan.h"
 #include "plan/rules/long_jobs.h"
 

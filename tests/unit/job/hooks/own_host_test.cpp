@@ -1,4 +1,4 @@
-#include "job/own_host.h"
+#include "job/hooks/own_host.h"
 
 #include <gtest/gtest.h>
 

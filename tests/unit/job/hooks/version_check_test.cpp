@@ -1,4 +1,4 @@
-#include "job/version_check.h"
+#include "job/hooks/version_check.h"
 
 #include <gtest/gtest.h>
 

@@ -1,8 +1,8 @@
-#include "job/identity.h"
+#include "job/hooks/identity.h"
 
 #include "fleet/identity/recognize.h"
 #include "job/locks.h"
-#include "job/quorum_guard.h"
+#include "job/rolling/quorum_guard.h"
 #include "plan/kinds.h"
 
 namespace clusterctl::job {

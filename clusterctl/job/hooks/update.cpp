@@ -1,4 +1,4 @@
-#include "job/comparison.h"
+#include "job/hooks/update.h"
 
 #include <algorithm>
 

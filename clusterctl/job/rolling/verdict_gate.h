@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "job/job.h"
-#include "job/rolling.h"
+#include "job/rolling/rolling.h"
 
 namespace clusterctl::job {
 

@@ -1,8 +1,8 @@
-#include "job/quorum_guard.h"
+#include "job/rolling/quorum_guard.h"
 
 #include <algorithm>
 
-#include "job/comparison.h"
+#include "job/hooks/update.h"
 #include "plan/kinds.h"
 
 namespace clusterctl::job {

@@ -1,4 +1,4 @@
-#include "job/bmc_runs.h"
+#include "job/hooks/power.h"
 
 #include <fmt/format.h>
 

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "fleet/snapshot.h"
+#include "job/environment.h"
 #include "job/job.h"
-#include "job/surroundings.h"
 
 namespace clusterctl::job {
 

@@ -1,4 +1,4 @@
-#include "job/rollback.h"
+#include "job/rolling/rollback.h"
 
 #include <algorithm>
 

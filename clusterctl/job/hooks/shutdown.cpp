@@ -1,4 +1,4 @@
-#include "job/shutdown.h"
+#include "job/hooks/shutdown.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "job/maintenance.h"
+#include "job/hooks/maintenance.h"
 
 #include <fmt/format.h>
 
@@ -6,7 +6,7 @@
 
 #include "base/name_lists.h"
 #include "fleet/conditions.h"
-#include "job/survey.h"
+#include "job/hooks/survey.h"
 #include "plan/kinds.h"
 
 namespace clusterctl::job {
