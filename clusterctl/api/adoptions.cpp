@@ -1,5 +1,5 @@
 // The routes that look at a running swarm. A job of the kind `adopt` then takes it over.
-#include "controller/jobs/adoptions.h"
+#include "controller/adopt/adoptions.h"
 
 #include "api/resources.h"
 #include "controller/audit.h"

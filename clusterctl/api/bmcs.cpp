@@ -1,5 +1,5 @@
 // These routes keep the BMCs and list their machines. Scans and power are kinds of jobs.
-#include "controller/bmcs.h"
+#include "controller/power/bmcs.h"
 
 #include "api/fields.h"
 #include "api/resources.h"

@@ -2,14 +2,14 @@
 
 #include <fmt/format.h>
 
+#include "controller/adopt/adoptions.h"
 #include "controller/apply/plans.h"
 #include "controller/audit.h"
-#include "controller/backups/backup_folder.h"
+#include "controller/backup/folder.h"
 #include "controller/cluster_settings.h"
 #include "controller/health/full_looks.h"
 #include "controller/health/health.h"
 #include "controller/health/looks.h"
-#include "controller/jobs/adoptions.h"
 #include "controller/jobs/job_control.h"
 #include "controller/jobs/jobs.h"
 #include "controller/jobs/side_runs.h"

@@ -5,7 +5,7 @@
 #include <stop_token>
 #include <thread>
 
-#include "controller/jobs/backup_schedule.h"
+#include "controller/backup/schedule.h"
 #include "controller/jobs/drift_policy.h"
 #include "controller/state/edit.h"
 #include "job/job.h"

@@ -8,7 +8,7 @@
 
 #include "api/meters.h"
 #include "api/resources.h"
-#include "controller/backups/backup_keeper.h"
+#include "controller/backup/keeper.h"
 #include "controller/controller.h"
 #include "controller/jobs/log_keeper.h"
 #include "controller/state/settings.h"

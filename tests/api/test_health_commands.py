@@ -7,7 +7,7 @@ import shlex
 from harness import TOP, wait_for
 from looking import NO_PLACE, WORKLOADS, health, lose_majority, start_looking, wait_for_checks
 
-# controller/views/cures.cpp builds these commands. The test below adds the commands in the table of checks.
+# controller/views/row_remedies.cpp builds these commands. The test below adds the commands in the table of checks.
 CURES = [
     "node accept {nodes}", "node confirm-hardware {nodes}", "node forget-hostkey {nodes}", "node check {nodes}", "node verify {nodes}",
     "node activate {nodes}", "node pause {nodes}", "node drain {nodes}", "node maintenance exit {nodes}", "node update {nodes} --allow-outage",
@@ -24,7 +24,7 @@ def shown(daemon, *words, code=0):
 
 def test_every_cure_is_understood(stopped):
     """No daemon runs, so a command that is understood ends with 69, and any other with 64."""
-    options = set(re.findall(r'"(--[a-z-]+)"', (TOP / "clusterctl/controller/views/cures.cpp").read_text()))
+    options = set(re.findall(r'"(--[a-z-]+)"', (TOP / "clusterctl/controller/views/row_remedies.cpp").read_text()))
     assert options == set(re.findall(r"--[a-z-]+", " ".join(CURES))) - {"--yes"}
     fallbacks = set(re.findall(r'", "clusterctl ([^"]+)", "', (TOP / "clusterctl/health/checks.cpp").read_text()))
     assert {"node disk {node}", "workload ls --short", "manager ls --refresh"} <= fallbacks

@@ -8,7 +8,6 @@
 
 #include "base/log.h"
 #include "catalog/service.h"
-#include "controller/jobs/bmc_results.h"
 #include "controller/jobs/former_managers.h"
 #include "controller/jobs/service_version.h"
 #include "controller/jobs/takeover.h"
@@ -16,6 +15,7 @@
 #include "controller/nodes/node_records.h"
 #include "controller/nodes/secret_records.h"
 #include "controller/nodes/spec_overrides.h"
+#include "controller/power/bmc_results.h"
 #include "controller/state/change.h"
 #include "controller/state/core.h"
 #include "fleet/conditions.h"

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <array>
 
-#include "controller/backups/backup_folder.h"
-#include "controller/jobs/adoptions.h"
-#include "controller/jobs/assessments.h"
+#include "controller/adopt/adoptions.h"
+#include "controller/backup/assessments.h"
+#include "controller/backup/folder.h"
 #include "controller/jobs/surveys.h"
 #include "controller/state/core.h"
 

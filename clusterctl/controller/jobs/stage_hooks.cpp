@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <vector>
 
-#include "controller/backups/backup_hooks.h"
-#include "controller/jobs/assessments.h"
-#include "controller/jobs/ssh_key_hooks.h"
-#include "controller/jobs/swarm_key_hooks.h"
+#include "controller/backup/assessments.h"
+#include "controller/backup/hooks.h"
+#include "controller/rotate/ssh_key_hooks.h"
+#include "controller/rotate/swarm_key_hooks.h"
 
 namespace clusterctl::controller {
 

@@ -4,8 +4,8 @@
 #include <stop_token>
 
 #include "base/log.h"
-#include "controller/backups/backup_folder.h"
-#include "controller/backups/backup_hooks.h"
+#include "controller/backup/folder.h"
+#include "controller/backup/hooks.h"
 #include "controller/jobs/controllers_turn.h"
 #include "controller/jobs/job_queue.h"
 #include "controller/jobs/proposal.h"

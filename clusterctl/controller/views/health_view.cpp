@@ -11,7 +11,7 @@
 #include "base/strings.h"
 #include "base/time.h"
 #include "base/time_json.h"
-#include "controller/views/cures.h"
+#include "controller/views/row_remedies.h"
 #include "health/finders.h"
 #include "plan/kinds.h"
 

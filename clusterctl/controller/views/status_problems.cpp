@@ -6,8 +6,8 @@
 
 #include "base/name_lists.h"
 #include "base/time.h"
-#include "controller/views/cure_marks.h"
 #include "controller/views/remedies.h"
+#include "controller/views/remedy_marks.h"
 #include "fleet/conditions.h"
 #include "fleet/member_reports.h"
 #include "fleet/service_causes.h"

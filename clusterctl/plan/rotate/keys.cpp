@@ -182,7 +182,7 @@ Status add_rotation_steps(const Context& context, const RotationScope& scope, Pl
 
 }  // namespace
 
-// The controller adds the notes, since only it knows the keys (controller/jobs/ssh_key_hooks.h).
+// The controller adds the notes, since only it knows the keys (controller/rotate/ssh_key_hooks.h).
 Result<Plan> plan_rotate_ssh_key(const Context& context) {
   const auto scope = scope_of_rotation(context);
   if (!scope) return fail(scope.error());

@@ -1,4 +1,4 @@
-#include "controller/jobs/assessments.h"
+#include "controller/backup/assessments.h"
 
 #include <fmt/format.h>
 

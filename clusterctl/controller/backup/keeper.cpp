@@ -1,10 +1,10 @@
-#include "controller/backups/backup_keeper.h"
+#include "controller/backup/keeper.h"
 
 #include <algorithm>
 
 #include "base/pause.h"
-#include "controller/backups/backup_copies.h"
-#include "controller/backups/copy_round.h"
+#include "controller/backup/copies.h"
+#include "controller/backup/copy_round.h"
 #include "fleet/backup/sets.h"
 #include "plan/kinds.h"
 

@@ -1,4 +1,4 @@
-#include "controller/jobs/bmc_results.h"
+#include "controller/power/bmc_results.h"
 
 #include <fmt/format.h>
 

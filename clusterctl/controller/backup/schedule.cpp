@@ -1,11 +1,11 @@
-#include "controller/jobs/backup_schedule.h"
+#include "controller/backup/schedule.h"
 
 #include <algorithm>
 
 #include "base/log.h"
 #include "base/strings.h"
-#include "controller/backups/backup_folder.h"
-#include "controller/backups/backup_hooks.h"
+#include "controller/backup/folder.h"
+#include "controller/backup/hooks.h"
 #include "controller/jobs/job_queue.h"
 #include "fleet/backup/policy.h"
 #include "plan/backup/backup.h"

@@ -1,4 +1,4 @@
-#include "controller/views/cure_marks.h"
+#include "controller/views/remedy_marks.h"
 
 #include <fmt/format.h>
 

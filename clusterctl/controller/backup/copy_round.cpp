@@ -1,6 +1,6 @@
 // The controller's backup is the last file of a set that is written, and the first that is deleted.
 // So each one that the destination shows can be restored together with the cluster's data.
-#include "controller/backups/copy_round.h"
+#include "controller/backup/copy_round.h"
 
 #include <fmt/format.h>
 
@@ -11,10 +11,10 @@
 #include "backup/save_process.h"
 #include "base/log.h"
 #include "base/strings.h"
-#include "controller/backups/backup_copies.h"
-#include "controller/backups/backup_folder.h"
-#include "controller/backups/backup_opening.h"
-#include "controller/backups/backup_upkeep.h"
+#include "controller/backup/copies.h"
+#include "controller/backup/folder.h"
+#include "controller/backup/opening.h"
+#include "controller/backup/upkeep.h"
 #include "fleet/backup/sets.h"
 
 namespace clusterctl::controller {

@@ -1,4 +1,4 @@
-#include "controller/bmcs.h"
+#include "controller/power/bmcs.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "controller/jobs/swarm_key_hooks.h"
+#include "controller/rotate/swarm_key_hooks.h"
 
 #include <algorithm>
 #include <system_error>

@@ -1,4 +1,4 @@
-#include "controller/jobs/adoptions.h"
+#include "controller/adopt/adoptions.h"
 
 #include <fmt/format.h>
 
@@ -6,7 +6,7 @@
 
 #include "ansible/render.h"
 #include "base/time.h"
-#include "controller/jobs/adoption_look.h"
+#include "controller/adopt/look.h"
 #include "controller/nodes/busy_hint.h"
 #include "controller/nodes/node_records.h"
 #include "controller/state/term.h"

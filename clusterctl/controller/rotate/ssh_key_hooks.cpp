@@ -1,4 +1,4 @@
-#include "controller/jobs/ssh_key_hooks.h"
+#include "controller/rotate/ssh_key_hooks.h"
 
 #include <fmt/format.h>
 #include <unistd.h>

@@ -1,4 +1,4 @@
-#include "controller/backups/backup_hooks.h"
+#include "controller/backup/hooks.h"
 
 #include <fmt/format.h>
 #include <unistd.h>
@@ -10,9 +10,9 @@
 #include "base/log.h"
 #include "base/names.h"
 #include "base/strings.h"
-#include "controller/backups/backup_folder.h"
-#include "controller/backups/backup_opening.h"
-#include "controller/backups/backup_upkeep.h"
+#include "controller/backup/folder.h"
+#include "controller/backup/opening.h"
+#include "controller/backup/upkeep.h"
 #include "job/hooks/backup.h"
 #include "plan/backup/restore_hosted.h"
 #include "plan/kinds.h"

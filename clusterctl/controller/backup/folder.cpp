@@ -1,4 +1,4 @@
-#include "controller/backups/backup_folder.h"
+#include "controller/backup/folder.h"
 
 #include <fmt/format.h>
 #include <sys/stat.h>

@@ -1,8 +1,8 @@
 // These tests take the save of a recovery through the hooks that pack and unpack it.
-#include "controller/backups/backup_hooks.h"
+#include "controller/backup/hooks.h"
 
 #include "backup/age.h"
-#include "controller/backups/backup_folder.h"
+#include "controller/backup/folder.h"
 #include "controller/fixture.h"
 #include "fakes/temp_dir.h"
 

@@ -5,7 +5,7 @@
 #include <stop_token>
 
 #include "backup/destination.h"
-#include "controller/backups/backup_keeper.h"
+#include "controller/backup/keeper.h"
 
 namespace clusterctl::controller {
 

@@ -1,12 +1,12 @@
-#include "controller/backups/backup_upkeep.h"
+#include "controller/backup/upkeep.h"
 
 #include <fmt/format.h>
 #include <unistd.h>
 
 #include <cerrno>
 
-#include "controller/backups/backup_folder.h"
-#include "controller/backups/backup_opening.h"
+#include "controller/backup/folder.h"
+#include "controller/backup/opening.h"
 #include "fleet/backup/policy.h"
 
 namespace clusterctl::controller {

@@ -1,4 +1,4 @@
-#include "controller/jobs/adoption_look.h"
+#include "controller/adopt/look.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "controller/backups/policy_change.h"
+#include "controller/backup/policy_change.h"
 
 #include <fmt/format.h>
 
@@ -6,7 +6,7 @@
 #include <array>
 
 #include "backup/age.h"
-#include "controller/backups/backup_copies.h"
+#include "controller/backup/copies.h"
 #include "controller/state/permission.h"
 #include "fleet/backup/policy.h"
 #include "fleet/backup/sets.h"

@@ -1,4 +1,4 @@
-#include "controller/backups/backup_copies.h"
+#include "controller/backup/copies.h"
 
 #include <fmt/format.h>
 
@@ -7,7 +7,7 @@
 #include "backup/cluster_archive.h"
 #include "backup/new_paths.h"
 #include "base/digest.h"
-#include "controller/backups/backup_folder.h"
+#include "controller/backup/folder.h"
 
 namespace clusterctl::controller {
 namespace {

@@ -1,4 +1,4 @@
-#include "controller/views/cures.h"
+#include "controller/views/row_remedies.h"
 
 #include <fmt/format.h>
 

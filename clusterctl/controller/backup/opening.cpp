@@ -1,10 +1,10 @@
-#include "controller/backups/backup_opening.h"
+#include "controller/backup/opening.h"
 
 #include <fmt/format.h>
 
 #include "backup/cluster_archive.h"
 #include "base/strings.h"
-#include "controller/backups/backup_folder.h"
+#include "controller/backup/folder.h"
 
 namespace clusterctl::controller {
 namespace {

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "base/json.h"
-#include "controller/views/cure_marks.h"
 #include "controller/views/remedies.h"
+#include "controller/views/remedy_marks.h"
 #include "health/report.h"
 
 namespace clusterctl::controller {
