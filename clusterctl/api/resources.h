@@ -12,7 +12,7 @@
 #include "api/caller.h"
 #include "api/http_types.h"
 #include "api/join_package.h"
-#include "api/sealing_key.h"
+#include "api/routes/sealing_key.h"
 #include "api/sessions.h"
 #include "base/build.h"
 #include "controller/controller.h"

@@ -2,7 +2,7 @@
 // Any thread. It lives no longer than the listeners that call it.
 #pragma once
 
-#include "api/controllers.h"
+#include "api/routes/controllers.h"
 #include "controller/controller.h"
 #include "daemon/setup.h"
 #include "lead/group.h"

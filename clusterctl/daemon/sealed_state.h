@@ -8,7 +8,7 @@
 #include <thread>
 #include <vector>
 
-#include "api/sealing_key.h"
+#include "api/routes/sealing_key.h"
 #include "base/annotations.h"
 #include "daemon/setup.h"
 #include "store/kept_files.h"

@@ -1,7 +1,6 @@
 // The routes that look at a running swarm. A job of the kind `adopt` then takes it over.
-#include "controller/adopt/adoptions.h"
-
 #include "api/resources.h"
+#include "controller/adopt/adoptions.h"
 #include "controller/audit.h"
 #include "http/body.h"
 

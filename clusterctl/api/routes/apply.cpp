@@ -1,5 +1,3 @@
-#include "controller/apply/plans.h"
-
 #include "api/authorization.h"
 #include "api/delayed_answer.h"
 #include "api/fields.h"
@@ -7,6 +5,7 @@
 #include "api/resources.h"
 #include "base/time.h"
 #include "controller/apply/import.h"
+#include "controller/apply/plans.h"
 #include "controller/jobs/jobs.h"
 #include "controller/state/core.h"
 #include "http/body.h"

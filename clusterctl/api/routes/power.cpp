@@ -1,8 +1,7 @@
 // These routes keep the BMCs and list their machines. Scans and power are kinds of jobs.
-#include "controller/power/bmcs.h"
-
 #include "api/fields.h"
 #include "api/resources.h"
+#include "controller/power/bmcs.h"
 #include "controller/state/core.h"
 #include "fleet/power/machine_index.h"
 #include "http/body.h"

@@ -1,7 +1,6 @@
 // The routes that search addresses for machines, with the controller's key.
-#include "controller/nodes/discoveries.h"
-
 #include "api/resources.h"
+#include "controller/nodes/discoveries.h"
 #include "http/body.h"
 
 namespace clusterctl::api {

@@ -1,4 +1,4 @@
-#include "api/sealing_key.h"
+#include "api/routes/sealing_key.h"
 
 #include <fmt/format.h>
 

@@ -5,10 +5,10 @@
 #include <algorithm>
 
 #include "api/fields.h"
-#include "api/node_actions.h"
 #include "api/node_lists.h"
 #include "api/node_search.h"
 #include "api/resources.h"
+#include "api/routes/node_actions.h"
 #include "base/strings.h"
 #include "controller/state/core.h"
 #include "controller/vars/stored_names.h"

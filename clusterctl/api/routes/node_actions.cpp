@@ -1,4 +1,4 @@
-#include "api/node_actions.h"
+#include "api/routes/node_actions.h"
 
 #include <fmt/format.h>
 

@@ -1,7 +1,7 @@
-#include "api/controllers.h"
 #include "api/meters.h"
 #include "api/openapi.h"
 #include "api/resources.h"
+#include "api/routes/controllers.h"
 #include "controller/state/core.h"
 
 namespace clusterctl::api {

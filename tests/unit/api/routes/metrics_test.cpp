@@ -1,5 +1,5 @@
 // /metrics: what it says, in which form, and what it costs.
-#include "api/metrics.h"
+#include "api/routes/metrics.h"
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>

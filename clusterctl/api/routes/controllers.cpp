@@ -1,4 +1,4 @@
-#include "api/controllers.h"
+#include "api/routes/controllers.h"
 
 #include <fmt/format.h>
 
