@@ -6,9 +6,9 @@
 
 #include "base/numbers.h"
 #include "base/strings.h"
-#include "cli/commands/cluster_commands.h"
+#include "cli/commands/cluster/commands.h"
 #include "cli/commands/contiv_commands.h"
-#include "cli/commands/node_commands.h"
+#include "cli/commands/node/commands.h"
 
 namespace clusterctl::cli {
 namespace {

@@ -85,7 +85,7 @@ def test_a_daemon_that_is_down_or_hangs_is_quick_and_silent(stopped):
     hanging.listen(5)
     address = "http://127.0.0.1:%d" % hanging.getsockname()[1]
     for server in ("unix:/nonexistent.sock", address, ",".join([address] * 4), "nonsense://x"):
-        # It gives up after a second (unit/cli/lists_test.cpp). Without that, it would wait for the request's timeout.
+        # It gives up after a second (unit/cli/commands/lists_test.cpp). Without that, it would wait for the request's timeout.
         assert offered(stopped, "node", "inspect", "n", env={"CLUSTERCTL_SERVER": server}, timeout=5) == []
     # What needs no daemon is there.
     assert offered(stopped, "node", "li", env={"CLUSTERCTL_SERVER": address}) == []

@@ -54,13 +54,13 @@ def test_only_listed_files_enumerate_the_fields_of_a_node():
     enumerating = files_with('"allocation"') & files_with('"versions"') & files_with('"acceptance"')
     assert "clusterctl/fleet/spec_fields.cpp" in enumerating
     # `node inspect` lists the fields that have a layout of their own, and shows any other one as text.
-    assert enumerating - set(LISTS["A field of a node"]) == {"clusterctl/cli/commands/node_inspect.cpp"}
+    assert enumerating - set(LISTS["A field of a node"]) == {"clusterctl/cli/commands/node/inspect.cpp"}
 
 
 def test_the_help_of_the_import_names_every_field():
     fields = re.findall(r'^ +\{(?:\.field = )?"(\w+)"', SOURCES["clusterctl/inventory/spec_variables.h"], re.M)
     assert len(fields) >= 6
-    assert not [field for field in fields if f"clusterctl_{field} " not in SOURCES["clusterctl/cli/commands/inventory.cpp"]]
+    assert not [field for field in fields if f"clusterctl_{field} " not in SOURCES["clusterctl/cli/commands/apply/inventory.cpp"]]
 
 
 def test_every_role_has_the_files_that_the_guide_lists():

@@ -1,6 +1,6 @@
 #include "cli/commands/change_preview.h"
 
-#include "cli/commands/job_output.h"
+#include "cli/commands/job/output.h"
 #include "cli/text.h"
 #include "cli/views/difference_view.h"
 

@@ -3,8 +3,8 @@
 
 #include "cli/command.h"
 #include "cli/commands/health_requests.h"
-#include "cli/commands/job_command.h"
-#include "cli/commands/job_factories.h"
+#include "cli/commands/job/command.h"
+#include "cli/commands/job/factories.h"
 #include "cli/session.h"
 #include "cli/text.h"
 #include "cli/views/workload_view.h"

@@ -5,7 +5,7 @@
 
 #include "base/plain_names.h"
 #include "base/strings.h"
-#include "cli/commands/job_kinds.h"
+#include "cli/commands/job/kinds.h"
 #include "cli/context_file.h"
 #include "cli/text.h"
 #include "cli/views/node_row.h"

@@ -1,0 +1,189 @@
+// These commands make a backup of the cluster's data, and set the policy for such backups.
+#include <fmt/format.h>
+
+#include "cli/commands/backup/commands.h"
+#include "cli/commands/backup/destination_options.h"
+#include "cli/commands/job/command.h"
+#include "cli/session.h"
+#include "cli/text.h"
+
+namespace clusterctl::cli {
+namespace {
+
+class ClusterBackup final : public JobCommand {
+ public:
+  explicit ClusterBackup(const JobKind& kind)
+      : JobCommand(kind, "Back up the data of swarm, etcd and other services, without volumes") {
+    details = job_help(
+        "Volumes are not included. The data of each service comes from one healthy member and\n"
+        "goes into one archive on the controller. --plan says whether anything stops for that,\n"
+        "and an outage is refused without --allow-outage. clusterctl backup saves the\n"
+        "controller's own state instead.\n\n"
+        "Examples:\n"
+        "  clusterctl cluster backup --plan\n"
+        "  clusterctl cluster backup manager2 --service etcd");
+  }
+  void options(Options& o) override {
+    names(o, "NAMES",
+          "the members to take the data from; default: a healthy one that does not lead");
+    list(o, "services", "--service,--services", "NAMES", "back up only these services");
+    deadline(o);
+    allow_outage(o);
+    common(o);
+  }
+};
+
+std::string backup_interval_text(int64_t seconds) {
+  for (const auto& [length, unit] : {std::pair{86400, 'd'}, {3600, 'h'}, {60, 'm'}}) {
+    if (seconds % length == 0) return fmt::format("{}{}", seconds / length, unit);
+  }
+  return fmt::format("{}s", seconds);
+}
+
+class ClusterBackupPolicy final : public Command {
+ public:
+  ClusterBackupPolicy()
+      : Command("backup-policy", "Show or set the schedule, key and destination of backups") {
+    details =
+        "Without options, it shows the policy. Once a schedule is set, a backup that is too old\n"
+        "is a health check. A new schedule keeps 7 backups unless --keep says otherwise.\n\n"
+        "Backups are encrypted to the recipients, or else with the global variable\n"
+        "backup_passphrase if that is set. The program age opens them.\n\n"
+        "An encrypted schedule backs up the controller too. --to copies both backups, always\n"
+        "encrypted, to a folder or to https://HOST/BUCKET[/PREFIX], and tries that place first.\n"
+        "clusterctl restore brings them back from there.\n\n"
+        "Examples:\n"
+        "  clusterctl cluster backup-policy --every 1d --at 02:30 --keep 14\n"
+        "  clusterctl cluster backup-policy --recipient \"$(age-keygen -y key.txt)\"\n"
+        "  clusterctl cluster backup-policy --to /mnt/backups\n"
+        "  clusterctl cluster backup-policy --to https://s3.example.com/backups --access-key ID\n"
+        "  clusterctl cluster backup-policy --every off";
+  }
+  void options(Options& o) override {
+    o.value("--every", "DUR", every_, "the interval, e.g. 6h or 1d; off ends the schedule");
+    o.value("--at", "HH:MM", at_, "the time of day in UTC, for an interval of whole days; or off");
+    o.value("--keep", "N", keep_, "how many backups stay when a new one is made; or all");
+    o.flag("--allow-outage", outage_, "let a scheduled backup cause an outage");
+    o.flag("--no-outage", no_outage_, "skip what would cause an outage (the default)");
+    o.list("--recipient", "KEY", recipients_,
+           "encrypt to this public key of age; the given ones replace all others", true);
+    o.flag("--no-recipients", no_recipients_, "remove all recipients");
+    o.flag("--with-controller", controller_, "back up the controller too");
+    o.flag("--no-controller", no_controller_, "back up only the cluster's data");
+    o.value("--to", "PLACE", to_, "copy the backups to this folder or S3 URL; or off");
+    o.value("--keep-copies", "N", keep_copies_, "how many copies stay, or all; off: as --keep");
+    o.flag("--allow-same-disk", same_disk_, "accept a folder on the controller's own disk");
+    s3_.add_to(o);
+    o.flag("--plan", plan_, "show the resulting policy without saving it");
+  }
+  Result<int> run(Session& session) override {
+    if ((outage_ && no_outage_) || (no_recipients_ && !recipients_.empty()) ||
+        (controller_ && no_controller_)) {
+      return fail(Code::kInvalid, "usage", "an option and its opposite exclude each other",
+                  "give one of them");
+    }
+    if (!every_.empty() && every_.find_first_not_of("0123456789") == std::string::npos &&
+        every_.size() <= 2) {
+      return fail(Code::kInvalid, "usage", fmt::format("--every {} has no unit", every_),
+                  fmt::format("write {0}d for days, or {0}h for hours", every_));
+    }
+    Json body = Json::object();
+    if (!every_.empty()) body["every"] = every_;
+    if (!at_.empty()) body["at"] = at_;
+    if (!keep_.empty()) body["keep"] = keep_;
+    if (outage_ || no_outage_) body["allow_outage"] = outage_;
+    if (no_recipients_ || !recipients_.empty()) body["recipients"] = recipients_;
+    if (auto ok = add_copies(session, body); !ok) return fail(ok.error());
+    const std::string path = "/v1/backups/policy";
+    const auto policy = body.empty() ? session.get(path)
+                                     : session.call("PATCH", plan_ ? path + "?dry_run=true" : path,
+                                                    std::move(body));
+    if (!policy) return fail(policy.error());
+    if (session.structured()) {
+      session.data(*policy);
+    } else if (!session.names_only()) {
+      show(session, *policy);
+      if (plan_) session.next("nothing was done; run it again without --plan to proceed");
+      if (!plan_ && !to_.empty() && !text(*policy, "to").empty())
+        session.next("clusterctl cluster backups copy waits for a copy and shows the outcome");
+    }
+    return kExitOk;
+  }
+
+ private:
+  Status add_copies(Session& session, Json& body) const {
+    const auto s3 = s3_.read(session);
+    if (!s3) return fail(s3.error());
+    for (const auto& [key, value] : {std::pair{"to", to_},
+                                     {"keep_copies", keep_copies_},
+                                     {"region", s3->region},
+                                     {"access_key", s3->access_key},
+                                     {"secret_key", s3->secret_key},
+                                     {"ca", s3->ca}}) {
+      if (!value.empty()) body[key] = value;
+    }
+    if (controller_ || no_controller_) body["controller"] = controller_;
+    if (same_disk_) body["allow_same_disk"] = true;
+    return {};
+  }
+
+  static void show(Session& session, const Json& policy) {
+    const auto row = [&](std::string_view name, const std::string& value) {
+      if (!value.empty()) session.line(fmt::format("{:<12}{}", name, value));
+    };
+    const int64_t every = number(field(policy, "every"));
+    const std::string at = text(policy, "at");
+    row("Schedule:", every == 0 ? "none"
+                                : "every " + backup_interval_text(every) +
+                                      (at.empty() ? "" : " at " + at + " UTC"));
+    if (every != 0) {
+      row("Next:", short_time(field(policy, "next")) + " UTC");
+      row("Outage:", field(policy, "allow_outage") == true ? "allowed" : "not allowed");
+    }
+    row("Keep:", number(field(policy, "keep")) == 0 ? "all" : text(policy, "keep"));
+    row("Encryption:", text(policy, "encryption"));
+    for (const std::string& key : texts(field(policy, "recipients"))) row("Recipient:", key);
+    row("Controller:", field(policy, "controller") == true ? "backed up too" : "not backed up");
+    const Json& copy = field(policy, "copy");
+    const std::string to = text(policy, "to");
+    row("Copy to:", to.empty() ? "nowhere" : to + "/" + text(copy, "folder"));
+    if (!to.empty()) {
+      const bool keeps_all = number(field(policy, "keep_copies")) == 0;
+      const Json& last = field(copy, "time");
+      row("Access key:", text(policy, "access_key"));
+      row("Region:", text(policy, "region"));
+      row("Copies:", keeps_all ? "all" : text(policy, "keep_copies"));
+      row("Last copy:", last.is_null() ? "none yet" : short_time(last) + " UTC");
+    }
+    row("Trouble:", text(policy, "trouble"));
+    row("Trouble:", text(copy, "trouble"));
+  }
+
+  std::string every_, at_, keep_, to_, keep_copies_;
+  S3Options s3_;
+  bool controller_ = false, no_controller_ = false, same_disk_ = false;
+  std::vector<std::string> recipients_;
+  bool outage_ = false, no_outage_ = false, no_recipients_ = false, plan_ = false;
+};
+
+}  // namespace
+
+CommandPtr make_cluster_backup(const JobKind& kind) {
+  return std::make_unique<ClusterBackup>(kind);
+}
+
+std::string after_cluster_backup(Session& session, const Json& job,
+                                 const std::vector<std::string>&) {
+  std::string id = "latest";
+  for (const Json& backup : session.get_all("/v1/backups", {}, "backups").value_or(Json::array())) {
+    if (text(backup, "job") == text(job, "id")) id = text(backup, "id");
+  }
+  return fmt::format(
+      "clusterctl cluster backups fetch {} copies the archive; volumes are not included", id);
+}
+
+CommandPtr make_cluster_backup_policy() {
+  return std::make_unique<ClusterBackupPolicy>();
+}
+
+}  // namespace clusterctl::cli

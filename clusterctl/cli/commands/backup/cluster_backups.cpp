@@ -1,0 +1,278 @@
+// This command lists, checks, fetches, copies, expires and removes the backups of the cluster's
+// data.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+
+#include "base/files.h"
+#include "base/strings.h"
+#include "base/text_file.h"
+#include "cli/cells.h"
+#include "cli/commands/backup/commands.h"
+#include "cli/commands/bulk.h"
+#include "cli/session.h"
+#include "cli/text.h"
+
+namespace clusterctl::cli {
+namespace {
+
+std::string backup_route(const std::string& ref) {
+  return "/v1/backups/" + client::escape(ref);
+}
+
+TableCell backup_size_cell(int64_t bytes) {
+  constexpr std::array kUnits{"KiB", "MiB", "GiB", "TiB"};
+  double size = static_cast<double>(bytes) / 1024;
+  size_t unit = 0;
+  for (; size >= 1000 && unit + 1 < kUnits.size(); ++unit) size /= 1024;
+  return {std::to_string(bytes), fmt::format("{:.{}f} {}", size, size < 10 ? 1 : 0, kUnits[unit])};
+}
+
+Table backup_table(const Json& backups, Time now) {
+  Table table({"ID", "MADE", "SERVICES", "SIZE", "ENCRYPTED", "CAUSE", "STATE"},
+              {.give_way = {"CAUSE", "SIZE", "ENCRYPTED"}});
+  for (const Json& backup : backups) {
+    std::vector<std::string> services;
+    for (const auto& [name, saved] : field(backup, "services").items())
+      services.push_back(clean(name));
+    const std::string id = text(backup, "id"), state = text(backup, "state");
+    const bool copied = field(backup, "copied") == true;
+    const StateTone tone = state == "ok"          ? StateTone::kGood
+                           : state == "unchecked" ? StateTone::kWarning
+                                                  : StateTone::kBad;
+    table.add_cells({copied ? TableCell(id) : job_id_cell(id),
+                     time_cell(field(backup, "time"), now), join(services, ","),
+                     backup_size_cell(number(field(backup, "bytes"))),
+                     field(backup, "encrypted") == true ? "yes" : "no",
+                     copied ? "copied" : text(backup, "cause"), TableCell(state, state, tone)});
+  }
+  return table;
+}
+
+class ClusterBackups final : public Command {
+ public:
+  ClusterBackups() : Command("backups", "List, check, fetch, copy and expire backups") {
+    details =
+        "An ID may be a prefix, or latest. check and fetch take the latest backup by default.\n\n"
+        "check compares the archive with its digests, and exits with 65 if it is damaged. It\n"
+        "also opens an encrypted one if the key is given or stored. expire keeps the newest good\n"
+        "backup of each service, recent saves of a recovery, and archives that you have copied\n"
+        "into the controller's folder. An archive holds all secrets of the cluster.\n\n"
+        "fetch controller takes the controller's newest backup, and into a folder also the\n"
+        "cluster's backups that belong to it. copy makes that backup anew, copies both to the\n"
+        "policy's destination, and waits. retrieve gets a backup back from there.\n\n"
+        "Examples:\n"
+        "  clusterctl cluster backups\n"
+        "  clusterctl cluster backups check latest --identity key.txt\n"
+        "  clusterctl cluster backups fetch latest --to /mnt/offsite\n"
+        "  clusterctl cluster backups fetch controller --to /srv/backups\n"
+        "  clusterctl cluster backups expire --keep 3";
+  }
+
+  void options(Options& o) override {
+    o.argument("ACTION", action_, "ls (the default), check, fetch, copy, retrieve, expire or rm",
+               false)
+        .choices = {"ls", "check", "fetch", "copy", "retrieve", "expire", "rm"};
+    o.arguments("IDS", ids_, "for check, fetch, retrieve and rm: the backups");
+    o.value(
+        "--to", "PATH", to_,
+        "for fetch: a new file, a folder, or - for standard output; default: the current folder");
+    o.value("--identity", "FILE", identity_, "for check: the key file of age");
+    o.value("--passphrase-file", "FILE", passphrase_, "for check: a file with the passphrase");
+    o.number("--keep", "N", keep_, "for expire: how many backups stay; default: as in the policy");
+    o.flag("--plan", plan_, "for expire: show what would go without removing it");
+    o.flag("-y,--yes", yes_, "for rm: do not ask for confirmation");
+  }
+
+  Result<int> run(Session& session) override {
+    if (action_.empty()) action_ = "ls";
+    if (auto ok = check_options(); !ok) return fail(ok.error());
+    if (action_ == "ls") return list(session);
+    if (action_ == "expire") return expire(session);
+    if (action_ == "copy") return copy_backups_now(session);
+    if (ids_.empty() && action_ == "rm") return usage("name the backups to remove");
+    if (ids_.empty() && action_ == "retrieve") return usage("name the backups to retrieve");
+    if (auto ok = to_ == "-" ? check_archive_output(session) : Status(); !ok)
+      return fail(ok.error());
+    if (ids_.empty()) ids_ = {"latest"};
+    const auto backups =
+        look_up_all(ids_, [&](const std::string& ref) { return session.get(backup_route(ref)); });
+    if (!backups) return fail(backups.error());
+    if (action_ == "rm") return remove(session, *backups);
+    BulkResult results(session);
+    for (const Json& backup : *backups) {
+      const Status done = action_ == "check"   ? check(session, backup)
+                          : action_ == "fetch" ? fetch(session, backup)
+                                               : retrieve(session, backup);
+      done ? results.did(text(backup, "id")) : results.refused(done.error());
+    }
+    return results.end();
+  }
+
+ private:
+  static tl::unexpected<Error> usage(std::string message) {
+    return fail(Code::kInvalid, "usage", std::move(message), "clusterctl cluster backups --help");
+  }
+
+  Status check_options() const {
+    struct Use {
+      bool given;
+      const char *option, *action;
+    };
+    for (const Use& use :
+         {Use{!to_.empty(), "--to", "fetch"}, Use{!identity_.empty(), "--identity", "check"},
+          Use{!passphrase_.empty(), "--passphrase-file", "check"},
+          Use{keep_.has_value(), "--keep", "expire"}, Use{plan_, "--plan", "expire"}}) {
+      if (use.given && action_ != use.action)
+        return usage(fmt::format("{} belongs to {}", use.option, use.action));
+    }
+    if (!ids_.empty() && (action_ == "ls" || action_ == "expire" || action_ == "copy"))
+      return usage(action_ + " takes no ids");
+    if (action_ != "fetch" && contains(ids_, "controller"))
+      return usage("only fetch takes the controller's backup; clusterctl restore --trial tests it");
+    if (to_ == "-" && ids_.size() > 1) return usage("standard output takes one backup");
+    return {};
+  }
+
+  static Result<int> list(Session& session) {
+    const auto backups = session.get_all("/v1/backups", {}, "backups");
+    if (!backups) return fail(backups.error());
+    if (session.structured()) {
+      session.data(*backups);
+    } else if (session.names_only()) {
+      for (const Json& backup : *backups) session.line(text(backup, "id"));
+    } else {
+      session.terminal.out(session.rendered(backup_table(*backups, session.today())));
+      if (const auto page = session.get("/v1/backups", {{"limit", "1"}}))
+        session.note("the archives are in " + text(*page, "folder") + " on the controller");
+      if (backups->empty()) session.next("clusterctl cluster backup makes one");
+    }
+    return kExitOk;
+  }
+
+  Result<Json> keys() const {
+    Json out = Json::object();
+    for (const auto& [name, file] :
+         {std::pair{"identity", identity_}, std::pair{"passphrase", passphrase_}}) {
+      if (file.empty()) continue;
+      auto content =
+          read_file(file, size_t{64} << 10).and_then([&path = file](const std::string& bytes) {
+            return decode_settings(bytes, path);
+          });
+      if (!content) return fail(content.error());
+      while (content->ends_with('\n') || content->ends_with('\r')) content->pop_back();
+      if (content->empty()) return usage(clean(file) + " is empty");
+      out[name] = *content;
+    }
+    return out;
+  }
+
+  Status check(Session& session, const Json& wanted) const {
+    auto body = keys();
+    if (!body) return fail(body.error());
+    const std::string id = text(wanted, "id");
+    const auto answer = session.call("POST", backup_route(id) + "/check", std::move(*body));
+    if (!answer) return fail(answer.error());
+    if (session.structured()) session.data(*answer);
+    const Json& backup = field(*answer, "backup");
+    if (text(backup, "state") == "damaged") {
+      return fail(Code::kRefused, "backup_damaged",
+                  fmt::format("backup {} is damaged: {}", id, text(backup, "problem")),
+                  "copy it again, or make a new one with clusterctl cluster backup");
+    }
+    if (text(backup, "state") != "ok") {
+      return fail(Code::kRefused, "backup_key_missing",
+                  fmt::format("backup {} comes from elsewhere, and no stored key opens it", id),
+                  "give --identity or --passphrase-file");
+    }
+    if (session.structured() || session.quiet) return {};
+    session.line(field(*answer, "content_checked") == true
+                     ? id + " is intact"
+                     : id + " is unchanged, but no stored key opens it; --identity or "
+                            "--passphrase-file checks its content");
+    return {};
+  }
+
+  Status fetch(Session& session, const Json& backup) const {
+    const auto files =
+        backup.contains("cluster_backups")
+            ? fetch_backup_set(session, backup, to_)
+            : fetch_backup_archive(session, backup, to_).map([&](const std::string& path) {
+                return Json::array({{{"id", text(backup, "id")}, {"path", path}}});
+              });
+    if (!files) return fail(files.error());
+    if (session.structured()) {
+      session.data(backup.contains("cluster_backups") ? *files : files->front());
+    } else if (to_ != "-") {
+      for (const Json& file : *files) session.line(text(file, "path"));
+    }
+    if (field(backup, "encrypted") != true)
+      session.note("the file is not encrypted, and it holds all secrets of the cluster");
+    return {};
+  }
+
+  static Status retrieve(Session& session, const Json& backup) {
+    const std::string id = text(backup, "id");
+    const auto answer = session.call("POST", backup_route(id) + "/retrieve", Json::object());
+    if (!answer) return fail(answer.error());
+    if (session.structured()) session.data(*answer);
+    if (!session.structured() && !session.quiet) session.line(id + " is on the controller again");
+    return {};
+  }
+
+  Result<int> expire(Session& session) const {
+    Json body{{"dry_run", plan_}};
+    if (keep_) body["keep"] = *keep_;
+    const auto answer = session.call("POST", "/v1/backups/expire", std::move(body));
+    if (!answer) return fail(answer.error());
+    if (session.structured()) {
+      session.data(*answer);
+      return kExitOk;
+    }
+    const std::vector<std::string> ids = texts(field(*answer, "expired"));
+    const char* const verdict = plan_ ? " would be removed" : " is removed";
+    for (const std::string& id : ids) session.line(session.names_only() ? id : id + verdict);
+    if (ids.empty()) session.note("no backup has expired");
+    if (plan_) session.next("nothing was done; run it again without --plan to proceed");
+    return kExitOk;
+  }
+
+  Result<int> remove(Session& session, const std::vector<Json>& backups) const {
+    if (!yes_ && !session.terminal.can_ask()) {
+      return fail(Code::kInvalid, "usage",
+                  "this needs a confirmation and there is no terminal to ask on", "pass --yes");
+    }
+    if (!yes_) {
+      session.terminal.err(session.rendered(backup_table(backups, session.today())));
+      if (!session.terminal.confirm(fmt::format("Delete {}?", count(backups.size(), "backup")))) {
+        session.note("nothing was done");
+        return kExitRefused;
+      }
+    }
+    BulkResult results(session);
+    for (const Json& backup : backups) {
+      const std::string id = text(backup, "id");
+      if (const auto done = session.call("DELETE", backup_route(id), nullptr); !done) {
+        results.refused(done.error());
+        continue;
+      }
+      results.did(id);
+      if (!session.quiet && !session.structured()) session.line(id + " is removed");
+    }
+    return results.end();
+  }
+
+  std::string action_, to_, identity_, passphrase_;
+  std::vector<std::string> ids_;
+  std::optional<int64_t> keep_;
+  bool plan_ = false, yes_ = false;
+};
+
+}  // namespace
+
+CommandPtr make_cluster_backups() {
+  return std::make_unique<ClusterBackups>();
+}
+
+}  // namespace clusterctl::cli

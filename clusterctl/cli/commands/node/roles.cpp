@@ -1,0 +1,72 @@
+// The commands `node promote` and `node demote`.
+#include <fmt/format.h>
+
+#include "base/name_lists.h"
+#include "base/name_ranges.h"
+#include "cli/commands/job/command.h"
+#include "cli/commands/job/factories.h"
+
+namespace clusterctl::cli {
+namespace {
+
+class ChangeRole : public JobCommand {
+ public:
+  ChangeRole(const JobKind& kind, std::string summary, const std::string& when_it_fails)
+      : JobCommand(kind, std::move(summary)) {
+    details = job_help(
+        "Changes one node at a time, checking quorum before each. By default a node gets the\n"
+        "catalog's first host group with the new role, and that group's capabilities. It stays\n"
+        "in the cluster and keeps its workloads and its additional capabilities.\n\n" +
+        when_it_fails + "\n\nExample:\n  clusterctl node " + name + " n4 --plan");
+  }
+  void options(Options& o) final {
+    names(o);
+    value(o, "host_group", "-g,--host-group", "GROUP",
+          "host group to assign; default: the catalog's first group with the new role");
+    keep_on_failure(o, "leave a failed node as it is, for debugging");
+    capabilities(o, "new capabilities of the named nodes; default: those of the host group");
+    force(o);
+    allow_outage(o);
+    common(o);
+  }
+
+ private:
+  Status check() const final {
+    if (!nodes().empty()) return {};
+    return usage(fmt::format("name the nodes to {}", name),
+                 fmt::format("clusterctl node {} NAME…", name));
+  }
+};
+
+class Promote final : public ChangeRole {
+ public:
+  explicit Promote(const JobKind& kind)
+      : ChangeRole(kind, "Promote workers to managers",
+                   "A node that fails becomes a worker again, and its new services are removed.") {}
+};
+
+class Demote final : public ChangeRole {
+ public:
+  explicit Demote(const JobKind& kind)
+      : ChangeRole(kind, "Demote managers to workers",
+                   "The node leaves each quorum before its manager services are removed. A node "
+                   "that fails\n"
+                   "becomes a manager again. The last manager cannot be demoted.") {}
+
+ private:
+  bool asks() const override { return true; }
+  std::string question(const std::vector<std::string>& nodes) const override {
+    return fmt::format("Demote {}?", nodes.empty() ? "these nodes" : name_ranges_text(nodes));
+  }
+};
+
+}  // namespace
+
+CommandPtr make_node_promote(const JobKind& kind) {
+  return std::make_unique<Promote>(kind);
+}
+CommandPtr make_node_demote(const JobKind& kind) {
+  return std::make_unique<Demote>(kind);
+}
+
+}  // namespace clusterctl::cli

@@ -1,0 +1,246 @@
+// The commands `node check`, `commission`, `decommission`, `replace` and `update`.
+#include <fmt/format.h>
+
+#include "base/name_lists.h"
+#include "base/name_ranges.h"
+#include "base/strings.h"
+#include "cli/commands/job/command.h"
+#include "cli/commands/job/factories.h"
+#include "cli/commands/vars.h"
+#include "cli/text.h"
+
+namespace clusterctl::cli {
+namespace {
+
+std::string listed(const std::vector<std::string>& nodes) {
+  return nodes.empty() ? "these nodes" : brief_names(nodes, 40);
+}
+
+std::string counted(std::string_view verb, const std::vector<std::string>& nodes) {
+  return fmt::format("{} {} ({})?", verb, count(nodes.size(), "node"), listed(nodes));
+}
+
+class Check final : public JobCommand {
+ public:
+  explicit Check(const JobKind& kind)
+      : JobCommand(kind, "Check whether nodes can be commissioned, without changing them") {
+    details = job_help("Without names, checks every accepted node that is not spare or retired.");
+  }
+  void options(Options& o) override {
+    names(o);
+    selector(o);
+    all(o, "select every accepted node, as without names");
+    value(o, "host_group", "-g,--host-group", "GROUP",
+          "with names: the host group to check them for; without: select all nodes in this group");
+    machines_in_use(o);
+    common(o);
+  }
+
+ private:
+  bool asks_for_all() const override { return false; }
+};
+
+class Commission final : public JobCommand {
+ public:
+  explicit Commission(const JobKind& kind)
+      : JobCommand(kind, "Install and verify services on nodes, adding them to the cluster") {
+    details = job_help(
+        "A node's host group and capabilities decide which services it gets. Named nodes keep\n"
+        "the host group in their record unless you pass --host-group.\n\n"
+        "Without names, selects every accepted node in the given host group that is not yet\n"
+        "commissioned. It lists them and asks for confirmation unless you pass --yes.\n\n"
+        "A machine with a swarm, etcd data, containers or volumes of which the controller has no\n"
+        "record is refused. --keep-existing keeps them; --wipe lists them, asks and deletes "
+        "them.\n\n"
+        "Examples:\n"
+        "  clusterctl node commission --host-group=manager\n"
+        "  clusterctl node commission n4 -g worker -e '{\"docker_version\": \"20.10\"}'");
+  }
+  void options(Options& o) override {
+    names(o);
+    selector(o);
+    all(o, "select every accepted node that has a host group and is not yet commissioned");
+    value(o, "host_group", "-g,--host-group", "GROUP",
+          "host group of the nodes, e.g. manager or worker");
+    capabilities(o, "capabilities of the nodes; default: those of the host group");
+    value(o, "availability", "--availability", "WORD",
+          "initial availability: active, pause or drain")
+        .choices = {"active", "pause", "drain"};
+    o.list("--label", "K=V", labels_, "label to set on the nodes; can be repeated");
+    machines_in_use(o);
+    keep_on_failure(o, "leave a failed node as it is, for debugging");
+    flag(o, "controller_host", "--controller-host",
+         "allow commissioning the machine that the controller runs on");
+    force(o);
+    allow_outage(o);
+    common(o);
+  }
+
+ private:
+  Status check() const override {
+    if (!nodes().empty() && given("selector")) {
+      return usage("names and --selector (-l) exclude each other",
+                   "to set a label, write --label " + given_value("selector"));
+    }
+    if (!selects_no_nodes({"selector", "host_group"})) return {};
+    return usage(
+        "name the nodes, or give a host group to commission all of its uncommissioned nodes",
+        "clusterctl node commission NAME…, or --host-group=GROUP, or --all");
+  }
+  Status complete(Json& body) const override {
+    auto labels = parse_labels(labels_, false);
+    if (!labels) return fail(labels.error());
+    if (!labels->empty()) body["labels"] = std::move(*labels);
+    return {};
+  }
+  bool looks() const override { return true; }  // It cleans the nodes that a job left uncleaned.
+  bool asks() const override { return nodes().empty() || wipes(); }
+  std::string question(const std::vector<std::string>& nodes) const override {
+    if (wipes()) return fmt::format("Wipe and commission {}?", listed(nodes));
+    return counted("Commission", nodes);
+  }
+
+  std::vector<std::string> labels_;
+};
+
+class Decommission final : public JobCommand {
+ public:
+  explicit Decommission(const JobKind& kind)
+      : JobCommand(kind, "Take nodes out of the cluster and remove their services") {
+    details = job_help(
+        "Drains the nodes and cleans them. The default level, state, DELETES their\n"
+        "containers and volumes, except those from before the commission.\n"
+        "--level membership keeps them. The plan and the question name what goes.\n\n"
+        "A node that was adopted keeps its engine and all volumes, unless you pass --wipe.\n\n"
+        "Asks for confirmation unless you pass --yes. If a machine is permanently unreachable,\n"
+        "power it off and pass --force --i-have-powered-it-off.");
+  }
+  void options(Options& o) override {
+    selection(o, "select every commissioned node, which ends the cluster");
+    removal(o);
+    flag(o, "wipe", "--wipe", "also delete the containers and volumes of adopted nodes");
+    force(o);
+    allow_outage(o);
+    common(o);
+  }
+
+ private:
+  Status check() const override {
+    if (!selects_no_nodes({"selector", "host_group"})) return {};
+    return usage("name the nodes to decommission",
+                 "clusterctl node decommission NAME…, or --selector, --host-group or --all");
+  }
+  bool asks() const override { return true; }
+  std::string question(const std::vector<std::string>& nodes) const override {
+    return fmt::format("{} {}{}?", wipes() ? "Decommission and wipe" : "Decommission",
+                       listed(nodes), selects_all() ? ", and end the cluster" : "");
+  }
+};
+
+class Replace final : public JobCommand {
+ public:
+  explicit Replace(const JobKind& kind) : JobCommand(kind, "Replace a node with a new one") {
+    details = job_help(
+        "The new node inherits the old node's host group, capabilities, availability and\n"
+        "labels; its own labels take precedence. The old node leaves once the new one is\n"
+        "verified. The default level, state, DELETES the old node's containers and\n"
+        "volumes, and nothing is copied. --level membership keeps them.\n"
+        "An adopted node always keeps them, since --wipe is meant for the new machine.\n\n"
+        "If the old node is permanently unreachable, power it off and pass --force\n"
+        "--i-have-powered-it-off; it is then removed first. If the job fails partway, continue\n"
+        "with clusterctl job resume or run the same command again.\n\n"
+        "Example:\n"
+        "  clusterctl node replace n2 --with n7");
+  }
+  void options(Options& o) override {
+    names(o, "OLD", "name or id of the node to replace");
+    value(o, "with", "--with", "NEW", "name or id of the new node");
+    flag(o, "take_vars", "--take-vars", "also copy the old node's variables");
+    machines_in_use(o);
+    keep_on_failure(o, "leave the new node as it is if it fails");
+    removal(o);
+    force(o);
+    allow_outage(o);
+    common(o);
+  }
+
+ private:
+  Status check() const override {
+    if (nodes().size() == 1 && given("with")) return {};
+    return usage("name one node and its replacement", "clusterctl node replace OLD --with NEW");
+  }
+  bool asks() const override { return true; }
+  std::string question(const std::vector<std::string>&) const override {
+    return fmt::format("Replace {} with {}?", nodes()[0], given_value("with"));
+  }
+};
+
+class Update final : public RollingCommand {
+ public:
+  explicit Update(const JobKind& kind)
+      : RollingCommand(kind, "Roll out the desired configuration to commissioned nodes") {
+    details = job_help(
+        "Compares all nodes with the desired configuration, names what differs, and updates\n"
+        "those nodes in place. Nodes that are up to date are left alone, unless --always is "
+        "given.\n\n"
+        "Managers go one at a time, with a quorum check before each.\n"
+        "Workers follow, at most --max-unavailable at once, counting those already down. Each\n"
+        "batch is drained (if a change could stop its workloads), updated and verified before\n"
+        "the next starts. After --max-failures failed nodes, the remaining nodes are left\n"
+        "untouched. Without names, updates every commissioned node after asking for\n"
+        "confirmation.\n\n"
+        "With names, --host-group and --capabilities reassign the nodes one at a time. Services\n"
+        "that a node loses are removed and those it gains are installed. The new group is\n"
+        "recorded once the node is verified.\n\n"
+        "With --service, only that service is updated, on the nodes that run it. A node whose\n"
+        "other settings also differ is still shown as Drifted.\n\n"
+        "Examples:\n"
+        "  clusterctl node update --plan\n"
+        "  clusterctl node update --service=etcd --var etcd_log_level=debug\n"
+        "  clusterctl node update -g worker --max-unavailable 10%\n"
+        "  clusterctl node update n4 --host-group=manager");
+  }
+  void options(Options& o) override {
+    names(o);
+    selector(o);
+    all(o, "select every commissioned node, as without names");
+    capabilities(o, "new capabilities of the named nodes; default: those of the host group");
+    batches(o);
+    list(o, "services", "--service,--services", "NAMES",
+         "update only these services; others are neither changed nor restarted");
+    flag(o, "always", "--always", "update every node, even if nothing differs");
+    draining(o);
+    value(o, "host_group", "-g,--host-group", "GROUP",
+          "with names: the host group to assign; without: select all nodes in this group");
+    keep_on_failure(o, "leave a failed node as it is, without restoring its availability");
+    deadline(o);
+    allow_outage(o);
+    common(o);
+  }
+
+ private:
+  bool asks() const override { return nodes().empty(); }
+  std::string question(const std::vector<std::string>& nodes) const override {
+    return counted("Update", nodes);
+  }
+};
+
+}  // namespace
+
+CommandPtr make_node_check(const JobKind& kind) {
+  return std::make_unique<Check>(kind);
+}
+CommandPtr make_node_commission(const JobKind& kind) {
+  return std::make_unique<Commission>(kind);
+}
+CommandPtr make_node_decommission(const JobKind& kind) {
+  return std::make_unique<Decommission>(kind);
+}
+CommandPtr make_node_replace(const JobKind& kind) {
+  return std::make_unique<Replace>(kind);
+}
+CommandPtr make_node_update(const JobKind& kind) {
+  return std::make_unique<Update>(kind);
+}
+
+}  // namespace clusterctl::cli

@@ -1,0 +1,126 @@
+// This file has the commands that start a job on BMCs: `node power`, `node locate` and `bmc scan`.
+#include <fmt/format.h>
+
+#include "base/name_lists.h"
+#include "cli/commands/job/command.h"
+#include "cli/commands/job/factories.h"
+
+namespace clusterctl::cli {
+namespace {
+
+class SwitchCommand : public JobCommand {
+ public:
+  using JobCommand::JobCommand;
+
+ protected:
+  void targets(Options& o) { selection(o); }
+
+  void general(Options& o) {
+    reason(o);
+    limits(o);
+    run_modes(o);
+  }
+
+  Status require_targets(const std::string& words) const {
+    if (!selects_no_nodes({"selector", "host_group"})) return {};
+    return usage(
+        "name the nodes to " + words,
+        fmt::format("clusterctl node {} NAME…, or --selector, --host-group or --all", words));
+  }
+};
+
+class NodePower final : public SwitchCommand {
+ public:
+  explicit NodePower(const JobKind& kind)
+      : SwitchCommand(kind, "Switch nodes off, on, or off and on through their BMCs") {
+    details = job_help(
+        "Just before each order, the BMC must show the node's serial number and UUID. A machine\n"
+        "counts as off only when the BMC reports that.\n\n"
+        "off: A commissioned node must be in maintenance. A node that answers is asked to shut\n"
+        "down and gets 10 minutes; a silent one loses its power at once.\n\n"
+        "on: Switches the machines on, and does not wait for their systems.\n\n"
+        "cycle: Works like node reboot, with the same checks, but also for nodes that hang.\n\n"
+        "off and cycle ask for confirmation unless you pass --yes.\n\n"
+        "Example:\n"
+        "  clusterctl node power cycle node3");
+  }
+
+  void options(Options& o) override {
+    o.argument("ACTION", action_, "off, on or cycle").choices = {"off", "on", "cycle"};
+    targets(o);
+    flag(o, "cut_power", "--cut-power", "do not ask the system to shut down, even if it answers");
+    max_unavailable(o);
+    deadline(o);
+    force(o);
+    allow_outage(o);
+    general(o);
+  }
+
+ private:
+  std::string kind_name() const override { return name + "-" + action_; }
+  Status check() const override { return require_targets("power " + action_); }
+  bool looks() const override { return action_ == "cycle"; }
+  bool asks() const override { return action_ != "on"; }
+  bool asks_for_all() const override { return false; }  // Only `on` is left.
+  std::string question(const std::vector<std::string>& planned) const override {
+    return fmt::format("Switch {} {}?", brief_names(nodes().empty() ? planned : nodes(), 40),
+                       action_ == "off" ? "off" : "off and on");
+  }
+
+  std::string action_;
+};
+
+class NodeLocate final : public SwitchCommand {
+ public:
+  explicit NodeLocate(const JobKind& kind)
+      : SwitchCommand(kind, "Light the locator lamps of nodes through their BMCs") {
+    details = job_help("");
+  }
+
+  void options(Options& o) override {
+    targets(o);
+    flag(o, "off", "--off", "switch the lamps off again");
+    general(o);
+  }
+
+ private:
+  Status check() const override { return require_targets(name); }
+  bool asks_for_all() const override { return false; }
+};
+
+class BmcScan final : public SwitchCommand {
+ public:
+  explicit BmcScan(const JobKind& kind)
+      : SwitchCommand(kind, "Read the machines, their power and their faults from BMCs") {
+    details = job_help(
+        "Without names, scans every BMC. A BMC that fails keeps the machines of its last scan,\n"
+        "and does not hold up the others. Nothing scans by itself.");
+  }
+
+  void options(Options& o) override {
+    o.arguments("NAMES", bmcs_, "the names of the BMCs");
+    general(o);
+  }
+
+ private:
+  Status complete(Json& body) const override {
+    if (!bmcs_.empty()) body["bmcs"] = bmcs_;
+    return {};
+  }
+
+  std::vector<std::string> bmcs_;
+};
+
+}  // namespace
+
+CommandPtr make_node_power(const JobKind& kind) {
+  return std::make_unique<NodePower>(kind);
+}
+CommandPtr make_node_locate(const JobKind& kind) {
+  return std::make_unique<NodeLocate>(kind);
+}
+CommandPtr make_bmc_scan(const JobKind& kind) {
+  return std::make_unique<BmcScan>(kind);
+}
+
+}  // namespace clusterctl::cli

@@ -1,0 +1,67 @@
+// The commands `cluster shutdown` and `cluster start`, for a planned power cut.
+#include "cli/commands/job/command.h"
+#include "cli/commands/job/factories.h"
+
+namespace clusterctl::cli {
+namespace {
+
+class ClusterShutdown final : public JobCommand {
+ public:
+  explicit ClusterShutdown(const JobKind& kind)
+      : JobCommand(kind, "Stop all tasks and switch all nodes off") {
+    details = job_help(
+        "Stops the tasks where they run, then switches off the workers, the managers, and last\n"
+        "the machines of the controllers. There is no alarm and no automatic work until\n"
+        "clusterctl cluster start.\n\n"
+        "Example:\n"
+        "  clusterctl cluster shutdown --reason \"work on the power supply\" --plan");
+  }
+  void options(Options& o) override {
+    value(o, "deadline", "--deadline", "TIME",
+          "how long the tasks may take to stop; default: their grace period and a minute");
+    flag(o, "change_services", "--change-services",
+         "keep a service with local data on its nodes even if it loses the target of its rollback");
+    flag(o, "force", "--force", "go ahead without a majority, and whatever the start may need");
+    limits(o);
+    reason(o);
+    run_modes(o);
+  }
+
+ private:
+  bool looks() const override { return true; }
+  bool asks() const override { return true; }
+  std::string question(const std::vector<std::string>&) const override {
+    return "Stop all applications and switch the whole cluster off?";
+  }
+};
+
+class ClusterStart final : public JobCommand {
+ public:
+  explicit ClusterStart(const JobKind& kind)
+      : JobCommand(kind, "Start the cluster after a shutdown") {
+    details = job_help(
+        "Switches on the managers and then the workers, and waits for machines without a BMC.\n"
+        "It unlocks the swarm, and gives all nodes their former availability at once. A node that\n"
+        "does not return is reported, and the cluster starts without it.");
+  }
+  void options(Options& o) override {
+    value(o, "deadline", "--deadline", "TIME",
+          "how long to wait for the managers, and then for the workers; default: 15 minutes "
+          "(base_reboot_wait)");
+    limits(o);
+    reason(o);
+    run_modes(o);
+  }
+};
+
+}  // namespace
+
+CommandPtr make_cluster_shutdown(const JobKind& kind) {
+  return std::make_unique<ClusterShutdown>(kind);
+}
+
+CommandPtr make_cluster_start(const JobKind& kind) {
+  return std::make_unique<ClusterStart>(kind);
+}
+
+}  // namespace clusterctl::cli
