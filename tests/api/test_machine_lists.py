@@ -1,4 +1,4 @@
-"""CSV files and launchpad.yaml, from the command to the nodes. tests/unit/inventory/machine_list_test.cpp has their many forms."""
+"""CSV files and launchpad.yaml, from the command to the nodes. tests/unit/inventory/lists/machine_list_test.cpp has their many forms."""
 
 import subprocess
 

@@ -1,4 +1,4 @@
-"""Sheets of other programs, from the command to the nodes. tests/unit/inventory/sheet_test.cpp has their many forms."""
+"""Sheets of other programs, from the command to the nodes. tests/unit/inventory/lists/sheet_test.cpp has their many forms."""
 
 import pytest
 

@@ -2,8 +2,8 @@
 #include "base/strings.h"
 #include "base/text_file.h"
 #include "drafts.h"
-#include "inventory/csv_reader.h"
-#include "inventory/machine_list.h"
+#include "inventory/lists/csv_reader.h"
+#include "inventory/lists/machine_list.h"
 
 namespace clusterctl::fuzz {
 namespace {

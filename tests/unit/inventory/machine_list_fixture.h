@@ -6,7 +6,7 @@
 
 #include "base/strings.h"
 #include "fakes/temp_dir.h"
-#include "inventory/machine_list.h"
+#include "inventory/lists/machine_list.h"
 
 namespace clusterctl::inventory {
 

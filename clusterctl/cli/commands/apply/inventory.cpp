@@ -8,7 +8,7 @@
 #include "cli/commands/apply/inventory_source.h"
 #include "cli/session.h"
 #include "cli/text.h"
-#include "inventory/sheet_options.h"
+#include "inventory/lists/sheet_options.h"
 
 namespace clusterctl::cli {
 namespace {

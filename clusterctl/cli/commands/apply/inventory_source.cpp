@@ -9,7 +9,7 @@
 #include "base/yaml_document.h"
 #include "cli/commands/vars.h"
 #include "cli/text.h"
-#include "inventory/machine_list.h"
+#include "inventory/lists/machine_list.h"
 #include "inventory/reading.h"
 #include "inventory/scratch.h"
 

@@ -7,9 +7,9 @@
 #include <string_view>
 #include <vector>
 
-#include "inventory/csv_reader.h"
-#include "inventory/listed_machines.h"
-#include "inventory/sheet_options.h"
+#include "inventory/lists/csv_reader.h"
+#include "inventory/lists/listed_machines.h"
+#include "inventory/lists/sheet_options.h"
 
 namespace clusterctl::inventory {
 

@@ -1,12 +1,12 @@
-#include "inventory/machine_list.h"
+#include "inventory/lists/machine_list.h"
 
 #include <fmt/format.h>
 
 #include "base/strings.h"
 #include "base/text_file.h"
-#include "inventory/csv_machines.h"
-#include "inventory/launchpad.h"
-#include "inventory/listed_machines.h"
+#include "inventory/lists/csv_machines.h"
+#include "inventory/lists/launchpad.h"
+#include "inventory/lists/listed_machines.h"
 
 namespace clusterctl::inventory {
 namespace {

@@ -1,4 +1,4 @@
-#include "inventory/launchpad.h"
+#include "inventory/lists/launchpad.h"
 
 #include <fmt/format.h>
 

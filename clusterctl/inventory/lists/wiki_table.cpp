@@ -1,4 +1,4 @@
-#include "inventory/wiki_table.h"
+#include "inventory/lists/wiki_table.h"
 
 #include <algorithm>
 #include <utility>

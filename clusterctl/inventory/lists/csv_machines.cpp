@@ -1,4 +1,4 @@
-#include "inventory/csv_machines.h"
+#include "inventory/lists/csv_machines.h"
 
 #include <fmt/format.h>
 
@@ -9,12 +9,12 @@
 #include "base/names.h"
 #include "base/strings.h"
 #include "base/value_count.h"
-#include "inventory/csv_guesses.h"
-#include "inventory/csv_header.h"
-#include "inventory/csv_notes.h"
-#include "inventory/csv_rows.h"
-#include "inventory/csv_values.h"
-#include "inventory/wiki_table.h"
+#include "inventory/lists/csv_guesses.h"
+#include "inventory/lists/csv_header.h"
+#include "inventory/lists/csv_notes.h"
+#include "inventory/lists/csv_rows.h"
+#include "inventory/lists/csv_values.h"
+#include "inventory/lists/wiki_table.h"
 
 namespace clusterctl::inventory {
 namespace {

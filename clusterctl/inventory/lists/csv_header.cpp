@@ -1,4 +1,4 @@
-#include "inventory/csv_header.h"
+#include "inventory/lists/csv_header.h"
 
 #include <fmt/format.h>
 

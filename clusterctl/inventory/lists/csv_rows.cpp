@@ -1,4 +1,4 @@
-#include "inventory/csv_rows.h"
+#include "inventory/lists/csv_rows.h"
 
 #include <fmt/format.h>
 #include <fnmatch.h>
@@ -7,7 +7,7 @@
 #include <cctype>
 
 #include "base/strings.h"
-#include "inventory/csv_values.h"
+#include "inventory/lists/csv_values.h"
 
 namespace clusterctl::inventory {
 namespace {

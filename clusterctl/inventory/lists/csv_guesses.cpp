@@ -1,4 +1,4 @@
-#include "inventory/csv_guesses.h"
+#include "inventory/lists/csv_guesses.h"
 
 #include <fmt/format.h>
 
@@ -6,8 +6,8 @@
 #include <set>
 
 #include "base/strings.h"
-#include "inventory/csv_rows.h"
-#include "inventory/csv_values.h"
+#include "inventory/lists/csv_rows.h"
+#include "inventory/lists/csv_values.h"
 
 namespace clusterctl::inventory {
 namespace {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "inventory/inventory.h"
-#include "inventory/sheet_options.h"
+#include "inventory/lists/sheet_options.h"
 
 namespace clusterctl::inventory {
 

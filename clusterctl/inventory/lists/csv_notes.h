@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "inventory/csv_header.h"
-#include "inventory/listed_machines.h"
+#include "inventory/lists/csv_header.h"
+#include "inventory/lists/listed_machines.h"
 
 namespace clusterctl::inventory {
 

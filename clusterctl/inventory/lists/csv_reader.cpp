@@ -1,4 +1,4 @@
-#include "inventory/csv_reader.h"
+#include "inventory/lists/csv_reader.h"
 
 #include <algorithm>
 

@@ -4,7 +4,7 @@
 
 #include <string_view>
 
-#include "inventory/listed_machines.h"
+#include "inventory/lists/listed_machines.h"
 
 namespace clusterctl::inventory {
 

@@ -1,4 +1,4 @@
-#include "inventory/csv_notes.h"
+#include "inventory/lists/csv_notes.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "inventory/csv_values.h"
+#include "inventory/lists/csv_values.h"
 
 #include <fmt/format.h>
 

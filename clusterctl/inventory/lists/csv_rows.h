@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "inventory/csv_header.h"
-#include "inventory/listed_machines.h"
-#include "inventory/sheet_options.h"
+#include "inventory/lists/csv_header.h"
+#include "inventory/lists/listed_machines.h"
+#include "inventory/lists/sheet_options.h"
 
 namespace clusterctl::inventory {
 

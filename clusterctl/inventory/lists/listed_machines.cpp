@@ -1,4 +1,4 @@
-#include "inventory/listed_machines.h"
+#include "inventory/lists/listed_machines.h"
 
 #include <fmt/format.h>
 
@@ -7,7 +7,7 @@
 #include "base/host_name.h"
 #include "base/names.h"
 #include "base/strings.h"
-#include "inventory/sheet_options.h"
+#include "inventory/lists/sheet_options.h"
 
 namespace clusterctl::inventory {
 namespace {

@@ -4,8 +4,8 @@
 
 #include <string_view>
 
-#include "inventory/listed_machines.h"
-#include "inventory/sheet_options.h"
+#include "inventory/lists/listed_machines.h"
+#include "inventory/lists/sheet_options.h"
 
 namespace clusterctl::inventory {
 
