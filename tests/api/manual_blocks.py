@@ -9,9 +9,9 @@ from harness import TOP
 from terminal import InTerminal
 
 PAGES = sorted(str(path.relative_to(TOP)) for pattern in ("README.md", "docs/**/*.md", "roles/*/README.md") for path in TOP.glob(pattern))
-NOT_RUN = "# Not run by a test"
+NOT_RUN = "Not run by a test"
 ANSWERS = {"[y/N": "y\n", "(yes/no/[fingerprint])?": "yes\n"}
-PARTS = re.compile(r"^#+ (?P<heading>[^\n]+)$|^```(?P<language>[^\n]*)\n(?P<text>.*?)^```$", re.M | re.S)
+PARTS = re.compile(r"^#+ (?P<heading>[^\n]+)$|^(?:<!-- (?P<mark>[^\n]*) -->\n)?```(?P<language>[^\n]*)\n(?P<text>.*?)^```$", re.M | re.S)
 
 
 class Block(NamedTuple):
@@ -20,10 +20,11 @@ class Block(NamedTuple):
     language: str  # "sh" is commands, and "text" is output or a format. All others are the content of files.
     text: str
     file: str  # It is the last name in backquotes of a sentence such as "Save this as `hosts.ini`:" before the block.
+    mark: str  # It is the text of a comment in the line before the block, which readers do not see.
 
     @property
     def is_run(self):
-        return self.language != "text" and not self.text.startswith(NOT_RUN)
+        return self.language != "text" and not self.mark.startswith(NOT_RUN)
 
 
 def blocks(page):
@@ -33,7 +34,7 @@ def blocks(page):
             heading = part["heading"]
             continue
         file = re.search(r"(?:Save th\w+ as|[Aa]dd th\w+ to) `([^`]+)`[^`\n]*:\n\n\Z", content[:part.start()])
-        found.append(Block(page, heading, part["language"], part["text"], file[1] if file else ""))
+        found.append(Block(page, heading, part["language"], part["text"], file[1] if file else "", part["mark"] or ""))
     return found
 
 

@@ -240,11 +240,12 @@ def command_for(block):
 def test_each_block_is_run_or_marked():
     for page in manual.PAGES:
         assert not re.search(r"^[ \t]+```|\n\n {4}\S", re.sub(r"(?ms)^```.*?^```$", "", (TOP / page).read_text())), f"{page} has an indented block"
+        assert manual.NOT_RUN not in re.sub(r"`.*?`|<!--.*?-->", "", (TOP / page).read_text()), f"{page} shows its readers a mark for tests"
         for block in manual.blocks(page):
             assert block.language in ("sh", "text", "yaml", "ini", "csv", "python"), f"{page}, {block.heading}: name the language of the block"
             assert block.language != "text" or not re.search(r"^(\w*[#$] )?(clusterctl|curl|docker) [a-z-]", block.text, re.M), f"{page}: commands belong in sh"
             assert block.language == "text" or not re.search(r"…|^\w*[#$] clusterctl|^\w+[#$] ", block.text, re.M), f"{page}: a block has a prompt or a gap"
-            assert not block.text.startswith(manual.NOT_RUN) or re.match(r".*(: \w|; .*tests?\b)", block.text), f"{page}: say why a block is not run"
+            assert not block.mark.startswith(manual.NOT_RUN) or re.match(r".*(: \w|; .*tests?\b)", block.mark), f"{page}: say why a block is not run"
     assert all(command_for(block) for blocks in sections().values() for block in blocks if block.is_run)
     assert set(SCENES) == set(sections())
     assert all(pathlib.Path(page).name in (TOP / test).read_text() for page, test in OWN_TESTS.items())
