@@ -1,4 +1,4 @@
-// Renders the inventory and the known_hosts file of a playbook run (docs/run-contract.md).
+// Renders the inventory and the known_hosts file of a playbook run (docs/dev/run-contract.md).
 // It only builds the texts; the room `run` writes them to disk. Pure; any thread.
 #pragma once
 

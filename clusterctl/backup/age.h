@@ -1,4 +1,4 @@
-// Encrypts and decrypts files in the age format, version 1 (docs/decisions/backup.md).
+// Encrypts and decrypts files in the age format, version 1 (docs/dev/decisions/security.md).
 // Memory use does not depend on a file's size. Any thread; a reader or writer has one at a time.
 #pragma once
 

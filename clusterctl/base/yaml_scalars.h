@@ -10,7 +10,7 @@ namespace clusterctl {
 
 // Understands yes/no/on/off, 0b, octal, 0x, underscores, base-60 numbers and fractions with a
 // signed exponent. A date stays text, and so does an integer beyond 64 bits
-// (docs/decisions/big-integers.md). Values that JSON cannot hold exactly (.inf, .nan, a date with a
+// (docs/dev/decisions/runs.md). Values that JSON cannot hold exactly (.inf, .nan, a date with a
 // time) are Errors.
 Result<Json> resolve_yaml_1_1(std::string_view text);
 

@@ -1,5 +1,5 @@
 // The cluster-wide variables of one playbook run, which a planner sets and the inventory carries.
-// They name nodes by name, not by id (docs/run-contract.md, section 2). Plain values.
+// They name nodes by name, not by id (docs/dev/run-contract.md, section 2). Plain values.
 #pragma once
 
 #include <map>

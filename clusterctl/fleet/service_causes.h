@@ -1,4 +1,4 @@
-// The words for ServiceStatus::cause that the daemon acts on (docs/look-contract.md).
+// The words for ServiceStatus::cause that the daemon acts on (docs/dev/look-contract.md).
 #pragma once
 
 #include <string_view>

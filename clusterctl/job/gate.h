@@ -1,5 +1,5 @@
 // The controller's side of the gate, by which a node serves only the newest controller.
-// docs/run-contract.md has the rule, and playbooks/shell_plugins applies it. Pure; any thread.
+// docs/dev/run-contract.md has the rule, and playbooks/shell_plugins applies it. Pure; any thread.
 #pragma once
 
 #include <optional>

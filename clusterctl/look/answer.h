@@ -1,4 +1,4 @@
-// Decodes the answer of a node to a quick look (docs/look-contract.md). The text is untrusted.
+// Decodes the answer of a node to a quick look (docs/dev/look-contract.md). The text is untrusted.
 // Pure; any thread.
 #pragma once
 

@@ -1,4 +1,4 @@
-// The Python program of a quick look, which is sent to the node (docs/look-contract.md).
+// The Python program of a quick look, which is sent to the node (docs/dev/look-contract.md).
 // It is read once and immutable afterwards; any thread.
 #pragma once
 

@@ -1,5 +1,5 @@
 // The layout of a run directory and the formats of its run.json and exit.json.
-// See docs/run-contract.md, section 5. Any thread and any process.
+// See docs/dev/run-contract.md, section 5. Any thread and any process.
 #pragma once
 
 #include <chrono>

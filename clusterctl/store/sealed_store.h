@@ -1,4 +1,4 @@
-// A Store wrapper that seals the records which can hold a secret (docs/decisions/sealing.md).
+// A Store wrapper that seals the records which can hold a secret (docs/dev/decisions/security.md).
 // Any thread. All writers of one store must share one SealedStore.
 //
 // Callers see clear values. The inner store's records can be copied to another back end without a

@@ -1,5 +1,5 @@
 // Copies a store while a daemon may be writing it. The daemon holds the file exclusively, so SQLite
-// cannot read it for us. docs/decisions/backup.md says why copying the two files is safe.
+// cannot read it for us. docs/dev/decisions/security.md says why copying the two files is safe.
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/stat.h>

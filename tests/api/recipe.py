@@ -1,4 +1,4 @@
-"""Takes the examples of docs/automation.md from the page, and runs them with the real ansible-playbook and curl."""
+"""Takes the examples of docs/rest.md from the page, and runs them with the real ansible-playbook and curl."""
 
 import contextlib
 import json
@@ -10,7 +10,7 @@ import yaml
 import manual_blocks
 from harness import SLOW, wait_for
 
-BLOCKS = manual_blocks.blocks("docs/automation.md")
+BLOCKS = manual_blocks.blocks("docs/rest.md")
 PLAYBOOK = next(block.text for block in BLOCKS if block.file == "fleet.yml")
 
 

@@ -16,7 +16,7 @@ import manual_blocks as manual
 from harness import BINARY, SLOW, TOP
 
 # The blocks of these pages need more than this file has, so the named test runs them.
-OWN_TESTS = {"README.md": "tests/lab/test_tutorial.py", "docs/tutorial.md": "tests/lab/test_tutorial.py", "docs/prometheus.md": "tests/api/test_prometheus.py"}
+OWN_TESTS = {"README.md": "tests/lab/test_tutorial.py", "docs/tutorial.md": "tests/lab/test_tutorial.py", "docs/monitoring.md": "tests/api/test_prometheus.py"}
 SETTINGS = "/etc/clusterctl/clusterctl.yml"
 
 
@@ -105,11 +105,11 @@ SCENES = {
         answers nodes '.nodes | length == 8'"""),
     ("docs/apply.md", "Keep the fleet in a file"): Scene(
         "add_cluster 7; editor() { sed -i 's/10.0.0.17/10.0.0.18/' \"$1\"; }", after="nodes_are Allocated node7 '.spec.addr == \"10.0.0.18\"'"),
-    ("docs/automation.md", "curl"): Scene(
+    ("docs/rest.md", "curl"): Scene(
         "add_cluster 6", again="Idempotency-Key", after="answers jobs '.jobs | length == 2'; answers nodes '.nodes | length == 9'",
         shows=r'(?s)"api": ?1\b.*\n(\w{12}\n){3}check\n.*succeeded\n.*it is commissioned already\n\{"rack":"r7"\}\n'
               r"(node\d Allocated\n){9}(\d+ [a-z._]+\n){5,}(\w{12}\n){3}succeeded\n"),
-    ("docs/automation.md", "Ansible"): Scene("add_cluster 6", again="ansible-playbook", shows="(?s)changed=1.*changed=0",
+    ("docs/rest.md", "Ansible"): Scene("add_cluster 6", again="ansible-playbook", shows="(?s)changed=1.*changed=0",
                                              after="nodes_are Allocated 'node[7-8]'; answers jobs '.jobs | length == 2'"),
     ("docs/proxies.md", "Prepare the controllers"): Scene("", after="systemctl restart clusterctl"),  # tests/web/test_proxies.py runs the proxies.
     ("docs/cluster-backup.md", "Make a backup"): Scene("add_cluster", after="tar -tf cluster.tar swarm/data"),
@@ -140,17 +140,17 @@ SCENES = {
     ("docs/datacenter.md", "Example: UCP, a registry and volumes"): Scene(
         "editor() { sed -i 's/192.0.2./10.0.0./' \"$@\"; }", after="nodes_are Allocated 'node[1-7]'", shows="(?m)^dtr "),
     ("docs/discover.md", "Add workers"): Scene("add_cluster 6", after="nodes_are Allocated 'node[7-9]' '.spec.ssh.user == \"clusterctl\"'"),
-    ("docs/firewalls.md", "Variables"): Scene(after="answers globals '.vars.base_cluster_networks | length == 2'"),
-    ("docs/installers.md", "NetBox"): Scene(f"install {TOP}/tests/doubles/netbox-inventory netbox.yml", after="""
+    ("docs/hosts.md", "Variables"): Scene(after="answers globals '.vars.base_cluster_networks | length == 2'"),
+    ("docs/join.md", "NetBox"): Scene(f"install {TOP}/tests/doubles/netbox-inventory netbox.yml", after="""
         answers nodes '[.nodes[] | [.name, .spec.addr, .spec.host_group, .spec.labels]] == [
           ["node1", "10.0.0.11", "service-master", {failure_domain: "berlin/Rack 1"}],
           ["node4", "10.0.0.14", "service-worker", {failure_domain: "paris/Rack 1"}], ["node5", "10.0.0.15", "service-worker", {}]]'
         answers nodes 'all(.nodes[]; .spec.vars == {})'; answers globals '.vars == {}'""", again="ansible-inventory"),
-    ("docs/jobs.md", "Watch a job"): Scene(JOB_AT_GATE + "(sleep 2; touch double/go) &", after="nodes_are Allocated node7"),
-    ("docs/jobs.md", "Cancel a job"): Scene(
+    ("docs/operations.md", "Watch a job"): Scene(JOB_AT_GATE + "(sleep 2; touch double/go) &", after="nodes_are Allocated node7"),
+    ("docs/operations.md", "Cancel a job"): Scene(
         JOB_AT_GATE + "(until_true compgen -G '/var/lib/clusterctl/runs/*/cancel'; touch double/go) &", codes=(1,),
         after="answers jobs/last '.state == \"cancelled\"'; nodes_are Unallocated node7"),
-    ("docs/jobs.md", "After a failure"): Scene(
+    ("docs/operations.md", "After a failure"): Scene(
         "add_cluster\n" + orders(site="fail-host:node7:swarm") + "! clusterctl node commission node7 --keep-on-failure\n" + orders(),
         after="nodes_are Allocated node7"),
     ("docs/join.md", "Joining by token"): Scene("add_cluster 6\n" + ANNOUNCE, after="nodes_are Allocated node7 '.spec.labels.rack == \"r1\"'"),
@@ -163,8 +163,8 @@ SCENES = {
     ("docs/patching.md", "Install the updates"): Scene(
         """add_cluster; orders '{"*": "updates:node4:linux-image"}'""", after="""jq -e '[.reboot_log[][0]] == ["node4"]' double/cluster.json""",
         shows="linux-image"),
-    ("docs/space.md", "Free space"): Scene(after="answers jobs/last '[.kind, .state] == [\"prune\", \"succeeded\"]'"),
-    ("docs/shutdown.md", "Shut the cluster down"): Scene(after="answers jobs/last '[.kind, .state] == [\"start\", \"succeeded\"]'"),
+    ("docs/operations.md", "Free space"): Scene(after="answers jobs/last '[.kind, .state] == [\"prune\", \"succeeded\"]'"),
+    ("docs/operations.md", "Shut the cluster down"): Scene(after="answers jobs/last '[.kind, .state] == [\"start\", \"succeeded\"]'"),
     ("docs/registry.md", "On one node"): Scene(after="""nodes_are Allocated node7 '.status.applied.services[-1] == "distribution"'"""),
     ("docs/registry.md", "On a node that is in service"): Scene(after="""nodes_are Allocated node4 '.status.applied.services[-1] == "distribution"'"""),
     ("docs/registry.md", "On several nodes, behind one address"): Scene(

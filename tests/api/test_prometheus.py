@@ -1,4 +1,4 @@
-"""The examples of docs/prometheus.md, run by Debian's Prometheus. Only the folders and the port are those of the test."""
+"""The examples of docs/monitoring.md, run by Debian's Prometheus. Only the folders and the port are those of the test."""
 
 import contextlib
 import http.client
@@ -17,7 +17,7 @@ from harness import BINARY, SLOW, TOP, wait_for
 from looking import start_looking
 from test_metrics import metrics
 
-PAGE = (TOP / "docs/prometheus.md").read_text()
+PAGE = (TOP / "docs/monitoring.md").read_text()
 SETUP, SCRAPING, RULES = re.findall(r"^```\w+\n(.*?)^```$", PAGE, re.M | re.S)
 ALL_RULES = yaml.safe_load(RULES)["groups"][0]["rules"]
 

@@ -1,4 +1,4 @@
-"""The playbook of docs/automation.md brings the fleet to its list from any state, and reports a change only if it made one."""
+"""The playbook of docs/rest.md brings the fleet to its list from any state, and reports a change only if it made one."""
 
 import pytest
 

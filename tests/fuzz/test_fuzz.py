@@ -1,4 +1,4 @@
-"""Runs each fuzz target, and fails at its first finding (docs/fuzzing.md).
+"""Runs each fuzz target, and fails at its first finding (docs/dev/testing.md).
 
 Without $CLUSTERCTL_FUZZ_SECONDS, a target of build/asan makes a fixed number of runs, which are the same each time. With it, a target
 of build/fuzz runs for that long, and continues with the inputs that earlier runs have collected."""

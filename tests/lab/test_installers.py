@@ -1,4 +1,4 @@
-"""Machines join at their first boot with the very text of docs/installers.md. node1 is the controller, and the tests run in order."""
+"""Machines join at their first boot with the very text of docs/join.md. node1 is the controller, and the tests run in order."""
 
 import json
 import re
@@ -27,7 +27,7 @@ def files_of_the_page(lab, tmp_path_factory):
     package = subprocess.check_output([product.ROOT / "scripts/package", "--program", product.BINARY, "--output", tmp_path_factory.mktemp("deb")], text=True)
     lab.feed("node1", "cat >/tmp/clusterctl.deb", (product.ROOT / package.strip()).read_bytes())
     lab.sh("node1", APT + "/tmp/clusterctl.deb ansible-core openssh-client && clusterctl cluster init")
-    lab.feed("node1", "cd /root && bash", "".join(blocks_of("installers.md", "test_installers.py")).encode())
+    lab.feed("node1", "cd /root && bash", "".join(blocks_of("join.md", "test_installers.py")).encode())
     return {name: lab.feed("node1", "cat /root/" + name, b"") for name in ("user-data", "first-boot.sh")}
 
 

@@ -1,4 +1,4 @@
-"""Follows docs/offline.md. node3 has the Internet and serves the mirror; the cluster's nodes reach only the lab's network."""
+"""Follows docs/install.md. node3 has the Internet and serves the mirror; the cluster's nodes reach only the lab's network."""
 
 import pathlib
 import subprocess
@@ -23,7 +23,7 @@ def cut_off(lab, node):
 
 
 def test_a_cluster_is_built_from_a_mirror_and_a_folder(lab, c):
-    collect, point, bring = blocks_of("offline.md", "test_offline.py")
+    collect, point, bring = blocks_of("install.md", "test_offline.py")
     lab.sh("node3", collect)
     folder = pathlib.Path(c.directory).parent / "offline-engine"
     folder.mkdir(exist_ok=True)

@@ -1,4 +1,4 @@
-"""`vagrant up` with the docker provider, then commission of those machines, as the Vagrantfile and docs/lab.md say."""
+"""`vagrant up` with the docker provider, then commission of those machines, as the Vagrantfile and docs/dev/testing.md say."""
 
 import os
 import pathlib

@@ -27,5 +27,5 @@ def unpack(version, folder):
     for package in folder.glob("*.deb"):
         subprocess.run(["dpkg-deb", "-x", package, folder], check=True)
     found = re.search(r"\d[\d.]+", subprocess.check_output([folder / "usr/sbin/dockerd", "--version"], text=True))[0]
-    assert found.startswith(version + "."), f"{RELEASES[version]} now has Docker {found}: see docs/decisions/swarm-files.md"
+    assert found.startswith(version + "."), f"{RELEASES[version]} now has Docker {found}: see docs/dev/decisions/swarm.md"
     return f"{folder}/usr/sbin:{folder}/usr/bin:{folder}/usr/libexec/docker"

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Speaks the protocol of quick looks (docs/look-contract.md) to a lab node, as the daemon does, and prints each answer.
+"""Speaks the protocol of quick looks (docs/dev/look-contract.md) to a lab node, as the daemon does, and prints each answer.
 
 CLUSTERCTL_LAB_NAME and CLUSTERCTL_LAB_DIR choose the lab. A node with etcd is taken for a manager.
 """

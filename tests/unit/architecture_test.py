@@ -19,7 +19,7 @@ CLIENT_LAYERS = {"base": 0, "access": 1, "discover": 1, "client": 1, "inventory"
 FOLDERS = {"controller": ["state", "vars", "nodes", "backups", "jobs", "apply", "health", "views"], "cli": ["machine", "views", "commands", "completion"]}
 AGAINST_THE_ORDER = {("controller/state/core.h", "controller/vars/secrets.h")}
 
-# Where the headers of a library may be included. A new library starts with a line here and one in docs/dependencies.md.
+# Where the headers of a library may be included. A new library starts with a line here and one in docs/dev/dependencies.md.
 THIRD_PARTY = {
     "zlib.h": ["http/gzip.cpp"],
     "curl/*": ["client/*", "backup/s3_destination.cpp", "notify/curl_transport.cpp", "store/etcd_connections.cpp"],

@@ -28,7 +28,7 @@ def test_every_package_is_explained():
     text = (TOP / "scripts/setup").read_text()
     lists = re.findall(r"(?:^\w+|\w\+)=\(([^)]*)\)", re.sub(r"(?m)(^| )#.*", "", text), re.M)
     packages = [word for word in " ".join(lists).split() if "$" not in word]
-    known = set(re.findall(r"[\w.+-]+", (TOP / "docs/dependencies.md").read_text()))
+    known = set(re.findall(r"[\w.+-]+", (TOP / "docs/dev/dependencies.md").read_text()))
     assert len(packages) > 20
     assert not set(packages) - known
 
@@ -134,7 +134,7 @@ def test_the_kinds_of_events_are_those_of_the_sources():
 
 
 def test_what_takes_one_time_limit_takes_the_other():
-    """docs/jobs.md: any command that makes jobs."""
+    """docs/operations.md: any command that makes jobs."""
     takes = {}
     for path in sorted((TOP / "tests/api/golden").glob("*.txt")):
         options = set(re.findall(r"^  .*?(--[\w-]+)", path.read_text().split("\n$ ")[0], re.M))

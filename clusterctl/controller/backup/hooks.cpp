@@ -103,7 +103,7 @@ class BackupPacker {
     for (const std::string& name : stage.def.vars.only_services) {
       if (services_.contains(name) || !type_of(stage.def).copies_data) continue;
       return backup_failed(fmt::format("the role {} has reported no files", name),
-                           "its door `backup` must write and name them (docs/run-contract.md)");
+                           "its door `backup` must write and name them (docs/dev/run-contract.md)");
     }
     return {};
   }

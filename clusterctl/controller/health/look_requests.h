@@ -23,7 +23,7 @@ std::chrono::seconds allowed_age(const fleet::Node& node, const catalog::Catalog
 
 // Returns the service of a commissioned node that schedules work, or "".
 std::string scheduler_on(const fleet::Node& node, const catalog::Catalog& catalog);
-// Returns the request of docs/look-contract.md, without its optional fields.
+// Returns the request of docs/dev/look-contract.md, without its optional fields.
 Json look_request(const fleet::Snapshot& fleet, const catalog::Catalog& catalog,
                   const fleet::Node& node);
 

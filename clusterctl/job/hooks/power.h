@@ -1,4 +1,4 @@
-// These functions prepare and judge the runs that talk to BMCs (docs/run-contract.md).
+// These functions prepare and judge the runs that talk to BMCs (docs/dev/run-contract.md).
 // The hosts of such a run are the BMCs, so it never contacts a node. Pure; any thread.
 #pragma once
 

@@ -8,7 +8,7 @@
 
 namespace clusterctl::plan {
 
-// Returns the variable clusterctl_records (docs/run-contract.md).
+// Returns the variable clusterctl_records (docs/dev/run-contract.md).
 Json records_variable(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog);
 
 }  // namespace clusterctl::plan

@@ -15,7 +15,7 @@ namespace clusterctl::plan {
 
 inline constexpr const char* kAssessStage = "assess";
 
-// The report of one manager about one service (clusterctl_standings in docs/run-contract.md).
+// The report of one manager about one service (clusterctl_standings in docs/dev/run-contract.md).
 struct Standing {
   bool has_data = false, leader = false;
   int64_t term = 0, index = 0;

@@ -24,7 +24,7 @@ std::vector<std::string> carried_services(const Context& context, const NodeList
                                           ServiceTest wanted);
 NodeList carriers_among(const Context& context, NodeList nodes, ServiceTest wanted);
 
-// Returns clusterctl_saved (docs/run-contract.md).
+// Returns clusterctl_saved (docs/dev/run-contract.md).
 Json saved_variables(const fleet::Backup& backup);
 
 // Says what the stage `reinstall` interrupts and what it does not bring back.

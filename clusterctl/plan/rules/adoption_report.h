@@ -1,4 +1,4 @@
-// Reads what describe.yml has reported about the machines of a swarm (docs/run-contract.md).
+// Reads what describe.yml has reported about the machines of a swarm (docs/dev/run-contract.md).
 // The reports are untrusted, so a field of the wrong type counts as absent. Pure; any thread.
 #pragma once
 

@@ -47,7 +47,7 @@ void add_newcomers(const Plan& plan, Questions& questions);
 Stage survey_stage(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                    const Questions& questions);
 
-// An entry of the fact clusterctl_drain_findings (docs/run-contract.md).
+// An entry of the fact clusterctl_drain_findings (docs/dev/run-contract.md).
 struct DrainFinding {
   std::string node, code, message;
   bool firm = false;      // a node that joins later would not help

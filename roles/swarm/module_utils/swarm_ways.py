@@ -1,4 +1,4 @@
-"""Chooses how the tasks of a service leave a node, and predicts what its clients will notice (docs/decisions/moving-tasks.md)."""
+"""Chooses how the tasks of a service leave a node, and predicts what its clients will notice (docs/dev/decisions/swarm.md)."""
 
 from typing import Dict, List, NamedTuple, Set, Tuple
 

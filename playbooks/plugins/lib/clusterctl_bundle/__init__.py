@@ -1,1 +1,1 @@
-"""Runs the tasks of several roles within one Ansible task. See docs/decisions/bundled-doors.md."""
+"""Runs the tasks of several roles within one Ansible task. See docs/dev/decisions/runs.md."""
