@@ -15,8 +15,8 @@ else()
   set(commit "")
 endif()
 
-file(CONFIGURE OUTPUT ${OUTPUT} @ONLY CONTENT "namespace clusterctl {
+file(CONFIGURE OUTPUT ${OUTPUT} @ONLY CONTENT "namespace clusterctl::daemon {
 extern const char* const kCommit;
 const char* const kCommit = \"@commit@\";
-}  // namespace clusterctl
+}  // namespace clusterctl::daemon
 ")

@@ -56,7 +56,7 @@ void offer_files_of(const Json& vars, const controller::Core& core, const contro
 
 }  // namespace
 
-Json GroupDesk::view() const {
+Json ControllersHandler::view() const {
   Json out{{"group", false},
            {"self", ""},
            {"leader", ""},
@@ -79,14 +79,14 @@ Json GroupDesk::view() const {
   return out;
 }
 
-Status GroupDesk::check_group() const {
+Status ControllersHandler::check_group() const {
   if (group_) return {};
   return fail(Code::kConflict, "no_group", "this is a single controller",
               "clusterctl controller enable makes it the first of a group");
 }
 
 // The change itself is no record of the controller, so it stands even if this commit fails.
-void GroupDesk::note(const Caller& caller, const std::string& message) const {
+void ControllersHandler::note(const Caller& caller, const std::string& message) const {
   if (!controller_) return;
   controller::Edit edit(controller_->core(), caller);
   edit.change.add_event("cluster.updated", "", "",
@@ -94,7 +94,7 @@ void GroupDesk::note(const Caller& caller, const std::string& message) const {
   (void)edit.commit();
 }
 
-Status GroupDesk::enable(const Json& request, const Caller& caller) {
+Status ControllersHandler::enable(const Json& request, const Caller& caller) {
   const DaemonConfig& config = setup_.config;
   if (setup_.trial) {
     return fail(Code::kForbidden, "trial", "a trial copy of a backup cannot found a group",
@@ -113,16 +113,16 @@ Status GroupDesk::enable(const Json& request, const Caller& caller) {
                 "this controller has no sealing key, so etcd would hold its secrets in clear",
                 "clusterctl health says how to give it one");
   }
-  auto seat = lead::seat_from(request, default_seat(config));
-  if (!seat) return fail(seat.error());
+  auto contact = lead::member_address_from(request, default_address(config));
+  if (!contact) return fail(contact.error());
   if (auto etcd = lead::find_etcd(); !etcd) return fail(etcd.error());
   if (auto ok = lead::check_room_for_etcd(config.state_dir); !ok) return ok;
-  if (auto ok = lead::check_ports(*seat); !ok && !orders_.pending()) return ok;
+  if (auto ok = lead::check_ports(*contact); !ok && !orders_.pending()) return ok;
   note(caller, "a group of controllers was requested");
-  return orders_.place({Order::Kind::kEnable, std::move(*seat)});
+  return orders_.place({Order::Kind::kEnable, std::move(*contact)});
 }
 
-Status GroupDesk::step_down(const Caller& caller) {
+Status ControllersHandler::step_down(const Caller& caller) {
   if (auto ok = check_group(); !ok) return ok;
   if (auto ok = group_->refresh(); !ok) return ok;
   const lead::Roster roster = group_->roster();
@@ -134,7 +134,7 @@ Status GroupDesk::step_down(const Caller& caller) {
   return orders_.place({Order::Kind::kStepDown});
 }
 
-Status GroupDesk::disable(bool force, const Caller& caller) {
+Status ControllersHandler::disable(bool force, const Caller& caller) {
   if (auto ok = check_group(); !ok) return ok;
   const bool answers = group_->refresh().has_value();
   const lead::Roster roster = group_->roster();
@@ -149,7 +149,7 @@ Status GroupDesk::disable(bool force, const Caller& caller) {
   }
   std::vector<std::string> others;
   for (const lead::Entry& entry : roster.entries) {
-    if (entry.seat.name != roster.self) others.push_back(entry.seat.name);
+    if (entry.contact.name != roster.self) others.push_back(entry.contact.name);
   }
   if (!others.empty()) {
     return fail(Code::kConflict, "not_last",
@@ -160,7 +160,7 @@ Status GroupDesk::disable(bool force, const Caller& caller) {
   return orders_.place({Order::Kind::kDisable});
 }
 
-Result<Json> GroupDesk::make_token(std::chrono::seconds ttl, const Caller& caller) {
+Result<Json> ControllersHandler::make_token(std::chrono::seconds ttl, const Caller& caller) {
   if (auto ok = check_group(); !ok) return fail(ok.error());
   const Time now = setup_.clock.now();
   const auto token = lead::make_token(*group_, now, ttl);
@@ -174,17 +174,17 @@ Result<Json> GroupDesk::make_token(std::chrono::seconds ttl, const Caller& calle
 }
 
 // A stranger does not learn whether this is a group.
-Status GroupDesk::check_token(const std::string& token) {
+Status ControllersHandler::check_token(const std::string& token) {
   if (group_) return lead::check_token(*group_, token, setup_.clock.now());
   return fail(lead::wrong_token_error());
 }
 
-Result<Json> GroupDesk::admit(const std::string& token, const Json& request,
-                              const controller::Trace& trace) {
+Result<Json> ControllersHandler::admit(const std::string& token, const Json& request,
+                                       const controller::Trace& trace) {
   const std::string from = trace.from == controller::Trace::kSocket ? "" : trace.from;
-  const auto seat = lead::seat_from(request, {"", "", from});
+  const auto contact = lead::member_address_from(request, {"", "", from});
   const auto version = get_string(request, "version", CLUSTERCTL_VERSION);
-  if (!seat || !version) return fail(seat ? version.error() : seat.error());
+  if (!contact || !version) return fail(contact ? version.error() : contact.error());
   if (*version != CLUSTERCTL_VERSION) {
     return fail(Code::kConflict, "controllers_differ",
                 fmt::format("the leader has version {}, and this machine {}", CLUSTERCTL_VERSION,
@@ -197,23 +197,23 @@ Result<Json> GroupDesk::admit(const std::string& token, const Json& request,
     return fail(ok.error());
   auto out = configuration_for_standby(setup_.config);
   if (!out) return out;
-  auto invitation = lead::admit(*group_, token, *seat, setup_.clock.now());
+  auto invitation = lead::admit(*group_, token, *contact, setup_.clock.now());
   if (!invitation) return invitation;
   (*out)["group"] = std::move(*invitation);
   (*out)["sealing_keys"] = sealing_keys();
   note(Caller::person("a token for controllers", "", trace),
-       fmt::format("the controller {} at {} was admitted", seat->name, seat->address));
+       fmt::format("the controller {} at {} was admitted", contact->name, contact->address));
   return out;
 }
 
-Status GroupDesk::remove(const std::string& name, const Caller& caller) {
+Status ControllersHandler::remove(const std::string& name, const Caller& caller) {
   if (auto ok = check_group(); !ok) return ok;
   if (auto ok = lead::remove_controller(*group_, name); !ok) return ok;
   note(caller, fmt::format("the controller {} was removed", name));
   return {};
 }
 
-Json GroupDesk::offer(bool all) const {
+Json ControllersHandler::offer(bool all) const {
   const controller::Core& core = controller_->core();
   const auto state = core.state();
   const lead::Folders folders = copied_folders(setup_.config);
@@ -236,7 +236,7 @@ Json GroupDesk::offer(bool all) const {
   return lead::to_json(out);
 }
 
-Result<std::string> GroupDesk::piece(const std::string& name, int64_t offset) const {
+Result<std::string> ControllersHandler::piece(const std::string& name, int64_t offset) const {
   return lead::read_piece(copied_folders(setup_.config), name, offset);
 }
 
@@ -246,8 +246,9 @@ Status await_key_on_standbys(lead::Group& group, const std::string& key_id) {
     if (auto ok = group.refresh(); !ok) return ok;
     std::vector<std::string> without, silent;
     for (const lead::Entry& entry : group.roster().entries) {
-      if (!entry.report) silent.push_back(entry.seat.name);
-      if (entry.report && !contains(entry.report->keys, key_id)) without.push_back(entry.seat.name);
+      if (!entry.report) silent.push_back(entry.contact.name);
+      if (entry.report && !contains(entry.report->keys, key_id))
+        without.push_back(entry.contact.name);
     }
     if (without.empty() && silent.empty()) return {};
     if (!silent.empty() || std::chrono::steady_clock::now() > end) {

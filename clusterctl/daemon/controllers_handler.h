@@ -12,29 +12,29 @@
 namespace clusterctl::daemon {
 
 // The daemon's place among the controllers. Both outlive the leader or standby that is given them.
-struct Standing {
+struct GroupContext {
   lead::Orders& orders;
   lead::Group* group = nullptr;  // null for a single controller
 };
 
-class GroupDesk final : public api::Controllers {
+class ControllersHandler final : public api::Controllers {
  public:
   // `controller` and `keys` are null on a standby.
-  GroupDesk(const DaemonSetup& setup, Standing standing, controller::Controller* controller,
-            const store::SealingKeys* keys)
+  ControllersHandler(const DaemonSetup& setup, GroupContext group_context,
+                     controller::Controller* controller, const store::SealingKeys* keys)
       : setup_(setup),
-        orders_(standing.orders),
-        group_(standing.group),
+        orders_(group_context.orders),
+        group_(group_context.group),
         controller_(controller),
         keys_(keys) {}
 
   Json view() const override;
-  Status enable(const Json& seat, const Caller& caller) override;
+  Status enable(const Json& contact, const Caller& caller) override;
   Status step_down(const Caller& caller) override;
   Status disable(bool force, const Caller& caller) override;
   Result<Json> make_token(std::chrono::seconds ttl, const Caller& caller) override;
   Status check_token(const std::string& token) override;
-  Result<Json> admit(const std::string& token, const Json& seat,
+  Result<Json> admit(const std::string& token, const Json& contact,
                      const controller::Trace& trace) override;
   Status remove(const std::string& name, const Caller& caller) override;
   Json offer(bool all) const override;

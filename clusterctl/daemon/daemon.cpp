@@ -50,7 +50,7 @@ Status Daemon::run(const std::stop_token& stop) {
     Status alive;
     if (order && order->kind != Order::Kind::kStepDown) {
       pause_for(kForTheAnswer, stop);
-      if (order->kind == Order::Kind::kEnable) alive = enable(order->seat, stop);
+      if (order->kind == Order::Kind::kEnable) alive = enable(order->contact, stop);
       if (order->kind == Order::Kind::kDisable) alive = disable();
       if (order->kind == Order::Kind::kRescue) alive = rescue(order->by, stop);
     } else if (!group_) {
@@ -91,7 +91,7 @@ Status Daemon::open_sqlite() {
 
 Status Daemon::lead_alone() {
   if (auto ok = open_sqlite(); !ok) return ok;
-  leader_ = std::make_unique<Leader>(setup_, Standing{orders_}, std::move(sqlite_));
+  leader_ = std::make_unique<Leader>(setup_, GroupContext{orders_}, std::move(sqlite_));
   return leader_->start(false);
 }
 
@@ -99,7 +99,8 @@ Result<std::unique_ptr<lead::Group>> Daemon::open_group(lead::Member member) {
   auto secret = lead::read_secret(member);
   if (!secret) return fail(secret.error());
   lead::Group::Options options{self_path(), seconds(setup_.config.lease_seconds),
-                               first_report(setup_.config, member.seat), [this] { orders_.wake(); },
+                               first_report(setup_.config, member.contact),
+                               [this] { orders_.wake(); },
                                [this] { return sealing_key_ids(setup_.config); }};
   next_digest_ = instant() + kBetweenDigests;
   auto group =
@@ -146,12 +147,14 @@ Status Daemon::start_leader() {
   const std::string epoch = std::to_string(fence.epoch);
   const bool takeover = read_file(led_file(state_dir())).value_or("") != epoch;
   log::info("this controller {} its group", takeover ? "takes the lead of" : "leads");
-  leader_ = std::make_unique<Leader>(setup_, Standing{orders_, group_.get()}, std::move(*store));
+  leader_ =
+      std::make_unique<Leader>(setup_, GroupContext{orders_, group_.get()}, std::move(*store));
   if (auto ok = leader_->start(takeover); !ok) return ok;
   if (takeover) {
     (void)write_file_atomic(led_file(state_dir()), epoch, 0600);
-    leader_->desk().note(controller::Caller::daemon("group"),
-                         "the controller " + group_->member().seat.name + " has taken the lead");
+    leader_->controllers_handler().note(
+        controller::Caller::daemon("group"),
+        "the controller " + group_->member().contact.name + " has taken the lead");
   }
   leader_->report_to_group();
   (void)group_->refresh();  // The standbys learn at once where to send their callers.
@@ -161,7 +164,7 @@ Status Daemon::start_leader() {
 Status Daemon::stand_by() {
   group_->edit_report([](lead::Report& report) { report.fingerprint.clear(); });
   standby_.reset();
-  standby_ = std::make_unique<Standby>(setup_, Standing{orders_, group_.get()},
+  standby_ = std::make_unique<Standby>(setup_, GroupContext{orders_, group_.get()},
                                        leader_ ? &leader_->router() : nullptr);
   return standby_->start();
 }

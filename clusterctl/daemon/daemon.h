@@ -44,7 +44,7 @@ class Daemon {
   bool may_lead() const;
 
   // daemon/moves.cpp: the state moves between SQLite and etcd
-  Status enable(lead::Seat seat, const std::stop_token& stop);
+  Status enable(lead::MemberAddress contact, const std::stop_token& stop);
   Status move_to_etcd(lead::Group& group, const std::stop_token& stop);
   Status disable();
   Status rescue(const std::string& by, const std::stop_token& stop);

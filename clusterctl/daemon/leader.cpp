@@ -42,17 +42,17 @@ Result<ansible::Hints> read_hints(const DaemonConfig& config) {
   return fs::exists(file, ec) ? ansible::Hints::read(file) : ansible::Hints::built_in();
 }
 
-// A controller that has joined again under a former name has no files, so the seat's id counts.
+// A controller that has joined again under a former name has no files, so the member's id counts.
 GroupSealing sealing_in(lead::Group* group) {
   if (!group) return {};
-  return {group->member().seat.id,
+  return {group->member().contact.id,
           [group](const std::string& key_id) { return await_key_on_standbys(*group, key_id); }};
 }
 
 fleet::Standbys standbys_of(const lead::Roster& roster) {
   fleet::Standbys out{{}, roster.spare_votes()};
   for (const lead::Entry* entry : roster.voting_standbys())
-    out.hosts.push_back({{canonical_addr(entry->seat.address)}, entry->report->machine_id});
+    out.hosts.push_back({{canonical_addr(entry->contact.address)}, entry->report->machine_id});
   out.missing = static_cast<int>(std::ranges::count(roster.entries, true, &lead::Entry::voter) -
                                  std::ssize(out.hosts) - 1);
   return out;
@@ -61,8 +61,8 @@ fleet::Standbys standbys_of(const lead::Roster& roster) {
 // Gives the problem of a controller that does not answer the name of the node that it runs on.
 void name_machine(Problem& problem, const lead::Roster& roster, const fleet::Snapshot& fleet) {
   for (const lead::Entry& entry : roster.entries) {
-    if (entry.report || !problem.message.starts_with(entry.seat.name + " ")) continue;
-    const fleet::Standbys there{{{{canonical_addr(entry.seat.address)}, ""}}};
+    if (entry.report || !problem.message.starts_with(entry.contact.name + " ")) continue;
+    const fleet::Standbys there{{{{canonical_addr(entry.contact.address)}, ""}}};
     for (const auto& [id, node] : fleet.nodes) {
       if (runs_a_standby(there, node)) problem.node = node.name;
     }
@@ -71,21 +71,21 @@ void name_machine(Problem& problem, const lead::Roster& roster, const fleet::Sna
 
 }  // namespace
 
-Leader::Leader(DaemonSetup& setup, Standing standing, std::unique_ptr<store::Store> store)
-    : setup_(setup), config_(setup.config), standing_(standing) {
+Leader::Leader(DaemonSetup& setup, GroupContext group_context, std::unique_ptr<store::Store> store)
+    : setup_(setup), config_(setup.config), group_context_(group_context) {
   auto timed = std::make_unique<store::TimedStore>(std::move(store));
   meters_.store = [&timed = *timed] {
     const auto numbers = timed.numbers();
     return api::StoreNumbers{numbers.commits, numbers.failed};
   };
   store_ = std::move(timed);
-  state_ = std::make_unique<SealedState>(setup_, *store_, sealing_in(standing.group));
+  state_ = std::make_unique<SealedState>(setup_, *store_, sealing_in(group_context.group));
 }
 
 Status Leader::start(bool takeover) {
   takeover_ = takeover;
   if (auto ok = state_->open(); !ok) return ok;
-  listeners_ = std::make_unique<Listeners>(config_, setup_.clock, standing_.group);
+  listeners_ = std::make_unique<Listeners>(config_, setup_.clock, group_context_.group);
   if (auto ok = listeners_->prepare(); !ok) return ok;
   state_->start();
   if (auto ok = start_controller(); !ok) return ok;
@@ -112,16 +112,18 @@ void Leader::describe() {
   about_.url = [this] { return listeners_->url(); };
   about_.rotate_sealing_key = [this](bool dry_run) { return state_->rotate(dry_run); };
   about_.sessions = listeners_->sessions();
-  desk_ = std::make_unique<GroupDesk>(setup_, standing_, controller_.get(), &state_->keys());
-  about_.controllers = desk_.get();
+  controllers_handler_ = std::make_unique<ControllersHandler>(setup_, group_context_,
+                                                              controller_.get(), &state_->keys());
+  about_.controllers = controllers_handler_.get();
   controller_->health().set_own_problems(
       [this] { return api::own_problems(notifier_.get(), about_); });
 }
 
 void Leader::report_to_group() {
-  const std::string url = api_url(config_, standing_.group->member().seat, listeners_->port());
+  const std::string url =
+      api_url(config_, group_context_.group->member().contact, listeners_->port());
   const uint64_t term = controller_->core().fleet()->cluster.term;
-  standing_.group->edit_report([&](lead::Report& report) {
+  group_context_.group->edit_report([&](lead::Report& report) {
     report.url = url;
     report.fingerprint = listeners_->fingerprint();
     report.term = term;
@@ -148,8 +150,8 @@ std::vector<Problem> Leader::problems() const {
   if (low.empty()) low = lead::low_disk(backups_dir(config_));
   if (!low.empty() && !controller_->core().store_trouble())
     out.push_back({"disk_low", std::move(low), lead::kFreeSpaceHint, ""});
-  if (standing_.group) {
-    const lead::Roster roster = standing_.group->roster();
+  if (group_context_.group) {
+    const lead::Roster roster = group_context_.group->roster();
     for (Problem& p : lead::problems_of(roster)) {
       name_machine(p, roster, *controller_->core().fleet());
       out.push_back(std::move(p));
@@ -201,9 +203,9 @@ Result<controller::Settings> Leader::controller_settings() const {
   out.own_host.machine_id = this_machine_id();
   for (const std::string& name : this_host_names())
     out.own_host.addresses.insert(canonical_addr(name));
-  if (const lead::Group* group = standing_.group) {
+  if (const lead::Group* group = group_context_.group) {
     out.own_host.standbys = [group] { return standbys_of(group->roster()); };
-    out.step_down = [group, &orders = standing_.orders] {
+    out.step_down = [group, &orders = group_context_.orders] {
       return !group->roster().ready_standbys().empty() &&
              orders.place({lead::Order::Kind::kStepDown}).has_value();
     };

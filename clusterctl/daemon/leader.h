@@ -26,7 +26,7 @@ namespace clusterctl::daemon {
 
 class Leader {
  public:
-  Leader(DaemonSetup& setup, Standing standing, std::unique_ptr<store::Store> store);
+  Leader(DaemonSetup& setup, GroupContext group_context, std::unique_ptr<store::Store> store);
   ~Leader() { stop(); }
 
   // `takeover` says that another controller may have led since this one last did.
@@ -37,7 +37,7 @@ class Leader {
   // Call these after start() has succeeded. The routes still answer reads after stop().
   controller::Controller& controller() { return *controller_; }
   const http::Router& router() const { return router_; }
-  const GroupDesk& desk() const { return *desk_; }
+  const ControllersHandler& controllers_handler() const { return *controllers_handler_; }
   // Tells the standbys where this leader listens.
   void report_to_group();
 
@@ -56,7 +56,7 @@ class Leader {
   // The parts are declared in the order of their construction, and destroyed in reverse.
   DaemonSetup& setup_;
   const DaemonConfig& config_;
-  const Standing standing_;
+  const GroupContext group_context_;
   bool takeover_ = false;
   api::About about_;
   api::Meters meters_;
@@ -76,7 +76,7 @@ class Leader {
   std::unique_ptr<notify::Notifier> notifier_;
   std::unique_ptr<notify::NotifyThread> notify_thread_;
   uint64_t notify_events_ = 0;  // the notifier's event subscription
-  std::unique_ptr<GroupDesk> desk_;
+  std::unique_ptr<ControllersHandler> controllers_handler_;
   http::Router router_;
   std::unique_ptr<Listeners> listeners_;
 };

@@ -97,7 +97,7 @@ std::vector<Problem> Listeners::problems() const {
 std::set<std::string> Listeners::names() const {
   std::set<std::string> out{"localhost", "127.0.0.1", "::1"};
   out.insert(config_.hosts.begin(), config_.hosts.end());
-  if (group_) out.insert(group_->member().seat.address);
+  if (group_) out.insert(group_->member().contact.address);
   const bool any = is_any_address(config_.tcp_host);
   if (!config_.tcp_host.empty() && !any) out.insert(config_.tcp_host);
   for (const std::string& name : this_host_names()) {
@@ -194,7 +194,7 @@ Status Listeners::listen_compat() {
 http::Response Listeners::answer(http::Request& request) const {
   if (!group_ || fence_.holds()) return service_->handle(request);
   api::StandbyFacts facts;
-  facts.self = group_->member().seat.name;
+  facts.self = group_->member().contact.name;
   return api::answer_as_standby(request, *auth_, facts);
 }
 

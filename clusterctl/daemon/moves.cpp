@@ -38,8 +38,8 @@ void keep_revision_of_globals(std::vector<store::Record>& records) {
 
 }  // namespace
 
-Status Daemon::enable(lead::Seat seat, const std::stop_token& stop) {
-  auto member = lead::found_group(state_dir(), std::move(seat), setup_.clock.now());
+Status Daemon::enable(lead::MemberAddress contact, const std::stop_token& stop) {
+  auto member = lead::found_group(state_dir(), std::move(contact), setup_.clock.now());
   auto group = member ? open_group(std::move(*member)) : fail(member.error());
   const Status moved = group ? move_to_etcd(**group, stop) : fail(group.error());
   if (moved) {
@@ -67,7 +67,7 @@ Status Daemon::move_to_etcd(lead::Group& group, const std::stop_token& stop) {
       silent.value().hint = "remove that cause, and repeat the command";
     return silent;
   }
-  if (auto ok = lead::seat_founder(group); !ok) return ok;
+  if (auto ok = lead::enter_founder(group); !ok) return ok;
   const auto acquired = group.lease().acquire();
   if (!acquired) return fail(acquired.error());
   const store::Fence fence = group.lease().fence();
@@ -119,9 +119,9 @@ Status Daemon::rescue(const std::string& by, const std::stop_token& stop) {
   log::warn("this controller has left its group by force, with the state that its own etcd had");
   if (auto ok = leave_group(); !ok) return ok;
   if (auto ok = lead_alone(); !ok) return ok;
-  leader_->desk().note(
-      controller::Caller::person(by),
-      "the last changes may be lost, because " + member.seat.name + " was forced out of its group");
+  leader_->controllers_handler().note(controller::Caller::person(by),
+                                      "the last changes may be lost, because " +
+                                          member.contact.name + " was forced out of its group");
   return {};
 }
 

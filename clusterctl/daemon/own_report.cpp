@@ -69,7 +69,7 @@ std::map<std::string, std::string> shared_settings(const DaemonConfig& config) {
 
 }  // namespace
 
-lead::Seat default_seat(const DaemonConfig& config) {
+lead::MemberAddress default_address(const DaemonConfig& config) {
   char host[256] = {};
   (void)::gethostname(host, sizeof host - 1);
   const std::string name = normal_host_name(host);
@@ -77,11 +77,12 @@ lead::Seat default_seat(const DaemonConfig& config) {
 }
 
 // The operator's certificate may name no address.
-std::string api_url(const DaemonConfig& config, const lead::Seat& seat, int port) {
+std::string api_url(const DaemonConfig& config, const lead::MemberAddress& contact, int port) {
   if (port == 0) return "";
   const bool by_address = is_any_address(config.tcp_host) && config.tls_certificate.empty();
   return fmt::format("https://{}:{}",
-                     api::compat::url_host(by_address ? seat.address : public_host(config)), port);
+                     api::compat::url_host(by_address ? contact.address : public_host(config)),
+                     port);
 }
 
 std::string playbooks_digest(const DaemonConfig& config) {
@@ -103,10 +104,10 @@ std::string playbooks_digest(const DaemonConfig& config) {
   return digest.finish().substr(0, kShownDigest);
 }
 
-lead::Report first_report(const DaemonConfig& config, const lead::Seat& seat) {
+lead::Report first_report(const DaemonConfig& config, const lead::MemberAddress& contact) {
   lead::Report out;
   out.machine_id = this_machine_id();
-  out.url = api_url(config, seat, config.tcp_port);
+  out.url = api_url(config, contact, config.tcp_port);
   out.version = CLUSTERCTL_VERSION;
   out.build = this_build();
   out.playbooks = playbooks_digest(config);

@@ -11,12 +11,12 @@
 namespace clusterctl::daemon {
 
 // Returns the name and the address that `controller enable` uses unless it is given others.
-lead::Seat default_seat(const DaemonConfig& config);
+lead::MemberAddress default_address(const DaemonConfig& config);
 // Returns the URL at which clients reach this controller when it leads.
-std::string api_url(const DaemonConfig& config, const lead::Seat& seat, int port);
+std::string api_url(const DaemonConfig& config, const lead::MemberAddress& contact, int port);
 // It reads all playbooks and roles.
 std::string playbooks_digest(const DaemonConfig& config);
-lead::Report first_report(const DaemonConfig& config, const lead::Seat& seat);
+lead::Report first_report(const DaemonConfig& config, const lead::MemberAddress& contact);
 
 lead::Folders copied_folders(const DaemonConfig& config);
 // Reads the file, which a rotation or a leader may have changed.

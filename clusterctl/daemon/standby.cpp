@@ -56,7 +56,7 @@ class LeaderSource final : public lead::Source {
 
   Result<std::string> get(std::string path,
                           std::vector<std::pair<std::string, std::string>> query) {
-    const std::string self = group_.member().seat.name;
+    const std::string self = group_.member().contact.name;
     const access::Pass pass{access::Pass::Kind::kController, self, self,
                             clock_.now() + access::kPassLifetime};
     auto answer =
@@ -109,14 +109,14 @@ std::optional<lead::Report> report_of_leader(const lead::Roster& roster) {
 
 }  // namespace
 
-Standby::Standby(const DaemonSetup& setup, Standing standing, const http::Router* memory)
+Standby::Standby(const DaemonSetup& setup, GroupContext group_context, const http::Router* memory)
     : setup_(setup),
-      group_(*standing.group),
-      desk_(setup, standing, nullptr, nullptr),
+      group_(*group_context.group),
+      controllers_handler_(setup, group_context, nullptr, nullptr),
       auth_(socket_only(setup)),
       service_(router_, auth_),
       memory_(memory ? std::make_unique<api::Service>(*memory, auth_) : nullptr) {
-  api::add_controller_routes(router_, &desk_);
+  api::add_controller_routes(router_, &controllers_handler_);
 }
 
 Standby::~Standby() {

@@ -18,7 +18,7 @@ class Standby {
  public:
   // `memory` has the routes of a leader that has stopped, or is null. It answers reads while there
   // is no majority.
-  Standby(const DaemonSetup& setup, Standing standing, const http::Router* memory);
+  Standby(const DaemonSetup& setup, GroupContext group_context, const http::Router* memory);
   ~Standby();
 
   Status start();
@@ -29,7 +29,7 @@ class Standby {
 
   const DaemonSetup& setup_;
   lead::Group& group_;
-  GroupDesk desk_;
+  ControllersHandler controllers_handler_;
   http::Router router_;
   api::Auth auth_;
   api::Service service_;

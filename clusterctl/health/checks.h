@@ -1,4 +1,4 @@
-// The table of health checks: code, meaning, severity, cure, and the function that finds each.
+// The table of health checks: code, meaning, severity, remedy, and the function that finds each.
 // The rows are in checks.cpp. `health explain` and docs/checks.md come from them. Pure; any thread.
 #pragma once
 
@@ -60,8 +60,8 @@ struct Finding {
 };
 using Findings = std::vector<Finding>;
 
-// The cure of a check if no job fits. The page knows `action`. A command with {node} or {addr} runs
-// for each node, {nodes} names all of them, and {first} only the first.
+// The remedy of a check if no job fits. The page knows `action`. A command with {node} or {addr}
+// runs for each node, {nodes} names all of them, and {first} only the first.
 struct Fallback {
   std::string_view label = {}, command = {}, action = {};
 };
@@ -82,8 +82,8 @@ struct Check {
   // An outage is notified at once, and all outages of a node are one incident. Anything else is
   // notified when it has lasted for a while.
   bool outage = false;
-  // Its cure may succeed and not be enough. It is then not offered again, and the fallback stays.
-  bool cure_may_fall_short = false;
+  // Its remedy may succeed and not be enough. Only the fallback is offered after that.
+  bool remedy_may_fall_short = false;
 };
 
 namespace code {

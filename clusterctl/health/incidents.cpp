@@ -63,7 +63,7 @@ bool is_active(const Incident& incident) {
 }
 
 // While a job brings a cluster back, what else shows belongs to the same incident.
-bool is_being_cured(const Incident& incident, const Facts& facts) {
+bool is_being_repaired(const Incident& incident, const Facts& facts) {
   return incident.told == Level::kCritical &&
          std::ranges::any_of(incident.troubles, [&](const auto& entry) {
            return facts.awaited.contains(node_of(entry.first));
@@ -88,7 +88,7 @@ void add_trouble(Memory& memory, const std::string& name, const Row& row, const 
     joined = std::ranges::find_if(all, [&](const Incident& one) {
       const bool recent =
           now - one.grown < patience.gather && (one.told == Level::kOk || is_active(one));
-      return one.outage == outage && (recent || is_being_cured(one, facts));
+      return one.outage == outage && (recent || is_being_repaired(one, facts));
     });
   }
   if (joined == all.end())

@@ -101,9 +101,9 @@ struct Trouble {
 
 struct RunDefaults;
 
-class Surroundings {
+class JobEnvironment {
  public:
-  virtual ~Surroundings() = default;
+  virtual ~JobEnvironment() = default;
   virtual std::shared_ptr<const fleet::Snapshot> fleet() const = 0;
   virtual Status propose(const Proposal& proposal) = 0;
   // Returns the stored job, which shows whether a cancel or a pause has been requested.
@@ -145,7 +145,7 @@ struct RunDefaults {
 };
 
 struct Context {
-  Surroundings& surroundings;
+  JobEnvironment& environment;
   run::Runs& runs;
   const catalog::Catalog& catalog;
   const Clock& clock;
@@ -153,7 +153,7 @@ struct Context {
   RunDefaults defaults;
   std::shared_ptr<FleetCache> cache = std::make_shared<FleetCache>();  // Copies share it.
 
-  FleetCache& present() const { return cache->follow(surroundings.fleet(), catalog); }
+  FleetCache& present() const { return cache->follow(environment.fleet(), catalog); }
 };
 
 }  // namespace clusterctl::job

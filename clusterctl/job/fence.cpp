@@ -24,9 +24,9 @@ std::vector<std::string> fence_runs(const Context& context, const Job& job,
                                     const StageStatus& stage) {
   std::set<std::string> runs;
   add_broken_runs(job, runs);
-  if (const auto before = context.surroundings.current(job.continuation.continues))
+  if (const auto before = context.environment.current(job.continuation.continues))
     add_broken_runs(*before, runs);
-  const auto fleet = context.surroundings.fleet();
+  const auto fleet = context.environment.fleet();
   for (const std::string& id : stage.nodes) {
     const auto node = fleet->nodes.find(id);
     if (node == fleet->nodes.end()) continue;

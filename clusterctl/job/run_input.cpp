@@ -111,7 +111,7 @@ Json earlier_reports(const Job& job, const StageStatus& reader, const fleet::Sna
 class InputBuilder {
  public:
   InputBuilder(const Context& context, const Job& job, const StageStatus& stage)
-      : context_(context), job_(job), stage_(stage), fleet_(context.surroundings.fleet()) {}
+      : context_(context), job_(job), stage_(stage), fleet_(context.environment.fleet()) {}
 
   Result<ansible::RunInput> build(const std::string& run_id) {
     ansible::RunInput in;
@@ -119,7 +119,7 @@ class InputBuilder {
     in.also_verify = verify_within(job_, stage_).has_value();
     in.stage_vars = drain_vars(job_, stage_.def);
     if (in.also_verify && tries_ports(stage_)) in.stage_vars["clusterctl_verify_ports"] = true;
-    in.stage_vars.update(variables_of_moves(context_.surroundings, job_, stage_));
+    in.stage_vars.update(variables_of_moves(context_.environment, job_, stage_));
     in.stage_vars.update(stage_.def.vars.own);
     if (Json reports = earlier_reports(job_, stage_, *fleet_); !reports.empty())
       in.stage_vars["clusterctl_reports"] = std::move(reports);
@@ -155,7 +155,7 @@ class InputBuilder {
       if (std::find(stage_.nodes.begin(), stage_.nodes.end(), id) != stage_.nodes.end()) continue;
       if (auto status = add_host(in, id, false); !status) return fail(status.error());
     }
-    auto request_vars = context_.surroundings.resolve(job_.request.vars);
+    auto request_vars = context_.environment.resolve(job_.request.vars);
     if (!request_vars) return fail(request_vars.error());
     in.request_vars = request_vars->vars;
     for (const char* name : fleet::kBackupKeyVariables) in.request_vars.erase(name);
@@ -199,7 +199,7 @@ class InputBuilder {
 
   Status add_former_unlock_keys(ansible::RunInput& in) const {
     if (!fleet_->secret_digests.contains(plan::kFormerUnlockKeys)) return {};
-    auto keys = context_.surroundings.resolve({{"secret", plan::kFormerUnlockKeys}});
+    auto keys = context_.environment.resolve({{"secret", plan::kFormerUnlockKeys}});
     if (!keys) return fail(keys.error());
     in.stage_vars["clusterctl_former_unlock_keys"] = std::move(keys->vars);
     keep_secrets(in, keys->secret_values);
@@ -240,7 +240,7 @@ class InputBuilder {
     for (const auto& [service, status] : node.status.services) {
       if (!status.member_id.empty()) host.recorded[service] = status.member_id;
     }
-    auto vars = context_.surroundings.resolve(
+    auto vars = context_.environment.resolve(
         plan::effective_vars(*fleet_, context_.catalog, node, host.host_group));
     if (!vars) return fail(vars.error());
     host.vars = std::move(vars->vars);

@@ -37,7 +37,7 @@ void Stepper::run(std::stop_token stop) {
 void Stepper::run_stages(std::stop_token stop) {
   if (plan::kind_of(job_.kind).asks_verdict && !job_.troubles_before) {
     job_.troubles_before.emplace();
-    for (const Trouble& trouble : c_.surroundings.troubles())
+    for (const Trouble& trouble : c_.environment.troubles())
       job_.troubles_before->insert(trouble.key);
   }
   job_.index_nodes();
@@ -51,7 +51,7 @@ void Stepper::run_stages(std::stop_token stop) {
     }
     StageStatus* const next = job_.next_stage();
     if (!next && job_.reason.empty() && !job_.work.later.empty()) {
-      if (auto ok = plan_next_batches(job_, *c_.surroundings.fleet(), c_.catalog); !ok) {
+      if (auto ok = plan_next_batches(job_, *c_.environment.fleet(), c_.catalog); !ok) {
         give_up(ok.error().reason, ok.error().message);
         job_.hint = ok.error().hint;
       }
@@ -67,7 +67,7 @@ void Stepper::run_stages(std::stop_token stop) {
 
 // Adds what follows the planned stages. Returns false if nothing does.
 bool Stepper::add_last_stages() {
-  const auto fleet = c_.surroundings.fleet();
+  const auto fleet = c_.environment.fleet();
   std::vector<StageStatus> more;
   if (auto undo = undo_stage(job_, *fleet, c_.catalog)) more.push_back(std::move(*undo));
   if (more.empty()) more = undo_stages_for_failed(job_, *fleet);
@@ -88,7 +88,7 @@ void Stepper::insert_rollback() {
 // Narrows the job to the nodes that differ. Returns false if that could not be stored.
 bool Stepper::act_on_comparison() {
   if (!has_just_compared(job_) || !awaited_.empty()) return true;
-  const auto fleet = c_.surroundings.fleet();
+  const auto fleet = c_.environment.fleet();
   auto done = finish_up_to_date(job_, *fleet, c_.catalog);
   if (!plan_differing(job_, *fleet, c_.catalog)) {
     if (auto stop = too_many_failures(job_)) give_up(stop->reason, stop->error);
@@ -108,14 +108,14 @@ Stepper::Next Stepper::step(StageStatus& stage, std::stop_token stop) {
     // Rolling work pauses only between batches, so that no node is left half done.
     const bool gate = stage.def.batch == 0 || opens_batch(job_, stage);
     if (!stage.undoes() && gate && pause_wanted()) return pause(stage);
-    if (!c_.surroundings.admit_run(job_.id))
+    if (!c_.environment.admit_run(job_.id))
       return pause_for(std::chrono::milliseconds(100), stop) ? Next::kContinue : Next::kDetached;
     const auto is_due = [&](const std::string& id) { return meets_condition(job_, stage.def, id); };
     if (!stage.def.only_if.empty() && std::ranges::none_of(stage.def.nodes, is_due)) {
       stage.state = StageState::kSkipped;
       return Next::kContinue;
     }
-    if (const std::string what = c_.surroundings.awaited_by(job_, stage); !what.empty())
+    if (const std::string what = c_.environment.awaited_by(job_, stage); !what.empty())
       return wait_for(what, stop);
     awaited_.clear();
     if (observes_first(stage)) return Next::kContinue;
@@ -152,7 +152,7 @@ Stepper::Next Stepper::step(StageStatus& stage, std::stop_token stop) {
 
 // Chooses the targets by the present fleet. Returns false if the stage is not to run.
 bool Stepper::choose_work(StageStatus& stage) {
-  const auto fleet = c_.surroundings.fleet();
+  const auto fleet = c_.environment.fleet();
   std::optional<Problem> stop;
   const RunHosts& hosts = hosts_of(stage.def);
   if (hosts.check_candidates) stop = hosts.check_candidates(job_, stage, *fleet);
@@ -181,18 +181,17 @@ Stepper::Next Stepper::pause(const StageStatus& stage, bool by_itself) {
 }
 
 Stepper::Next Stepper::prepare(StageStatus& stage) {
-  const auto own_vars = c_.surroundings.before_stage(job_, stage);
+  const auto own_vars = c_.environment.before_stage(job_, stage);
   if (!own_vars) {
     fail_stage(stage, own_vars.error());
     return Next::kContinue;
   }
-  c_.surroundings.renew_keys(c_.defaults);
+  c_.environment.renew_keys(c_.defaults);
   stage.run = c_.runs.id_ahead(job_.id, stage.def.name, stage.def.playbook);
   if (stage.run.empty()) stage.run = c_.ids.ulid();
   stage.fences = fence_runs(c_, job_, stage);
-  if (reboots_own_machine(stage.def, *c_.surroundings.fleet()))
-    stage.own_boot = c_.defaults.boot_id;
-  note_rendered(job_, stage, *c_.surroundings.fleet(), c_.catalog);
+  if (reboots_own_machine(stage.def, *c_.environment.fleet())) stage.own_boot = c_.defaults.boot_id;
+  note_rendered(job_, stage, *c_.environment.fleet(), c_.catalog);
   widen_if_outdated(job_, stage);
   auto input = make_run_input(c_, job_, stage, stage.run);
   Status prepared;
@@ -229,7 +228,7 @@ Stepper::Next Stepper::prepare(StageStatus& stage) {
     for (const std::string& id : stage.nodes) run_on(id);
     for (const std::string& id : stage.def.about) run_on(id);
   }
-  record_changes(job_, stage, *c_.surroundings.fleet());
+  record_changes(job_, stage, *c_.environment.fleet());
   return propose({}) ? Next::kContinue : Next::kDetached;
 }
 
@@ -237,7 +236,7 @@ Stepper::Next Stepper::prepare(StageStatus& stage) {
 // budget since the gate. Returns nullopt on success.
 std::optional<Stepper::Next> Stepper::take_out(const StageStatus& stage) {
   Proposal out{job_, {}, "", "", asks_budget(job_, stage.def.batch)};
-  out.nodes = begin_nodes(out.job, stage, *c_.surroundings.fleet(), c_.clock.now());
+  out.nodes = begin_nodes(out.job, stage, *c_.environment.fleet(), c_.clock.now());
   if (out.nodes.empty()) return std::nullopt;
   const auto done = store(out);
   if (done) {
@@ -254,7 +253,7 @@ std::optional<Stepper::Next> Stepper::take_out(const StageStatus& stage) {
 // Returns as much of the fleet as is needed to find the stage's managers and the quorum.
 fleet::Snapshot Stepper::fleet_for(const StageStatus& stage) const {
   const bool is_plain = holds_only_batches(job_) && stage.def.batch > 0 && stage.def.about.empty();
-  return is_plain ? c_.present().around(stage.def.nodes) : *c_.surroundings.fleet();
+  return is_plain ? c_.present().around(stage.def.nodes) : *c_.environment.fleet();
 }
 
 // Returns the job's nodes among those of the stage and of `fleet`.
@@ -287,7 +286,7 @@ void Stepper::choose_targets(StageStatus& stage) const {
 
 // Stops the job if the quorum that was just observed forbids the remaining work.
 void Stepper::check_quorum(const StageStatus& stage) {
-  const auto ok = check_observed_quorum(job_, stage, *c_.surroundings.fleet(), c_.catalog);
+  const auto ok = check_observed_quorum(job_, stage, *c_.environment.fleet(), c_.catalog);
   if (ok) return;
   const bool changed = std::any_of(job_.nodes.begin(), job_.nodes.end(),
                                    [](const NodeOutcome& n) { return n.touched; });
@@ -307,7 +306,7 @@ bool Stepper::observes_first(const StageStatus& stage) {
 // Stops the job if the check recognised a machine that needs a cleanup and none is planned.
 void Stepper::check_returned(const StageStatus& stage) {
   if (!is_check(stage.def)) return;
-  const auto fleet = c_.surroundings.fleet();
+  const auto fleet = c_.environment.fleet();
   for (const std::string& id : stage.nodes) {
     const auto node = fleet->nodes.find(id);
     const bool joins = plan::kind_of(job_.part_of(id)).joins && node != fleet->nodes.end();
@@ -334,7 +333,7 @@ bool Stepper::cancel_reaches(const StageStatus& stage) {
 }
 
 bool Stepper::cancel_wanted() {
-  const auto now = c_.surroundings.current(job_.id);
+  const auto now = c_.environment.current(job_.id);
   if (now && now->cancel_requested) {
     job_.cancel_requested = true;
     job_.cancel_now = now->cancel_now;
@@ -344,7 +343,7 @@ bool Stepper::cancel_wanted() {
 
 // A job that is already stopping does not pause.
 bool Stepper::pause_wanted() const {
-  const auto now = c_.surroundings.current(job_.id);
+  const auto now = c_.environment.current(job_.id);
   return job_.reason.empty() && now && now->pause.requested;
 }
 
@@ -354,7 +353,7 @@ bool Stepper::propose(std::vector<NodeChange> nodes, std::string event, std::str
 }
 
 Status Stepper::store(const Proposal& proposal) {
-  auto done = c_.surroundings.propose(proposal);
+  auto done = c_.environment.propose(proposal);
   if (done || done.error().reason == "budget" || done.error().reason == "busy") return done;
   // The store's writer logs a full disk once.
   const bool told = done.error().code == Code::kUnavailable;

@@ -27,7 +27,7 @@ bool has_work(const Job& job, int batch) {
 
 // Finishes ended batches. Returns nullopt if the next stage may begin.
 std::optional<Stepper::Next> Stepper::advance_batches(std::stop_token stop_token) {
-  auto done = finish_batches(job_, *c_.surroundings.fleet(), c_.catalog);
+  auto done = finish_batches(job_, *c_.environment.fleet(), c_.catalog);
   if (!done.empty() && !propose(std::move(done), "job.stage", outcome_counts(job_)))
     return Next::kDetached;
   put_aside_ended_batches(job_);
@@ -55,9 +55,9 @@ std::optional<Stepper::Next> Stepper::pass_batch_gate(const StageStatus& first,
       return waits;
   }
   FleetCache& fleet = c_.present();
-  if (auto stop = pass_gate(job_, first, fleet, c_.surroundings.waiting_drains())) {
+  if (auto stop = pass_gate(job_, first, fleet, c_.environment.waiting_drains())) {
     const std::string other = stop->reason == "budget" && holds_only_batches(job_)
-                                  ? c_.surroundings.other_job_with_workers(job_.id)
+                                  ? c_.environment.other_job_with_workers(job_.id)
                                   : "";
     if (!other.empty()) return wait_for("job " + other + " to bring its workers back", stop_token);
     give_up(std::move(*stop));
@@ -86,7 +86,7 @@ std::optional<Stepper::Next> Stepper::take_locks(int batch, std::stop_token stop
 
 // Says once what the job waits for, and lets a moment pass.
 Stepper::Next Stepper::wait_for(const std::string& what, std::stop_token stop) {
-  c_.surroundings.rest(job_.id);
+  c_.environment.rest(job_.id);
   c_.runs.release(job_.id);
   if (std::exchange(awaited_, what) != what && !propose({}, "job.stage", "waiting for " + what))
     return Next::kDetached;
@@ -97,7 +97,7 @@ Stepper::Next Stepper::wait_for(const std::string& what, std::stop_token stop) {
 bool Stepper::await_verdict(std::stop_token stop) {
   constexpr std::chrono::milliseconds kRound(250);
   for (auto left = c_.defaults.verdict_patience; job_.troubles_before; left -= kRound) {
-    const auto troubles = new_troubles(job_, c_.surroundings.troubles());
+    const auto troubles = new_troubles(job_, c_.environment.troubles());
     if (troubles.empty() || cancel_wanted()) break;
     if (left < kRound) {
       give_up(stop_for_troubles(job_, troubles));

@@ -32,7 +32,7 @@ void Stepper::give_up_cancelled() {
 
 // A cancel for a time limit is a failure, and says which limit it was.
 void Stepper::name_overrun() {
-  const auto now = c_.surroundings.current(job_.id);
+  const auto now = c_.environment.current(job_.id);
   if (now) job_.overrun = now->overrun;
   if (job_.overrun.reason.empty()) return;
   job_.reason = job_.overrun.reason;
@@ -74,8 +74,8 @@ void Stepper::finish() {
   std::erase_if(job_.warnings, [](const Problem& w) { return w.code == "canary"; });
   explain_failed_backup(job_);
   warn_of_machines_left_off(job_);
-  add_node_warnings(job_, *c_.surroundings.fleet());
-  auto changes = finish_job(job_, *c_.surroundings.fleet(), c_.catalog, c_.clock.now());
+  add_node_warnings(job_, *c_.environment.fleet());
+  auto changes = finish_job(job_, *c_.environment.fleet(), c_.catalog, c_.clock.now());
   propose(std::move(changes), "job.ended",
           job_.error.empty() ? std::string(to_word(job_.state)) : job_.error);
 }
@@ -84,7 +84,7 @@ void Stepper::finish() {
 // Returns true if the caller has to finish the job.
 bool Stepper::break_off(std::stop_token stop) {
   const std::string why = std::exchange(refused_, std::nullopt)->message;
-  const auto stored = c_.surroundings.current(job_.id);
+  const auto stored = c_.environment.current(job_.id);
   if (!stored || is_final(stored->state)) return false;
   job_ = *stored;
   give_up("interrupted", "its next step cannot be stored: " + why);

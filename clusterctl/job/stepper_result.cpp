@@ -84,7 +84,7 @@ bool Stepper::conclude_early_verify(const StageStatus& site, const run::RunState
   const Time now = c_.clock.now();
   StageStatus verify = job_.stages[*index];
   verify.nodes = site.nodes;
-  const auto fleet = c_.surroundings.fleet();
+  const auto fleet = c_.environment.fleet();
   StageOutcome outcome =
       evaluate({verify, *fleet, result, state, "", now, c_.defaults.hints.get()});
   check_result(job_, verify, *fleet, c_.catalog, outcome);
@@ -100,7 +100,7 @@ bool Stepper::conclude_early_verify(const StageStatus& site, const run::RunState
 bool Stepper::conclude(StageStatus& stage, const run::RunState& state,
                        const ansible::RunResult& result) {
   const Time now = c_.clock.now();
-  const auto fleet = c_.surroundings.fleet();
+  const auto fleet = c_.environment.fleet();
   const EndedRun run{stage,
                      *fleet,
                      result,
@@ -135,15 +135,14 @@ bool Stepper::conclude(StageStatus& stage, const run::RunState& state,
     log::info("job {}: {}", job_.id, job_.error);
   }
   if (stage.state == StageState::kSucceeded) {
-    if (auto done = c_.surroundings.after_stage(job_, stage); !done)
-      fail_stage(stage, done.error());
+    if (auto done = c_.environment.after_stage(job_, stage); !done) fail_stage(stage, done.error());
   }
   Proposal ended{job_, std::move(outcome.observations), "job.stage",
                  fmt::format("{} {}", stage.def.name, to_word(stage.state))};
   ended.scans = std::move(outcome.scans);
   if (!store(ended)) return false;
   take_result(Moment::kAfterCommit,
-              {job_, stage, *c_.surroundings.fleet(), c_.catalog, run, outcome});
+              {job_, stage, *c_.environment.fleet(), c_.catalog, run, outcome});
   if (auto scrubbed = c_.runs.scrub(stage.run); !scrubbed) log::warn("{}", scrubbed.error().line());
   if (job_.reason.empty()) check_quorum(stage);
   if (job_.reason.empty()) check_returned(stage);

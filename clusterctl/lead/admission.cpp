@@ -47,8 +47,8 @@ Result<Ticket> read_ticket(Group& group, const std::string& token, Time now) {
                 get_strings(json, "admitted").value_or(std::vector<std::string>())};
 }
 
-Status put_seat(Group& group, const Seat& seat) {
-  return group.etcd()->put(std::string(kSeatPrefix) + seat.name, dump_json(to_json(seat)));
+Status put_address(Group& group, const MemberAddress& contact) {
+  return group.etcd()->put(std::string(kAddressPrefix) + contact.name, dump_json(to_json(contact)));
 }
 
 template <typename Call>
@@ -62,25 +62,26 @@ auto when_settled(Call call) {
   }
 }
 
-bool is_repeat(const Entry& entry, const Seat& seat) {
-  return !entry.started && entry.seat.name == seat.name && entry.seat.peer_url() == seat.peer_url();
+bool is_repeat(const Entry& entry, const MemberAddress& contact) {
+  return !entry.started && entry.contact.name == contact.name &&
+         entry.contact.peer_url() == contact.peer_url();
 }
 
-bool share_a_port(const Seat& a, const Seat& b) {
+bool share_a_port(const MemberAddress& a, const MemberAddress& b) {
   return a.address == b.address && (a.peer_port == b.peer_port || a.client_port == b.client_port ||
                                     a.peer_port == b.client_port || a.client_port == b.peer_port);
 }
 
-Status check_beside(const Entry& entry, const Seat& seat) {
-  const std::string& name = entry.seat.name;
+Status check_beside(const Entry& entry, const MemberAddress& contact) {
+  const std::string& name = entry.contact.name;
   const std::string remove = "if that one is gone, run clusterctl controller rm " + name;
-  if (name == seat.name) {
+  if (name == contact.name) {
     return fail(Code::kConflict, "duplicate", "the group already has a controller " + name,
                 "choose another name with --name" + (entry.report ? "" : "; " + remove));
   }
-  if (share_a_port(entry.seat, seat)) {
+  if (share_a_port(entry.contact, contact)) {
     return fail(Code::kConflict, "duplicate",
-                fmt::format("the controller {} already has the address {}", name, seat.address),
+                fmt::format("the controller {} already has the address {}", name, contact.address),
                 remove);
   }
   if (!entry.voter) {
@@ -95,11 +96,11 @@ Status check_beside(const Entry& entry, const Seat& seat) {
               "start it; " + remove);
 }
 
-Status check_room(const Roster& roster, const Seat& seat) {
+Status check_room(const Roster& roster, const MemberAddress& contact) {
   size_t others = 0;
   for (const Entry& entry : roster.entries) {
-    if (is_repeat(entry, seat)) continue;
-    if (auto ok = check_beside(entry, seat); !ok) return ok;
+    if (is_repeat(entry, contact)) continue;
+    if (auto ok = check_beside(entry, contact); !ok) return ok;
     ++others;
   }
   if (others < kMaxControllers) return {};
@@ -108,12 +109,12 @@ Status check_room(const Roster& roster, const Seat& seat) {
               "remove one with clusterctl controller rm");
 }
 
-Member member_for(const Member& own, const Roster& roster, const Seat& seat) {
-  Member out{{}, seat, Phase::kMember, own.group, seat.name + "=" + seat.peer_url()};
+Member member_for(const Member& own, const Roster& roster, const MemberAddress& contact) {
+  Member out{{}, contact, Phase::kMember, own.group, contact.name + "=" + contact.peer_url()};
   for (const Entry& entry : roster.entries) {
-    if (entry.seat.name == seat.name) continue;
-    out.initial_cluster += fmt::format(",{}={}", entry.seat.name, entry.seat.peer_url());
-    out.others.push_back(entry.seat.client_url());
+    if (entry.contact.name == contact.name) continue;
+    out.initial_cluster += fmt::format(",{}={}", entry.contact.name, entry.contact.peer_url());
+    out.others.push_back(entry.contact.client_url());
   }
   return out;
 }
@@ -124,19 +125,19 @@ Status check_majority_without(const Roster& roster, const Entry& leaving) {
   for (const Entry& entry : roster.entries) {
     if (&entry == &leaving || !entry.voter) continue;
     ++voters;
-    if (!entry.report || !entry.report->etcd_answers) silent.push_back(entry.seat.name);
+    if (!entry.report || !entry.report->etcd_answers) silent.push_back(entry.contact.name);
   }
   if (!leaving.voter || 2 * silent.size() < voters) return {};
   return fail(Code::kConflict, "majority_needed",
               fmt::format("without {}, the group would lose its majority, because {} is missing",
-                          leaving.seat.name, join(silent, ", ")),
+                          leaving.contact.name, join(silent, ", ")),
               "start or remove the missing controller first");
 }
 
 }  // namespace
 
-Status seat_founder(Group& group) {
-  if (auto ok = put_seat(group, group.member().seat); !ok) return ok;
+Status enter_founder(Group& group) {
+  if (auto ok = put_address(group, group.member().contact); !ok) return ok;
   return group.refresh();
 }
 
@@ -157,27 +158,28 @@ Status check_token(Group& group, const std::string& token, Time now) {
   return read_ticket(group, token, now).map([](const Ticket&) {});
 }
 
-Result<Json> admit(Group& group, const std::string& token, Seat seat, Time now) {
+Result<Json> admit(Group& group, const std::string& token, MemberAddress contact, Time now) {
   const std::lock_guard serial(group.admission());
   auto ticket = read_ticket(group, token, now);
   if (!ticket) return fail(ticket.error());
-  if (!contains(ticket->admitted, seat.name)) ticket->admitted.push_back(seat.name);
+  if (!contains(ticket->admitted, contact.name)) ticket->admitted.push_back(contact.name);
   if (ticket->admitted.size() > kAdmittedByToken)
     return wrong_token("this token has already admitted two controllers");
   if (auto ok = group.refresh(); !ok) return fail(ok.error());
   const Roster roster = group.roster();
-  if (auto ok = check_room(roster, seat); !ok) return fail(ok.error());
-  // The seat comes first, so that etcd never has a member that cannot be removed by its name.
-  seat.id = random_base32(12);
-  if (auto ok = put_seat(group, seat); !ok) return fail(ok.error());
-  const auto added = when_settled([&] { return group.etcd()->add_learner(seat.peer_url()); });
+  if (auto ok = check_room(roster, contact); !ok) return fail(ok.error());
+  // The address is stored first, so that etcd never has a member that cannot be removed by its
+  // name.
+  contact.id = random_base32(12);
+  if (auto ok = put_address(group, contact); !ok) return fail(ok.error());
+  const auto added = when_settled([&] { return group.etcd()->add_learner(contact.peer_url()); });
   if (!added && added.error().reason == "etcd_refused")
-    (void)group.etcd()->remove(std::string(kSeatPrefix) + seat.name);
+    (void)group.etcd()->remove(std::string(kAddressPrefix) + contact.name);
   if (!added) return fail(added.error());
   if (auto ok = ticket->save(*group.etcd()); !ok) return fail(ok.error());
   (void)group.refresh();
   const Member own = group.member();
-  return invitation(own, member_for(own, roster, seat));
+  return invitation(own, member_for(own, roster, contact));
 }
 
 Status remove_controller(Group& group, const std::string& name) {
@@ -201,13 +203,13 @@ Status remove_controller(Group& group, const std::string& name) {
     if (auto ok = when_settled([&] { return etcd.remove_member(entry->etcd_id); }); !ok) return ok;
   }
   // etcd elects a new leader if it has just lost its own.
-  Status done = etcd.remove(std::string(kSeatPrefix) + name);
+  Status done = etcd.remove(std::string(kAddressPrefix) + name);
   for (int tries = 0; !done && tries < 10; ++tries) {
     std::this_thread::sleep_for(std::chrono::milliseconds(500));
-    done = etcd.remove(std::string(kSeatPrefix) + name);
+    done = etcd.remove(std::string(kAddressPrefix) + name);
   }
   if (!done) return done;
-  (void)etcd.remove(std::string(kUrlPrefix) + entry->seat.id);
+  (void)etcd.remove(std::string(kUrlPrefix) + entry->contact.id);
   (void)group.refresh();
   return {};
 }

@@ -48,23 +48,24 @@ Status systemctl(const std::string& verb) {
 }
 
 // etcd listens only on addresses, so a controller that is known by a name listens on all.
-std::string listen_url(Seat seat, bool peers) {
-  if (!is_ip(seat.address)) seat.address = "0.0.0.0";
-  return peers ? seat.peer_url() : seat.client_url();
+std::string listen_url(MemberAddress contact, bool peers) {
+  if (!is_ip(contact.address)) contact.address = "0.0.0.0";
+  return peers ? contact.peer_url() : contact.client_url();
 }
 
 std::vector<std::string> etcd_arguments(const Member& member, bool alone) {
-  const Seat& seat = member.seat;
+  const MemberAddress& contact = member.contact;
   const bool founder = member.initial_cluster.empty();
   const store::EtcdAccess files = member.access();
   std::vector<std::string> out{
-      "etcd", "--name=" + seat.name,
+      "etcd", "--name=" + contact.name,
       "--data-dir=" + (member.dir / (alone ? "etcd.alone" : "etcd")).string(),
-      "--listen-client-urls=" + listen_url(seat, false),
-      "--advertise-client-urls=" + seat.client_url(),
-      "--listen-peer-urls=" + listen_url(seat, true),
-      "--initial-advertise-peer-urls=" + seat.peer_url(),
-      "--initial-cluster=" + (founder ? seat.name + "=" + seat.peer_url() : member.initial_cluster),
+      "--listen-client-urls=" + listen_url(contact, false),
+      "--advertise-client-urls=" + contact.client_url(),
+      "--listen-peer-urls=" + listen_url(contact, true),
+      "--initial-advertise-peer-urls=" + contact.peer_url(),
+      "--initial-cluster=" +
+          (founder ? contact.name + "=" + contact.peer_url() : member.initial_cluster),
       // A founder that has lost its data must not begin a second, empty group.
       std::string("--initial-cluster-state=") +
           (member.phase == Phase::kFounding ? "new" : "existing"),
@@ -117,9 +118,9 @@ Status check_port(const std::string& address, int port) {
 
 }  // namespace
 
-Status check_ports(const Seat& seat) {
-  if (auto ok = check_port(seat.address, seat.client_port); !ok) return ok;
-  return check_port(seat.address, seat.peer_port);
+Status check_ports(const MemberAddress& contact) {
+  if (auto ok = check_port(contact.address, contact.client_port); !ok) return ok;
+  return check_port(contact.address, contact.peer_port);
 }
 
 bool EtcdProcess::has_unit() const {

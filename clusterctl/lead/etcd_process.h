@@ -40,8 +40,8 @@ class EtcdProcess {
   std::chrono::steady_clock::time_point next_start_{};
 };
 
-// Checks that etcd could listen at the seat's address and ports.
-Status check_ports(const Seat& seat);
+// Checks that etcd could listen at the member's address and ports.
+Status check_ports(const MemberAddress& contact);
 
 // Implements `clusterctl run-etcd STATE_DIR [--alone]`. It returns only if etcd cannot be started.
 Error exec_etcd(const fs::path& state_dir, bool alone);

@@ -23,19 +23,20 @@ Json record_of(const std::string& text) {
   return parse_json_object(text, "a record of the group").value_or(Json::object());
 }
 
-Entry entry_of(Seat seat, const std::map<std::string, std::string>& records,
+Entry entry_of(MemberAddress contact, const std::map<std::string, std::string>& records,
                const std::vector<store::EtcdMember>& members) {
   Entry out;
-  out.seat = std::move(seat);
+  out.contact = std::move(contact);
   for (const store::EtcdMember& member : members) {
-    if (std::ranges::count(member.peer_urls, out.seat.peer_url()) == 0) continue;
+    if (std::ranges::count(member.peer_urls, out.contact.peer_url()) == 0) continue;
     out.etcd_id = member.id;
     out.voter = !member.learner;
     out.started = !member.name.empty();
   }
-  if (const auto it = records.find(std::string(kReportPrefix) + out.seat.id); it != records.end())
+  if (const auto it = records.find(std::string(kReportPrefix) + out.contact.id);
+      it != records.end())
     out.report = report_from(record_of(it->second));
-  if (const auto it = records.find(std::string(kUrlPrefix) + out.seat.id); it != records.end())
+  if (const auto it = records.find(std::string(kUrlPrefix) + out.contact.id); it != records.end())
     out.last_url = it->second;
   return out;
 }
@@ -48,12 +49,13 @@ Group::Group(Member member, std::string secret, Options options)
       etcd_(std::make_shared<store::EtcdClient>(member.access())),
       own_etcd_(own_access(member)),
       process_(member.dir.parent_path(), options_.self),
-      lease_(etcd_, member.seat.name, member.dir.parent_path(), options_.lease, options_.on_change),
+      lease_(etcd_, member.contact.name, member.dir.parent_path(), options_.lease,
+             options_.on_change),
       member_(std::move(member)),
       report_(options_.report) {
-  roster_.self = member_.seat.name;
+  roster_.self = member_.contact.name;
   roster_.removed = member_.phase == Phase::kRemoved;
-  roster_.entries.emplace_back().seat = member_.seat;
+  roster_.entries.emplace_back().contact = member_.contact;
 }
 
 Group::~Group() {
@@ -126,7 +128,7 @@ Status Group::send_report() {
   {
     const MutexLock lock(mutex_);
     report = report_;
-    id = member_.seat.id;
+    id = member_.contact.id;
   }
   if (options_.keys) report.keys = options_.keys();
   const auto alive = report_lease_ != 0 ? etcd_->keep_alive(report_lease_) : Result<bool>(false);
@@ -155,14 +157,14 @@ Result<Roster> Group::read_roster() const {
   std::map<std::string, std::string> records;
   for (const store::EtcdValue& value : *values) records[value.key] = value.value;
   const Member own = member();
-  Roster out{own.seat.name, *leader, true};
+  Roster out{own.contact.name, *leader, true};
   for (const auto& [key, text] : records) {
-    if (!key.starts_with(kSeatPrefix)) continue;
-    if (auto seat = seat_from(record_of(text)))
-      out.entries.push_back(entry_of(std::move(*seat), records, *members));
+    if (!key.starts_with(kAddressPrefix)) continue;
+    if (auto contact = member_address_from(record_of(text)))
+      out.entries.push_back(entry_of(std::move(*contact), records, *members));
   }
-  const Entry* listed = out.find(own.seat.name);
-  out.removed = !out.entries.empty() && (!listed || listed->seat.id != own.seat.id);
+  const Entry* listed = out.find(own.contact.name);
+  out.removed = !out.entries.empty() && (!listed || listed->contact.id != own.contact.id);
   return out;
 }
 
@@ -170,7 +172,8 @@ Result<Roster> Group::read_roster() const {
 void Group::remember_others(const Roster& roster) {
   std::vector<std::string> others;
   for (const Entry& entry : roster.entries) {
-    if (entry.seat.name != roster.self && entry.started) others.push_back(entry.seat.client_url());
+    if (entry.contact.name != roster.self && entry.started)
+      others.push_back(entry.contact.client_url());
   }
   const MutexLock lock(mutex_);
   if (others == member_.others && !roster.removed) return;
@@ -211,7 +214,7 @@ void Group::tend_etcd() {
   for (const Entry& entry : now.entries) {
     // etcd refuses this until the learner has caught up.
     if (leads && entry.started && !entry.voter && etcd_->promote(entry.etcd_id))
-      log::info("the controller {} is a standby now", entry.seat.name);
+      log::info("the controller {} is a standby now", entry.contact.name);
   }
 }
 

@@ -21,7 +21,7 @@ using std::chrono::milliseconds;
 using store::kLeaderKey;
 
 // It is written together with "leader", so its revision is the epoch. It holds the ttl in ms.
-constexpr std::string_view kTenureKey = "tenure";
+constexpr std::string_view kLastLeaseKey = "tenure";
 
 // Unlike the steady clock, this one goes on while the machine is suspended.
 milliseconds since_boot() {
@@ -62,9 +62,9 @@ SavedLease read_saved_lease(const fs::path& state_dir) {
 }  // namespace
 
 // One unbroken time of leading.
-class Lease::Tenure {
+class Lease::HeldLease {
  public:
-  Tenure(int64_t lease, int64_t created, milliseconds deadline)
+  HeldLease(int64_t lease, int64_t created, milliseconds deadline)
       : id(lease), epoch(created), deadline_(deadline) {}
 
   bool holds() const {
@@ -103,28 +103,28 @@ Lease::Lease(std::shared_ptr<store::EtcdClient> client, std::string name, fs::pa
 
 Lease::~Lease() = default;
 
-std::shared_ptr<Lease::Tenure> Lease::tenure() const {
+std::shared_ptr<Lease::HeldLease> Lease::held_lease() const {
   MutexLock lock(mutex_);
-  return tenure_;
+  return held_lease_;
 }
 
 bool Lease::holds() const {
-  const auto now = tenure();
+  const auto now = held_lease();
   return now && now->holds();
 }
 
 store::Fence Lease::fence() const {
-  const auto now = tenure();
+  const auto now = held_lease();
   return {now ? now->epoch : 0, [now] { return now && now->holds(); }};
 }
 
 bool Lease::resume() {
-  if (tenure()) return holds();
+  if (held_lease()) return holds();
   const SavedLease saved = read_saved_lease(state_dir_);
   const auto words = words_in(state_dir_ / "lease", 3);
   if (words[0] != boot_id() || parse_whole_number(words[2]) != saved.epoch) return false;
   const milliseconds deadline(parse_whole_number(words[1]).value_or(0));
-  const auto resumed = std::make_shared<Tenure>(saved.id, saved.epoch, deadline);
+  const auto resumed = std::make_shared<HeldLease>(saved.id, saved.epoch, deadline);
   Renewal renewal = Renewal::kTryAgain;
   while ((renewal = renew(*resumed, [&] { return resumed->holds(); })) == Renewal::kTryAgain)
     std::this_thread::sleep_for(ttl_ / 100);
@@ -133,13 +133,13 @@ bool Lease::resume() {
     return false;
   }
   MutexLock lock(mutex_);
-  tenure_ = resumed;
+  held_lease_ = resumed;
   return true;
 }
 
 Result<bool> Lease::acquire() {
   if (holds()) return true;
-  if (tenure()) return false;  // The renewing thread has yet to report the loss.
+  if (held_lease()) return false;  // The renewing thread has yet to report the loss.
   auto vacant = is_vacant({});
   if (!vacant || !*vacant) return vacant;
   // A controller that cannot write its deadline must leave the lead to the others.
@@ -155,11 +155,11 @@ Result<bool> Lease::acquire() {
 Result<bool> Lease::is_vacant(const store::EtcdClient::Wanted& wanted) {
   const milliseconds began = since_boot();
   const Json both =
-      etcd::transaction({}, {etcd::get_request(kLeaderKey), etcd::get_request(kTenureKey)});
+      etcd::transaction({}, {etcd::get_request(kLeaderKey), etcd::get_request(kLastLeaseKey)});
   const auto answer = client_->call(etcd::kTransactionPath, both, call_limit_, wanted);
   if (!answer) return fail(answer.error());
   const auto leader = etcd::value_in(*answer, kLeaderKey);
-  const auto latest = etcd::value_in(*answer, kTenureKey);
+  const auto latest = etcd::value_in(*answer, kLastLeaseKey);
   const int64_t epoch = latest ? latest->modified : 0;
   if (epoch != predecessor_.epoch) predecessor_ = {epoch, std::nullopt};
   if (!latest) return !leader;
@@ -189,9 +189,10 @@ Result<bool> Lease::claim() {
   const auto id = client_->grant(std::chrono::duration_cast<std::chrono::seconds>(ttl_));
   if (!id) return fail(id.error());
   const Json request = etcd::transaction(
-      {etcd::created_at(kLeaderKey, 0), etcd::modified_at(kTenureKey, predecessor_.epoch)},
+      {etcd::created_at(kLeaderKey, 0), etcd::modified_at(kLastLeaseKey, predecessor_.epoch)},
       {etcd::put_request(kLeaderKey, name_, *id),
-       etcd::put_request(kTenureKey, std::to_string(ttl_.count())), etcd::get_request(kLeaderKey)},
+       etcd::put_request(kLastLeaseKey, std::to_string(ttl_.count())),
+       etcd::get_request(kLeaderKey)},
       {etcd::get_request(kLeaderKey)});
   const auto answer = client_->call(etcd::kTransactionPath, request, call_limit_);
   // The key shows whether it worked, also if the request was sent twice.
@@ -200,12 +201,12 @@ Result<bool> Lease::claim() {
     (void)client_->revoke(*id);
     return answer.map([](const Json&) { return false; });
   }
-  const auto won = std::make_shared<Tenure>(*id, leader->created, deadline);
+  const auto won = std::make_shared<HeldLease>(*id, leader->created, deadline);
   auto written = write_file_atomic(state_dir_ / "leader", fmt::format("{} {}\n", *id, won->epoch));
   if (written) written = write_lease_file(state_dir_, deadline, won->epoch);
   {
     MutexLock lock(mutex_);
-    tenure_ = won;
+    held_lease_ = won;
   }
   if (written && won->holds()) return true;
   release();
@@ -222,56 +223,56 @@ void Lease::wait_for_vacancy(milliseconds limit, std::stop_token stop) {
 }
 
 void Lease::release() {
-  const auto ending = tenure();
+  const auto ending = held_lease();
   bool file_expired = false;
   if (!ending || !end(*ending, &file_expired)) return;
   // If the shims still see the old deadline, the next leader has to wait for it.
   if (file_expired) {
-    const Json forget = etcd::transaction({etcd::modified_at(kTenureKey, ending->epoch)},
-                                          {etcd::delete_request(kTenureKey)});
+    const Json forget = etcd::transaction({etcd::modified_at(kLastLeaseKey, ending->epoch)},
+                                          {etcd::delete_request(kLastLeaseKey)});
     if (!client_->call(etcd::kTransactionPath, forget, call_limit_)) return;
   }
   (void)client_->revoke(ending->id);
 }
 
-// Returns false if the tenure was ended before.
-bool Lease::end(Tenure& tenure, bool* file_expired) {
-  if (!tenure.end()) return false;
+// Returns false if the lease was ended before.
+bool Lease::end(HeldLease& held_lease, bool* file_expired) {
+  if (!held_lease.end()) return false;
   MutexLock files(file_mutex_);
-  const Status written = write_lease_file(state_dir_, milliseconds(0), tenure.epoch);
+  const Status written = write_lease_file(state_dir_, milliseconds(0), held_lease.epoch);
   if (!written) log::warn("{}", written.error().line());
   if (file_expired) *file_expired = written.has_value();
   MutexLock lock(mutex_);
-  tenure_.reset();
+  held_lease_.reset();
   return true;
 }
 
-Lease::Renewal Lease::renew(Tenure& tenure, const store::EtcdClient::Wanted& wanted) {
+Lease::Renewal Lease::renew(HeldLease& held_lease, const store::EtcdClient::Wanted& wanted) {
   const milliseconds deadline = since_boot() + leading_time(ttl_);
   const auto try_again = [&](const Error& why) {
-    if (tenure.holds()) return Renewal::kTryAgain;
+    if (held_lease.holds()) return Renewal::kTryAgain;
     log::warn("the lease was not renewed in time: {}", why.message);
     return Renewal::kLost;
   };
-  if (!tenure.holds()) return Renewal::kLost;
+  if (!held_lease.holds()) return Renewal::kLost;
   // A member that is cut off may still renew a lease, but only a majority can answer this read.
   const auto leader = client_->get(kLeaderKey, call_limit_, wanted);
   if (!leader) return try_again(leader.error());
-  if (!*leader || (*leader)->created != tenure.epoch) return Renewal::kLost;
-  const auto alive = client_->keep_alive(tenure.id, call_limit_, wanted);
+  if (!*leader || (*leader)->created != held_lease.epoch) return Renewal::kLost;
+  const auto alive = client_->keep_alive(held_lease.id, call_limit_, wanted);
   if (!alive) return try_again(alive.error());
   MutexLock files(file_mutex_);
-  if (!*alive || !tenure.holds()) return Renewal::kLost;
+  if (!*alive || !held_lease.holds()) return Renewal::kLost;
   // The file comes first: the daemon must not lead for longer than its shims let their runs live.
-  if (auto written = write_lease_file(state_dir_, deadline, tenure.epoch); !written)
+  if (auto written = write_lease_file(state_dir_, deadline, held_lease.epoch); !written)
     return try_again(written.error());
-  return tenure.extend(deadline) ? Renewal::kDone : Renewal::kLost;
+  return held_lease.extend(deadline) ? Renewal::kDone : Renewal::kLost;
 }
 
 void Lease::keep_renewing(const std::stop_token& stop) {
   for (milliseconds pause = ttl_ / 5; pause_for(pause, stop);) {
     const milliseconds next = since_boot() + ttl_ / 5;
-    const auto now = tenure();
+    const auto now = held_lease();
     const auto wanted = [&] { return !stop.stop_requested() && now->holds(); };
     const Renewal renewal = now ? renew(*now, wanted) : Renewal::kDone;
     if (renewal == Renewal::kLost && end(*now) && on_lost_) on_lost_();

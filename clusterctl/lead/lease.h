@@ -41,27 +41,27 @@ class Lease {
 
   // Is false from the deadline on, even if the renewing thread is stuck.
   bool holds() const;
-  // Returns the fence of the present tenure. It never holds again once that has ended, and it may
-  // outlive the lease.
+  // Returns the fence of the lease that is held now. It never holds again once that has ended, and
+  // it may outlive the lease.
   store::Fence fence() const;
   // Expires the lease file and then revokes the lease, so that another can lead at once.
   void release();
 
  private:
-  class Tenure;
+  class HeldLease;
   enum class Renewal { kDone, kTryAgain, kLost };
-  // The latest tenure, as a standby has observed it.
+  // The latest lease, as a standby has observed it.
   struct Predecessor {
     int64_t epoch = 0;
     // From this time since boot on, its deadline has certainly passed.
     std::optional<std::chrono::milliseconds> over_at;
   };
 
-  std::shared_ptr<Tenure> tenure() const;
+  std::shared_ptr<HeldLease> held_lease() const;
   Result<bool> is_vacant(const store::EtcdClient::Wanted& wanted);
   Result<bool> claim();
-  Renewal renew(Tenure& tenure, const store::EtcdClient::Wanted& wanted);
-  bool end(Tenure& tenure, bool* file_expired = nullptr);
+  Renewal renew(HeldLease& held_lease, const store::EtcdClient::Wanted& wanted);
+  bool end(HeldLease& held_lease, bool* file_expired = nullptr);
   void keep_renewing(const std::stop_token& stop);
 
   const std::shared_ptr<store::EtcdClient> client_;
@@ -73,7 +73,7 @@ class Lease {
   Predecessor predecessor_;
   Mutex file_mutex_;  // is held while the lease file is written, and never by holds()
   mutable Mutex mutex_;
-  std::shared_ptr<Tenure> tenure_ GUARDED_BY(mutex_);
+  std::shared_ptr<HeldLease> held_lease_ GUARDED_BY(mutex_);
   std::jthread renewer_;
 };
 

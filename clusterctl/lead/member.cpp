@@ -29,7 +29,7 @@ std::string url_of(const std::string& address, int port) {
   return fmt::format("https://{}:{}", v6 ? "[" + address + "]" : address, port);
 }
 
-tl::unexpected<Error> bad_seat(std::string message, std::string hint = "") {
+tl::unexpected<Error> bad_address(std::string message, std::string hint = "") {
   return fail(Code::kInvalid, "bad_value", std::move(message), std::move(hint));
 }
 
@@ -37,14 +37,14 @@ Status read_port(const Json& json, std::string_view key, int& port) {
   const auto given = get_int(json, key, port);
   if (!given) return fail(given.error());
   if (*given < 1 || *given > 65535)
-    return bad_seat(fmt::format("{} must be from 1 to 65535, not {}", key, *given));
+    return bad_address(fmt::format("{} must be from 1 to 65535, not {}", key, *given));
   port = static_cast<int>(*given);
   return {};
 }
 
 Json member_json(const Member& member) {
   return {{"v", kMemberFormat},
-          {"seat", to_json(member.seat)},
+          {"seat", to_json(member.contact)},
           {"phase", kPhaseWords.at(static_cast<size_t>(member.phase))},
           {"group", member.group},
           {"initial_cluster", member.initial_cluster},
@@ -52,13 +52,14 @@ Json member_json(const Member& member) {
 }
 
 Result<Member> member_from(const Json& json, fs::path dir) {
-  const auto seat = get_object(json, "seat").and_then([](const Json& j) { return seat_from(j); });
-  if (!seat) return fail(seat.error());
+  const auto contact =
+      get_object(json, "seat").and_then([](const Json& j) { return member_address_from(j); });
+  if (!contact) return fail(contact.error());
   const auto* phase = std::ranges::find(kPhaseWords, get_string(json, "phase").value_or(""));
   if (get_int(json, "v").value_or(0) != kMemberFormat || phase == kPhaseWords.end())
     return fail(Code::kRefused, "newer_format", "a newer clusterctl has written it");
   return Member{std::move(dir),
-                *seat,
+                *contact,
                 static_cast<Phase>(phase - kPhaseWords.begin()),
                 get_string(json, "group").value_or(""),
                 get_string(json, "initial_cluster").value_or(""),
@@ -71,7 +72,7 @@ Status write_folder(const Member& member, const std::string& authority, const st
   if (!ca) return fail(ca.error());
   const auto key = access::make_key();
   if (!key) return fail(key.error());
-  const std::set<std::string> names{access::canonical_name(member.seat.address), "127.0.0.1"};
+  const std::set<std::string> names{access::canonical_name(member.contact.address), "127.0.0.1"};
   const auto own =
       access::issue(ca->front(), authority, *key, names,
                     {ca->front().not_before, ca->front().not_after}, access::Use::kServerAndClient);
@@ -102,24 +103,24 @@ Status create_folder(Member member, const std::string& authority, const std::str
 
 }  // namespace
 
-std::string Seat::client_url() const {
+std::string MemberAddress::client_url() const {
   return url_of(address, client_port);
 }
 
-std::string Seat::peer_url() const {
+std::string MemberAddress::peer_url() const {
   return url_of(address, peer_port);
 }
 
-Json to_json(const Seat& seat) {
-  return {{"id", seat.id},
-          {"name", seat.name},
-          {"address", seat.address},
-          {"client_port", seat.client_port},
-          {"peer_port", seat.peer_port}};
+Json to_json(const MemberAddress& contact) {
+  return {{"id", contact.id},
+          {"name", contact.name},
+          {"address", contact.address},
+          {"client_port", contact.client_port},
+          {"peer_port", contact.peer_port}};
 }
 
-Result<Seat> seat_from(const Json& json, Seat defaults) {
-  Seat out = std::move(defaults);
+Result<MemberAddress> member_address_from(const Json& json, MemberAddress defaults) {
+  MemberAddress out = std::move(defaults);
   for (const auto& [key, text] :
        {std::pair{"id", &out.id}, {"name", &out.name}, {"address", &out.address}}) {
     const auto given = get_string(json, key);
@@ -128,22 +129,22 @@ Result<Seat> seat_from(const Json& json, Seat defaults) {
   }
   const auto shown = [](const std::string& text) { return truncate_utf8(one_line(text), 80); };
   if (!is_name(out.name)) {
-    return bad_seat(fmt::format("\"{}\" cannot be the name of a controller", shown(out.name)),
-                    "use lower-case letters, digits, dots and hyphens");
+    return bad_address(fmt::format("\"{}\" cannot be the name of a controller", shown(out.name)),
+                       "use lower-case letters, digits, dots and hyphens");
   }
   if (!is_addr(out.address) || !non_unicast_kind(out.address).empty()) {
-    return bad_seat(fmt::format("\"{}\" is not the address of one machine", shown(out.address)),
-                    "give the address at which the other controllers reach this one");
+    return bad_address(fmt::format("\"{}\" is not the address of one machine", shown(out.address)),
+                       "give the address at which the other controllers reach this one");
   }
   out.address = canonical_addr(out.address);
   if (auto ok = read_port(json, "client_port", out.client_port); !ok) return fail(ok.error());
   if (auto ok = read_port(json, "peer_port", out.peer_port); !ok) return fail(ok.error());
-  if (out.client_port == out.peer_port) return bad_seat("client_port and peer_port must differ");
+  if (out.client_port == out.peer_port) return bad_address("client_port and peer_port must differ");
   return out;
 }
 
 store::EtcdAccess Member::access() const {
-  std::vector<std::string> endpoints{seat.client_url()};
+  std::vector<std::string> endpoints{contact.client_url()};
   endpoints.insert(endpoints.end(), others.begin(), others.end());
   return {std::move(endpoints), dir / "ca.crt", dir / "member.crt", dir / "member.key"};
 }
@@ -175,13 +176,13 @@ Result<std::string> read_secret(const Member& member) {
   return access::read_private_file(member.dir / "secret");
 }
 
-Result<Member> found_group(const fs::path& state_dir, Seat seat, Time now) {
+Result<Member> found_group(const fs::path& state_dir, MemberAddress contact, Time now) {
   const auto key = access::make_key();
   if (!key) return fail(key.error());
   const auto ca = access::make_authority(*key, {now - kBackdated, now + kCertificateLife});
   if (!ca) return fail(ca.error());
-  seat.id = random_base32(12);
-  Member member{group_dir(state_dir), std::move(seat), Phase::kFounding, random_base32(12), ""};
+  contact.id = random_base32(12);
+  Member member{group_dir(state_dir), std::move(contact), Phase::kFounding, random_base32(12), ""};
   if (auto ok = create_folder(member, *key + ca->pem, random_hex(32)); !ok) return fail(ok.error());
   return member;
 }

@@ -19,8 +19,8 @@
 
 namespace clusterctl::lead {
 
-// A controller's place in its group.
-struct Seat {
+// The name, address and ports under which its group knows a controller.
+struct MemberAddress {
   std::string id;  // It is random, so that a former controller of the same name is a stranger.
   std::string name, address;
   int client_port = 9008, peer_port = 9009;
@@ -28,16 +28,16 @@ struct Seat {
   std::string client_url() const;
   std::string peer_url() const;
 };
-Json to_json(const Seat& seat);
+Json to_json(const MemberAddress& contact);
 // Reads and checks a request or a record. A missing field gets the value of `defaults`.
-Result<Seat> seat_from(const Json& json, Seat defaults = {});
+Result<MemberAddress> member_address_from(const Json& json, MemberAddress defaults = {});
 
 // The state is in SQLite while a controller founds a group or leaves one, and in etcd in between.
 enum class Phase { kFounding, kMember, kLeaving, kRemoved };
 
 struct Member {
   fs::path dir;
-  Seat seat;
+  MemberAddress contact;
   Phase phase = Phase::kMember;
   std::string group;            // the random id of the group
   std::string initial_cluster;  // etcd's members when this one joined; empty for the founder
@@ -53,7 +53,7 @@ Status write_member(const Member& member);
 Result<std::string> read_secret(const Member& member);
 
 // Creates the folder for the first controller, with a new authority.
-Result<Member> found_group(const fs::path& state_dir, Seat seat, Time now);
+Result<Member> found_group(const fs::path& state_dir, MemberAddress contact, Time now);
 // Returns what install_member() needs on the machine of `joining`. It holds the group's secrets.
 Result<Json> invitation(const Member& own, const Member& joining);
 // Creates the folder from an invitation. It appears whole or not at all.

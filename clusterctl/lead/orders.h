@@ -16,8 +16,8 @@ namespace clusterctl::lead {
 struct Order {
   enum class Kind { kEnable, kStepDown, kDisable, kRescue };
   Kind kind = Kind::kEnable;
-  Seat seat = {};       // only for kEnable
-  std::string by = {};  // only for kRescue, which no event can record beforehand
+  MemberAddress contact = {};  // only for kEnable
+  std::string by = {};         // only for kRescue, which no event can record beforehand
 };
 
 class Orders {

@@ -20,7 +20,7 @@ struct Flaw {
 };
 
 void find_absence(const Entry& entry, std::vector<Flaw>& out) {
-  const std::string remove = "clusterctl controller rm " + entry.seat.name;
+  const std::string remove = "clusterctl controller rm " + entry.contact.name;
   if (!entry.report) {
     out.push_back({"standby_missing", entry.started ? "does not answer" : "has not started yet",
                    "start clusterctl there; if the machine is gone, run " + remove});
@@ -36,7 +36,7 @@ void find_absence(const Entry& entry, std::vector<Flaw>& out) {
   } else if (!entry.report->etcd_answers) {
     out.push_back({"standby_missing", "has an etcd that is not in touch with the others",
                    fmt::format("check clusterctl-etcd there, and that the ports {} and {} are open",
-                               entry.seat.client_port, entry.seat.peer_port)});
+                               entry.contact.client_port, entry.contact.peer_port)});
   } else if (!entry.voter) {
     out.push_back({"standby_missing", "is still copying the state",
                    "wait a moment; if it stays so, run " + remove});
@@ -92,8 +92,8 @@ std::vector<Flaw> flaws_of(const Roster& roster, const Entry& entry) {
 }
 
 std::string_view role_of(const Roster& roster, const Entry& entry) {
-  if (!roster.majority) return entry.seat.name == roster.self ? "standby" : "missing";
-  if (entry.seat.name == roster.leader) return "leader";
+  if (!roster.majority) return entry.contact.name == roster.self ? "standby" : "missing";
+  if (entry.contact.name == roster.leader) return "leader";
   if (!entry.voter) return "joining";
   return entry.report ? "standby" : "missing";
 }
@@ -153,14 +153,14 @@ Report report_from(const Json& json) {
 
 const Entry* Roster::find(const std::string& name) const {
   const auto found =
-      std::ranges::find_if(entries, [&](const Entry& entry) { return entry.seat.name == name; });
+      std::ranges::find_if(entries, [&](const Entry& entry) { return entry.contact.name == name; });
   return found == entries.end() ? nullptr : &*found;
 }
 
 std::vector<const Entry*> Roster::ready_standbys() const {
   std::vector<const Entry*> out;
   for (const Entry& entry : entries) {
-    if (majority && entry.seat.name != leader && entry.voter && entry.report &&
+    if (majority && entry.contact.name != leader && entry.voter && entry.report &&
         entry.report->lead_trouble.empty() && entry.report->copy_trouble.empty())
       out.push_back(&entry);
   }
@@ -170,7 +170,7 @@ std::vector<const Entry*> Roster::ready_standbys() const {
 std::vector<const Entry*> Roster::voting_standbys() const {
   std::vector<const Entry*> out;
   for (const Entry& entry : entries) {
-    if (entry.seat.name != leader && entry.voter && entry.report && entry.report->etcd_answers)
+    if (entry.contact.name != leader && entry.voter && entry.report && entry.report->etcd_answers)
       out.push_back(&entry);
   }
   return out;
@@ -194,7 +194,7 @@ std::vector<std::string> Roster::urls() const {
   std::vector<std::string> out;
   for (const Entry& entry : entries) {
     const std::string& url = entry.report ? entry.report->url : entry.last_url;
-    if (!url.empty()) out.insert(entry.seat.name == leader ? out.begin() : out.end(), url);
+    if (!url.empty()) out.insert(entry.contact.name == leader ? out.begin() : out.end(), url);
   }
   return out;
 }
@@ -220,7 +220,7 @@ std::vector<Problem> problems_of(const Roster& roster) {
   std::vector<Problem> out;
   for (const Entry& entry : roster.entries) {
     for (Flaw& flaw : flaws_of(roster, entry))
-      out.push_back({flaw.code, entry.seat.name + " " + flaw.says, std::move(flaw.hint), ""});
+      out.push_back({flaw.code, entry.contact.name + " " + flaw.says, std::move(flaw.hint), ""});
   }
   if (roster.entries.size() < kSafeGroup) {
     out.push_back({"standby_missing",
@@ -237,8 +237,8 @@ Json roster_view(const Roster& roster) {
     const Report report = entry.report.value_or(Report());
     Json problems = Json::array();
     for (const Flaw& flaw : flaws_of(roster, entry)) problems.push_back(flaw.says);
-    list.push_back({{"name", entry.seat.name},
-                    {"address", entry.seat.address},
+    list.push_back({{"name", entry.contact.name},
+                    {"address", entry.contact.address},
                     {"url", entry.report ? report.url : entry.last_url},
                     {"role", role_of(roster, entry)},
                     {"voter", entry.voter},

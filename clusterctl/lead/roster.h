@@ -14,7 +14,7 @@
 
 namespace clusterctl::lead {
 
-inline constexpr std::string_view kSeatPrefix = "group/seats/";
+inline constexpr std::string_view kAddressPrefix = "group/seats/";
 inline constexpr std::string_view kReportPrefix = "group/reports/";
 inline constexpr std::string_view kUrlPrefix = "group/urls/";  // These outlast the reports.
 
@@ -41,7 +41,7 @@ Json to_json(const Report& report);
 Report report_from(const Json& json);
 
 struct Entry {
-  Seat seat;
+  MemberAddress contact;
   uint64_t etcd_id = 0;  // 0: etcd does not list it
   bool voter = false;
   bool started = false;          // Its etcd has run at least once.

@@ -30,7 +30,7 @@ bool reassigns(const Request& request) {
 
 bool changes_spec(const Kind& kind) {
   return kind.events || kind.sets || kind.targets == Targets::kPair ||
-         kind.targets == Targets::kHeirs;
+         kind.targets == Targets::kReplacements;
 }
 
 std::optional<fleet::Lifecycle> busy_state(const Kind& kind) {

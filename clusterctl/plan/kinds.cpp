@@ -182,7 +182,7 @@ constexpr std::array kTable{
          .make = plan_restore,
          .takes = kInUse | Fields{Field::kFromBackup, Field::kPoweredOff, Field::kHostGroup,
                                   Field::kVars, Field::kControllerHost},
-         .targets = Targets::kHeirs,
+         .targets = Targets::kReplacements,
          .in_maintenance = true,
          .gives_up_managers = true,
          .needs_no_force = true},

@@ -122,11 +122,11 @@ struct NodeEvents {
 };
 
 enum class Targets {
-  kNodes,     // the nodes that the request names or selects
-  kManagers,  // all nodes that are managers when the job starts
-  kBmcs,      // no nodes, but the BMCs of Request::bmcs
-  kPair,      // one node and its replacement (Request::with)
-  kHeirs      // the named successors of all managers; the planner adds those and the workers
+  kNodes,        // the nodes that the request names or selects
+  kManagers,     // all nodes that are managers when the job starts
+  kBmcs,         // no nodes, but the BMCs of Request::bmcs
+  kPair,         // one node and its replacement (Request::with)
+  kReplacements  // the named successors of all managers; the planner adds those and the workers
 };
 // Says what a job does with the maintenance record of its nodes (job/hooks/maintenance.h).
 enum class MaintenanceAction {

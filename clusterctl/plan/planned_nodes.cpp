@@ -17,8 +17,8 @@ bool includes_registry(const catalog::Catalog& catalog, const std::vector<std::s
 }
 
 // The registry's capabilities install nothing with some providers, so the services decide.
-Seat present_seat(const catalog::Catalog& catalog, const Node& node) {
-  Seat out{.node = &node};
+PlannedNode as_it_is(const catalog::Catalog& catalog, const Node& node) {
+  PlannedNode out{.node = &node};
   const auto& applied = node.status.applied;
   if (!applied) return out;
   out.in_cluster = true;
@@ -28,11 +28,11 @@ Seat present_seat(const catalog::Catalog& catalog, const Node& node) {
   return out;
 }
 
-Seat planned_seat(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
-                  const Node& node, const SpecChange& change) {
+PlannedNode as_planned(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
+                       const Node& node, const SpecChange& change) {
   const std::string& group = change.host_group;
   const auto capabilities = catalog.capabilities_for(group, change.capabilities);
-  Seat out{.node = &node, .change = &change, .in_cluster = true};
+  PlannedNode out{.node = &node, .change = &change, .in_cluster = true};
   out.manages = catalog.role(group, capabilities) == fleet::Role::kManager;
   if (catalog.registry().carried(capabilities)) {
     const Json vars = effective_vars(snapshot, catalog, node, group);
@@ -42,10 +42,11 @@ Seat planned_seat(const fleet::Snapshot& snapshot, const catalog::Catalog& catal
 }
 
 // Returns the new values of the nodes that the plans add or move, and null for those that leave.
-std::map<std::string_view, const SpecChange*> seat_changes(const std::vector<const Plan*>& plans) {
+std::map<std::string_view, const SpecChange*> changes_by_node(
+    const std::vector<const Plan*>& plans) {
   std::map<std::string_view, const SpecChange*> out;
   for (const Plan* plan : plans) {
-    if (!changes_seats(*plan)) continue;
+    if (!changes_membership(*plan)) continue;
     for (const std::string& id : plan->targets) {
       const auto part = plan->work.parts.find(id);
       const auto change = plan->work.changes.find(id);
@@ -61,12 +62,12 @@ std::map<std::string_view, const SpecChange*> seat_changes(const std::vector<con
 
 }  // namespace
 
-const std::string& Seat::host_group() const {
+const std::string& PlannedNode::host_group() const {
   if (change) return change->host_group;
   return node->status.applied ? node->status.applied->host_group : node->spec.host_group;
 }
 
-std::string Seat::domain() const {
+std::string PlannedNode::domain() const {
   const auto name_of_domain = [](const Node& one) {
     const auto found = fleet::failure_domain(one);
     return found ? found->name : "";
@@ -77,27 +78,27 @@ std::string Seat::domain() const {
   return name_of_domain(relabelled);
 }
 
-bool changes_seats(const Plan& plan) {
+bool changes_membership(const Plan& plan) {
   const Kind& kind = kind_of(plan.kind);
   return kind.joins || kind.leaves || kind.makes || kind.targets == Targets::kPair ||
-         kind.targets == Targets::kHeirs || (kind.regroups && !plan.work.changes.empty());
+         kind.targets == Targets::kReplacements || (kind.regroups && !plan.work.changes.empty());
 }
 
-Seating seating_after(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
-                      const std::vector<const Plan*>& plans) {
-  const auto changes = seat_changes(plans);
-  Seating out;
-  out.seats.reserve(snapshot.nodes.size());
+PlannedFleet nodes_after(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
+                         const std::vector<const Plan*>& plans) {
+  const auto changes = changes_by_node(plans);
+  PlannedFleet out;
+  out.nodes.reserve(snapshot.nodes.size());
   for (const auto& [id, node] : snapshot.nodes) {
-    const Seat now = present_seat(catalog, node);
+    const PlannedNode now = as_it_is(catalog, node);
     const auto change = changes.find(id);
     if (change == changes.end()) {
-      out.seats.push_back(now);
+      out.nodes.push_back(now);
       continue;
     }
-    const Seat then =
-        change->second ? planned_seat(snapshot, catalog, node, *change->second) : Seat();
-    if (then.node) out.seats.push_back(then);
+    const PlannedNode then =
+        change->second ? as_planned(snapshot, catalog, node, *change->second) : PlannedNode();
+    if (then.node) out.nodes.push_back(then);
     out.concerns_managers = out.concerns_managers || now.manages || then.manages;
     out.concerns_registry = out.concerns_registry || now.has_registry || then.has_registry;
   }

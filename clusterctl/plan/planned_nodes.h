@@ -1,4 +1,4 @@
-// A seat is the part that a node has in the cluster, now or after some plans.
+// Tells the part that each node has in the cluster, now or after some plans.
 // It is much cheaper than fleet_after. Pure; the results point into the snapshot.
 #pragma once
 
@@ -9,7 +9,7 @@
 
 namespace clusterctl::plan {
 
-struct Seat {
+struct PlannedNode {
   const Node* node = nullptr;
   // A plan may give the node other values than its record has.
   const SpecChange* change = nullptr;
@@ -20,15 +20,15 @@ struct Seat {
   std::string domain() const;
 };
 
-struct Seating {
-  std::vector<Seat> seats;  // all nodes but those that leave
+struct PlannedFleet {
+  std::vector<PlannedNode> nodes;  // all nodes but those that leave
   // The plans add, move or remove such a node.
   bool concerns_managers = false, concerns_registry = false;
 };
 
 // Returns true if the plan adds, moves or removes nodes.
-bool changes_seats(const Plan& plan);
-Seating seating_after(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
-                      const std::vector<const Plan*>& plans);
+bool changes_membership(const Plan& plan);
+PlannedFleet nodes_after(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
+                         const std::vector<const Plan*>& plans);
 
 }  // namespace clusterctl::plan

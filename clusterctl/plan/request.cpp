@@ -336,7 +336,7 @@ Request pinned(const Request& request, const Plan& plan, const fleet::Snapshot& 
     if (backup) out.from_backup = (*backup)->id;
   }
   if (kind.targets == Targets::kManagers || kind.keeps_named_nodes) return out;
-  if (kind.targets == Targets::kHeirs) {
+  if (kind.targets == Targets::kReplacements) {
     out.nodes.clear();
     fleet::Problems none;
     for (const auto& [name, node] : fleet::NameIndex(snapshot).find_all(request.nodes, none))

@@ -201,10 +201,10 @@ Status EtcdClient::remove_member(uint64_t id) {
 }
 
 Status EtcdClient::make_room() {
-  const auto standing = call("/v3/maintenance/alarm", {{"action", "GET"}}, kShortLimit);
-  if (!standing) return fail(standing.error());
+  const auto raised = call("/v3/maintenance/alarm", {{"action", "GET"}}, kShortLimit);
+  if (!raised) return fail(raised.error());
   std::vector<Json> alarms;
-  for (const Json& alarm : etcd::field(*standing, "alarms")) {
+  for (const Json& alarm : etcd::field(*raised, "alarms")) {
     if (etcd::text(alarm, "alarm") == "NOSPACE") alarms.push_back(alarm);
   }
   if (alarms.empty()) return {};

@@ -9,7 +9,7 @@ import yaml
 
 from ansible.module_utils import clusterctl_before as record
 from ansible.module_utils import clusterctl_node_note as notes
-from ansible.module_utils import clusterctl_tenure, docker_found, docker_in_effect, docker_service, docker_settings, docker_variables
+from ansible.module_utils import base_ownership, docker_found, docker_in_effect, docker_service, docker_settings, docker_variables
 from ansible.module_utils import dtr_watch, registry_client
 from ansible.module_utils.docker_flags import flag_settings
 
@@ -23,7 +23,7 @@ MADE = {"taken_over": True, "engine": {"root": ROOT, "containers": {}, "volumes"
 @pytest.fixture(autouse=True)
 def folder(tmp_path, monkeypatch):
     monkeypatch.setattr(record, "FOLDER", str(tmp_path))
-    monkeypatch.setattr(clusterctl_tenure, "has_traces", lambda: True)
+    monkeypatch.setattr(base_ownership, "has_traces", lambda: True)
     monkeypatch.setattr(docker_found, "FOUND", str(tmp_path / "found.json"))
     return tmp_path
 
@@ -112,7 +112,7 @@ def test_a_decommission_ends_the_membership_and_deletes_what_the_survey_says(plu
     answers = {"/containers/json": [], "/volumes": {"Volumes": [{"Name": name, "Driver": "local"} for name in ("pgdata", "older", "later")]}}
     engine = types.SimpleNamespace(get=lambda path, *_: answers[path])
     assert plugin("modules", "docker_contents").contents(engine, ROOT, "adopted" in given, "existing" in given)["volumes"] == deleted
-    found = clusterctl_tenure.Tenure(types.SimpleNamespace(params=params)).begin_cleanup()
+    found = base_ownership.Ownership(types.SimpleNamespace(params=params)).begin_cleanup()
     assert (found["spared"], found["stays_in_swarm"], found.get("engine_stays", False)) == ([], False, stays)
     assert record.spared("volumes") == volumes and record.Before().keeps_engine_settings() == stays
 
@@ -121,7 +121,7 @@ def test_a_decommission_ends_the_membership_and_deletes_what_the_survey_says(plu
 def test_an_adopted_node_that_was_removed_as_dead_keeps_its_volumes_when_it_returns(existing):
     recorded(dict(BY_HAND, controller="c1"))
     params = {"order": "j2", "controller": "c1", "undo": False, "existing": existing, "level": "state", "services": ["docker", "swarm"], "returning": True}
-    assert clusterctl_tenure.Tenure(types.SimpleNamespace(params=params)).begin_cleanup()["engine_stays"]
+    assert base_ownership.Ownership(types.SimpleNamespace(params=params)).begin_cleanup()["engine_stays"]
 
 
 def test_the_note_is_rewritten_only_when_it_differs(folder):

@@ -10,7 +10,7 @@ from ansible.module_utils import clusterctl_before as record
 from ansible.module_utils import clusterctl_dockerd as dockerd
 from ansible.module_utils import clusterctl_findings as findings
 from ansible.module_utils import clusterctl_in_use as in_use
-from ansible.module_utils import clusterctl_tenure
+from ansible.module_utils import base_ownership
 from ansible.module_utils.clusterctl_files import Files
 
 ID = "ab" * 32
@@ -23,7 +23,7 @@ def folder(tmp_path, monkeypatch):
     (tmp_path / "node").mkdir()
     monkeypatch.setattr(record, "FOLDER", str(tmp_path / "node"))
     monkeypatch.setattr(record, "is_own_name", lambda path: "clusterctl" in os.path.basename(path))
-    for module in (record, findings, clusterctl_tenure):
+    for module in (record, findings, base_ownership):
         monkeypatch.setattr(module, "has_traces", lambda: False)
     return tmp_path
 
@@ -177,13 +177,13 @@ def test_a_cleanup_that_nobody_asked_for_removes_only_what_its_job_made(folder, 
     commissioned(*entries)
     params = {"order": "j1", "controller": "c1", "undo": False, "existing": "", "level": "state", "services": ["base", "swarm"], "recorded": "",
               "returning": False, **given}
-    found = clusterctl_tenure.Tenure(types.SimpleNamespace(params=params)).begin_cleanup()
+    found = base_ownership.Ownership(types.SimpleNamespace(params=params)).begin_cleanup()
     assert (found["level"], found["spared"]) == (level, spared)
 
 
 def test_a_wipe_by_hand_happens_only_once(folder):
     commissioned({"order": ""})
-    assert not clusterctl_tenure.Tenure(types.SimpleNamespace(params={"existing": "wipe", "order": ""})).needs_entry()
+    assert not base_ownership.Ownership(types.SimpleNamespace(params={"existing": "wipe", "order": ""})).needs_entry()
 
 
 def test_a_file_that_the_operator_added_after_the_commission_is_not_ours(folder):
@@ -235,7 +235,7 @@ def test_an_undo_spares_what_the_operator_added_during_the_job(folder, given, vo
     (folder / "data/network/files/local-kv.db").write_text("docker/network/v1.0/network/%s/" % ID)
     params = {"order": "j1", "controller": "c1", "undo": False, "existing": "", "level": "state", "services": ["docker"], "recorded": "",
                   "returning": False, **given}
-    clusterctl_tenure.Tenure(types.SimpleNamespace(params=params)).begin_cleanup()
+    base_ownership.Ownership(types.SimpleNamespace(params=params)).begin_cleanup()
     assert record.spared("volumes") == volumes
     assert (record.spared("containers"), record.spared("later_networks")) == (({ID, "db"}, {ID}) if volumes else (set(), set()))
 
@@ -262,7 +262,7 @@ def test_a_masked_unit_is_masked_again(folder, monkeypatch, more, commands):
     monkeypatch.setattr(in_use, "unit_states", lambda _module: {"docker.service": {"active": False, "enabled": False, "masked": False}})
     ran = []
     module = types.SimpleNamespace(params={"undo": False, "level": "packages"}, run_command=lambda words, **_: ran.append(words[1:]))
-    clusterctl_tenure.Tenure(module).give_back()
+    base_ownership.Ownership(module).give_back()
     assert ran == commands
 
 
@@ -271,7 +271,7 @@ def test_a_file_behind_a_link_returns_after_a_change_in_place(folder):
     (folder / "hostname").symlink_to("target")
     commissioned({})
     files().file({"path": str(folder / "hostname"), "content": "ours", "mode": "0644", "in_place": True, "restart": False, **OWNER})
-    clusterctl_tenure.Tenure(types.SimpleNamespace(params={"undo": False, "level": "state"})).restore_files(record.Before().originals())
+    base_ownership.Ownership(types.SimpleNamespace(params={"undo": False, "level": "state"})).restore_files(record.Before().originals())
     assert (folder / "hostname").is_symlink() and (folder / "target").read_text() == "theirs"
 
 

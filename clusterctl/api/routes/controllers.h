@@ -20,14 +20,14 @@ class Controllers {
 
   virtual Json view() const = 0;
   // These three only check and order the change, which reopens the daemon's ports.
-  virtual Status enable(const Json& seat, const Caller& caller) = 0;
+  virtual Status enable(const Json& contact, const Caller& caller) = 0;
   virtual Status step_down(const Caller& caller) = 0;
   virtual Status disable(bool force, const Caller& caller) = 0;
 
   virtual Result<Json> make_token(std::chrono::seconds ttl, const Caller& caller) = 0;
   virtual Status check_token(const std::string& token) = 0;
   // `from` is the caller's address, which is the default of the new controller's.
-  virtual Result<Json> admit(const std::string& token, const Json& seat,
+  virtual Result<Json> admit(const std::string& token, const Json& contact,
                              const controller::Trace& trace) = 0;
   virtual Status remove(const std::string& name, const Caller& caller) = 0;
 

@@ -60,13 +60,13 @@ Lines whole_row(const Json& row, Time now, int width, bool color) {
   };
   if (std::none_of(remedies.begin(), remedies.end(), repeats_advice))
     add("advice:", text(row, "advice"));
-  bool has_cure = false;
+  bool has_remedy = false;
   for (const Json& remedy : remedies) {
     add("first:", text(remedy, "after"));
     std::string_view label = label_of_remedy(remedy);
-    if (label == "cure:" && std::exchange(has_cure, true)) label = "or:";
+    if (label == "cure:" && std::exchange(has_remedy, true)) label = "or:";
     out.push_back(fmt::format("  {:<8}{}", label, text(remedy, "command")));
-    if (const CureCost cost = cost_of_cure(remedy); !cost.text.empty())
+    if (const RemedyCost cost = cost_of_remedy(remedy); !cost.text.empty())
       add("", "cost: " + cost.text);
   }
   if (field(row, "muted").is_object()) add("muted:", mute_text(field(row, "muted")));
@@ -110,7 +110,7 @@ std::string_view label_of_remedy(const Json& remedy) {
   return is_job ? "check:" : "show:";
 }
 
-CureCost cost_of_cure(const Json& remedy) {
+RemedyCost cost_of_remedy(const Json& remedy) {
   const Json& request = field(remedy, "request");
   for (const CostRule& rule : kCostRules) {
     if ((rule.kind.empty() || text(request, "kind") == rule.kind) &&

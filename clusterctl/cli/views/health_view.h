@@ -18,11 +18,11 @@ std::string facts_age(const Json& health);
 // Returns "until TIME by AUTHOR: REASON".
 std::string mute_text(const Json& mute);
 
-struct CureCost {
+struct RemedyCost {
   std::string text;    // empty if the command has no side effect worth telling
   bool grave = false;  // It deletes data or stops a service of the whole cluster.
 };
-CureCost cost_of_cure(const Json& remedy);
+RemedyCost cost_of_remedy(const Json& remedy);
 // Returns "cure:" only for a command that can end the problem as it stands.
 std::string_view label_of_remedy(const Json& remedy);
 

@@ -15,7 +15,7 @@
 namespace clusterctl::cli {
 namespace {
 
-constexpr size_t kSentenceLines = 3, kCureLines = 6, kHangingIndent = 4;
+constexpr size_t kSentenceLines = 3, kRemedyLines = 6, kHangingIndent = 4;
 constexpr int kShortRange = 24;
 
 Wording sentence_wording(const std::string& lead, const std::string& words, int width) {
@@ -61,17 +61,17 @@ std::string folded_in_brief(const Json& row, int width) {
   return join(parts, "; ");
 }
 
-Lines cure_lines(const Json& remedy, int width) {
+Lines remedy_lines(const Json& remedy, int width) {
   const std::string command = text(remedy, "command");
   if (command.empty()) return {};
   const std::string lead = fmt::format("  {} ", label_of_remedy(remedy));
-  const Lines whole = wrap_command(lead, command, {width, kHangingIndent, kCureLines});
+  const Lines whole = wrap_command(lead, command, {width, kHangingIndent, kRemedyLines});
   if (whole.empty())
     return wrap_text(lead, "see clusterctl health; the command is too long to show here",
                      {width, kHangingIndent, 2});
   Lines out = sentence_wording("  first: ", text(remedy, "after"), width).whole;
   append_lines(out, whole);
-  if (const CureCost cost = cost_of_cure(remedy); cost.grave)
+  if (const RemedyCost cost = cost_of_remedy(remedy); cost.grave)
     append_lines(out, wrap_text("  cost: ", cost.text, {width, kHangingIndent}));
   return out;
 }
@@ -166,8 +166,8 @@ StatusRow status_row(const Json& row, Time now, int width, bool color) {
   // A command that only examines or shows something leaves the repair to the operator.
   if (field(remedies[0], "only_shows") == true ||
       (!field(remedies[0], "request").is_object() && text(remedies[0], "after").empty()))
-    out.cure = sentence_wording("  hint: ", text(row, "advice"), width).whole;
-  append_lines(out.cure, cure_lines(remedies[0], width));
+    out.remedy = sentence_wording("  hint: ", text(row, "advice"), width).whole;
+  append_lines(out.remedy, remedy_lines(remedies[0], width));
   return out;
 }
 

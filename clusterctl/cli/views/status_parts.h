@@ -17,7 +17,7 @@ struct Wording {
 
 // One row of the verdict.
 struct StatusRow {
-  Lines head, cure;         // `cure` includes the hint, without which a command may be of no use.
+  Lines head, remedy;       // `remedy` includes the hint, without which a command may be of no use.
   Wording detail, related;  // `related` has the folded findings, and a range that is long.
 };
 StatusRow status_row(const Json& row, Time now, int width, bool color);

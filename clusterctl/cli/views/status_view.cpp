@@ -16,7 +16,7 @@ namespace {
 
 // Each member says how many of the first rows or entries get that part.
 struct Allowance {
-  size_t rows, whole_texts, related, details, cures;
+  size_t rows, whole_texts, related, details, remedies;
   size_t running, failed, whole_jobs, warnings, whole_warnings;
   size_t gaps = 1, quorums = 1, overview = 1, list_titles = 1;
 };
@@ -31,10 +31,10 @@ constexpr Saving kSavings[] = {
     {&Allowance::failed, 1},         {&Allowance::running, 2},  {&Allowance::whole_texts, 1},
     {&Allowance::gaps, 0},           {&Allowance::failed, 0},   {&Allowance::running, 0},
     {&Allowance::whole_texts, 0},    {&Allowance::related, 1},  {&Allowance::quorums, 0},
-    {&Allowance::details, 1},        {&Allowance::cures, 3},    {&Allowance::rows, 3},
-    {&Allowance::cures, 1},          {&Allowance::rows, 1},     {&Allowance::list_titles, 0},
+    {&Allowance::details, 1},        {&Allowance::remedies, 3}, {&Allowance::rows, 3},
+    {&Allowance::remedies, 1},       {&Allowance::rows, 1},     {&Allowance::list_titles, 0},
     {&Allowance::overview, 0},       {&Allowance::related, 0},  {&Allowance::details, 0},
-    {&Allowance::cures, 0},          {&Allowance::rows, 0},
+    {&Allowance::remedies, 0},       {&Allowance::rows, 0},
 };
 
 class StatusPage {
@@ -94,7 +94,7 @@ class StatusPage {
       append_lines(out, row.head);
       if (i < allowed.details) append_lines(out, row.detail.*form);
       if (i < allowed.related) append_lines(out, row.related.*form);
-      if (i < allowed.cures) append_lines(out, row.cure);
+      if (i < allowed.remedies) append_lines(out, row.remedy);
     }
     if (allowed.rows < rows_.size())
       out.push_back("… and " + count(rows_.size() - allowed.rows, "more check"));

@@ -38,12 +38,12 @@ Result<ansible::RunResult> run_assessment(Core& core, const State& now,
 
 }  // namespace
 
-Result<std::optional<plan::Standings>> assess_for(Core& core, const plan::Request& request) {
+Result<std::optional<plan::Assessments>> assess_for(Core& core, const plan::Request& request) {
   if (request.dry_run && !request.look) return std::nullopt;
   const auto now = core.state();
   const plan::Context context(*now->fleet, core.catalog(), request);
   const plan::NodeList managers = plan::managers_in_cluster(context);
-  if (managers.empty()) return plan::Standings();
+  if (managers.empty()) return plan::Assessments();
   job::StageStatus stage;
   stage.def = plan::assess_stage(context, managers);
   stage.nodes = stage.def.nodes;
@@ -61,13 +61,13 @@ Result<std::optional<plan::Standings>> assess_for(Core& core, const plan::Reques
                   "repair it, or power it off");
     }
   }
-  return plan::read_standings(reports);
+  return plan::read_assessments(reports);
 }
 
 Status judge_assessment(Core& core, const job::Job& job, const job::StageStatus& stage) {
   const auto snapshot = core.fleet();
   return plan::judge_recovery(plan::Context(*snapshot, core.catalog(), job.request),
-                              plan::read_standings(stage.reports),
+                              plan::read_assessments(stage.reports),
                               !job.continuation.continues.empty());
 }
 

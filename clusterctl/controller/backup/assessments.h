@@ -13,7 +13,7 @@ namespace clusterctl::controller {
 class Core;
 
 // Runs assess.yml on all managers. Returns nullopt for a preview without `look`.
-Result<std::optional<plan::Standings>> assess_for(Core& core, const plan::Request& request);
+Result<std::optional<plan::Assessments>> assess_for(Core& core, const plan::Request& request);
 
 // This hook stops the job if the reports of its stage `assess` speak against the recovery.
 Status judge_assessment(Core& core, const job::Job& job, const job::StageStatus& stage);

@@ -27,24 +27,24 @@ class RecoveryHooks : public RequestHooks {
   using RequestHooks::RequestHooks;
 
   Status gather(const plan::Request& request) override {
-    auto standings = assess_for(core(), request);
-    if (!standings) return fail(standings.error());
-    standings_ = std::move(*standings);
+    auto assessments = assess_for(core(), request);
+    if (!assessments) return fail(assessments.error());
+    assessments_ = std::move(*assessments);
     return {};
   }
 
   Result<plan::Request> settle(const State& now, const plan::Request& request) override {
-    return plan::settle_recovery({*now.fleet, core().catalog(), request}, standings_);
+    return plan::settle_recovery({*now.fleet, core().catalog(), request}, assessments_);
   }
 
   Result<plan::Plan> make_plan(const State& now, const plan::Request& request) override {
     auto plan = RequestHooks::make_plan(now, request);
-    if (plan) plan::describe_recovery({*now.fleet, core().catalog(), request}, standings_, *plan);
+    if (plan) plan::describe_recovery({*now.fleet, core().catalog(), request}, assessments_, *plan);
     return plan;
   }
 
  private:
-  std::optional<plan::Standings> standings_;
+  std::optional<plan::Assessments> assessments_;
 };
 
 class RestoreHooks : public RequestHooks {

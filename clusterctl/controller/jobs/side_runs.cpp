@@ -15,10 +15,10 @@ constexpr std::string_view kSideRunPrefix = "survey-";  // Earlier releases have
 constexpr std::chrono::milliseconds kSideRunTick{250};
 
 // Gives the inventory of a run the state of one moment, and accepts no changes.
-class FrozenSurroundings final : public job::Surroundings {
+class FrozenEnvironment final : public job::JobEnvironment {
  public:
-  FrozenSurroundings(std::shared_ptr<const fleet::Snapshot> fleet,
-                     std::map<std::string, Json> secrets)
+  FrozenEnvironment(std::shared_ptr<const fleet::Snapshot> fleet,
+                    std::map<std::string, Json> secrets)
       : fleet_(std::move(fleet)), secrets_(std::move(secrets)) {}
 
   std::shared_ptr<const fleet::Snapshot> fleet() const override { return fleet_; }
@@ -47,7 +47,7 @@ void remove_side_run(run::Runs& runs, const std::string& id) {
 Result<ansible::RunInput> side_run_input(Core& core, std::shared_ptr<const fleet::Snapshot> fleet,
                                          std::map<std::string, Json> secrets, job::Job job,
                                          const job::StageStatus& stage) {
-  FrozenSurroundings frozen(std::move(fleet), std::move(secrets));
+  FrozenEnvironment frozen(std::move(fleet), std::move(secrets));
   job.id = std::string(kSideRunPrefix) + core.ids().ulid();
   auto input = job::make_run_input({frozen, core.runs(), core.catalog(), core.clock(), core.ids(),
                                     run_defaults(core.settings(), *core.state())},

@@ -22,7 +22,7 @@ namespace clusterctl::controller {
 
 class Core;
 
-class Steppers final : public job::Surroundings {
+class Steppers final : public job::JobEnvironment {
  public:
   using Outages = std::function<std::vector<job::Trouble>()>;
   Steppers(Core& core, Outages outages) : core_(core), outages_(std::move(outages)) {}

@@ -26,7 +26,7 @@ Json row_outline(const health::Row& row) {
 }
 
 // Returns the unfinished update that has all nodes of a row which an update cures, or null.
-const job::Job* cure_under_way(const health::Row& row, const State& state) {
+const job::Job* remedy_under_way(const health::Row& row, const State& state) {
   const auto& remedies = row.check->remedies;
   if (remedies.empty() || remedies.front() != fleet::Remedy::kUpdate) return nullptr;
   for (const auto& [id, job] : state.jobs) {
@@ -49,16 +49,16 @@ Json row_view(const health::Row& row, const State& state, const Remedies& remedi
   const health::Finding& first = row.findings.front();
   out["since"] = format_time(row.since);
   out["advice"] = first.advice.empty() ? std::string(row.check->advice) : first.advice;
-  out["remedies"] = cures_of(row, remedies, failed);
+  out["remedies"] = remedies_of_row(row, remedies, failed);
   out["folded"] = Json::array();
   for (const health::Row& folded : row.folded) out["folded"].push_back(row_outline(folded));
   if (!first.job.empty()) out["job"] = first.job;
-  if (const job::Job* cure = cure_under_way(row, state)) {
-    out["job"] = cure->id;
+  if (const job::Job* update = remedy_under_way(row, state)) {
+    out["job"] = update->id;
     out["advice"] = "an update of these nodes is under way";
     out["remedies"] = Json::array({{{"label", ""},
                                     {"nodes", row.nodes()},
-                                    {"command", "clusterctl job wait " + cure->id},
+                                    {"command", "clusterctl job wait " + update->id},
                                     {"only_shows", true}}});
   }
   if (row.mute) out["muted"] = health::to_json(*row.mute);

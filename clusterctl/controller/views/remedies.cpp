@@ -25,7 +25,7 @@ struct Case {
   bool indispensable;
   bool lacks_majority;  // It votes in a service that has no majority.
   const fleet::Snapshot& fleet;
-  bool is_cut;  // A removal has switched it off, so no cure may switch it on.
+  bool is_cut;  // A removal has switched it off, so no remedy may switch it on.
 
   bool is(Lifecycle lifecycle) const { return node.status.lifecycle == lifecycle; }
   bool is_away() const { return node.status.presence == fleet::Presence::kDisappeared; }

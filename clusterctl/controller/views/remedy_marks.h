@@ -1,4 +1,4 @@
-// Finds the remedies that are no cures, because they only show something or have failed.
+// Finds the remedies that cannot end a problem, because they only show something or have failed.
 // Pure; any thread.
 #pragma once
 

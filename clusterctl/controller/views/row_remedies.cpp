@@ -17,13 +17,13 @@ namespace clusterctl::controller {
 namespace {
 
 // A request without its nodes, or the name of an action, and the nodes that it fits.
-struct Cure {
+struct RowRemedy {
   Json offer;
   std::string job;  // the job whose variables the request has, which a command cannot show
   std::vector<std::string> nodes;
 };
 
-constexpr std::array<std::pair<std::string_view, std::string_view>, 9> kCureOptions{{
+constexpr std::array<std::pair<std::string_view, std::string_view>, 9> kRemedyOptions{{
     {"host_group", "--host-group"},
     {"capabilities", "--capabilities"},
     {"availability", "--availability"},
@@ -41,18 +41,18 @@ std::string nodes_as_arguments(const std::vector<std::string>& names) {
   return join(words, " ");
 }
 
-std::string command_of(const Cure& cure) {
-  const std::string nodes = nodes_as_arguments(cure.nodes);
-  if (cure.offer.value("action", "") == "resume") return "clusterctl job resume " + cure.job;
-  if (!cure.offer.contains("request"))
-    return fmt::format("clusterctl node {} {}", plain_text(cure.offer["action"]), nodes);
-  if (!cure.job.empty()) return "clusterctl job retry " + cure.job;
-  const Json& request = cure.offer["request"];
+std::string command_of(const RowRemedy& remedy) {
+  const std::string nodes = nodes_as_arguments(remedy.nodes);
+  if (remedy.offer.value("action", "") == "resume") return "clusterctl job resume " + remedy.job;
+  if (!remedy.offer.contains("request"))
+    return fmt::format("clusterctl node {} {}", plain_text(remedy.offer["action"]), nodes);
+  if (!remedy.job.empty()) return "clusterctl job retry " + remedy.job;
+  const Json& request = remedy.offer["request"];
   const std::string words = plan::command_words(plain_text(request["kind"]));
   std::string out = request.contains("services")
                         ? "clusterctl service upgrade " + plain_text(request["services"][0])
                         : fmt::format("clusterctl node {} {}", words, nodes);
-  for (const auto& [key, option] : kCureOptions) {
+  for (const auto& [key, option] : kRemedyOptions) {
     const auto value = request.find(key);
     if (value == request.end()) continue;
     out += fmt::format(" {}", option);
@@ -65,22 +65,23 @@ std::string command_of(const Cure& cure) {
   return out;
 }
 
-void add_cure(std::vector<Cure>& cures, Json offer, const health::Finding& finding,
-              std::string job = "") {
+void add_remedy(std::vector<RowRemedy>& offered, Json offer, const health::Finding& finding,
+                std::string job = "") {
   if (offer.contains("request")) {
     offer["request"].erase("nodes");
     if (offer["request"].contains("vars")) job = finding.job;
   }
-  auto same =
-      std::ranges::find_if(cures, [&](const Cure& c) { return c.offer == offer && c.job == job; });
-  if (same == cures.end()) same = cures.insert(cures.end(), {std::move(offer), job, {}});
+  auto same = std::ranges::find_if(
+      offered, [&](const RowRemedy& c) { return c.offer == offer && c.job == job; });
+  if (same == offered.end()) same = offered.insert(offered.end(), {std::move(offer), job, {}});
   // The findings are sorted by node.
   if (same->nodes.empty() || same->nodes.back() != finding.node->name)
     same->nodes.push_back(finding.node->name);
 }
 
 // The way out for a machine that an unfinished removal has switched off is to finish that removal.
-void add_resumes(std::vector<Cure>& cures, const health::Row& row, const Remedies& remedies) {
+void add_resumes(std::vector<RowRemedy>& offered, const health::Row& row,
+                 const Remedies& remedies) {
   const auto is_for_the_dead = [](fleet::Remedy one) {
     return one == fleet::Remedy::kPowerCycle || one == fleet::Remedy::kRemoveAsDead;
   };
@@ -88,7 +89,7 @@ void add_resumes(std::vector<Cure>& cures, const health::Row& row, const Remedie
   for (const health::Finding& finding : row.findings) {
     const std::string job = finding.node ? remedies.removal_to_resume(*finding.node) : "";
     if (!job.empty())
-      add_cure(cures, {{"label", "Resume job"}, {"action", "resume"}}, finding, job);
+      add_remedy(offered, {{"label", "Resume job"}, {"action", "resume"}}, finding, job);
   }
 }
 
@@ -106,20 +107,20 @@ std::string step_before(const Json& remedy, const health::Row& row, const health
   return job ? step_after_failure(*job, finding.node) : "";
 }
 
-// Collects the cures of one row.
-class RowCures {
+// Collects the remedies of one row.
+class RowRemedies {
  public:
-  RowCures(const health::Row& row, const Remedies& remedies, const FailedRemedies& failed)
+  RowRemedies(const health::Row& row, const Remedies& remedies, const FailedRemedies& failed)
       : row_(row), remedies_(remedies), failed_(failed) {}
 
-  std::vector<Cure> collect() {
-    add_resumes(cures_, row_, remedies_);
+  std::vector<RowRemedy> collect() {
+    add_resumes(offered_, row_, remedies_);
     for (const health::Finding& finding : row_.findings) add_recovery(finding);
     for (const health::Finding& finding : row_.findings) add_request(finding);
     for (const fleet::Remedy candidate : candidates()) {
       for (const health::Finding& finding : row_.findings) add_candidate(candidate, finding);
     }
-    return std::move(cures_);
+    return std::move(offered_);
   }
 
  private:
@@ -151,12 +152,12 @@ class RowCures {
     if (job->state == job::State::kFailed)
       offer["after"] =
           steps_.try_emplace(job, step_after_failure(*job, finding.node)).first->second;
-    add_cure(cures_, std::move(offer), finding, job->id);
+    add_remedy(offered_, std::move(offer), finding, job->id);
   }
 
   void add_request(const health::Finding& finding) {
     if (!finding.node || !finding.request.is_object()) return;
-    if (row_.check->cure_may_fall_short &&
+    if (row_.check->remedy_may_fall_short &&
         failed_.was_tried(plain_text(finding.request["kind"]), *finding.node, finding.item,
                           row_.since))
       return;
@@ -164,7 +165,7 @@ class RowCures {
     if (!finding.request.contains("nodes")) {
       add(offer_of(finding.request), finding);
     } else if (&finding == &row_.findings.front()) {
-      cures_.push_back(
+      offered_.push_back(
           {offer_of(finding.request), "",
            get_strings(finding.request, "nodes").value_or(std::vector<std::string>())});
     }
@@ -178,19 +179,19 @@ class RowCures {
       add(std::move(offer), finding);
   }
 
-  // The nodes on which one job has failed share a cure, with the step of the first of them.
+  // The nodes on which one job has failed share a remedy, with the step of the first of them.
   void add(Json offer, const health::Finding& finding) {
     if (std::string step = step_before(offer, row_, finding, failed_); !step.empty()) {
       const job::Job* job = failed_.job_of(offer, finding.node, row_.since);
       offer["after"] = finding.by_hand ? step : steps_.try_emplace(job, step).first->second;
     }
-    add_cure(cures_, std::move(offer), finding);
+    add_remedy(offered_, std::move(offer), finding);
   }
 
   const health::Row& row_;
   const Remedies& remedies_;
   const FailedRemedies& failed_;
-  std::vector<Cure> cures_;
+  std::vector<RowRemedy> offered_;
   std::map<const job::Job*, std::string> steps_;
 };
 
@@ -214,7 +215,7 @@ std::string fallback_command(const health::Row& row, const std::vector<std::stri
   return loops ? fmt::format("for n in {}; do {}; done", join(words, " "), command) : command;
 }
 
-Json fallback_cure(const health::Row& row, const FailedRemedies& failed) {
+Json fallback_remedy(const health::Row& row, const FailedRemedies& failed) {
   const health::Fallback& fallback = row.check->fallback;
   const std::vector<std::string> nodes = row.nodes();
   Json out{{"label", fallback.label}, {"nodes", nodes}, {"command", fallback_command(row, nodes)}};
@@ -227,37 +228,38 @@ Json fallback_cure(const health::Row& row, const FailedRemedies& failed) {
 }
 
 // The commands of causes come after a job that cures, and before one that only examines.
-void add_commands(Json& cures, const health::Row& row) {
+void add_commands(Json& offered, const health::Row& row) {
   for (const health::Finding& finding : row.findings) {
     const auto is_same = [&](const Json& one) { return one["command"] == finding.command; };
     if (finding.command.empty() || !finding.node ||
-        std::any_of(cures.begin(), cures.end(), is_same))
+        std::any_of(offered.begin(), offered.end(), is_same))
       continue;
     const Json one{
         {"label", ""}, {"nodes", Json::array({finding.node->name})}, {"command", finding.command}};
-    cures.insert(std::find_if(cures.begin(), cures.end(), only_shows), one);
+    offered.insert(std::find_if(offered.begin(), offered.end(), only_shows), one);
   }
 }
 
 }  // namespace
 
-Json cures_of(const health::Row& row, const Remedies& remedies, const FailedRemedies& failed) {
+Json remedies_of_row(const health::Row& row, const Remedies& remedies,
+                     const FailedRemedies& failed) {
   Json out = Json::array();
-  for (const Cure& cure : RowCures(row, remedies, failed).collect()) {
-    Json one = cure.offer;
-    one["command"] = command_of(cure);
-    one["nodes"] = cure.nodes;
-    if (!cure.job.empty()) one["job"] = cure.job;
+  for (const RowRemedy& remedy : RowRemedies(row, remedies, failed).collect()) {
+    Json one = remedy.offer;
+    one["command"] = command_of(remedy);
+    one["nodes"] = remedy.nodes;
+    if (!remedy.job.empty()) one["job"] = remedy.job;
     if (one.contains("request") && !one["request"].contains("services"))
-      one["request"]["nodes"] = cure.nodes;
+      one["request"]["nodes"] = remedy.nodes;
     out.push_back(std::move(one));
   }
   add_commands(out, row);
-  // Nobody should be led to declare a machine dead just because no other cure fits at the moment.
+  // Nobody should be led to declare a machine dead just because no other remedy fits at the moment.
   if (out.empty() || out[0].value("request", Json::object()).contains("powered_off")) {
-    out.insert(out.begin(), fallback_cure(row, failed));
-  } else if (row.check->cure_may_fall_short) {
-    out.push_back(fallback_cure(row, failed));
+    out.insert(out.begin(), fallback_remedy(row, failed));
+  } else if (row.check->remedy_may_fall_short) {
+    out.push_back(fallback_remedy(row, failed));
   }
   for (Json& one : out) {
     if (only_shows(one)) one["only_shows"] = true;

@@ -1,4 +1,4 @@
-// Gives a row of the cluster's health its cures, each as a command and as a request or an action.
+// Gives a row of the cluster's health its remedies, as commands and as requests or actions.
 // Pure; any thread.
 #pragma once
 
@@ -10,6 +10,7 @@
 namespace clusterctl::controller {
 
 // Returns a list of HealthRemedy (openapi.json), the best first. It is never empty.
-Json cures_of(const health::Row& row, const Remedies& remedies, const FailedRemedies& failed);
+Json remedies_of_row(const health::Row& row, const Remedies& remedies,
+                     const FailedRemedies& failed);
 
 }  // namespace clusterctl::controller

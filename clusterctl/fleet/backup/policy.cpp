@@ -129,7 +129,7 @@ Result<BackupPolicy> patch_backup_policy(BackupPolicy policy, const Json& patch,
     policy.since = policy.every ? now : Time{};
     policy.succeeded.reset();
   }
-  if (policy != before) policy.tries = 0;  // The change may be the cure.
+  if (policy != before) policy.tries = 0;  // The change may be the remedy.
   if (!policy.every) policy.trouble.clear();
   return policy;
 }

@@ -92,13 +92,13 @@ void check_range(const Placement& p, const Candidate& c, const RangeKind& kind, 
       is_commissioned(*c.node) || std::ranges::any_of(p.existing, [&](const ExistingNode& e) {
         return !hidden_by(*range, *e.node, e.vars).empty();
       });
-  const std::string cure =
+  const std::string remedy =
       installed ? "the range is fixed at UCP's installation, so move the node to another network"
                 : hint;
   if (tolerated) {
-    out.warn(kRangeCode, c.node->name, message, cure);
+    out.warn(kRangeCode, c.node->name, message, remedy);
   } else {
-    out.refuse(kRangeCode, c, message, cure);
+    out.refuse(kRangeCode, c, message, remedy);
   }
 }
 

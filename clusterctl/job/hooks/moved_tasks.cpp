@@ -19,12 +19,12 @@ bool ends_maintenance(const Job& job) {
 }
 
 // Returns the job that has taken the node into its maintenance, if that job is still kept.
-std::shared_ptr<const Job> start_of_maintenance(const Surroundings& surroundings,
+std::shared_ptr<const Job> start_of_maintenance(const JobEnvironment& environment,
                                                 const std::string& id) {
-  const auto fleet = surroundings.fleet();
+  const auto fleet = environment.fleet();
   const auto node = fleet->nodes.find(id);
   if (node == fleet->nodes.end() || !node->second.status.maintenance) return nullptr;
-  return surroundings.current(node->second.status.maintenance->job);
+  return environment.current(node->second.status.maintenance->job);
 }
 
 const Json* report_of_drain(const Job& job, const std::string& id) {
@@ -45,10 +45,10 @@ bool may_restart_nodes(const Job& job) {
   return !kind.sets && !kind.leaves && job.work.parts.empty();
 }
 
-Json departures(const Surroundings& surroundings, const Job& job, const StageStatus& stage) {
+Json departures(const JobEnvironment& environment, const Job& job, const StageStatus& stage) {
   Json out = Json::object();
   for (const std::string& id : stage.nodes) {
-    const auto earlier = ends_maintenance(job) ? start_of_maintenance(surroundings, id) : nullptr;
+    const auto earlier = ends_maintenance(job) ? start_of_maintenance(environment, id) : nullptr;
     const Json* report = report_of_drain(earlier ? *earlier : job, id);
     const NodeOutcome* n = job.outcome(id);
     if (report && n) out[n->name] = *report;
@@ -66,7 +66,7 @@ void add_moves(const Job& job, std::set<std::string>& services, std::set<std::st
 
 // Tasks may have gone to the nodes that were active first, if there are very many.
 std::optional<StageStatus> spreading_after_start(const Context& context, const Job& job) {
-  auto def = plan::rebalance_stage(*context.surroundings.fleet(), context.catalog);
+  auto def = plan::rebalance_stage(*context.environment.fleet(), context.catalog);
   if (!def || !job.reason.empty()) return std::nullopt;
   StageStatus out;
   out.def = std::move(*def);
@@ -87,18 +87,18 @@ std::optional<StageStatus> spreading_stage(const Context& context, const Job& jo
     if (has_failed(n) || n.state == OutcomeState::kUntouched || is_up_to_date(n)) continue;
     nodes.insert(n.name);
     const auto start =
-        ends_maintenance(job) ? start_of_maintenance(context.surroundings, n.node) : nullptr;
+        ends_maintenance(job) ? start_of_maintenance(context.environment, n.node) : nullptr;
     if (!start || start->request.abrupt) continue;
     services.insert(start->moved.begin(), start->moved.end());
     change_services = change_services || start->request.change_services;
   }
-  auto earlier = context.surroundings.current(job.continuation.continues);
+  auto earlier = context.environment.current(job.continuation.continues);
   for (int i = 0; earlier && i < kMostResumes; ++i) {
     add_moves(*earlier, services, nodes);
-    earlier = context.surroundings.current(earlier->continuation.continues);
+    earlier = context.environment.current(earlier->continuation.continues);
   }
   if (services.empty() || nodes.empty()) return std::nullopt;
-  auto def = plan::rebalance_stage(*context.surroundings.fleet(), context.catalog);
+  auto def = plan::rebalance_stage(*context.environment.fleet(), context.catalog);
   if (!def) return std::nullopt;
   StageStatus out;
   out.def = std::move(*def);
@@ -149,7 +149,7 @@ void record_moves(Job& job, StageStatus& stage, const ansible::RunResult& result
   }
 }
 
-Json variables_of_moves(const Surroundings& surroundings, const Job& job,
+Json variables_of_moves(const JobEnvironment& environment, const Job& job,
                         const StageStatus& stage) {
   Json out = Json::object();
   if (job.request.abrupt && drains(stage.def)) out["clusterctl_abrupt"] = true;
@@ -159,14 +159,14 @@ Json variables_of_moves(const Surroundings& surroundings, const Job& job,
   const bool enters = plan::kind_of(job.kind).maintenance == plan::MaintenanceAction::kEnter;
   if (!enters && !ends_maintenance(job)) out["clusterctl_job_returns"] = true;
   if (drains(stage.def)) {
-    const auto fleet = surroundings.fleet();
+    const auto fleet = environment.fleet();
     for (const std::string& id : stage.nodes) {
       const auto node = fleet->nodes.find(id);
       if (node != fleet->nodes.end() && !job.request.cut_power &&
           node->second.status.presence != fleet::Presence::kDisappeared)
         out["clusterctl_coming_back"].push_back(node->second.name);
     }
-  } else if (Json left = departures(surroundings, job, stage); !left.empty()) {
+  } else if (Json left = departures(environment, job, stage); !left.empty()) {
     out["clusterctl_departures"] = std::move(left);
   }
   return out;
@@ -177,7 +177,7 @@ std::optional<StageStatus> closing_stage(const Context& context, const Job& job)
     const auto spreads = [](const StageStatus& s) { return type_of(s.def).spreads; };
     return std::ranges::any_of(job.stages, spreads) ? std::nullopt : spreading_stage(context, job);
   }
-  auto def = plan::rebalance_stage(*context.surroundings.fleet(), context.catalog);
+  auto def = plan::rebalance_stage(*context.environment.fleet(), context.catalog);
   if (!def) return std::nullopt;
   StageStatus out;
   out.added_to_undo = true;

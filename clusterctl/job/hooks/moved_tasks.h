@@ -24,7 +24,8 @@ inline bool is_closing(const plan::Stage& stage) {
 void record_moves(Job& job, StageStatus& stage, const ansible::RunResult& result);
 
 // Returns the variables that tell a run how to move tasks, and what to bring back.
-Json variables_of_moves(const Surroundings& surroundings, const Job& job, const StageStatus& stage);
+Json variables_of_moves(const JobEnvironment& environment, const Job& job,
+                        const StageStatus& stage);
 
 // Returns the stage that follows all others, if one is due. It takes back the changes of services
 // that a broken run may have left, or else spreads what the job has heaped up.

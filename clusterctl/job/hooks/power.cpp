@@ -233,8 +233,8 @@ std::optional<Problem> refuse_orders(Job& job, const StageStatus& stage,
 
 Result<ansible::RunInput> make_bmc_input(const Context& context, const Job&,
                                          const StageStatus& stage, const std::string& run_id) {
-  const Surroundings& surroundings = context.surroundings;
-  const auto fleet = surroundings.fleet();
+  const JobEnvironment& environment = context.environment;
+  const auto fleet = environment.fleet();
   ansible::RunInput in;
   in.run_id = run_id;
   in.cluster_name = fleet->cluster.name;
@@ -258,10 +258,10 @@ Result<ansible::RunInput> make_bmc_input(const Context& context, const Job&,
   for (auto& [name, list] : asked) {
     const auto bmc = fleet::find_bmc(*fleet, name);
     if (!bmc) continue;  // It was removed while its scan waited.
-    auto password = surroundings.resolve({{"secret", fleet::password_secret(name)}});
+    auto password = environment.resolve({{"secret", fleet::password_secret(name)}});
     if (!password) return fail(password.error());
     // A password that was given for another URL must not go to this one.
-    if (const auto now = surroundings.fleet();
+    if (const auto now = environment.fleet();
         !fleet::find_bmc(*now, name) || (*fleet::find_bmc(*now, name))->edition != (*bmc)->edition)
       return fail(Code::kStale, "stale", fmt::format("{} was changed meanwhile", name));
     const fleet::BmcConnection& c = (*bmc)->connection;

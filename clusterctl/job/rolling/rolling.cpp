@@ -254,16 +254,16 @@ void note_replaced(const Job& job, const fleet::Snapshot& fleet, std::vector<Nod
     return plan::kind_of(job.part_of(c.id)).joins;
   });
   if (!old || joined == changes.end()) return;
-  const fleet::Node& heir = fleet.nodes.at(joined->id);
+  const fleet::Node& replacement = fleet.nodes.at(joined->id);
   auto change = std::find_if(changes.begin(), changes.end(),
                              [&](const NodeChange& c) { return c.id == (*old)->id; });
   if (change == changes.end()) {
     changes.emplace_back().id = (*old)->id;
     change = changes.end() - 1;
   }
-  change->successor = heir.id;
-  change->set_condition(fleet::condition::kReplaced, heir.name + " has taken its place", job.id,
-                        Time{});
+  change->successor = replacement.id;
+  change->set_condition(fleet::condition::kReplaced, replacement.name + " has taken its place",
+                        job.id, Time{});
 }
 
 bool has_ended(const Job& job, int batch) {

@@ -28,7 +28,7 @@ struct Stop {
 // Stops the job if `max_failures` nodes have failed.
 std::optional<Stop> too_many_failures(const Job& job);
 // Stops the job if too many nodes have failed or the budget is used up. If only part of the batch
-// fits, this splits it in `job.stages`. `waiting` comes from Surroundings::waiting_drains().
+// fits, this splits it in `job.stages`. `waiting` comes from JobEnvironment::waiting_drains().
 std::optional<Stop> pass_gate(Job& job, const StageStatus& stage, FleetCache& cache,
                               const std::set<std::string>& waiting);
 

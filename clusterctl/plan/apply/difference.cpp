@@ -30,7 +30,7 @@ bool is_set_by_job(const fleet::SpecField& field) {
 
 class Differ {
  public:
-  Differ(const Surroundings& around, const DesiredFleet& wanted)
+  Differ(const JobEnvironment& around, const DesiredFleet& wanted)
       : around_(around), wanted_(wanted) {
     out_.after = around.snapshot;
     ++out_.after.revision;
@@ -334,7 +334,7 @@ class Differ {
     problems_.add(code, Problem{std::move(reason), std::move(message), std::move(hint), node});
   }
 
-  const Surroundings& around_;
+  const JobEnvironment& around_;
   const DesiredFleet& wanted_;
   std::map<std::string, const Node*> by_name_;
   std::set<std::string> named_, leaving_;  // ids
@@ -345,7 +345,7 @@ class Differ {
 
 }  // namespace
 
-Result<Difference> difference(const Surroundings& around, const DesiredFleet& wanted) {
+Result<Difference> difference(const JobEnvironment& around, const DesiredFleet& wanted) {
   return Differ(around, wanted).make();
 }
 

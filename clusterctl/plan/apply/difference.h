@@ -89,7 +89,7 @@ struct Difference {
   bool nothing() const { return nodes.empty() && globals.empty() && steps.empty(); }
 };
 
-struct Surroundings {
+struct JobEnvironment {
   const fleet::Snapshot& snapshot;
   const catalog::Catalog& catalog;
   std::map<std::string, Busy> busy;           // by node id
@@ -98,7 +98,7 @@ struct Surroundings {
 };
 
 // Returns the difference, or an error with all problems of all nodes.
-Result<Difference> difference(const Surroundings& around, const DesiredFleet& wanted);
+Result<Difference> difference(const JobEnvironment& around, const DesiredFleet& wanted);
 
 Json to_json(const Difference& difference);
 Json to_json(const FieldChange& change);

@@ -28,7 +28,7 @@ enum Rank { kCommission, kPromote, kUpdate, kActivate, kPause, kDrain, kDemote, 
 
 class Steps {
  public:
-  Steps(const Surroundings& around, const DesiredFleet& wanted, Difference& out,
+  Steps(const JobEnvironment& around, const DesiredFleet& wanted, Difference& out,
         fleet::Problems& problems)
       : around_(around), wanted_(wanted), out_(out), problems_(problems) {}
 
@@ -249,7 +249,7 @@ class Steps {
     problems_.add(code, Problem{std::move(reason), std::move(message), std::move(hint), node});
   }
 
-  const Surroundings& around_;
+  const JobEnvironment& around_;
   const DesiredFleet& wanted_;
   Difference& out_;
   fleet::Problems& problems_;
@@ -264,7 +264,7 @@ bool may_remove_nodes(const Busy& busy) {
   return kind.leaves || kind.targets == Targets::kPair;
 }
 
-void add_steps(const Surroundings& around, const DesiredFleet& wanted,
+void add_steps(const JobEnvironment& around, const DesiredFleet& wanted,
                const std::vector<Target>& targets, Difference& out, fleet::Problems& problems) {
   Steps steps(around, wanted, out, problems);
   for (const Target& t : targets) steps.add(t);

@@ -18,7 +18,7 @@ struct Target {
 };
 
 // Adds steps and warnings to `out`. `out.after` must already hold the changed records.
-void add_steps(const Surroundings& around, const DesiredFleet& wanted,
+void add_steps(const JobEnvironment& around, const DesiredFleet& wanted,
                const std::vector<Target>& targets, Difference& out, fleet::Problems& problems);
 
 // Returns true if the job takes some of its nodes out of the cluster.

@@ -11,48 +11,49 @@
 namespace clusterctl::plan {
 namespace {
 
-std::string standing_text(const Json& object, const char* key) {
+std::string assessment_text(const Json& object, const char* key) {
   constexpr size_t kMostBytes = 500;
   return truncate_utf8(one_line(get_string(object, key).value_or("")), kMostBytes);
 }
 
-Standing read_standing(const Json& entry) {
-  Standing out;
+Assessment read_assessment(const Json& entry) {
+  Assessment out;
   out.has_data = get_bool(entry, "has_data").value_or(false);
   out.leader = get_bool(entry, "leader").value_or(false);
   out.term = get_int(entry, "term").value_or(0);
   out.index = get_int(entry, "index").value_or(0);
-  out.state = standing_text(entry, "state");
-  out.address = standing_text(entry, "address");
-  out.problem = standing_text(entry, "problem");
-  out.hint = standing_text(entry, "hint");
+  out.state = assessment_text(entry, "state");
+  out.address = assessment_text(entry, "address");
+  out.problem = assessment_text(entry, "problem");
+  out.hint = assessment_text(entry, "hint");
   out.running = get_strings(entry, "running").value_or(std::vector<std::string>());
   for (const Json& voter : entry.value("voters", Json::array())) {
-    if (voter.is_object()) out.voters[standing_text(voter, "id")] = standing_text(voter, "addr");
+    if (voter.is_object())
+      out.voters[assessment_text(voter, "id")] = assessment_text(voter, "addr");
   }
   return out;
 }
 
-std::pair<int64_t, int64_t> log_position(const Standing& standing) {
-  return {standing.term, standing.index};
+std::pair<int64_t, int64_t> log_position(const Assessment& assessment) {
+  return {assessment.term, assessment.index};
 }
 
 // Relates the reports to the managers of the fleet.
 class Assessment {
  public:
-  Assessment(const Context& context, const Standings& standings)
-      : context_(context), standings_(standings) {
+  Assessment(const Context& context, const Assessments& assessments)
+      : context_(context), assessments_(assessments) {
     for (const Node* node : managers_in_cluster(context))
-      (standings.contains(node->id) ? living_ : silent_).push_back(node);
+      (assessments.contains(node->id) ? living_ : silent_).push_back(node);
   }
 
   const NodeList& living() const { return living_; }
   const NodeList& silent() const { return silent_; }
 
-  const Standing& of(const Node& node, const std::string& service) const {
-    static const Standing kNone;
-    const auto all = standings_.find(node.id);
-    if (all == standings_.end()) return kNone;
+  const Assessment& of(const Node& node, const std::string& service) const {
+    static const Assessment kNone;
+    const auto all = assessments_.find(node.id);
+    if (all == assessments_.end()) return kNone;
     const auto one = all->second.find(service);
     return one == all->second.end() ? kNone : one->second;
   }
@@ -62,7 +63,7 @@ class Assessment {
     std::vector<std::string> out;
     for (const catalog::Service& service : context_.catalog().services()) {
       const auto reports = [&](const auto& entry) { return entry.second.contains(service.name); };
-      if (std::ranges::any_of(standings_, reports))
+      if (std::ranges::any_of(assessments_, reports))
         out.insert(service.schedules ? out.begin() : out.end(), service.name);
     }
     return out;
@@ -93,7 +94,7 @@ class Assessment {
 
   // Returns the node's address among the voters that `seen` lists, or "" if it has no vote.
   std::string voting_address(const Node& node, const std::string& service,
-                             const Standing& seen) const {
+                             const Assessment& seen) const {
     const std::string id = lost_members(context_, {&node}).front().ids[service];
     for (const auto& [voter, address] : seen.voters) {
       if ((!id.empty() && voter == id) || address == node.spec.addr) return address;
@@ -102,7 +103,7 @@ class Assessment {
   }
 
   // Returns the addresses of the voters that are no managers of the fleet.
-  std::vector<std::string> strangers(const std::string& service, const Standing& seen) const {
+  std::vector<std::string> strangers(const std::string& service, const Assessment& seen) const {
     std::vector<std::string> out;
     for (const auto& [voter, address] : seen.voters) out.push_back(address);
     for (const NodeList* nodes : {&living_, &silent_}) {
@@ -113,14 +114,14 @@ class Assessment {
 
  private:
   const Context& context_;
-  const Standings& standings_;
+  const Assessments& assessments_;
   NodeList living_, silent_;
 };
 
 class RecoveryJudge {
  public:
-  RecoveryJudge(const Context& context, const Standings& standings, const Node& survivor)
-      : context_(context), seen_(context, standings), survivor_(survivor) {}
+  RecoveryJudge(const Context& context, const Assessments& assessments, const Node& survivor)
+      : context_(context), seen_(context, assessments), survivor_(survivor) {}
 
   Status judge(bool continues) {
     const std::vector<std::string> lost = seen_.without_majority();
@@ -132,7 +133,7 @@ class RecoveryJudge {
               hint_with_majority(), ""});
     } else {
       check_dead();
-      for (const std::string& service : lost) check_cure(service);
+      for (const std::string& service : lost) check_remedy(service);
       if (problems_.empty()) check_survivor(lost);
     }
     if (problems_.empty()) return {};
@@ -148,7 +149,7 @@ class RecoveryJudge {
     NodeList out = seen_.silent();
     std::erase_if(out, [&](const Node* node) {
       return std::ranges::none_of(seen_.services(), [&](const std::string& service) {
-        const Standing& own = seen_.of(survivor_, service);
+        const Assessment& own = seen_.of(survivor_, service);
         return contains(own.running, node->spec.addr) ||
                contains(own.running, seen_.voting_address(*node, service, own));
       });
@@ -160,7 +161,7 @@ class RecoveryJudge {
   bool was_rebuilt() const {
     const size_t managers = seen_.living().size() + seen_.silent().size();
     return std::ranges::any_of(seen_.services(), [&](const std::string& service) {
-      const Standing& own = seen_.of(survivor_, service);
+      const Assessment& own = seen_.of(survivor_, service);
       const auto votes = [&](const Node* n) {
         return !seen_.voting_address(*n, service, own).empty();
       };
@@ -200,35 +201,35 @@ class RecoveryJudge {
   }
 
   // A service needs no new cluster if enough of its members have their data and can be started.
-  void check_cure(const std::string& service) {
-    const Standing& own = seen_.of(survivor_, service);
+  void check_remedy(const std::string& service) {
+    const Assessment& own = seen_.of(survivor_, service);
     NodeList holders, locked, stopped;
     for (const Node* node : seen_.living()) {
-      const Standing& standing = seen_.of(*node, service);
-      if (!standing.has_data) continue;
+      const Assessment& assessment = seen_.of(*node, service);
+      if (!assessment.has_data) continue;
       holders.push_back(node);
-      if (standing.state == "locked") locked.push_back(node);
-      if (standing.state == "stopped") stopped.push_back(node);
+      if (assessment.state == "locked") locked.push_back(node);
+      if (assessment.state == "stopped") stopped.push_back(node);
     }
     const auto runs = [&](const std::string& address) { return contains(own.running, address); };
     const auto further = std::ranges::count_if(seen_.strangers(service, own), runs);
     const size_t able = holders.size() + static_cast<size_t>(further);
     const size_t total = std::max(own.voters.size(), seen_.living().size() + seen_.silent().size());
     if (2 * able <= total || context_.request().force) return;
-    std::string cure = "check the network between them with `clusterctl node verify`";
-    if (!stopped.empty()) cure = fleet::start_hint(names_of(stopped));
-    if (!locked.empty()) cure = "`clusterctl node unlock` unlocks " + some_names(locked);
+    std::string remedy = "check the network between them with `clusterctl node verify`";
+    if (!stopped.empty()) remedy = fleet::start_hint(names_of(stopped));
+    if (!locked.empty()) remedy = "`clusterctl node unlock` unlocks " + some_names(locked);
     refuse({"majority_alive",
             fmt::format("{} has no leader, but {} of its {} members are alive and have their data",
                         service, able, total),
-            cure + "; if that cannot be done, --force rebuilds it",
+            remedy + "; if that cannot be done, --force rebuilds it",
             "",
             {"force"}});
   }
 
   void check_survivor(const std::vector<std::string>& lost) {
     for (const std::string& service : seen_.services()) {
-      const Standing& own = seen_.of(survivor_, service);
+      const Assessment& own = seen_.of(survivor_, service);
       if (!contains(lost, service)) {
         if (own.leader) continue;
         refuse(
@@ -254,10 +255,10 @@ class RecoveryJudge {
   fleet::Problems problems_;
 };
 
-std::string standing_line(const Assessment& seen, const Node& node) {
+std::string assessment_line(const Assessment& seen, const Node& node) {
   std::vector<std::string> parts;
   for (const std::string& service : seen.services()) {
-    const Standing& s = seen.of(node, service);
+    const Assessment& s = seen.of(node, service);
     const std::string state = s.leader ? "" : s.state == "running" ? "no leader" : s.state;
     parts.push_back(!s.has_data ? fmt::format("no data of {}", service)
                                 : fmt::format("{} term {}, index {}{}", service, s.term, s.index,
@@ -269,7 +270,7 @@ std::string standing_line(const Assessment& seen, const Node& node) {
 
 void warn_of_service_losses(const Assessment& seen, const Node& survivor,
                             const std::string& service, Plan& plan) {
-  const Standing& own = seen.of(survivor, service);
+  const Assessment& own = seen.of(survivor, service);
   const Node* ahead = *std::ranges::max_element(
       seen.living(), {}, [&](const Node* node) { return log_position(seen.of(*node, service)); });
   if (log_position(seen.of(*ahead, service)) > log_position(own)) {
@@ -290,30 +291,31 @@ void warn_of_service_losses(const Assessment& seen, const Node& survivor,
 
 }  // namespace
 
-Standings read_standings(const std::map<std::string, Json>& reports) {
-  Standings out;
+Assessments read_assessments(const std::map<std::string, Json>& reports) {
+  Assessments out;
   for (const auto& [id, report] : reports) {
     auto& own = out[id];
     const Json services = get_object(report, "services").value_or(Json::object());
     for (const auto& [service, entry] : services.items()) {
-      if (entry.is_object()) own[service] = read_standing(entry);
+      if (entry.is_object()) own[service] = read_assessment(entry);
     }
   }
   return out;
 }
 
-Status judge_recovery(const Context& context, const Standings& standings, bool continues) {
+Status judge_recovery(const Context& context, const Assessments& assessments, bool continues) {
   const auto survivor = context.snapshot().find(context.request().from);
   if (!survivor) return fail(survivor.error());
-  return RecoveryJudge(context, standings, **survivor).judge(continues);
+  return RecoveryJudge(context, assessments, **survivor).judge(continues);
 }
 
-Result<Request> settle_recovery(const Context& context, const std::optional<Standings>& standings) {
-  Standings by_records;
+Result<Request> settle_recovery(const Context& context,
+                                const std::optional<Assessments>& assessments) {
+  Assessments by_records;
   for (const Node* node : managers_in_cluster(context)) {
     if (node->status.presence != fleet::Presence::kDisappeared) by_records[node->id];
   }
-  const Assessment seen(context, standings ? *standings : by_records);
+  const Assessment seen(context, assessments ? *assessments : by_records);
   if (seen.living().empty()) {
     return fail(
         Code::kConflict, "no_survivor",
@@ -329,21 +331,21 @@ Result<Request> settle_recovery(const Context& context, const std::optional<Stan
   }
   const Context settled(context.snapshot(), context.catalog(), out);
   if (auto plan = plan_recover(settled); !plan) return fail(plan.error());
-  if (auto ok = standings ? judge_recovery(settled, *standings, false) : Status(); !ok)
+  if (auto ok = assessments ? judge_recovery(settled, *assessments, false) : Status(); !ok)
     return fail(ok.error());
   return out;
 }
 
-void describe_recovery(const Context& context, const std::optional<Standings>& standings,
+void describe_recovery(const Context& context, const std::optional<Assessments>& assessments,
                        Plan& plan) {
-  if (!standings) {
+  if (!assessments) {
     plan.notes.emplace_back(
         "The managers were not asked, so this plan rests on old records. The job asks them first.");
     return;
   }
-  const Assessment seen(context, *standings);
+  const Assessment seen(context, *assessments);
   std::vector<std::string> notes;
-  for (const Node* node : seen.living()) notes.push_back(standing_line(seen, *node));
+  for (const Node* node : seen.living()) notes.push_back(assessment_line(seen, *node));
   const std::vector<std::string> lost = seen.without_majority();
   notes.push_back(lost.empty() ? "Nothing has to be rebuilt; the job finishes an earlier recovery."
                                : fmt::format("The job rebuilds {}.", join(lost, " and ")));

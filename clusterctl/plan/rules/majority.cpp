@@ -35,7 +35,7 @@ bool may_restore_majority(const Context& context, const Plan& plan) {
   const Kind& kind = kind_of(plan.kind);
   // The halves of a replacement have been checked one by one.
   if (kind.maintenance == MaintenanceAction::kExit || kind.targets == Targets::kPair) return true;
-  if (kind.targets == Targets::kHeirs) return true;
+  if (kind.targets == Targets::kReplacements) return true;
   const NodeList targets = known_targets(context, plan);
   if (targets.size() == 1 && targets == context.managers()) return true;
   return std::ranges::any_of(targets,

@@ -15,7 +15,7 @@ struct SharedDomain {
   std::string message;
   std::string advice;         // It names the nodes to take instead, or says that there are none.
   std::string commands = {};  // They follow the advice, if anything can be done.
-  Json request = {};          // the job that begins the cure, if the cure is complete
+  Json request = {};          // the job that begins the remedy, if the remedy is complete
 
   std::string hint() const { return commands.empty() ? advice : advice + ": " + commands; }
 };

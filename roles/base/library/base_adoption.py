@@ -36,7 +36,7 @@ from ansible.module_utils.clusterctl_installed import RECORD
 from ansible.module_utils.clusterctl_machine import os_release, read_text
 from ansible.module_utils.clusterctl_node_note import claimed_note, leave_note
 from ansible.module_utils.clusterctl_problem import Problem, in_words
-from ansible.module_utils.clusterctl_tenure import Tenure
+from ansible.module_utils.base_ownership import Ownership
 
 TEXT = {"type": "str", "default": ""}
 ARGUMENTS = {
@@ -105,7 +105,7 @@ def adopt(module: Any) -> Dict[str, Any]:
                 os.unlink(path)
         before.commissions = []
         before.store()
-        Tenure(module).add_entry(in_use.look(module), adopted=True, operators_swarm=True, advertised=foreign_address(module.params["node"]))
+        Ownership(module).add_entry(in_use.look(module), adopted=True, operators_swarm=True, advertised=foreign_address(module.params["node"]))
     else:
         before.commissions = before.commissions or [dict(EARLIER_RELEASE)]
         before.last.update(controller=controller, **({} if before.last.get("adopted") else {"taken_over": True}))

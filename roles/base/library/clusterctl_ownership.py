@@ -40,7 +40,7 @@ from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_findings import Examination, judge
 from ansible.module_utils.clusterctl_node_note import leave_note
 from ansible.module_utils.clusterctl_problem import Problem, in_words
-from ansible.module_utils.clusterctl_tenure import Tenure
+from ansible.module_utils.base_ownership import Ownership
 
 TEXT = {"type": "str", "default": ""}
 FLAG = {"type": "bool", "default": False}
@@ -58,10 +58,10 @@ ARGUMENTS = {
 }
 
 
-def check(module: AnsibleModule, tenure: Tenure) -> Dict[str, Any]:
+def check(module: AnsibleModule, ownership: Ownership) -> Dict[str, Any]:
     """A node that clusterctl has in use is not examined, so no rule of this check can block its repair."""
     existing = module.params["existing"]
-    if not tenure.needs_entry() or (not existing and tenure.before.last):
+    if not ownership.needs_entry() or (not existing and ownership.before.last):
         return {"problems": [], "notes": [], "swarm": ""}
     held = in_use.look(module)
     problems, notes = judge(Examination(module.params, held).findings(), existing or "refuse", by_hand=not module.params["controller"])
@@ -70,24 +70,24 @@ def check(module: AnsibleModule, tenure: Tenure) -> Dict[str, Any]:
 
 def main() -> None:
     module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
-    tenure, op = Tenure(module), module.params["op"]
+    ownership, op = Ownership(module), module.params["op"]
     try:
         # Other work goes on, so that such a node can still be repaired.
-        if tenure.before.is_damaged and (op == "begin_cleanup" or module.params["existing"]):
+        if ownership.before.is_damaged and (op == "begin_cleanup" or module.params["existing"]):
             raise Problem("%s is damaged, so it is not known what was there before the commission: restore it, or delete it to let a cleanup "
-                          "remove all containers and volumes" % tenure.before.path)
+                          "remove all containers and volumes" % ownership.before.path)
         if op == "check":
-            result = check(module, tenure)
+            result = check(module, ownership)
         else:
-            result = {} if module.check_mode else getattr(tenure, op)()
+            result = {} if module.check_mode else getattr(ownership, op)()
         # Either of these is the last step of a cleanup. A later one would make the gate anew.
         if not module.check_mode and (op == "end_cleanup" or "base" in result.get("spared", [])):
             clusterctl_gate.release()
-        if module.params.get("note") and not module.check_mode and tenure.before.is_in_service():
+        if module.params.get("note") and not module.check_mode and ownership.before.is_in_service():
             leave_note(module.params["note"])
     except (Problem, EngineError, OSError) as error:
-        module.fail_json(msg=in_words(error), changes=tenure.changes)
-    module.exit_json(changed=bool(tenure.changes), changes=tenure.changes, **result)
+        module.fail_json(msg=in_words(error), changes=ownership.changes)
+    module.exit_json(changed=bool(ownership.changes), changes=ownership.changes, **result)
 
 
 if __name__ == "__main__":

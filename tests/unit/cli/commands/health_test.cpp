@@ -17,8 +17,8 @@ using testing::StartsWith;
 
 Json health_row(const std::string& code, const std::string& title, const Lines& nodes) {
   const Lines ranges = name_ranges(nodes);
-  const Json cure{{"command", "clusterctl node update '" + join(ranges, "' '") + "'"},
-                  {"request", {{"kind", "update"}}}};
+  const Json remedy{{"command", "clusterctl node update '" + join(ranges, "' '") + "'"},
+                    {"request", {{"kind", "update"}}}};
   return {{"code", code},
           {"severity", "warning"},
           {"title", title},
@@ -26,7 +26,7 @@ Json health_row(const std::string& code, const std::string& title, const Lines& 
           {"range", join(ranges, ", ")},
           {"since", "2026-11-30T11:58:00.000Z"},
           {"advice", "an update starts it"},
-          {"remedies", Json::array({cure})}};
+          {"remedies", Json::array({remedy})}};
 }
 
 Json status_with(const std::vector<Json>& rows) {

@@ -15,8 +15,8 @@ using What = NodeDifference::What;
 
 class DifferenceTest : public PlanTest {
  protected:
-  Surroundings around() {
-    Surroundings out{fleet_.snapshot(), catalog_, busy_, {}, {}};
+  JobEnvironment around() {
+    JobEnvironment out{fleet_.snapshot(), catalog_, busy_, {}, {}};
     for (const char* name : {"n1", "n2", "w9"}) out.new_id[name] = std::string("id") + name;
     return out;
   }

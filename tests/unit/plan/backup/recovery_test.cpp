@@ -14,14 +14,14 @@ class RecoveryTest : public PlanTest {
     for (int i = 1; i <= managers; ++i) fleet_.manager("m" + std::to_string(i));
     fleet_.worker("w1");
     fleet_.report();
-    Standing standing;
-    standing.has_data = true;
-    standing.state = "running";
+    Assessment assessment;
+    assessment.has_data = true;
+    assessment.state = "running";
     for (int i = 1; i <= managers; ++i)
-      standing.voters[std::to_string(i)] = fleet_.node("m" + std::to_string(i)).spec.addr;
-    for (const std::string& name : living) of(name, "swarm") = of(name, "etcd") = standing;
+      assessment.voters[std::to_string(i)] = fleet_.node("m" + std::to_string(i)).spec.addr;
+    for (const std::string& name : living) of(name, "swarm") = of(name, "etcd") = assessment;
   }
-  Standing& of(const std::string& node, const std::string& service) {
+  Assessment& of(const std::string& node, const std::string& service) {
     return seen_[fleet_.node(node).id][service];
   }
   Result<Plan> recover(Json body) {
@@ -40,7 +40,7 @@ class RecoveryTest : public PlanTest {
     return std::ranges::count(p.value().warnings, code, &Problem::code) > 0;
   }
 
-  Standings seen_;
+  Assessments seen_;
 };
 
 TEST_F(RecoveryTest, SavesFirstAndNeverConnectsToTheDead) {

@@ -76,11 +76,11 @@ TEST_F(PowerTest, AStandbyIsCutOnlyIfItsGroupKeepsTheMajority) {
 
 TEST_F(PowerTest, ARecoveryCutsManagersThatHangAlthoughTheControllerSeemsIsolated) {
   fleet_.snapshot().isolated_since = fleet::at(200);
-  Standing standing;
-  standing.has_data = true;
-  standing.state = "running";
-  standing.running = {fleet_["m1"].spec.addr};
-  const Standings seen{{fleet_["m3"].id, {{"swarm", standing}, {"etcd", standing}}}};
+  Assessment assessment;
+  assessment.has_data = true;
+  assessment.state = "running";
+  assessment.running = {fleet_["m1"].spec.addr};
+  const Assessments seen{{fleet_["m3"].id, {{"swarm", assessment}, {"etcd", assessment}}}};
   const Request asked = request({{"kind", "recover"}, {"from", "m3"}, {"cut_power", true}});
   const auto settled = settle_recovery({fleet_.snapshot(), catalog_, asked}, seen);
   ASSERT_TRUE(settled) << settled.error().line();

@@ -90,9 +90,9 @@ TEST_F(GuardsTest, HintsNameTheMembersThatAreDown) {
   leave_m1_alone();
   for (const fleet::View& view : observe_members(fleet_.snapshot(), catalog_))
     EXPECT_EQ(view.missing(), (Names{"m2", "m3"})) << view.service;
-  const std::string cure = "`clusterctl node update m2 m3`";
-  EXPECT_TRUE(problem(work("drain", {"w1"}), "no_reachable_manager").hint.starts_with(cure));
-  EXPECT_TRUE(problem(work("reboot", {"m1"}), "quorum").hint.starts_with(cure));
+  const std::string remedy = "`clusterctl node update m2 m3`";
+  EXPECT_TRUE(problem(work("drain", {"w1"}), "no_reachable_manager").hint.starts_with(remedy));
+  EXPECT_TRUE(problem(work("reboot", {"m1"}), "quorum").hint.starts_with(remedy));
 }
 
 TEST_F(GuardsTest, ARepairNeedsNoQuorumAndNoDrain) {

@@ -22,7 +22,7 @@ SWARM_SERVICES = ["swarm", "ucp", "dtr"]
 VENDOR_PREFIXES = ("ucp-", "k8s_", "dtr-")
 
 
-class Tenure:
+class Ownership:
     """`module.params` are those of the module clusterctl_ownership."""
 
     def __init__(self, module: Any) -> None:
