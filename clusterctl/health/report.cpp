@@ -9,7 +9,7 @@
 #include "base/name_ranges.h"
 #include "base/strings.h"
 #include "health/finders.h"
-#include "plan/power/shutdown.h"
+#include "plan/rules/shut_down.h"
 
 namespace clusterctl::health {
 namespace {

@@ -10,7 +10,7 @@
 #include "job/gate.h"
 #include "job/hooks/maintenance.h"
 #include "plan/kinds.h"
-#include "plan/power/shutdown.h"
+#include "plan/rules/shut_down.h"
 
 namespace clusterctl::job {
 namespace {

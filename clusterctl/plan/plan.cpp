@@ -8,7 +8,6 @@
 #include "fleet/input_checks.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
-#include "plan/power/shutdown.h"
 #include "plan/rules/host_names.h"
 #include "plan/rules/last_holder.h"
 #include "plan/rules/last_replica.h"
@@ -16,6 +15,7 @@
 #include "plan/rules/losses.h"
 #include "plan/rules/majority.h"
 #include "plan/rules/shared_chassis.h"
+#include "plan/rules/shut_down.h"
 
 namespace clusterctl::plan {
 namespace {

@@ -12,7 +12,7 @@
 #include "fleet/words.h"
 #include "plan/backup/backup.h"
 #include "plan/kinds.h"
-#include "plan/power/shutdown.h"
+#include "plan/rules/shut_down.h"
 
 namespace clusterctl::api {
 namespace {

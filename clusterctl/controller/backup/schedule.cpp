@@ -10,7 +10,7 @@
 #include "fleet/backup/policy.h"
 #include "plan/backup/backup.h"
 #include "plan/kinds.h"
-#include "plan/power/shutdown.h"
+#include "plan/rules/shut_down.h"
 
 namespace clusterctl::controller {
 namespace {

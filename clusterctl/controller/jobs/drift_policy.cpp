@@ -19,7 +19,7 @@
 #include "plan/drift/drift.h"
 #include "plan/kinds.h"
 #include "plan/plan.h"
-#include "plan/power/shutdown.h"
+#include "plan/rules/shut_down.h"
 
 namespace clusterctl::controller {
 namespace {

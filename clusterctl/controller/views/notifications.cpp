@@ -4,7 +4,7 @@
 #include "base/time_json.h"
 #include "controller/views/health_view.h"
 #include "fleet/words.h"
-#include "plan/power/shutdown.h"
+#include "plan/rules/shut_down.h"
 
 namespace clusterctl::controller {
 namespace {

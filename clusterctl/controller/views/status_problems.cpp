@@ -15,7 +15,7 @@
 #include "health/causes.h"
 #include "health/finders.h"
 #include "plan/context.h"
-#include "plan/power/shutdown.h"
+#include "plan/rules/shut_down.h"
 
 namespace clusterctl::controller {
 namespace {

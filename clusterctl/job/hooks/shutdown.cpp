@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "fleet/conditions.h"
-#include "plan/power/shutdown.h"
+#include "plan/rules/shut_down.h"
 
 namespace clusterctl::job {
 namespace {

@@ -9,7 +9,6 @@
 #include "fleet/words.h"
 #include "plan/maintenance/maintenance.h"
 #include "plan/maintenance/no_drain.h"
-#include "plan/power/shutdown.h"
 
 namespace clusterctl::plan {
 

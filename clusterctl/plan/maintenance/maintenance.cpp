@@ -245,4 +245,22 @@ Plan maintenance_plan(const Context& context, const NodeList& targets, const std
   return plan;
 }
 
+Error with_shutdown_hint(const Context& context, const NodeList& targets, Error refusal) {
+  NodeList all = context.commissioned({});
+  std::erase_if(all, [](const Node* node) { return !serves(*node); });
+  const std::set<std::string> ids = ids_of(targets);
+  const auto is_meant = [&](const Node* node) {
+    return ids.contains(node->id) || OutagePlanner::is_lost(*node);
+  };
+  if (refusal.code != Code::kConflict || all.empty() || !std::ranges::all_of(all, is_meant))
+    return refusal;
+  const auto add_to = [](std::string& hint) {
+    hint += hint.empty() ? "" : ". ";
+    hint += "To switch the whole cluster off, use `clusterctl cluster shutdown`";
+  };
+  add_to(refusal.hint);
+  if (!refusal.problems.empty()) add_to(refusal.problems[0].hint);
+  return refusal;
+}
+
 }  // namespace clusterctl::plan

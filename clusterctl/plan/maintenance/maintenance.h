@@ -72,4 +72,7 @@ class OutagePlanner {
 // Returns a plan with targets and roles but no stages. `doing` starts its title, as in "reboot".
 Plan maintenance_plan(const Context& context, const NodeList& targets, const std::string& doing);
 
+// Adds a hint at the shutdown if the refused request was meant for all nodes.
+Error with_shutdown_hint(const Context& context, const NodeList& targets, Error refusal);
+
 }  // namespace clusterctl::plan

@@ -14,7 +14,7 @@
 #include "fleet/words.h"
 #include "plan/kinds.h"
 #include "plan/maintenance/maintenance.h"
-#include "plan/power/shutdown.h"
+#include "plan/rules/shut_down.h"
 
 namespace clusterctl::plan {
 namespace {

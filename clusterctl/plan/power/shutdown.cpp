@@ -15,6 +15,7 @@
 #include "plan/maintenance/maintenance.h"
 #include "plan/power/power.h"
 #include "plan/rules/majority.h"
+#include "plan/rules/shut_down.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -149,43 +150,6 @@ void add_halts(const Context& context, const WholeCluster& cluster, const NodeLi
 }
 
 }  // namespace
-
-bool is_shut_down(const Node& node) {
-  return has_condition(node.status, fleet::condition::kShutDown) && serves(node);
-}
-
-bool is_shut_down(const fleet::Snapshot& snapshot) {
-  return std::ranges::any_of(snapshot.nodes,
-                             [](const auto& entry) { return is_shut_down(entry.second); });
-}
-
-Status check_shut_down(const Context& context) {
-  const Kind& kind = kind_of(context.request().kind);
-  // A start may need these, if a manager is broken, locked or lost.
-  const bool repairs = kind.leaves || kind.gives_up_managers || kind.releases_address ||
-                       kind.verifies_health || kind.compares;
-  const bool only_switches = kind.switches && !kind.events;
-  if (kind.read_only || repairs || only_switches || !is_shut_down(context.snapshot())) return {};
-  return fail(Code::kConflict, "shut_down", "the cluster is shut down",
-              "run `clusterctl cluster start` first");
-}
-
-Error with_shutdown_hint(const Context& context, const NodeList& targets, Error refusal) {
-  const NodeList all = those_of(context.commissioned({}), serves);
-  const std::set<std::string> ids = ids_of(targets);
-  const auto is_meant = [&](const Node* node) {
-    return ids.contains(node->id) || OutagePlanner::is_lost(*node);
-  };
-  if (refusal.code != Code::kConflict || all.empty() || !std::ranges::all_of(all, is_meant))
-    return refusal;
-  const auto add_to = [](std::string& hint) {
-    hint += hint.empty() ? "" : ". ";
-    hint += "To switch the whole cluster off, use `clusterctl cluster shutdown`";
-  };
-  add_to(refusal.hint);
-  if (!refusal.problems.empty()) add_to(refusal.problems[0].hint);
-  return refusal;
-}
 
 Result<Plan> plan_shutdown(const Context& context) {
   const WholeCluster cluster(context);
