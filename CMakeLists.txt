@@ -12,6 +12,7 @@ endif()
 
 option(CLUSTERCTL_TESTS "Build the unit tests" ON)
 option(CLUSTERCTL_PRECOMPILE "Compile the headers of the libraries once for all files" OFF)
+option(CLUSTERCTL_UNIT_PER_FOLDER "In a unity build, compile each folder as a unit instead of each room" OFF)
 set(CLUSTERCTL_SANITIZE "" CACHE STRING "Sanitizers, e.g. address,undefined or thread")
 option(CLUSTERCTL_LONG_FUZZING "Optimise for long runs of the fuzz targets, and count the lines that they reach" OFF)
 

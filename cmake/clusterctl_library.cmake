@@ -14,6 +14,20 @@ function(clusterctl_library name)
   list(TRANSFORM ARG_DEPS PREPEND clusterctl_)
   target_link_libraries(clusterctl_${name} ${scope} ${ARG_DEPS} ${ARG_LIBS})
   clusterctl_precompile(clusterctl_${name} clusterctl_base ${CMAKE_SOURCE_DIR}/clusterctl/precompiled.h)
+  clusterctl_group_by_folder(clusterctl_${name} ${sources})
+endfunction()
+
+# With CLUSTERCTL_UNIT_PER_FOLDER, the sources of `target` are compiled as one unit for each folder.
+function(clusterctl_group_by_folder target)
+  if(NOT CLUSTERCTL_UNIT_PER_FOLDER)
+    return()
+  endif()
+  set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
+  foreach(source IN LISTS ARGN)
+    cmake_path(GET source PARENT_PATH folder)
+    cmake_path(GET folder FILENAME group)
+    set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${group})
+  endforeach()
 endfunction()
 
 # `target` reads `header` precompiled, as `owner` compiles it once for all.

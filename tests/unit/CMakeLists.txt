@@ -48,13 +48,14 @@ function(clusterctl_prefer_optimised_code target room)
   endif()
 endfunction()
 
-# One test program per room: tests/unit/<room>/*_test.cpp.
+# One test program per room: all *_test.cpp below tests/unit/<room>/, in the folders of their sources.
 foreach(room base access discover http fleet catalog ansible plan run store lead backup job monitor look health notify controller api inventory client cli)
-  file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${room}/*.cpp)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${room}/*.cpp)
   if(sources)
     add_executable(${room}_test ${sources})
     target_link_libraries(${room}_test PRIVATE clusterctl_${room})
     clusterctl_compile_for_tests(${room}_test)
+    clusterctl_group_by_folder(${room}_test ${sources})
     clusterctl_prefer_optimised_code(${room}_test ${room})
     clusterctl_keep_sanitizer_reports(${room}_test)
     clusterctl_add_tests(${room} ${room}_test)
