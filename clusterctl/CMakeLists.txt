@@ -33,7 +33,7 @@ clusterctl_library(inventory DEPS base)
 clusterctl_embed(clusterctl_inventory inventory/clusterctl_values.py clusterctl::inventory kValuesPlugin)
 clusterctl_library(client DEPS base LIBS CURL::libcurl OpenSSL::SSL OpenSSL::Crypto)
 
-clusterctl_library(daemon DEPS api controller job look monitor notify backup lead store plan run fleet catalog ansible http discover access base)
+clusterctl_library(daemon DEPS cli client api controller job look monitor notify backup lead store plan run fleet catalog ansible http discover access base)
 target_compile_definitions(clusterctl_daemon PUBLIC CLUSTERCTL_VERSION="${PROJECT_VERSION}")
 clusterctl_name_commit(clusterctl_daemon)
 

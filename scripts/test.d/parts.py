@@ -29,12 +29,12 @@ class Part(NamedTuple):
 
 UNIT = "clusterctl/ tests/unit/*/ CMake cmake/"
 API = "clusterctl/ playbooks/catalog.yml playbooks/hints.yml docs/ tests/api/ tests/doubles/ tests/crash/"
-GROUP = "clusterctl/lead clusterctl/store/ clusterctl/standby clusterctl/group_ clusterctl/daemon tests/crash/"
+GROUP = "clusterctl/lead clusterctl/store/ clusterctl/daemon/ tests/crash/"
 CLUSTER = "playbooks/ roles/base/ roles/docker/ roles/etcd/ roles/swarm/ roles/ucarp/"
 STACK = "roles/distribution/ roles/registry roles/haproxy *upgrade *patch *out_of_service"
 VENDORS = "roles/ucp/ roles/dtr/ tests/doubles/ddc/ tests/doubles/ucp tests/doubles/dtr"
 DATACENTER = VENDORS + " roles/volplugin/ examples/datacenter/"
-PACKAGE = "packaging/ scripts/package clusterctl/installation"
+PACKAGE = "packaging/ scripts/package clusterctl/daemon/installation"
 
 PARTS = [
     Part("lint", "lint", "lint", 8, "linters; clang-tidy on every file", "unit/", covers="clusterctl/ roles/ playbooks/ scripts/ .ci/ .clang-tidy"),
@@ -121,12 +121,12 @@ PARTS = [
     Part("lab-health", "lab", "lab", 26, "the daemon finds faults, and no false ones", "lab/test_health.py",
          covers="clusterctl/health/ clusterctl/monitor/ *look"),
     Part("lab-remedies", "lab", "lab", 30, "each usual fault, and its printed remedy", "lab/test_remedies.py",
-         covers="clusterctl/health/ *cure *remed *failures roles/docker/ roles/etcd/ roles/swarm/"),
+         covers="clusterctl/health/ *remed *failures roles/docker/ roles/etcd/ roles/swarm/"),
     Part("lab-requests", "lab", "lab", 20, "cut overlay, hanging registry, slow services", "lab/test_requests.py", needs="weed",
          covers="clusterctl/health/ *look *overlay *overrid roles/distribution/ roles/registry_vip/ roles/haproxy/"),
     Part("lab-repairs", "lab", "lab", 15, "maintenance; members stop, leave or move", "lab/test_maintenance.py lab/test_repairs.py",
          covers="*maintenance *reboot *quorum *repair roles/etcd/ roles/swarm/"),
-    Part("lab-authority", "lab", "lab", 14, "a new authority for etcd, also after an adoption", "lab/test_authority.py", covers="*authority roles/etcd/"),
+    Part("lab-authority", "lab", "lab", 14, "a new authority for etcd, also after an adoption", "lab/test_authority.py", covers="*etcd_ca *authority roles/etcd/"),
     Part("lab-recover", "lab", "lab", 11, "three recoveries from one of three managers", "lab/test_recover.py",
          covers="*recover *unlock roles/etcd/ roles/swarm/", formerly="lab-recover-cut"),
     Part("lab-power", "lab", "lab", 12, "ipmi_sim cycles and cuts frozen nodes", "lab/test_power.py", covers="*power *bmc"),

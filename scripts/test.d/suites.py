@@ -44,7 +44,7 @@ def files_of(suite: Suite) -> list[str]:
 def members_of(suite: Suite) -> list[str]:
     """Returns what the two steps divide between them: the suite's test files, or the rooms that have unit tests."""
     if suite.name == "unit":
-        return sorted({path.parent.name for path in parts.TESTS.glob("unit/*/*_test.cpp")})
+        return sorted({path.relative_to(parts.TESTS).parts[1] for path in parts.TESTS.glob("unit/**/*_test.cpp")})
     return files_of(suite)
 
 

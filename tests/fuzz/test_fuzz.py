@@ -30,11 +30,11 @@ TARGETS = {
     "events": Target(2000, "ansible/events ansible/facts ansible/run_result ansible/timeline look/answer run/redactor"),
     "http": Target(10000, "http/body http/request_reader http/target"),
     "inventory": Target(2000, "inventory/host_* inventory/plain_references inventory/source* inventory/survey inventory/values"),
-    "json": Target(6000, "base/json base/numbers fleet/evidence fleet/input_checks fleet/spec_*"),
+    "json": Target(6000, "base/json base/numbers fleet/identity/evidence fleet/input_checks fleet/spec_*"),
     "keys": Target(3000, "access/join_token access/pass backup/age_keys base/base64 base/mask base/ssh_key"),
-    "machines": Target(1200, "base/text_file inventory/csv_* inventory/launchpad inventory/listed_machines inventory/machine_list"),
+    "machines": Target(1200, "base/text_file inventory/lists/*"),
     "sse": Target(10000, "client/sse_reader"),
-    "words": Target(4000, "base/duration base/name_ranges base/time fleet/selector fleet/subnet inventory/ssh_arguments scan/targets"),
+    "words": Target(4000, "base/duration base/name_ranges base/time fleet/selector fleet/placement/subnet inventory/ssh_arguments discover/targets"),
     "yaml": Target(4000, "base/yaml*"),
 }
 

@@ -1,6 +1,7 @@
 """The rules of the house that a compiler does not check. Each rule is a function from a source tree to violations, and is itself
 tested: it must find a planted violation and must be content with the real tree."""
 
+import collections
 import fnmatch
 import pathlib
 import re
@@ -12,12 +13,31 @@ TOP = pathlib.Path(__file__).resolve().parents[2] / "clusterctl"
 # Dependencies point to a lower number, or to a room of the same number without a cycle. The command line is a client: it shares
 # nothing with the daemon but `base`, `access` and `discover`, and reaches copies of the store only through `backup` and a group's folder through `lead`.
 LAYERS = {"base": 0, "access": 1, "discover": 1, "http": 1, "fleet": 1, "catalog": 1, "ansible": 1, "plan": 2, "run": 2, "store": 3, "job": 3, "monitor": 3, "notify": 3,
-          "backup": 3, "lead": 3, "look": 3, "health": 3, "controller": 4, "api": 5, "daemon": 6}
+          "backup": 3, "lead": 3, "look": 3, "health": 3, "controller": 4, "api": 5}
 CLIENT_LAYERS = {"base": 0, "access": 1, "discover": 1, "client": 1, "inventory": 1, "backup": 1, "lead": 1, "cli": 2}
+# The daemon is above both sides: a standby is a client of the leader, and `serve` prints as the command line does.
+LAYERS_OF = {"client": CLIENT_LAYERS, "inventory": CLIENT_LAYERS, "cli": CLIENT_LAYERS, "daemon": CLIENT_LAYERS | LAYERS | {"daemon": 6}}
 
-# A folder of these rooms includes only the folders before it. The files at the top of a room may include any of them.
-FOLDERS = {"controller": ["state", "vars", "nodes", "backups", "jobs", "apply", "health", "views"], "cli": ["machine", "views", "commands", "completion"]}
-AGAINST_THE_ORDER = {("controller/state/core.h", "controller/vars/secrets.h")}
+# A folder of these places includes only the folders before it. The files at the top of a place may include any of them.
+ORDERED = {
+    "plan": "drift rules maintenance power backup update membership adopt rotate apply",
+    "controller": "state vars nodes jobs power backup adopt rotate apply health views",
+    "api": "routes compat",
+    "cli": "machine views commands completion",
+    "cli/commands": "job apply discover node power backup controller cluster",
+}
+# The folders of these rooms may include each other.
+UNORDERED = {"fleet": "identity placement backup power", "job": "hooks rolling", "inventory": "lists"}
+# Generic code reaches the features through these tables, so they may include any folder of their room.
+TABLES = {"controller/jobs/request_hooks.cpp", "controller/jobs/stage_hooks.cpp", "cli/commands/job/kinds.cpp"}
+AGAINST_THE_ORDER = {
+    ("controller/state/core.h", "controller/vars/secrets.h"),
+    ("controller/jobs/proposal.cpp", "controller/power/bmc_results.h"),
+    ("controller/jobs/steppers.cpp", "controller/backup/folder.h"),
+    ("controller/jobs/steppers.cpp", "controller/backup/hooks.h"),
+    ("cli/commands/discover/discover.cpp", "cli/commands/node/commands.h"),
+}
+MOST_SOURCES = 35  # .cpp files in one folder
 
 # Where the headers of a library may be included. A new library starts with a line here and one in docs/dev/dependencies.md.
 THIRD_PARTY = {
@@ -80,7 +100,7 @@ def rooms(top):
 def declared_edges_point_down(top):
     declared = rooms(top)
     for room, deps in declared.items():
-        layers = CLIENT_LAYERS if room in ("client", "inventory", "cli") else LAYERS
+        layers = LAYERS_OF.get(room, LAYERS)
         if room not in layers:
             yield f"CMakeLists.txt: the room {room} has no place in the layers"
             continue
@@ -119,16 +139,22 @@ def includes_follow_the_edges(top):
 
 def folders_keep_their_order(top):
     for name, text in sources(top):
-        room, folder = (name.split("/") + [""])[:2]
-        if room not in FOLDERS or name.count("/") < 2:
-            continue
-        if folder not in FOLDERS[room]:
-            yield f"{name}: the folder {folder} has no place in the order"
-            continue
-        later = tuple(f"{room}/{one}/" for one in FOLDERS[room][FOLDERS[room].index(folder) + 1:])
-        for line, ours, _ in includes(text):
-            if ours and ours.startswith(later) and (name, ours) not in AGAINST_THE_ORDER:
-                yield f"{name}:{line}: {folder} comes before {ours}"
+        steps = name.split("/")[:-1]
+        for depth, folder in enumerate(steps[1:], 1):
+            place = "/".join(steps[:depth])
+            order = (ORDERED | UNORDERED).get(place, "").split()
+            if folder not in order:
+                yield f"{name}: the folder {folder} has no place in the order"
+            elif place in ORDERED and name not in TABLES:
+                later = tuple(f"{place}/{one}/" for one in order[order.index(folder) + 1:])
+                yield from (f"{name}:{line}: {folder} comes before {ours}" for line, ours, _ in includes(text)
+                            if ours and ours.startswith(later) and (name, ours) not in AGAINST_THE_ORDER)
+
+
+def folders_stay_small(top):
+    counts = collections.Counter(path.parent.relative_to(top).as_posix() for path in top.rglob("*.cpp"))
+    yield from (f"{folder} has {count} sources, and may have {MOST_SOURCES}" for folder, count in counts.items() if count > MOST_SOURCES)
+    yield from (f"{path.name} belongs in a room" for path in top.glob("*.cpp") if path.name != "main.cpp")
 
 
 def libraries_stay_in_their_room(top):
@@ -175,13 +201,22 @@ def headers_introduce_themselves(top):
 
 
 RULES = [declared_edges_point_down, includes_follow_the_edges, libraries_stay_in_their_room, pure_rooms_compute_only, sql_stays_in_the_store,
-         headers_introduce_themselves, folders_keep_their_order]
+         headers_introduce_themselves, folders_keep_their_order, folders_stay_small]
 
 
 @pytest.mark.parametrize("rule", RULES, ids=lambda rule: rule.__name__)
 def test_the_tree_keeps_the_rule(rule):
     violations = list(rule(TOP))
     assert not violations, "\n".join(violations)
+
+
+def test_each_exception_to_the_order_is_still_needed():
+    assert not [(name, header) for name, header in AGAINST_THE_ORDER if f'"{header}"' not in (TOP / name).read_text()]
+
+
+def test_unit_tests_lie_in_the_folders_of_their_sources():
+    tests = TOP.parent / "tests/unit"
+    assert not [path for path in tests.rglob("*_test.cpp") if not (TOP / path.parent.relative_to(tests)).is_dir()]
 
 
 def test_there_is_something_to_check():
@@ -212,7 +247,13 @@ PLANTED = [
     (includes_follow_the_edges, {"base/error.h": '#include "base/../fleet/node.h"\n'}, "not a header of a room"),
     (includes_follow_the_edges, {"garage/x.cpp": ""}, "not declared"),
     (folders_keep_their_order, {"controller/state/edit.h": '#include "controller/jobs/jobs.h"\n'}, "state comes before controller/jobs/jobs.h"),
+    (folders_keep_their_order, {"plan/rules/budget.cpp": '#include "plan/update/update.h"\n'}, "rules comes before plan/update/update.h"),
+    (folders_keep_their_order, {"cli/commands/job/job.cpp": '#include "cli/commands/node/commands.h"\n'}, "job comes before"),
     (folders_keep_their_order, {"cli/garage/x.cpp": ""}, "no place in the order"),
+    (folders_keep_their_order, {"plan/rotation/x.cpp": ""}, "no place in the order"),
+    (folders_keep_their_order, {"store/garage/x.cpp": ""}, "no place in the order"),
+    (folders_stay_small, {f"fleet/{number}.cpp": "" for number in range(MOST_SOURCES + 1)}, "fleet has 36 sources"),
+    (folders_stay_small, {"leader.cpp": ""}, "belongs in a room"),
     (libraries_stay_in_their_room, {"controller/controller.cpp": "#include <zlib.h>\n"}, "only in http/gzip.cpp"),
     (libraries_stay_in_their_room, {"store/memory_store.cpp": "#include <sqlite3.h>\n"}, "only in store/sqlite_store*"),
     (libraries_stay_in_their_room, {"fleet/node.h": "#include <nlohmann/json.hpp>\n"}, "only in base/json.h"),

@@ -67,7 +67,7 @@ def test_the_example_configuration_holds_only_settings():
 def test_every_placement_code_is_explained():
     text = (TOP / "docs/placement.md").read_text()
     codes = set()
-    for file in (TOP / "clusterctl/fleet").glob("placement*.cpp"):
+    for file in (TOP / "clusterctl/fleet/placement").glob("*.cpp"):
         codes |= set(re.findall(r'out\.(?:refuse|warn)\(\s*"(\w+)"', file.read_text()))
     assert len(codes) > 50
     assert not {code for code in codes if "`%s`" % code not in text}

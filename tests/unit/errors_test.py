@@ -6,7 +6,7 @@ import re
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 # All other sources are read, so that a new room or file is checked from its first day.
-NOT_READ = ("api/compat/", "backup/", "catalog/", "cli/", "client/", "inventory/", "look/", "monitor/", "run/", "scan/",
+NOT_READ = ("api/compat/", "backup/", "catalog/", "cli/", "client/", "inventory/", "look/", "monitor/", "run/", "discover/",
             "daemon/daemon.cpp", "daemon/config.cpp", "daemon/moves.cpp", "daemon/installation.cpp", "daemon/serve_arguments.cpp")
 WORD = r'"([a-z]+(?:_[a-z0-9]+)*)"'
 # What these say reaches nobody by its code: it is read at start, or becomes the text of a failed run. Nor does what contiv's routes say

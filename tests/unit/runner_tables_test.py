@@ -28,7 +28,7 @@ def test_the_two_steps_of_ci_run_every_suite_file_and_room_once():
     assert {name.removesuffix("-rest") for name, _ in rows} >= set("lint unit api web roles lab asan fuzz tsan trixie tour".split())
     # The tests of roles on nodes are too long for CI.
     files = [file for file in TEST_FILES if not file.startswith("tests/roles/test_lab")]
-    rooms = {path.parent.name for path in (TOP / "tests/unit").rglob("*_test.cpp")}
+    rooms = {path.relative_to(TOP / "tests/unit").parts[0] for path in (TOP / "tests/unit").rglob("*_test.cpp")}
     assert sorted(member for _, members in rows for member in members.split()) == sorted([*files, *rooms])
 
 
