@@ -16,12 +16,12 @@ def test_requirements_name_existing_tests():
     assert not missing
 
 
-def test_requirements_have_ids_of_their_own_and_an_answer():
-    rows = re.findall(r"^\| (R-\d{3}) \| (.*) \| (.*) \|$", (TOP / "tests/requirements.md").read_text(), re.M)
-    ids = [row[0] for row in rows]
-    assert len(ids) > 30 and len(set(ids)) == len(ids)
-    for name, _, shown in rows:
-        assert "`" in shown or "not yet" in shown, name
+def test_each_requirement_says_what_is_missing():
+    rows = [line.split("|")[1:-1] for line in (TOP / "tests/requirements.md").read_text().splitlines() if line.startswith("|")][2:]
+    assert rows
+    for need, tests, missing in rows:
+        assert "::" in tests or tests.strip() == "none", need
+        assert missing.strip(), need
 
 
 def test_every_package_is_explained():

@@ -13,7 +13,7 @@ NEW_CODE = 'fail(Code::kConflict, "planted", "");\n'
 # Each row holds a test's file and a part of its name, then a file and the text that is appended to it.
 FAULTS = [
     ("docs", "name_existing_tests", "tests/requirements.md", "`unit/docs_test.py::test_planted`\n"),
-    ("docs", "ids_of_their_own", "tests/requirements.md", "| R-999 | A need | no test |\n"),
+    ("docs", "what_is_missing", "tests/requirements.md", "| a need | none | |\n"),
     ("docs", "every_package", "scripts/setup", "more=(planted)\n"),
     ("docs", "every_package", "scripts/setup", "if true; then lab+=(planted); fi\n"),
     ("docs", "every_setting", "clusterctl/daemon/config.cpp", 'Section more(document, "more", {"planted"});\n'),
