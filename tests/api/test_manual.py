@@ -16,7 +16,7 @@ import manual_blocks as manual
 from harness import BINARY, SLOW, TOP
 
 # The blocks of these pages need more than this file has, so the named test runs them.
-OWN_TESTS = {"README.md": "tests/lab/test_tutorial.py", "docs/tutorial.md": "tests/lab/test_tutorial.py", "docs/monitoring.md": "tests/api/test_prometheus.py"}
+OWN_TESTS = {"README.md": "tests/lab/test_tutorial.py", "docs/tutorial.md": "tests/lab/test_tutorial.py"}
 SETTINGS = "/etc/clusterctl/clusterctl.yml"
 
 

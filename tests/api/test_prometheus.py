@@ -13,12 +13,12 @@ import pytest
 import yaml
 
 import alert_cases
-from harness import BINARY, SLOW, TOP, wait_for
+import manual_blocks
+from harness import BINARY, SLOW, wait_for
 from looking import start_looking
 from test_metrics import metrics
 
-PAGE = (TOP / "docs/monitoring.md").read_text()
-SETUP, SCRAPING, RULES = re.findall(r"^```\w+\n(.*?)^```$", PAGE, re.M | re.S)
+SETUP, SCRAPING, RULES = (block.text for block in manual_blocks.blocks("docs/monitoring.md") if "test_prometheus.py" in block.mark)
 ALL_RULES = yaml.safe_load(RULES)["groups"][0]["rules"]
 
 needs_prometheus = pytest.mark.skipif(not shutil.which("prometheus"), reason="Prometheus is not installed: scripts/setup --full")
