@@ -13,10 +13,14 @@ def output(*command):
     return subprocess.check_output(command, text=True).strip()
 
 
+@pytest.fixture(name="package", scope="module")
+def built_package(tmp_path_factory):
+    return output(TOP / "scripts/package", "--program", BINARY, "--output", tmp_path_factory.mktemp("deb"), "--version", "7.1")
+
+
 @pytest.mark.speed
 @pytest.mark.full
-def test_what_the_package_holds(tmp_path):
-    package = output(TOP / "scripts/package", "--program", BINARY, "--output", tmp_path, "--version", "7.1")
+def test_what_the_package_holds(package, tmp_path):
     assert re.fullmatch(r"7\.1\+deb\w+", output("dpkg-deb", "-f", package, "Version"))
     needs, recommends = (output("dpkg-deb", "-f", package, field) for field in ("Depends", "Recommends"))
     assert "libsqlite3" in needs and "ansible" not in needs and "ansible-core" in recommends
@@ -33,6 +37,18 @@ def test_what_the_package_holds(tmp_path):
         text = gzip.decompress(page.read_bytes()).decode().replace("\\-", "-")
         options = set(re.findall(r"--[a-z-]+", output(BINARY, *words, "--help"))) - {"--help"}
         assert options and {option for option in options if option not in text} == set()
+
+
+@pytest.mark.speed
+@pytest.mark.full
+def test_links_of_the_installed_manual_lead_to_files_of_the_package(package, tmp_path):
+    output("dpkg-deb", "-x", package, tmp_path)
+    doc = tmp_path / "usr/share/doc/clusterctl"
+    links = [(page, path) for page in [doc / "README.md", doc / "SECURITY.md", *doc.glob("docs/*.md"), *doc.glob("roles/*/README.md")]
+             for path in re.findall(r"\]\(([^)#:]+)(?:#[^)]*)?\)", page.read_text())]
+    assert len(links) > 100
+    missing = [f"{page.relative_to(doc)}: {path}" for page, path in links if not (page.parent / path).exists()]
+    assert not missing, "add these files to add_documents in scripts/package, or remove the links:\n" + "\n".join(missing)
 
 
 @pytest.mark.parametrize("words", [["--version", "v 1"], ["--version"], ["--program", "/nowhere"], ["fast"]])
