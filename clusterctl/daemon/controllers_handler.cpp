@@ -113,7 +113,7 @@ Status ControllersHandler::enable(const Json& request, const Caller& caller) {
                 "this controller has no sealing key, so etcd would hold its secrets in clear",
                 "clusterctl health says how to give it one");
   }
-  auto contact = lead::member_address_from(request, default_address(config));
+  auto contact = lead::member_address_from(request, default_contact(config));
   if (!contact) return fail(contact.error());
   if (auto etcd = lead::find_etcd(); !etcd) return fail(etcd.error());
   if (auto ok = lead::check_room_for_etcd(config.state_dir); !ok) return ok;

@@ -69,7 +69,7 @@ std::map<std::string, std::string> shared_settings(const DaemonConfig& config) {
 
 }  // namespace
 
-lead::MemberAddress default_address(const DaemonConfig& config) {
+lead::MemberAddress default_contact(const DaemonConfig& config) {
   char host[256] = {};
   (void)::gethostname(host, sizeof host - 1);
   const std::string name = normal_host_name(host);

@@ -11,7 +11,7 @@
 namespace clusterctl::daemon {
 
 // Returns the name and the address that `controller enable` uses unless it is given others.
-lead::MemberAddress default_address(const DaemonConfig& config);
+lead::MemberAddress default_contact(const DaemonConfig& config);
 // Returns the URL at which clients reach this controller when it leads.
 std::string api_url(const DaemonConfig& config, const lead::MemberAddress& contact, int port);
 // It reads all playbooks and roles.

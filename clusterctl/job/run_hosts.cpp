@@ -2,6 +2,7 @@
 
 #include "job/hooks/identity.h"
 #include "job/hooks/power.h"
+#include "job/rolling/quorum_guard.h"
 #include "job/run_input.h"
 
 namespace clusterctl::job {

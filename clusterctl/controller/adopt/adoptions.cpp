@@ -12,6 +12,7 @@
 #include "controller/state/term.h"
 #include "controller/vars/variable_types.h"
 #include "fleet/input_checks.h"
+#include "fleet/words.h"
 #include "plan/adopt/adoption.h"
 #include "plan/kinds.h"
 #include "plan/rules/adopted.h"

@@ -39,9 +39,9 @@ std::pair<int64_t, int64_t> log_position(const Assessment& assessment) {
 }
 
 // Relates the reports to the managers of the fleet.
-class Assessment {
+class ManagerReports {
  public:
-  Assessment(const Context& context, const Assessments& assessments)
+  ManagerReports(const Context& context, const Assessments& assessments)
       : context_(context), assessments_(assessments) {
     for (const Node* node : managers_in_cluster(context))
       (assessments.contains(node->id) ? living_ : silent_).push_back(node);
@@ -250,12 +250,12 @@ class RecoveryJudge {
   }
 
   const Context& context_;
-  const Assessment seen_;
+  const ManagerReports seen_;
   const Node& survivor_;
   fleet::Problems problems_;
 };
 
-std::string assessment_line(const Assessment& seen, const Node& node) {
+std::string assessment_line(const ManagerReports& seen, const Node& node) {
   std::vector<std::string> parts;
   for (const std::string& service : seen.services()) {
     const Assessment& s = seen.of(node, service);
@@ -268,7 +268,7 @@ std::string assessment_line(const Assessment& seen, const Node& node) {
                      join(parts, "; "));
 }
 
-void warn_of_service_losses(const Assessment& seen, const Node& survivor,
+void warn_of_service_losses(const ManagerReports& seen, const Node& survivor,
                             const std::string& service, Plan& plan) {
   const Assessment& own = seen.of(survivor, service);
   const Node* ahead = *std::ranges::max_element(
@@ -315,7 +315,7 @@ Result<Request> settle_recovery(const Context& context,
   for (const Node* node : managers_in_cluster(context)) {
     if (node->status.presence != fleet::Presence::kDisappeared) by_records[node->id];
   }
-  const Assessment seen(context, assessments ? *assessments : by_records);
+  const ManagerReports seen(context, assessments ? *assessments : by_records);
   if (seen.living().empty()) {
     return fail(
         Code::kConflict, "no_survivor",
@@ -343,7 +343,7 @@ void describe_recovery(const Context& context, const std::optional<Assessments>&
         "The managers were not asked, so this plan rests on old records. The job asks them first.");
     return;
   }
-  const Assessment seen(context, *assessments);
+  const ManagerReports seen(context, *assessments);
   std::vector<std::string> notes;
   for (const Node* node : seen.living()) notes.push_back(assessment_line(seen, *node));
   const std::vector<std::string> lost = seen.without_majority();

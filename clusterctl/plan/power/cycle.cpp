@@ -3,6 +3,7 @@
 // them.
 #include <fmt/format.h>
 
+#include "fleet/words.h"
 #include "plan/maintenance/reboot.h"
 #include "plan/power/power.h"
 
