@@ -6,20 +6,25 @@ argument_specs:
       base_set_host_name:
         type: bool
         default: true
-        description: Use the inventory name as the host name, unless it is an address. An adopted machine is renamed only if you set this yourself.
+        description: >-
+          Whether the machine's host name is set to its node name, unless that name is an IP address. An adopted machine is renamed only if you set this
+          variable yourself.
       base_manage_hosts:
         type: bool
         default: true
-        description: Keep a block in /etc/hosts with this node, the managers and the endpoint. An adopted machine gets it only if you set this yourself.
+        description: >-
+          Whether clusterctl lists this node, the managers and the cluster's endpoint in /etc/hosts. On an adopted machine, clusterctl edits /etc/hosts only if
+          you set this variable yourself.
       base_endpoint_alias:
         type: str
         default: clusterctl-endpoint
-        description: Name of the cluster's endpoint in /etc/hosts. Empty leaves it out.
+        description: >-
+          Host name under which /etc/hosts lists the cluster's endpoint, which is normally the virtual IP address. If this is empty, the endpoint gets no entry.
       base_extra_packages:
         type: list
         elements: str
         default: []
-        description: Extra packages, as C(name) or C(name=version). C(name?) is skipped if no repository has it.
+        description: Extra packages to install on the node, as C(name) or C(name=version). A package written as C(name?) is skipped if no repository has it.
       base_block_unattended_upgrades:
         type: bool
         default: true
@@ -27,24 +32,26 @@ argument_specs:
       base_package_lists_max_age:
         type: int
         default: 3600
-        description: Seconds after which the package lists are refreshed before an installation.
+        description: Maximum age of the package lists in seconds. Older package lists are refreshed before a package is installed.
       base_watch_updates:
         type: bool
         default: true
-        description: Report pending security updates, a due reboot and the versions on offer, in full looks and in C(node verify).
+        description: >-
+          Whether the daily full health check and C(node verify) report pending security updates, a required reboot and the available package versions.
       base_refresh_package_lists:
         type: bool
         default: false
-        description: Read the package lists anew before that report. C(service ls --refresh) sets it for one job.
+        description: >-
+          Whether the package lists are refreshed before the node reports its available updates. C(service ls --refresh) sets this variable for one job.
       base_patch_exclude:
         type: list
         elements: str
         default: []
-        description: Names of further packages that C(node patch) leaves as they are.
+        description: Names of additional packages that C(node patch) does not upgrade.
       base_lock_wait:
         type: int
         default: 300
-        description: Seconds to wait while another program is changing packages or package lists on the node. A reboot waits as long.
+        description: Seconds that an installation or a reboot waits while another program is changing packages or package lists on the node.
       base_min_free_mb:
         type: int
         default: 2048
@@ -52,22 +59,24 @@ argument_specs:
       base_max_clock_skew:
         type: int
         default: 30
-        description: Seconds by which the node's clock may differ from the control host's.
+        description: Seconds by which the node's clock may differ from the controller's clock.
       base_probe_ports:
         type: bool
         default: true
-        description: Let check and verify try whether the other nodes reach the ports of this node's services.
+        description: Whether C(node check) and C(node verify) test that the other nodes can reach the ports of this node's services.
       base_open_ports:
         type: bool
         default: true
         description: >-
-          Open the cluster's ports in an active firewalld or ufw. A node whose commission has not done so gets the rules only if you set this to true
-          yourself.
+          Whether clusterctl opens the cluster's ports in an active firewalld or ufw. A node that was commissioned without these firewall rules gets them only
+          if you set this variable to true yourself.
       base_cluster_networks:
         type: list
         elements: str
         default: []
-        description: Networks to which the ports are opened. Empty means C(control_subnet), or else the subnet of the node's own address.
+        description: >-
+          Networks from which the node's firewall lets traffic reach the cluster's ports. Empty means C(control_subnet), or else the subnet of the node's own
+          address.
       base_reboot_wait:
         type: int
         default: 900
@@ -79,7 +88,9 @@ argument_specs:
       control_interface:
         type: str
         default: ""
-        description: Interface for cluster traffic. Empty means the one that has C(ansible_host), or else the one with the default route.
+        description: >-
+          Network interface for cluster traffic. Empty means the interface that has the node's SSH address (C(ansible_host)), or else the one with the default
+          route.
   upgrade:
     short_description: Like main, but may restart services
     options: *options

@@ -6,36 +6,40 @@ argument_specs:
       distribution_version:
         type: str
         default: ""
-        description: Version of the package docker-registry, or the beginning of one. Empty takes what the repository has.
+        description: >-
+          Version of the package docker-registry to install, or the first part of a version. Empty means whichever version the package repository has.
       distribution_port:
         type: int
         default: 5000
-        description: Port on which each replica listens.
+        description: Port on which each replica of the registry listens.
       distribution_users:
         type: dict
         default: {}
         no_log: true
-        description: Further users with their passwords, beside C(registry_username). Each may push and pull.
+        description: Additional users of the registry with their passwords, besides C(registry_username). Every user of the registry may push and pull.
       distribution_directory:
         type: str
         default: /var/lib/clusterctl-registry
-        description: Folder for the images. With C(dtr_storage) C(nfs) and no C(dtr_nfs_url), it is a share that you have mounted on each replica.
+        description: >-
+          Folder in which the registry keeps its images. If C(dtr_storage) is C(nfs) and C(dtr_nfs_url) is empty, you must mount the NFS share at this folder on
+          each replica yourself.
       distribution_uid:
         type: int
         default: 60700
-        description: User and group id of the service. It is the same on all replicas, because they may share a folder.
+        description: >-
+          Numeric user and group id under which the registry runs. The registry's user id is the same on all replicas, because they may share a folder.
       distribution_change_storage:
         type: bool
         default: false
-        description: Accept another storage than the one that the replica has used. The images are not moved.
+        description: Whether an update may switch a registry replica to a different storage. The images in the old storage are not moved to the new one.
       distribution_min_free_mb:
         type: int
         default: 2048
-        description: Less free space in the folder of the images is a warning.
+        description: A registry replica reports a warning if fewer megabytes than this are free in its image folder.
       distribution_wait:
         type: int
         default: 30
-        description: Seconds that verification waits for the replica to answer.
+        description: Seconds that verification waits for a registry replica to answer.
   upgrade:
     short_description: Like main
     options: *options

@@ -8,47 +8,49 @@ argument_specs:
         default: distribution
         choices: [distribution, ce, cs, ee, mcr]
         description: >-
-          Engine to install. C(distribution) is the operating system's, C(ce) is Docker's own, and C(cs), C(ee) and C(mcr) are commercially supported. All but
-          the first need a repository on the machine, C(docker_repository) or C(docker_packages_dir).
+          Edition of Docker to install: C(distribution) is the operating system's package, C(ce) is Docker's own, and C(cs), C(ee) and C(mcr) are commercially
+          supported. Every edition except C(distribution) needs a package repository on the machine, C(docker_repository) or C(docker_packages_dir).
       docker_packages:
         type: list
         elements: str
         description: >-
-          Packages that replace the edition's own, as C(name) or C(name=version). C(name?) is skipped if no repository has it.
+          Packages to install instead of the standard packages of C(docker_edition), as C(name) or C(name=version). A package written as C(name?) is skipped if
+          no repository has it.
       docker_version:
         type: str
         default: ""
-        description: Version of the engine, quoted, for example C("20.10.24"). Empty means whatever the distribution offers.
+        description: Version of Docker to install, in quotes, for example C("20.10.24"). Empty means whichever version the distribution offers.
       docker_repository:
         type: str
         default: ""
         no_log: true
         description: >-
-          URL of a repository with the engine's packages, for example C(https://download.docker.com/linux/debian). It may contain a subscription name.
+          URL of a repository with Docker's packages, for example C(https://download.docker.com/linux/debian). The URL is secret because it may contain a
+          subscription name.
       docker_repository_suite:
         type: str
         default: ""
-        description: Suite of an apt repository. Empty means the code name of the node's release.
+        description: Suite of the apt repository in C(docker_repository). Empty means the code name of the node's operating system release.
       docker_repository_components:
         type: list
         elements: str
         default: [stable]
-        description: Components of an apt repository, for example C(stable-19.03).
+        description: Components of the apt repository in C(docker_repository), for example C(stable-19.03).
       docker_repository_key_file:
         type: str
         default: ""
-        description: Absolute path of a file on the control host with the public key that signs the repository (armored).
+        description: Absolute path of a file on the controller with the ASCII-armored public key that signs C(docker_repository).
       docker_packages_dir:
         type: str
         default: ""
         description: >-
-          Folder on the control host with the engine's packages (.deb) and any dependencies the distribution lacks, for sites without a repository.
+          Folder on the controller with Docker's packages (.deb) and any dependencies that the distribution lacks, for sites without a package repository.
       docker_daemon_options:
         type: dict
         default: {}
         description: >-
-          Extra keys for /etc/docker/daemon.json. They override the role's own. C(hosts), C(containerd) and, with swarm, C(live-restore) and C(firewall-backend:
-          nftables) are refused.
+          Extra keys for /etc/docker/daemon.json, which override those that clusterctl sets. clusterctl rejects the keys C(hosts) and C(containerd), and in a
+          swarm also C(live-restore) and C(firewall-backend: nftables).
       docker_log_max_size:
         type: str
         default: 50m
@@ -60,25 +62,28 @@ argument_specs:
       docker_data_root:
         type: str
         default: /var/lib/docker
-        description: Where the engine keeps images, containers and volumes. New installations of version 29 or later keep images in /var/lib/containerd.
+        description: Directory in which Docker keeps images, containers and volumes. New installations of Docker 29 or later keep images in /var/lib/containerd.
       docker_min_free_mb:
         type: int
         default: 2048
-        description: Megabytes that have to be free where the engine keeps images before a node is commissioned. Later, less is a warning.
+        description: >-
+          Megabytes that must be free in Docker's image directory before a node is commissioned. On a commissioned node, less free space causes a warning.
       docker_start_probe:
         type: bool
         default: true
-        description: Let verify start a container from an image that the node has. It runs none of the image's programs and is removed at once.
+        description: >-
+          Whether C(node verify) tests Docker by starting a container from an image that the node already has. The test container runs none of the image's
+          programs and is removed at once.
       docker_wait:
         type: int
         default: 60
-        description: Seconds to wait for the engine to answer.
+        description: Seconds to wait for the Docker engine to answer.
       env:
         type: dict
         default: {}
         description: >-
-          Proxy environment of the services (C(http_proxy), C(https_proxy), C(no_proxy)). Loopback, the control subnet, the virtual address and the node's own
-          name are added to C(no_proxy).
+          Proxy environment variables for the installed services (C(http_proxy), C(https_proxy), C(no_proxy)). clusterctl adds loopback, the control subnet, the
+          virtual IP address and the node's own name to C(no_proxy).
   upgrade:
     short_description: Like main, but may restart services
     options: *options

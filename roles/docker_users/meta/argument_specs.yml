@@ -7,7 +7,8 @@ argument_specs:
         type: raw
         default: []
         description: >-
-          Existing accounts that may use Docker without sudo, as a list or separated by commas. That makes them root on the node, and through a manager on all nodes.
+          Existing accounts that may use Docker without sudo, as a list or separated by commas. An account that may use Docker can become root on that node, and
+          on all nodes if the node is a manager.
   upgrade:
     short_description: Like main
     options: *options

@@ -6,56 +6,61 @@ argument_specs:
       etcd_provider:
         type: str
         default: clusterctl
-        description: Who runs etcd. With C(external) (your own) or C(none) the managers get no member. An adoption sets it.
+        description: >-
+          Who runs etcd: with C(clusterctl), each manager runs an etcd member, and with C(external) (your own etcd) or C(none), clusterctl installs no etcd.
+          C(cluster adopt) sets this variable.
       etcd_address:
         type: str
         default: ""
-        description: Address of this member. Empty means that of control_interface, or else ansible_host. Set it as a host variable if SSH and the managers use different addresses.
+        description: >-
+          Address on which this node's etcd member is reached. Empty means the address of C(control_interface), or else the node's SSH address. Set
+          C(etcd_address) for each node if SSH and the traffic between managers use different addresses.
       etcd_client_port:
         type: int
         default: 2379
-        description: Port for clients (TLS, client certificates required).
+        description: Port on which etcd serves clients, which need TLS and a client certificate.
       etcd_peer_port:
         type: int
         default: 2380
-        description: Port for the other members (TLS, client certificates required).
+        description: Port on which the etcd members talk to each other, with TLS and client certificates.
       etcd_data_dir:
         type: path
         default: /var/lib/etcd/clusterctl
-        description: Data directory. It may be a mount point. Its contents determine whether the member is new.
+        description: >-
+          etcd's data directory, which may be a mount point. clusterctl decides from the contents of the data directory whether the node is a new etcd member.
       etcd_extra_names:
         type: list
         elements: str
         default: []
-        description: Extra addresses and host names for the member's certificate, besides its name, its address and loopback.
+        description: Extra addresses and host names for the etcd member's certificate, besides the node's name, its address and loopback.
       etcd_cert_days:
         type: int
         default: 1095
-        description: Validity of a new certificate, in days.
+        description: Days for which a new etcd certificate is valid.
       etcd_ca_days:
         type: int
         default: 3650
-        description: Validity of a new certificate authority, in days.
+        description: Days for which a new CA for etcd is valid.
       etcd_keep_old_ca:
         type: bool
         default: false
-        description: After a rotation of the authority, the members go on trusting the old one, so that your own client certificates keep working.
+        description: Whether etcd keeps trusting its old CA after C(cluster rotate etcd-ca), so that your own client certificates keep working.
       etcd_cert_renew_days:
         type: int
         default: 0
-        description: A converge renews a certificate with fewer days left than this. 0 means a third of `etcd_cert_days`.
+        description: C(node update) renews an etcd certificate that expires in fewer days than this. The value 0 means a third of C(etcd_cert_days).
       etcd_cert_min_days:
         type: int
         default: 30
-        description: Verification reports a member as unhealthy if a certificate has fewer days left than this.
+        description: Verification reports an etcd member as unhealthy if its certificate expires in fewer days than this.
       etcd_heartbeat_ms:
         type: int
         default: 250
-        description: Interval of the leader's heartbeats, in milliseconds.
+        description: Milliseconds between two heartbeats of etcd's leader.
       etcd_election_ms:
         type: int
         default: 2500
-        description: Election timeout, in milliseconds. The defaults let busy machines keep their leader.
+        description: etcd's election timeout, in milliseconds. The default is long enough that a busy machine does not cause a new leader election.
       etcd_quota_bytes:
         type: int
         default: 2147483648
@@ -63,32 +68,34 @@ argument_specs:
       etcd_compaction_retention:
         type: str
         default: 8h
-        description: How long old revisions are kept.
+        description: How long etcd keeps old revisions of its keys before it compacts them.
       etcd_log_level:
         type: str
         default: info
         choices: [debug, info, warn, error]
-        description: Log level.
+        description: How much etcd logs.
       etcd_wait:
         type: int
         default: 60
-        description: Seconds to wait until a started member is healthy.
+        description: Seconds to wait for an etcd member to become healthy after it starts.
       etcd_pending_wait:
         type: int
         default: 5
-        description: Seconds to wait for a majority while other managers in the same run have yet to converge. Verification decides the final result.
+        description: >-
+          Seconds that an etcd member waits for quorum while the same job still has to set up other managers. The verification at the end of the job decides
+          whether etcd is healthy.
       etcd_join_wait:
         type: int
         default: 60
-        description: Seconds to wait for a usable member to join through, and for the promotion of a learner.
+        description: Seconds that a new etcd member waits for a healthy member that can add it, and for its own promotion to a voting member.
       etcd_verify_wait:
         type: int
         default: 10
-        description: Seconds that verification waits for a member to become healthy.
+        description: Seconds that verification waits for an etcd member to become healthy.
       etcd_retry_delay:
         type: int
         default: 2
-        description: Seconds between two attempts.
+        description: Seconds to wait before a failed etcd operation is tried again.
       etcd_command_timeout:
         type: int
         default: 5
@@ -96,30 +103,33 @@ argument_specs:
       etcd_dial_timeout:
         type: int
         default: 2
-        description: Seconds to wait for a connection to a member.
+        description: Seconds to wait for a connection to an etcd member.
       etcd_remove_retries:
         type: int
         default: 5
-        description: Number of attempts to remove a member.
+        description: How many times clusterctl tries to remove a member from etcd.
       etcd_remove_wait:
         type: int
         default: 20
-        description: Seconds to wait for a working member that can remove others.
+        description: Seconds to wait for a healthy etcd member through which another member can be removed.
       etcd_min_free_mb:
         type: int
         default: 1024
-        description: Free space that the check requires for the data directory, in MiB.
+        description: Free space in MiB that C(node check) requires for etcd's data directory.
       etcd_version:
         type: str
-        description: Version of the package or of `etcd_archive`, for example "3.4.23". Unset means the installed package, or else the newest.
+        description: >-
+          Version of etcd to install from a package or from C(etcd_archive), for example "3.4.23". If no version is set, an installed etcd stays, and a new node
+          gets the newest package.
       etcd_archive:
         type: str
         default: ""
-        description: Path of etcd's release archive on the control host, to be used instead of a package. `{version}` stands for `etcd_version`.
+        description: >-
+          Path of an etcd release archive on the controller, to install instead of a package. In the path, C({version}) is replaced by C(etcd_version).
       etcd_checksums:
         type: dict
         default: {}
-        description: The SHA-256 of `etcd_archive` for each version.
+        description: SHA-256 checksum of the file in C(etcd_archive), for each version of etcd.
   programs:
     short_description: Install the programs from etcd_archive, without restarting the member
     options: *options

@@ -7,32 +7,33 @@ argument_specs:
         type: str
         default: ""
         description: >-
-          Where haproxy runs: on the C(managers), or on the nodes with the capability C(load-balancer). Without it there is none.
+          Where haproxy runs: C(managers), or C(load-balancer) for the nodes with that capability. If this is empty, clusterctl installs no haproxy.
       haproxy_manager_port:
         type: int
         default: 3377
-        description: Port that leads to C(swarm_port) of the managers. On a node that is no manager it may be 2377.
+        description: Port that haproxy forwards to C(swarm_port) on the managers. If haproxy does not run on a manager, you can use port 2377.
       haproxy_ucp_port:
         type: int
         default: 8443
-        description: Port that leads to UCP's controllers, if the cluster has them.
+        description: Port that haproxy forwards to UCP on the managers, if the cluster runs UCP.
       haproxy_registry_port:
         type: int
         default: 5443
-        description: Port that leads to the replicas of the registry, if the cluster has one.
+        description: Port that haproxy forwards to the replicas of the registry, if the cluster has a registry.
       haproxy_ports:
         type: dict
         default: {}
         description: >-
-          Further ports, each with the published port of a service that it leads to on all nodes, for example C({"80": 30080}).
+          Additional ports for haproxy, each mapped to the published port of a swarm service to which haproxy forwards it on all nodes, for example C({"80":
+          30080}).
       haproxy_stats_port:
         type: int
         default: 8404
-        description: Port of the statistics, which only the nodes may read.
+        description: Port of haproxy's statistics, which only the cluster's nodes may read.
       haproxy_idle_timeout:
         type: int
         default: 3600
-        description: Seconds after which a silent connection is closed.
+        description: Seconds after which haproxy closes an idle connection.
   upgrade:
     short_description: Like main
     options: *options

@@ -6,11 +6,11 @@ argument_specs:
       haproxy_agent_port:
         type: int
         default: 8405
-        description: Port on which the load balancers ask each node.
+        description: Port on which the load balancers ask each node whether it accepts requests.
       haproxy_agent_wait:
         type: int
         default: 15
-        description: Seconds that work on a node waits for its connections through the load balancers to end.
+        description: Seconds that a job waits for a node's open connections from the load balancers to end before it works on that node.
   upgrade:
     short_description: Like main
     options: *options

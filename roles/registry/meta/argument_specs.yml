@@ -7,8 +7,8 @@ argument_specs:
         type: str
         default: dtr
         description: >-
-          Where images are kept. C(dtr) is Docker Trusted Registry on cluster nodes and needs C(scheduler_provider) C(ucp-swarm); with C(swarm-mode) it means
-          the same as C(external), an existing registry. C(distribution) is an open registry on cluster nodes. C(none) sets up nothing.
+          Which image registry the cluster uses: C(distribution) (an open-source registry on cluster nodes), C(dtr) (Docker Trusted Registry on cluster nodes),
+          C(external) (an existing registry) or C(none). C(dtr) needs C(scheduler_provider: ucp-swarm), and means the same as C(external) in a plain swarm.
       registry_address:
         type: str
         default: ""
@@ -17,17 +17,21 @@ argument_specs:
         type: path
         default: ""
         description: >-
-          File on the control host with the CA that signed the registry's certificate (PEM). Empty means the CA that clusterctl creates for its own, or the system's
-          trusted CAs for any other registry.
+          PEM file on the controller with the CA that signed the registry's certificate. Empty means clusterctl's own CA for a registry that clusterctl
+          installs, and the system's trusted CAs for any other registry.
       registry_username:
         type: str
         default: ""
-        description: User name for root's Docker login to the registry. Empty skips the login, or means C(clusterctl) with C(distribution).
+        description: >-
+          User name with which root on each node logs in to the registry. If this is empty, the nodes log in to the C(distribution) registry as C(clusterctl),
+          and do not log in to any other registry.
       registry_password:
         type: str
         default: ""
         no_log: true
-        description: Password of that user. For C(clusterctl), the default is generated, in C(pki/registry/password) of the state folder.
+        description: >-
+          Password with which the nodes log in to the registry as C(registry_username). For the user C(clusterctl), the default is a generated password, stored
+          in C(pki/registry/password) in the state directory.
       registry_wait:
         type: int
         default: 30

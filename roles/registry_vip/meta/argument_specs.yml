@@ -6,15 +6,19 @@ argument_specs:
       registry_vip:
         type: str
         default: ""
-        description: A free IPv4 address on the replicas' network, which one healthy replica holds. Put it, or a name for it, into C(registry_address).
+        description: >-
+          The registry's virtual IP address: an unused IPv4 address on the replicas' network, which one healthy replica holds. Set C(registry_address) to the
+          registry's virtual IP address, or to a DNS name for it.
       registry_vip_router_id:
         type: int
         default: 0
-        description: The VRRP router id, from 1 to 255, which must be unique on the network. 0 takes the last number of the address.
+        description: >-
+          VRRP router id of the registry's virtual IP address, from 1 to 255, which must be unique on the network. With 0, the router id is the last number of
+          C(registry_vip).
       registry_vip_wait:
         type: int
         default: 20
-        description: Seconds that verification waits for the address to answer, and a handover for another replica to take it.
+        description: Seconds to wait for the registry's virtual IP address to answer during verification, or to move to another replica.
   upgrade:
     short_description: Like main
     options: *options

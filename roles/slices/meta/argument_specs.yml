@@ -6,19 +6,23 @@ argument_specs:
       slices_enabled:
         type: bool
         default: false
-        description: Put the cluster's services into one systemd slice, and the containers into another. A change restarts them.
+        description: >-
+          Whether the cluster's own services and your containers run in separate systemd slices. Changing this variable restarts the affected services, and with Docker also the
+          containers.
       slices_cpu_weight:
         type: int
         default: 1000
-        description: Processor weight of the cluster's services. All containers together have 100.
+        description: systemd CPU weight of the cluster's own services, such as Docker and etcd. All containers together have a CPU weight of 100.
       slices_protected_memory:
         type: str
         default: 10%
-        description: Memory of the cluster's services that the kernel reclaims last, as a share or a size such as C(1G). It needs cgroup v2.
+        description: >-
+          Memory that the kernel protects for the cluster's own services when memory runs short, as a percentage or a size such as C(1G). Memory protection
+          needs cgroup v2.
       slices_workload_memory:
         type: str
         default: 75%
-        description: The most memory that all containers together may use, as a share or a size.
+        description: The most memory that all containers together may use, as a percentage or a size.
   upgrade:
     short_description: Like main
     options: *options

@@ -7,53 +7,58 @@ argument_specs:
         type: str
         default: swarm-mode
         choices: [swarm-mode, ucp-swarm]
-        description: The container scheduler. With C(ucp-swarm), UCP runs on the swarm that this role creates.
+        description: Whether the cluster is a plain swarm (C(swarm-mode)), or a swarm with UCP on top (C(ucp-swarm)).
       swarm_port:
         type: int
         default: 2377
-        description: TCP port of the managers.
+        description: TCP port on which the swarm's managers listen for other nodes.
       swarm_gossip_port:
         type: int
         default: 7946
-        description: Port for traffic between engines. Docker cannot change it; the variable is only for checks.
+        description: >-
+          Port for the gossip traffic between Docker engines. Docker cannot change its gossip port, so this variable only tells clusterctl which port to check.
       swarm_data_port:
         type: int
         default: 4789
-        description: UDP port for the traffic between containers. Used when the swarm is created.
+        description: UDP port for the overlay traffic between containers, which takes effect only when the swarm is created.
       swarm_data_address:
         type: str
         default: ""
-        description: Address or interface for the traffic between containers. Empty means the control address.
+        description: >-
+          Address or interface for the overlay traffic between containers. Empty means the address that the node uses for the swarm's management traffic.
       swarm_address_pools:
         type: list
         elements: str
         default: []
         description: >-
-          Address pools for overlay networks. Used when the swarm is created. Empty means Docker's 10.0.0.0/8, or a smaller pool if a node has a route there.
+          Address pools for overlay networks, which take effect only when the swarm is created. Empty means Docker's 10.0.0.0/8, or a smaller pool if a node
+          already has a route into that range.
       swarm_subnet_size:
         type: int
         default: 24
         description: >-
-          Prefix length of each overlay network's subnet, at most 29. No pool in C(swarm_address_pools) may be smaller. Used when the swarm is created.
+          Prefix length of each overlay network's subnet, at most 29, which takes effect only when the swarm is created. Each pool in C(swarm_address_pools)
+          must be at least as large as one overlay subnet.
       swarm_wait:
         type: int
         default: 90
-        description: Seconds to wait for each step of joining and leaving.
+        description: Seconds to wait for each step when a node joins or leaves the swarm.
       swarm_verify_wait:
         type: int
         default: 30
-        description: Seconds to wait for a member to be reported healthy.
+        description: Seconds that verification waits for the swarm to report a node as healthy.
       swarm_drain_wait:
         type: int
         default: 600
-        description: Seconds that a drain or a rebalance waits for the next task to move. A job's deadline limits the whole drain instead.
+        description: >-
+          Seconds that a drain or a rebalance waits for each task to move to another node. If you pass C(--deadline), that time limits the whole drain instead.
       swarm_unlock_key:
         type: str
         default: ""
         no_log: true
         description: >-
-          The key that C(docker swarm unlock-key -q) prints if autolock is on. With it, managers are unlocked after their engine has restarted.
-          Without it, work that would restart one is refused.
+          The unlock key of a swarm with autolock, as C(docker swarm unlock-key -q) prints it. clusterctl uses the unlock key to unlock a manager after Docker
+          restarts, and without the key refuses jobs that would restart a manager's engine.
   upgrade:
     short_description: Like main, but may restart services
     options: *options

@@ -11,45 +11,46 @@ argument_specs:
         type: str
         default: ""
         description: >-
-          Image of the vendor's tool, without a tag. Empty means C(docker/ucp) or C(mirantis/ucp), depending on the version. With a name such as
-          C(mirror.example.com/mirantis/ucp), the other images come from the same place.
+          Docker image of UCP's installer, without a tag. Empty means C(docker/ucp) or C(mirantis/ucp), depending on the version. If you name a mirror, such as
+          C(mirror.example.com/mirantis/ucp), UCP's other images come from that mirror too.
       ucp_admin_username:
         type: str
         default: admin
-        description: UCP's administrator. The installation creates this account; later runs use it to query controllers.
+        description: User name of UCP's administrator. UCP's installation creates the administrator's account, and later jobs use that account to query UCP.
       ucp_admin_password:
         type: str
         default: ""
         no_log: true
-        description: Password of the administrator.
+        description: Password of UCP's administrator.
       ucp_admin_password_file:
         type: str
         no_log: false
         default: ""
-        description: Absolute path of a file on the control host with the password. It overrides C(ucp_admin_password).
+        description: Absolute path of a file on the controller with the password of UCP's administrator. The password file overrides C(ucp_admin_password).
       ucp_license_file:
         type: str
         default: ""
-        description: Absolute path of the licence (docker_subscription.lic) on the control host. It is used by the installation.
+        description: Absolute path of UCP's licence (docker_subscription.lic) on the controller, which is used when UCP is installed.
       ucp_names:
         type: list
         elements: str
         default: []
         description: >-
-          Extra names and addresses for the controllers' certificates, besides C(service_vip) and the node's own. They can be added later.
+          Extra host names and addresses for UCP's TLS certificates, besides C(service_vip) and the node's own. You can add names to UCP's certificates after
+          the installation.
       ucp_controller_port:
         type: int
         default: 443
-        description: TCP port of UCP's API and web pages. Used by the installation.
+        description: TCP port of UCP's API and web pages, which is set when UCP is installed.
       ucp_swarm_port:
         type: int
         default: 2376
-        description: TCP port of UCP's classic Swarm API. Used by the installation.
+        description: TCP port of UCP's classic Swarm API, which is set when UCP is installed.
       ucp_pull:
         type: str
         default: missing
         choices: [missing, always, never]
-        description: Which images are pulled from their registry. With C(never), they come from C(image_archives).
+        description: When the nodes pull UCP's images from a registry. With C(never), the images must come from C(image_archives).
       ucp_force_minimums:
         type: bool
         default: false
@@ -59,30 +60,33 @@ argument_specs:
         elements: str
         default: []
         description: >-
-          Extra options for the vendor's C(install), one argument per element, for example C(--swarm-only). Do not pass secrets.
+          Extra options for the C(install) command of UCP's installer, one argument per element, for example C(--swarm-only). Do not put secrets into the
+          installer's options.
       ucp_upgrade_options:
         type: list
         elements: str
         default: []
-        description: Extra options for the vendor's C(upgrade), for example C(--force-port-check).
+        description: Extra options for the C(upgrade) command of UCP's installer, for example C(--force-port-check).
       ucp_pod_cidr:
         type: str
         default: ""
-        description: Address range of Kubernetes' pods, fixed at the installation. Empty means the vendor's 192.168.0.0/16.
+        description: Address range of the Kubernetes pods, which cannot change after UCP is installed. Empty means UCP's default, 192.168.0.0/16.
       ucp_service_cidr:
         type: str
         default: ""
-        description: Address range of Kubernetes' services, from UCP 3.2 on and fixed at the installation. Empty means the vendor's 10.96.0.0/16.
+        description: >-
+          Address range of the Kubernetes services in UCP 3.2 or later, which cannot change after UCP is installed. Empty means UCP's default, 10.96.0.0/16.
       ucp_accept_risks:
         type: list
         elements: str
         default: []
         description: >-
-          Findings that you accept, out of C(ucp_cgroup), C(ucp_address_range), C(ucp_system) and C(ucp_edition). They refuse nothing, and only the job shows them.
+          Codes of failed UCP checks that should not block a job, out of C(ucp_cgroup), C(ucp_address_range), C(ucp_system) and C(ucp_edition). A risk that you
+          have accepted appears only as a warning of the job.
       ucp_backup:
         type: bool
         default: true
-        description: Take the vendor's backup before an upgrade. Without a recent one, the vendor's tool may refuse to upgrade.
+        description: Whether clusterctl backs up UCP before it upgrades UCP. Without a recent backup, UCP's installer may refuse to upgrade.
       ucp_wait:
         type: int
         default: 600
@@ -90,35 +94,37 @@ argument_specs:
       ucp_tool_wait:
         type: int
         default: 3600
-        description: Seconds to wait for a command of the vendor's tool. A slower one keeps running, and the next run reattaches to it.
+        description: >-
+          Seconds to wait for one command of UCP's installer. An installer command that takes longer keeps running on the node, and the next job waits for it
+          again.
       ucp_verify_wait:
         type: int
         default: 30
-        description: Seconds that verification waits for UCP at any other time.
+        description: Seconds that verification waits for UCP to be healthy on a node that has not just joined, restarted or been upgraded.
       ucp_answer_wait:
         type: int
         default: 20
-        description: Seconds that a controller may take to answer.
+        description: Seconds that UCP on a manager may take to answer a request.
       ucp_leave_wait:
         type: int
         default: 120
-        description: Seconds to wait for UCP to remove a departing controller from its databases.
+        description: Seconds to wait for UCP to remove a manager that leaves the cluster from UCP's databases.
       image_archives:
         type: list
         elements: str
         default: []
         description: >-
-          Folders or files on the control host with the vendor's image archives, such as C(ucp_images_3.8.11.tar.gz). Archives of the chosen version are loaded
-          on every node.
+          Folders or files on the controller with the vendor's image archives, such as C(ucp_images_3.8.11.tar.gz). clusterctl loads the image archives of the
+          chosen version on every node.
       image_registry_username:
         type: str
         default: ""
-        description: Account at the registry that the vendor's images come from.
+        description: Account with which the nodes log in to the registry that has the vendor's images of UCP and DTR.
       image_registry_password:
         type: str
         default: ""
         no_log: true
-        description: Password of that account.
+        description: Password of the account in C(image_registry_username).
   upgrade:
     short_description: Upgrade UCP on all managers, then on the workers of the run
     options: *options

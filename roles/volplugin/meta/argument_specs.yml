@@ -11,26 +11,30 @@ argument_specs:
         type: str
         default: ""
         description: >-
-          Required. The archive with the programs, as a URL that every node downloads or the absolute path of a file on the control host.
-          C({version}) stands for the version.
+          The archive with volplugin's programs, which is required, as a URL that every node downloads or the absolute path of a file on the controller. In the
+          URL or path, C({version}) is replaced by C(volplugin_version).
       volplugin_checksums:
         type: dict
         default: {}
-        description: 'SHA-256 of the archive by version, for example C({"v0.3.0": "9f86d0…"}). Without one nothing is installed.'
+        description: >-
+          SHA-256 checksum of C(volplugin_archive) for each version, for example C({"v0.3.0": "9f86d0…"}). clusterctl does not install a version of volplugin
+          that has no checksum.
       volplugin_global:
         type: dict
         default: {}
-        description: Global settings of volplugin, as C(volcli global upload) takes them.
+        description: Global settings of volplugin, in the format of C(volcli global upload).
       volplugin_policies:
         type: dict
         default: {}
-        description: Policies by name, each as C(volcli policy upload) takes it. A name has no points. Other uploaded policies are kept.
+        description: >-
+          volplugin's storage policies by name, each in the format of C(volcli policy upload). A policy's name must not contain dots. Policies that you uploaded
+          to volplugin yourself are kept.
       volplugin_trials:
         type: dict
         default: {}
         description: >-
-          Options, by policy, for the trial volume that verification creates, mounts and removes on every node with the driver. An NFS policy needs the option
-          C(mount), a share like SERVER:/PATH in a subnet of a plain network card.
+          Volume options, for each policy, of the test volume that verification creates, mounts and removes on every node with volplugin's driver. An NFS policy
+          needs the option C(mount) with a share such as SERVER:/PATH, whose server must be in the subnet of an ordinary network card of the node.
       volplugin_networks:
         type: list
         elements: str
@@ -55,11 +59,11 @@ argument_specs:
       volplugin_data_dir:
         type: path
         default: /var/lib/clusterctl-volplugin/etcd
-        description: Data directory of volplugin's etcd. Its contents determine whether a member is new.
+        description: Data directory of volplugin's own etcd. clusterctl decides from the contents of the data directory whether the node is a new etcd member.
       volplugin_wait:
         type: int
         default: 60
-        description: Seconds to wait for a started etcd member or program to answer, and for a member to join through.
+        description: Seconds to wait for volplugin's etcd or one of its programs to answer after a start, and for an etcd member that can add a new one.
       volplugin_verify_wait:
         type: int
         default: 10
@@ -67,11 +71,11 @@ argument_specs:
       volplugin_trial_wait:
         type: int
         default: 30
-        description: Seconds that each step with a trial volume may take.
+        description: Seconds that verification may take to create, mount or remove a test volume.
       volplugin_download_wait:
         type: int
         default: 60
-        description: Seconds without data before the archive download times out.
+        description: Seconds without data after which the download of volplugin's archive times out.
   upgrade:
     short_description: Like main, after another release was chosen
     options: *options
