@@ -7,9 +7,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstdio>
-#include <cstdlib>
-#include <functional>
 
 #include "backup/age_crypto.h"
 #include "backup/age_header.h"
@@ -67,20 +64,6 @@ Result<age::Header> read_age_header(const AgeInput& in, const fs::path& file) {
   const auto start = read_age_bytes(in.fd, file, 0, age::kMaxHeaderBytes);
   if (!start) return fail(start.error());
   return age::parse_header(*start, file.string());
-}
-
-// Lets `fill` write a private temporary file, which becomes `to` only if all went well.
-Status write_age_output(const fs::path& to, const std::function<Status(int)>& fill) {
-  const fs::path folder = to.has_parent_path() ? to.parent_path() : fs::path(".");
-  std::string partial = (folder / ".clusterctl-partial.XXXXXX").string();
-  const Fd fd(::mkostemp(partial.data(), O_CLOEXEC));
-  if (!fd.valid()) return fail(errno_error("write", to));
-  Status done = fill(fd.get());
-  if (done && (::fsync(fd.get()) != 0 || ::rename(partial.c_str(), to.c_str()) != 0))
-    done = fail(errno_error("write", to));
-  if (done) return sync_dir(folder);
-  ::unlink(partial.c_str());
-  return done;
 }
 
 }  // namespace
@@ -202,34 +185,6 @@ Result<bool> age_needs_passphrase(const fs::path& file) {
   const auto in = open_age_input(file);
   if (!in) return fail(in.error());
   return read_age_header(*in, file).map(age::has_passphrase);
-}
-
-Status age_encrypt(const fs::path& from, const fs::path& to, const AgeLock& lock) {
-  const auto in = open_age_input(from);
-  if (!in) return fail(in.error());
-  return write_age_output(to, [&](int fd) -> Status {
-    auto out = AgeWriter::create(fd, to, lock);
-    if (!out) return fail(out.error());
-    for (uint64_t at = 0;; at += kAgeChunk) {
-      const auto part = read_age_bytes(in->fd, from, at, kAgeChunk);
-      if (!part) return fail(part.error());
-      if (auto ok = out->write(*part); !ok) return ok;
-      if (part->size() < kAgeChunk) return out->finish();
-    }
-  });
-}
-
-Status age_decrypt(const fs::path& from, const fs::path& to, const AgeKeys& keys) {
-  auto in = AgeReader::open(from, keys);
-  if (!in) return fail(in.error());
-  return write_age_output(to, [&](int fd) -> Status {
-    for (;;) {
-      const auto part = in->read(kAgeChunk);
-      if (!part) return fail(part.error());
-      if (part->empty()) return {};
-      if (auto ok = write_age_bytes(fd, to, *part); !ok) return ok;
-    }
-  });
 }
 
 }  // namespace clusterctl::backup

@@ -27,18 +27,13 @@ struct AgeKeys {
 // Fails with kInvalid "bad_recipient". The message never repeats a text that could be a secret.
 Status check_age_recipient(std::string_view text);
 
-// Returns true also for a damaged or armored file, so that age_decrypt() can say what is wrong.
+// Returns true also for a damaged or armored file, so that AgeReader can say what is wrong.
 bool is_age_file(const fs::path& file);
 // Reads the header, and returns false if the file needs an identity instead.
 Result<bool> age_needs_passphrase(const fs::path& file);
 
-// Both write `to` with mode 0600. It appears, or replaces a file, only on success. A passphrase
-// costs about a second and 256 MiB. Decryption fails with kRefused and "needs_key", "wrong_key",
-// "damaged" or "foreign_file", or with kInvalid "bad_identity".
-Status age_encrypt(const fs::path& from, const fs::path& to, const AgeLock& lock);
-Status age_decrypt(const fs::path& from, const fs::path& to, const AgeKeys& keys);
-
-// Encrypts a stream, so that its clear text never reaches a disk.
+// Encrypts a stream, so that its clear text never reaches a disk. A passphrase costs about a
+// second and 256 MiB.
 class AgeWriter {
  public:
   // Writes the header to `fd`, which the caller keeps open. Errors name `file`.
@@ -59,7 +54,8 @@ class AgeWriter {
 // Decrypts a regular file. It returns only bytes that it has authenticated.
 class AgeReader {
  public:
-  // Checks the key, the header and the first chunk.
+  // Checks the key, the header and the first chunk. Fails with kRefused and "needs_key",
+  // "wrong_key", "damaged" or "foreign_file", or with kInvalid "bad_identity".
   static Result<AgeReader> open(const fs::path& file, const AgeKeys& keys);
   // Returns the size of the clear text that the file's size implies.
   uint64_t size() const { return size_; }

@@ -53,9 +53,6 @@ class Store {
   virtual Status scrub() { return {}; }
 };
 
-// Returns an in-memory store. It serves unit tests and is the reference implementation.
-std::unique_ptr<Store> make_memory_store();
-
 // Opens a SQLite store exclusively, in WAL mode with synchronous=FULL. A file with an older schema
 // is backed up and migrated. Fails if another daemon uses the file (kConflict "second_daemon"), if
 // its schema is newer ("newer_schema") or if it is damaged ("damaged").

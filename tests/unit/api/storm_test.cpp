@@ -17,6 +17,7 @@
 #include "controller/views/notifications.h"
 #include "fakes/fake_clock.h"
 #include "fakes/fake_runs.h"
+#include "fakes/memory_store.h"
 #include "fakes/pause.h"
 #include "fakes/temp_dir.h"
 #include "http/engine.h"

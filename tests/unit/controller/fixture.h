@@ -16,6 +16,7 @@
 #include "controller/state/core.h"
 #include "fakes/fake_clock.h"
 #include "fakes/fake_runs.h"
+#include "fakes/memory_store.h"
 #include "fakes/pause.h"
 #include "fakes/tester.h"
 #include "fleet/conditions.h"

@@ -20,6 +20,7 @@
 #include "controller/state/core.h"
 #include "controller/world.h"
 #include "fakes/failing_store.h"
+#include "fakes/memory_store.h"
 #include "fakes/pause.h"
 #include "fakes/sanitized.h"
 #include "fakes/seed.h"

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <sys/stat.h>
 
+#include "fakes/memory_store.h"
 #include "fakes/temp_dir.h"
 #include "notify/ledger.h"
 

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "fakes/etcd_relay.h"
+#include "fakes/memory_store.h"
 #include "store/copy.h"
 #include "store/etcd_fence.h"
 #include "store/operations.h"

@@ -6,6 +6,7 @@
 
 #include "base/digest.h"
 #include "fakes/failing_store.h"
+#include "fakes/memory_store.h"
 #include "fakes/temp_dir.h"
 #include "store/operations.h"
 

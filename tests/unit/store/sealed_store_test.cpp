@@ -8,6 +8,7 @@
 #include <thread>
 
 #include "fakes/failing_store.h"
+#include "fakes/memory_store.h"
 #include "fakes/temp_dir.h"
 #include "store/operations.h"
 

@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "base/strings.h"
+#include "fakes/memory_store.h"
 #include "fakes/real_etcd.h"
 #include "fakes/temp_dir.h"
 #include "store/etcd_fence.h"

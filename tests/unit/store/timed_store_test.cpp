@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "fakes/memory_store.h"
+
 namespace clusterctl::store {
 namespace {
 

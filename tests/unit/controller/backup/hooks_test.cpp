@@ -4,6 +4,7 @@
 #include "backup/age.h"
 #include "controller/backup/folder.h"
 #include "controller/fixture.h"
+#include "fakes/age_files.h"
 #include "fakes/temp_dir.h"
 
 namespace clusterctl::controller {
@@ -70,7 +71,8 @@ TEST_F(BackupHooksTest, AnEncryptedSaveNeedsItsKey) {
   // This is the public half of a key that nobody has kept.
   const backup::AgeLock lock{{"age103g03qjavjjqt2fuazup7xrr0p82vtqqqy3tdxqfv29xe94hfcms0wwvts"},
                              ""};
-  ASSERT_TRUE(backup::age_encrypt(plain, folder_.path() / "locked.tar.age", lock));
+  ASSERT_TRUE(
+      fakes::age_encrypt(read_file(plain).value(), folder_.path() / "locked.tar.age", lock));
   job_.request.from_backup = "locked";
   EXPECT_EQ(restore().error().reason, "backup_key_missing");
   job_.request.vars = {{"backup_passphrase", "a guess"}};

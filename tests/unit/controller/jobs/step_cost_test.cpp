@@ -6,6 +6,7 @@
 #include "controller/fixture.h"
 #include "controller/nodes/presence.h"
 #include "controller/state/records.h"
+#include "fakes/memory_store.h"
 #include "job/fleet_cache.h"
 #include "job/limits.h"
 #include "plan/drift/carriers.h"

@@ -11,6 +11,7 @@
 #include "controller/nodes/nodes.h"
 #include "controller/state/core.h"
 #include "fakes/failing_store.h"
+#include "fakes/memory_store.h"
 #include "fakes/pause.h"
 #include "fakes/sanitized.h"
 

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "controller/state/journal.h"
+#include "fakes/memory_store.h"
 #include "fakes/mortal_store.h"
 #include "store/store.h"
 

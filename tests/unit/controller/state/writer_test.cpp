@@ -7,6 +7,7 @@
 
 #include "fakes/failing_store.h"
 #include "fakes/fake_clock.h"
+#include "fakes/memory_store.h"
 
 namespace clusterctl::controller {
 namespace {

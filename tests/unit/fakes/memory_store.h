@@ -1,3 +1,6 @@
+// A store in memory, which store_contract_test.cpp holds to the rules of the real ones. Any thread.
+#pragma once
+
 #include <map>
 
 #include "base/annotations.h"
@@ -5,7 +8,6 @@
 #include "store/store.h"
 
 namespace clusterctl::store {
-namespace {
 
 class MemoryStore final : public Store {
  public:
@@ -45,9 +47,7 @@ class MemoryStore final : public Store {
   uint64_t revision_ GUARDED_BY(mutex_) = 0;
 };
 
-}  // namespace
-
-std::unique_ptr<Store> make_memory_store() {
+inline std::unique_ptr<Store> make_memory_store() {
   return std::make_unique<MemoryStore>();
 }
 
