@@ -6,7 +6,6 @@
 #include <curl/curl.h>
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -15,6 +14,7 @@
 #include <charconv>
 #include <optional>
 
+#include "base/curl_handles.h"
 #include "base/digest.h"
 #include "base/strings.h"
 
@@ -104,11 +104,6 @@ int s3_should_stop(void* stop, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
   return static_cast<std::stop_token*>(stop)->stop_requested() ? 1 : 0;
 }
 
-// Playbook runs must not inherit the connection.
-curl_socket_t open_s3_socket(void*, curlsocktype, curl_sockaddr* address) {
-  return ::socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
-}
-
 class S3Destination final : public Destination {
  public:
   S3Destination(S3Address address, DestinationSettings settings)
@@ -183,7 +178,7 @@ class S3Destination final : public Destination {
     curl_easy_setopt(h, CURLOPT_USERAGENT, "clusterctl");
     curl_easy_setopt(h, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(h, CURLOPT_QUICK_EXIT, 1L);  // Slow DNS must not delay a shutdown.
-    curl_easy_setopt(h, CURLOPT_OPENSOCKETFUNCTION, open_s3_socket);
+    curl_easy_setopt(h, CURLOPT_OPENSOCKETFUNCTION, open_private_socket);
     curl_easy_setopt(h, CURLOPT_CONNECTTIMEOUT, seconds);
     curl_easy_setopt(h, CURLOPT_LOW_SPEED_LIMIT, kSlowestBytesPerSecond);
     curl_easy_setopt(h, CURLOPT_LOW_SPEED_TIME, seconds);
@@ -196,11 +191,9 @@ class S3Destination final : public Destination {
 
   Status send(S3Request& request) {
     char error[CURL_ERROR_SIZE] = {};
-    const std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)> headers(
-        curl_slist_append(nullptr, ("x-amz-content-sha256: " + request.sha256).c_str()),
-        curl_slist_free_all);
-    const std::unique_ptr<CURL, decltype(&curl_easy_cleanup)> easy(curl_easy_init(),
-                                                                   curl_easy_cleanup);
+    const CurlList headers(
+        curl_slist_append(nullptr, ("x-amz-content-sha256: " + request.sha256).c_str()));
+    const CurlEasy easy(curl_easy_init());
     CURL* const h = request.handle = easy.get();
     if (!h) return failed(request, "libcurl cannot be started", "");
     set_connection(h);

@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "base/curl_handles.h"
 #include "base/strings.h"
 #include "client/server_trust.h"
 #include "client/transfer.h"
@@ -18,19 +19,6 @@ namespace {
 constexpr int kPollMs = 100;
 constexpr long kTooManyRequests = 429;
 constexpr size_t kMaxErrorBody = 4 << 20;
-
-struct EasyDelete {
-  void operator()(CURL* h) const { curl_easy_cleanup(h); }
-};
-struct MultiDelete {
-  void operator()(CURLM* h) const { curl_multi_cleanup(h); }
-};
-struct ListDelete {
-  void operator()(curl_slist* l) const { curl_slist_free_all(l); }
-};
-using Easy = std::unique_ptr<CURL, EasyDelete>;
-using Multi = std::unique_ptr<CURLM, MultiDelete>;
-using List = std::unique_ptr<curl_slist, ListDelete>;
 
 CURLcode on_tls(CURL*, void* ssl_context, void* user) {
   static_cast<ServerTrust*>(user)->install(ssl_context);
@@ -155,7 +143,7 @@ class CurlClient final : public RestClient {
     t = Transfer{t.limit, t.receive, {endpoint}, settings_.on_answer};
     t.attach(h);
     std::string body;
-    const List headers = prepare(h, endpoint, request, body, t.receive != nullptr);
+    const CurlList headers = prepare(h, endpoint, request, body, t.receive != nullptr);
     const auto [code, given_up] = run(h, keep_going);
     if (given_up || t.stopped) {
       t.stopped = true;
@@ -168,8 +156,8 @@ class CurlClient final : public RestClient {
     return judge(code, request, t);
   }
 
-  List prepare(CURL* h, const Endpoint& endpoint, const Request& request, std::string& body,
-               bool streaming) {
+  CurlList prepare(CURL* h, const Endpoint& endpoint, const Request& request, std::string& body,
+                   bool streaming) {
     curl_easy_setopt(h, CURLOPT_URL, (endpoint.url + target(request)).c_str());
     if (!endpoint.socket.empty()) {
       curl_easy_setopt(h, CURLOPT_UNIX_SOCKET_PATH, endpoint.socket.c_str());
@@ -202,7 +190,7 @@ class CurlClient final : public RestClient {
     if (request.method != "GET") {
       curl_easy_setopt(h, CURLOPT_CUSTOMREQUEST, request.method.c_str());
     }
-    List list;
+    CurlList list;
     const auto add = [&list](const std::string& line) {
       list.reset(curl_slist_append(list.release(), line.c_str()));
     };
@@ -304,8 +292,8 @@ class CurlClient final : public RestClient {
   size_t current_ = 0;
   std::array<char, CURL_ERROR_SIZE> error_text_{};
   ServerTrust trust_;  // outlives the connections, whose contexts refer to it
-  Multi multi_;        // before easy_: a handle must go before the multi that holds its connection
-  Easy easy_;
+  CurlMulti multi_;    // before easy_: a handle must go before the multi that holds its connection
+  CurlEasy easy_;
 };
 
 }  // namespace

@@ -1,40 +1,25 @@
 #include <curl/curl.h>
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <sys/socket.h>
 
 #include <algorithm>
 #include <map>
 
+#include "base/curl_handles.h"
 #include "base/strings.h"
 #include "notify/transport.h"
 
 namespace clusterctl::notify {
 namespace {
 
-struct EasyDelete {
-  void operator()(CURL* h) const { curl_easy_cleanup(h); }
-};
-struct MultiDelete {
-  void operator()(CURLM* h) const { curl_multi_cleanup(h); }
-};
-struct ListDelete {
-  void operator()(curl_slist* l) const { curl_slist_free_all(l); }
-};
-
 size_t ignore_body(char*, size_t, size_t size, void*) {
   return size;
 }
 
-// Playbook runs must not inherit the connection.
-curl_socket_t open_socket(void*, curlsocktype, curl_sockaddr* address) {
-  return ::socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
-}
-
 struct Transfer {
   Post post;  // libcurl reads the body from here
-  std::unique_ptr<curl_slist, ListDelete> headers;
-  std::unique_ptr<CURL, EasyDelete> easy;
+  CurlList headers;
+  CurlEasy easy;
   char error[CURL_ERROR_SIZE] = {};
 };
 
@@ -98,7 +83,7 @@ class CurlTransport final : public Transport {
     curl_easy_setopt(h, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(t.post.body.size()));
     curl_easy_setopt(h, CURLOPT_POSTFIELDS, t.post.body.c_str());
     curl_easy_setopt(h, CURLOPT_WRITEFUNCTION, ignore_body);
-    curl_easy_setopt(h, CURLOPT_OPENSOCKETFUNCTION, open_socket);
+    curl_easy_setopt(h, CURLOPT_OPENSOCKETFUNCTION, open_private_socket);
     curl_easy_setopt(h, CURLOPT_ERRORBUFFER, t.error);
   }
 
@@ -132,7 +117,7 @@ class CurlTransport final : public Transport {
   }
 
   const TransportOptions options_;
-  std::unique_ptr<CURLM, MultiDelete> multi_;
+  CurlMulti multi_;
   std::map<CURL*, std::unique_ptr<Transfer>> transfers_;
   std::vector<Outcome> failed_;  // posts that could not be started
 };

@@ -228,6 +228,13 @@ std::string Context::endpoint(const NodeList& managers, const Json& vars) const 
   return managers.empty() ? "" : managers.front()->spec.addr;
 }
 
+Json Context::manager_vars(const NodeList& managers, const Json& request_vars) const {
+  if (managers.empty()) return request_vars;
+  const Node& first = *managers[0];
+  return effective_vars(snapshot(), catalog(), first, first.status.applied->host_group,
+                        request_vars);
+}
+
 RunVars Context::run_vars(const NodeList& managers, const Node* peer, const Json& vars) const {
   RunVars out;
   out.managers = names_of(managers);

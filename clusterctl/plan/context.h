@@ -62,6 +62,8 @@ class Context {
   // become its peers. An observe stage also targets the workers that are quorum members.
   Stage stage(std::string name, const NodeList& nodes, RunVars vars,
               const std::set<std::string>& absent = {}) const;
+  // Returns the effective variables of the first manager, or only `request_vars` if there is none.
+  Json manager_vars(const NodeList& managers, const Json& request_vars = Json::object()) const;
   // Returns the virtual address, or else the address of the first manager. `vars` are the effective
   // variables of one of the managers, including those of the request.
   std::string endpoint(const NodeList& managers, const Json& vars) const;

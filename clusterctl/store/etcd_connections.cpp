@@ -1,10 +1,10 @@
 #include "store/etcd_connections.h"
 
 #include <curl/curl.h>
-#include <sys/socket.h>
 
 #include <algorithm>
 
+#include "base/curl_handles.h"
 #include "base/strings.h"
 
 namespace clusterctl::store {
@@ -20,15 +20,8 @@ int abort_if_unwanted(void* wanted, curl_off_t, curl_off_t, curl_off_t, curl_off
   return ask && !ask() ? 1 : 0;
 }
 
-// Playbook runs must not inherit the connection.
-curl_socket_t open_private_socket(void*, curlsocktype, curl_sockaddr* address) {
-  return ::socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
-}
-
-using HeaderList = std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)>;
-
-HeaderList request_headers() {
-  HeaderList list(nullptr, curl_slist_free_all);
+CurlList request_headers() {
+  CurlList list;
   // With the last one, a member that has no leader says so at once instead of waiting for one.
   for (const char* line :
        {"Content-Type: application/json", "Expect:", "Grpc-Metadata-Hasleader: true"})
@@ -75,7 +68,7 @@ Result<std::string> EtcdConnections::post(const std::string& url, const std::str
   Handle handle = take();
   if (!handle) return fail(Code::kUnavailable, "no_majority", "libcurl cannot be started");
   CURL* h = handle.get();
-  const HeaderList headers = request_headers();
+  const CurlList headers = request_headers();
   std::string answer;
   char error[CURL_ERROR_SIZE] = {};
   curl_easy_setopt(h, CURLOPT_URL, url.c_str());

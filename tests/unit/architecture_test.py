@@ -42,7 +42,7 @@ MOST_SOURCES = 35  # .cpp files in one folder
 # Where the headers of a library may be included. A new library starts with a line here and one in docs/dev/dependencies.md.
 THIRD_PARTY = {
     "zlib.h": ["http/gzip.cpp"],
-    "curl/*": ["client/*", "backup/s3_destination.cpp", "notify/curl_transport.cpp", "store/etcd_connections.cpp"],
+    "curl/*": ["client/*", "base/curl_handles.h", "backup/s3_destination.cpp", "notify/curl_transport.cpp", "store/etcd_connections.cpp"],
     "CLI/*": ["cli/*"],
     "yaml-cpp/*": ["base/key_lines.cpp", "base/yaml.cpp", "base/yaml_mistakes.cpp"],
     "sqlite3.h": ["store/sqlite_store*"],
@@ -255,7 +255,7 @@ PLANTED = [
     (folders_stay_small, {f"fleet/{number}.cpp": "" for number in range(MOST_SOURCES + 1)}, "fleet has 36 sources"),
     (folders_stay_small, {"leader.cpp": ""}, "belongs in a room"),
     (libraries_stay_in_their_room, {"controller/controller.cpp": "#include <zlib.h>\n"}, "only in http/gzip.cpp"),
-    (libraries_stay_in_their_room, {"store/memory_store.cpp": "#include <sqlite3.h>\n"}, "only in store/sqlite_store*"),
+    (libraries_stay_in_their_room, {"store/etcd_store.cpp": "#include <sqlite3.h>\n"}, "only in store/sqlite_store*"),
     (libraries_stay_in_their_room, {"fleet/node.h": "#include <nlohmann/json.hpp>\n"}, "only in base/json.h"),
     (libraries_stay_in_their_room, {"main.cpp": "#include <curl/curl.h>\n"}, "only in client/*"),
     (libraries_stay_in_their_room, {"base/error.h": "#include <boost/asio.hpp>\n"}, "no room owns"),

@@ -170,9 +170,7 @@ Stage availability_stage(const fleet::Snapshot& snapshot, const catalog::Catalog
   }
   sort_by_name(nodes);
   const NodeList managers = context.managers();
-  const Json vars = managers.empty() ? Json::object()
-                                     : effective_vars(snapshot, catalog, *managers[0],
-                                                      managers[0]->status.applied->host_group);
+  const Json vars = context.manager_vars(managers);
   Stage out = context.stage(name, nodes, context.run_vars(managers, context.peer(except), vars));
   out.playbook = "availability.yml";
   // If all managers are targets, they work through each other, so list only the reachable ones.

@@ -49,11 +49,7 @@ void fill(const Context& context, const NodeList& targets, Plan& plan) {
     plan.work.roles[node->id] = role_of(context.catalog(), *node).value_or(fleet::Role::kWorker);
   }
   const NodeList managers = context.managers();
-  const Json vars =
-      managers.empty()
-          ? context.request().vars
-          : effective_vars(context.snapshot(), context.catalog(), *managers[0],
-                           managers[0]->status.applied->host_group, context.request().vars);
+  const Json vars = context.manager_vars(managers, context.request().vars);
   plan.stages.push_back(context.stage(
       plan.kind, targets, context.run_vars(managers, context.peer(ids_of(targets)), vars)));
   for (const fleet::View& view : context.views()) {

@@ -104,10 +104,7 @@ Result<Plan> plan_maintenance_exit(const Context& context) {
 
   Plan plan = maintenance_plan(context, targets, "end of maintenance of");
   const NodeList managers = context.managers();
-  const Json vars = managers.empty()
-                        ? Json::object()
-                        : effective_vars(context.snapshot(), context.catalog(), *managers[0],
-                                         managers[0]->status.applied->host_group);
+  const Json vars = context.manager_vars(managers);
   const RunVars run = context.run_vars(managers, context.peer(ids_of(targets)), vars);
   NodeList lockable = targets;
   std::erase_if(lockable, [&](const Node* node) {

@@ -224,9 +224,7 @@ Stage handover_stage(const fleet::Snapshot& snapshot, const catalog::Catalog& ca
   }
   sort_by_name(targets);
   const NodeList managers = context.managers();
-  const Json vars = managers.empty() ? Json::object()
-                                     : effective_vars(snapshot, catalog, *managers[0],
-                                                      managers[0]->status.applied->host_group);
+  const Json vars = context.manager_vars(managers);
   Stage out = context.stage(name, targets, context.run_vars(managers, context.peer(nodes), vars));
   out.playbook = "handover.yml";
   out.in_service = in_service;

@@ -18,8 +18,7 @@ Result<Plan> plan_observe(const Context& context) {
   Plan plan;
   plan.kind = context.request().kind;
   plan.title = "observe the managers";
-  const Json vars = effective_vars(context.snapshot(), context.catalog(), *managers[0],
-                                   managers[0]->status.applied->host_group, context.request().vars);
+  const Json vars = context.manager_vars(managers, context.request().vars);
   plan.stages.push_back(
       context.stage(stage_name::kObserve, managers, context.run_vars(managers, nullptr, vars)));
   for (const Node* node : managers) {

@@ -113,10 +113,7 @@ bool only_serves_tasks(const Context& context, const Node& node) {
 
 Stage observe_managers(const Context& context) {
   const NodeList managers = context.managers();
-  const Json vars = managers.empty()
-                        ? Json::object()
-                        : effective_vars(context.snapshot(), context.catalog(), *managers[0],
-                                         managers[0]->status.applied->host_group);
+  const Json vars = context.manager_vars(managers);
   return context.stage(stage_name::kObserve, managers, context.run_vars(managers, nullptr, vars));
 }
 

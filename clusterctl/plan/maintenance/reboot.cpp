@@ -121,10 +121,7 @@ void Reboot::add(std::vector<Stage> stages) {
 
 Stage Reboot::on_nodes(const std::string& name, const NodeList& batch) const {
   const NodeList managers = context_.managers();
-  const Json vars = managers.empty()
-                        ? Json::object()
-                        : effective_vars(context_.snapshot(), context_.catalog(), *managers[0],
-                                         managers[0]->status.applied->host_group);
+  const Json vars = context_.manager_vars(managers);
   return context_.stage(name, batch,
                         context_.run_vars(managers, context_.peer(ids_of(batch)), vars));
 }

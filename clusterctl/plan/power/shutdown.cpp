@@ -56,10 +56,7 @@ class WholeCluster {
 
   Stage stage(const std::string& name, const NodeList& nodes) const {
     const NodeList managers = context_.managers();
-    const Json vars = managers.empty()
-                          ? Json::object()
-                          : effective_vars(context_.snapshot(), context_.catalog(), *managers[0],
-                                           managers[0]->status.applied->host_group);
+    const Json vars = context_.manager_vars(managers);
     return context_.stage(name, nodes, context_.run_vars(managers, nullptr, vars));
   }
 
