@@ -99,6 +99,7 @@ std::string certificates_in(const fs::path& file) {
 }
 
 // This follows roles/registry/vars/main.yml, which gives the nodes their CA and their login.
+// tests/api/test_docker_context.py compares the two.
 class RegistrySettings {
  public:
   RegistrySettings(const Core& core, const State& state, const fleet::Node& manager)

@@ -1,16 +1,21 @@
 """`docker-context` with the real docker and the real parser of ssh. A script takes the place of each login, so nothing is contacted."""
 
+import itertools
 import json
+import os
+import pathlib
 import re
 import shutil
 import subprocess
 
 import pytest
 import yaml
+from jinja2.nativetypes import NativeEnvironment
 
 import wanted
 from callers import holder
 
+ROLE = pathlib.Path(__file__).resolve().parents[2] / "roles/registry"
 VIP = "192.0.2.100"
 MANAGERS = ["m1", "m2", "m3"]
 PASSWORD = "it's $(a) \"secret\""
@@ -144,6 +149,41 @@ def test_the_login_follows_the_variables_but_never_leaves_for_a_foreign_registry
     set_globals(desk.cluster, registry_provider="external")
     desk.cluster.ask("POST", "/v1/registry-login").problem(409, "no_registry_login")
     assert desk.cluster.get("/v1/docker-context").ok()["registry"] == {"address": REGISTRY["registry_address"], "ca": "", "has_login": False}
+
+
+def variables_of_the_role(given):
+    """Evaluates the role's variables in their order, as Ansible would on a node."""
+    jinja = NativeEnvironment()
+    jinja.tests["file"] = lambda path: os.path.isfile(path or "")
+    jinja.filters["clusterctl_stored_secret"] = lambda path: pathlib.Path(path).read_text().rstrip()
+    known = {**yaml.safe_load((ROLE / "defaults/main.yml").read_text()), **given, "lookup": lambda _, path: pathlib.Path(path).read_text()}
+
+    def evaluated(value):
+        return {key: evaluated(one) for key, one in value.items()} if isinstance(value, dict) else jinja.from_string(value).render(known) or ""
+
+    for name, value in yaml.safe_load((ROLE / "vars/main.yml").read_text()).items():
+        known[name] = evaluated(value)
+    return known
+
+
+@pytest.mark.usefixtures("registry")
+def test_the_controller_gives_the_address_ca_and_login_that_the_role_gives_the_nodes(cluster, tmp_path):
+    pki = cluster.state_dir / "pki"
+    (pki / "registry/ca.crt").write_text(CA)
+    (tmp_path / "given.crt").write_text(CA.replace("QUJD", "REVG"))
+    choices = {"scheduler_provider": ["swarm-mode", "ucp-swarm"], "registry_provider": ["distribution", "dtr", "external", "none"],
+               "registry_ca_file": ["", str(tmp_path / "given.crt")], "registry_username": ["", "robot"], "registry_password": ["", "given"]}
+    for values in itertools.product(*choices.values()):
+        given = dict(REGISTRY, **dict(zip(choices, values)))
+        set_globals(cluster, **given)
+        role = variables_of_the_role(dict(given, clusterctl_pki_dir=str(pki)))
+        settings = role["registry_settings"]
+        login = {"address": settings["address"], "username": settings["username"], "password": role["registry_login_password"]}
+        has_login = bool(role["registry_own"]) and all(login.values())
+        wanted_registry = {"address": settings["address"], "ca": settings["authority"], "has_login": has_login} if settings["address"] else None
+        assert cluster.get("/v1/docker-context").ok()["registry"] == wanted_registry, given
+        if has_login:
+            assert cluster.ask("POST", "/v1/registry-login").ok() == login, given
 
 
 def test_a_cluster_without_a_manager_has_no_context(fleet):
