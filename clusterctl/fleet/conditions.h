@@ -1,4 +1,4 @@
-// The table of node conditions: their meaning, severity, hint and remedies, and what clears them.
+// The table of node conditions: their words, severity and remedies, and what clears them.
 // The rows are in conditions.cpp. A node has at most one condition of each type, sorted by type.
 // Pure; any thread.
 #pragma once
@@ -74,20 +74,37 @@ enum class Remedy {
   kVerify
 };
 
+// The remedy of a problem if no job fits. The page knows `action`. A command with {node} or {addr}
+// runs for each node, {nodes} names all of them, and {first} only the first.
+struct Fallback {
+  std::string_view label = {}, command = {}, action = {};
+};
+inline constexpr Fallback kInspect{"Show node", "clusterctl node inspect {first}", "inspect"};
+
+// How the page marks a node that has the problem.
+enum class Mark { kFault, kAway, kAsk, kWarning, kUnknown };
+
+// Unless it is a note, a condition is also a health check. A note needs no mark, title or advice.
 struct ConditionType {
   std::string_view word;
-  std::string_view meaning;
   Severity severity = Severity::kProblem;
+  Mark mark = Mark::kFault;
+  std::string_view title = {};  // It begins the row in `clusterctl health`.
+  std::string_view meaning;
+  std::string_view advice = {};
   std::string_view hint = "inspect";  // the verb in `clusterctl node VERB NAME`
   // The code that sets a condition may also clear it when its cause is gone.
   std::vector<Milestone> cleared_by = {};
   std::vector<Remedy> remedies = {};  // best first; only those that fit the node are offered
+  Fallback fallback = kInspect;
 };
 
+// Returns the conditions, the most urgent first.
 std::span<const ConditionType> condition_types();
 // Returns the row of `word`. An unknown word, as a newer version may have stored, gets the
 // defaults.
 const ConditionType& condition_type(std::string_view word);
+// The words are sorted, as the conditions of a node are.
 std::vector<std::string_view> conditions_cleared_by(Milestone milestone);
 
 const Condition* find_condition(const NodeStatus& status, std::string_view type);

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 
 #include "base/strings.h"
 #include "health/finders.h"
@@ -14,9 +15,12 @@ namespace {
 using namespace code;
 using enum fleet::Remedy;
 using enum Level;
+using fleet::Fallback;
+using fleet::kInspect;
+using fleet::Mark;
 
 constexpr std::array<std::string_view, 4> kLevelWords{"ok", "warning", "unknown", "critical"};
-constexpr Fallback kInspect{"Show node", "clusterctl node inspect {first}", "inspect"};
+constexpr std::array<std::string_view, 5> kMarkWords{"fault", "away", "ask", "warning", "unknown"};
 constexpr Fallback kShowDisk{"Show what takes the space", "clusterctl node disk {node}", "disk"};
 constexpr Fallback kPruneEtcd{"Prune", "clusterctl node prune {nodes} --services etcd", "prune"};
 constexpr Fallback kScanAgain{"Scan again", "clusterctl bmc scan", "scan"};
@@ -28,7 +32,7 @@ const std::vector<Check> kOutages{
    .meaning = "The only member of the swarm or of etcd has lost its data, so no update can bring it back.",
    .advice = "restore a backup",
    .fallback = {"", "clusterctl cluster backups", ""}, .outage = true},
-  {.code = kMajorityLost, .level = kCritical, .title = "the majority is lost",
+  {.code = kMajorityLost, .level = kCritical, .mark = Mark::kWarning, .title = "the majority is lost",
    .meaning = "Too few members of a quorum service answer. It accepts no changes, and the swarm replaces no failed task.",
    .advice = "start the missing members, or power their machines on; if they are gone for good, run clusterctl cluster recover",
    .remedies = {kUpdate, kPowerCycle, kVerify}, .fallback = {"Show managers", "clusterctl manager ls --refresh", "observe"},
@@ -46,7 +50,7 @@ const std::vector<Check> kOutages{
    .meaning = "More than one machine answers for service_vip, so connections to it break.",
    .advice = "check that the managers hear each other and that no other machine uses the address",
    .remedies = {kVerify, kUpdate}, .fallback = kInspect, .explains_own_item_only = true, .outage = true},
-  {.code = kIsolated, .level = kCritical, .title = "the controller is cut off",
+  {.code = kIsolated, .level = kCritical, .mark = Mark::kWarning, .title = "the controller is cut off",
    .meaning = "Most nodes stopped answering at once. Their presence may be out of date, and automatic work is suspended.",
    .advice = "look at this machine's own network first",
    .fallback = {"Ask the managers", "clusterctl manager ls --refresh", "observe"},
@@ -55,7 +59,7 @@ const std::vector<Check> kOutages{
    .meaning = "The disk with the data of the engine or etcd has no space or no inodes left.",
    .advice = "a prune deletes the engine's unused images; free the rest by hand",
    .fallback = kShowDisk, .find = find_services, .folds_under = {kMajorityLost}, .outage = true, .remedy_may_fall_short = true},
-  {.code = kDisappeared, .title = "no answer",
+  {.code = kDisappeared, .mark = Mark::kAway, .title = "no answer",
    .meaning = "A commissioned node does not answer on its SSH port.",
    .advice = "check its power and network; if it is gone for good, remove it as dead",
    .remedies = {kPowerCycle, kVerify, kRemoveAsDead}, .fallback = kInspect, .folds_under = {kMajorityLost}, .outage = true},
@@ -72,7 +76,7 @@ const std::vector<Check> kOutages{
    .advice = "open that port in the nodes' firewalls and in those between them; if a verify then finds it open and this row stays, reboot the nodes",
    .remedies = {kVerify}, .fallback = kInspect, .find = find_overlay,
    .folds_under = {kDisappeared, kEngineDown, kOutOfSwarm}, .outage = true},
-  {.code = kIpvsMissing, .title = "the kernel lacks ip_vs",
+  {.code = kIpvsMissing, .mark = Mark::kWarning, .title = "the kernel lacks ip_vs",
    .meaning = "A service has a virtual address or a port in the routing mesh, and a node cannot load the kernel module that carries both. An engine that has missed it once does without it until it restarts.",
    .advice = "install the kernel's modules, or take ip_vs out of /etc/modprobe.d; then reboot the nodes",
    .fallback = {"Reboot", "clusterctl node reboot {nodes}", "reboot"}, .outage = true},
@@ -84,7 +88,7 @@ const std::vector<Check> kOutages{
    .meaning = "A replica of the open registry runs, but a read from its storage fails or takes more than 5 s. It is critical if no other replica works.",
    .advice = "bring back the NFS or S3 server, the way to it, or the disk; if this row then stays, reboot the node",
    .remedies = {kVerify}, .fallback = kInspect, .folds_under = {kDisappeared}, .outage = true},
-  {.code = kSlow, .title = "{} is slow",
+  {.code = kSlow, .mark = Mark::kWarning, .title = "{} is slow",
    .meaning = "The engine, etcd or another service is at work, but does not answer in time. Its machine is probably overloaded.",
    .advice = "find what takes the node's processor, memory or disk, and stop or move that; the service then catches up by itself",
    .fallback = {"Show node", "clusterctl workload ps --node {first}", "inspect"}, .folds_under = {kMajorityLost, kDiskFull}, .outage = true},
@@ -97,17 +101,17 @@ const std::vector<Check> kOutages{
    .meaning = "The database of etcd has reached its quota, so it has raised the alarm NOSPACE and takes no writes.",
    .advice = "a prune drops its history and ends the alarm",
    .fallback = kPruneEtcd, .folds_under = {kMajorityLost, kDiskFull}, .outage = true},
-  {.code = kMajorityAtRisk, .title = "the majority is at risk",
+  {.code = kMajorityAtRisk, .mark = Mark::kWarning, .title = "the majority is at risk",
    .meaning = "A member of a quorum service is missing, and the next failure would lose the majority.",
    .advice = "bring the member back before you work on another",
    .remedies = {kUpdate, kVerify}, .fallback = {"Show managers", "clusterctl manager ls --refresh", "observe"},
    .folds_under = {kMajorityLost, kDiskFull, kDisappeared, kEngineDown, kOutOfSwarm, kSlow, kUnhealthy}, .outage = true},
-  {.code = kReplicasMissing, .title = "services lack replicas",
+  {.code = kReplicasMissing, .mark = Mark::kWarning, .title = "services lack replicas",
    .meaning = "A service of the swarm has run fewer tasks than it should for three looks (30 s), or ten times as long while it or a node is being updated, or its tasks keep failing.",
    .advice = "its tasks say why they do not run",
    .fallback = {"Show workloads", "clusterctl workload ls --short", "workloads"}, .find = find_workloads,
    .folds_under = {kMajorityLost, kDiskFull, kDisappeared, kEngineDown, kOutOfSwarm, kSlow, kUnhealthy}, .outage = true},
-  {.code = kNotSeen, .level = kUnknown, .title = "no current facts",
+  {.code = kNotSeen, .level = kUnknown, .mark = Mark::kUnknown, .title = "no current facts",
    .meaning = "The last facts of a manager or registry node are older than a minute, or those of a worker older than the round of looks allows.",
    .advice = "a verify asks the nodes now, and says what hinders the login",
    .remedies = {kVerify}, .fallback = kInspect, .find = find_unseen,
@@ -115,7 +119,7 @@ const std::vector<Check> kOutages{
 };
 
 const std::vector<Check> kUpkeep{
-  {.code = kPoweredOff, .title = "the machine is switched off",
+  {.code = kPoweredOff, .mark = Mark::kAway, .title = "the machine is switched off",
    .meaning = "A BMC has read the machine of a node in service as off, and the node has not answered since.",
    .advice = "switch it on, unless it is being removed",
    .remedies = {kPowerCycle}, .fallback = kInspect, .find = find_machines_off, .folds_under = {kMajorityLost, kDisappeared}},
@@ -131,131 +135,116 @@ const std::vector<Check> kUpkeep{
   {.code = kControllersDiffer, .title = "the controllers differ",
    .meaning = "A standby has another version, other playbooks or other settings than the leader.",
    .advice = "finish the upgrade, or make them agree", .fallback = kListControllers},
-  {.code = kNodeFault, .title = "verify found the fault {}",
+  {.code = kNodeFault, .mark = Mark::kAsk, .title = "verify found the fault {}",
    .meaning = "A verify has found a fault that no update can mend, such as a closed port.",
    .advice = "remove its cause, then verify the node",
    .remedies = {kVerify}, .fallback = kInspect, .find = find_warnings, .folds_under = {kDisappeared}},
-  {.code = kHardwareFault, .title = "the hardware has a fault",
+  {.code = kHardwareFault, .mark = Mark::kWarning, .title = "the hardware has a fault",
    .meaning = "The last scan has found a critical or major fault of a commissioned node's machine, or of its chassis.",
    .advice = "repair it, then scan again; clusterctl node locate lights the machine's lamp",
    .fallback = kScanAgain, .find = find_hardware_faults},
-  {.code = kMachineInDoubt, .title = "the machine is in doubt",
+  {.code = kMachineInDoubt, .mark = Mark::kWarning, .title = "the machine is in doubt",
    .meaning = "The scans do not show which machine is the node's. It cannot be switched, and its chassis and faults are not known from a BMC.",
    .advice = "remove a BMC that is entered twice, or check the node if its hardware has changed; then scan again",
    .fallback = {"", "clusterctl bmc machines", ""}, .find = find_doubtful_machines},
   {.code = kScanFailed, .title = "the state of some hardware is not known",
    .meaning = "A BMC has failed its last scan, has had none, or has since shown another certificate or refused the login. Its machines may have faults, and may not be switchable.",
    .advice = "remove the cause, then scan again", .fallback = kScanAgain, .find = find_failed_scans},
-  {.code = kCertificateEnds, .title = "a certificate needs renewal",
+  {.code = kCertificateEnds, .mark = Mark::kAsk, .title = "a certificate needs renewal",
    .meaning = "The certificate of a service ends within 60 days. It is critical once it has ended.",
    .advice = "an update renews it", .remedies = {kUpdate}, .fallback = kInspect, .find = find_certificates},
-  {.code = kBackupTooOld, .title = "the newest backup is too old",
+  {.code = kBackupTooOld, .mark = Mark::kWarning, .title = "the newest backup is too old",
    .meaning = "A schedule is set, and a service has no usable backup from its last interval, with a grace of another interval or six hours if that is less.",
    .advice = "make one now; clusterctl cluster backup-policy says why the schedule has not",
    .fallback = {"Back up now", "clusterctl cluster backup", "backup"}, .find = find_old_backups},
-  {.code = kBackupNotCopied, .title = "the copy of the backups has failed or is overdue",
+  {.code = kBackupNotCopied, .mark = Mark::kWarning, .title = "the copy of the backups has failed or is overdue",
    .meaning = "The controller's backup or the copy to the destination has failed, or is overdue by the measure of BackupTooOld.",
    .advice = "remove the cause; the daemon tries again by itself within 30 minutes",
    .fallback = {"Copy now", "clusterctl cluster backups copy", "backup-copy"}, .find = find_failed_copy},
-  {.code = kDiskLow, .title = "little disk space is left",
+  {.code = kDiskLow, .mark = Mark::kWarning, .title = "little disk space is left",
    .meaning = "Less is free than docker_min_free_mb, etcd_min_free_mb or distribution_min_free_mb, or under 5% of the inodes.",
    .advice = "a prune deletes what the engine, etcd and the registry no longer need; free the rest by hand",
    .fallback = kShowDisk, .folds_under = {kDiskFull, kDisappeared}, .remedy_may_fall_short = true},
-  {.code = kQuotaLow, .title = "etcd is nearly full",
+  {.code = kQuotaLow, .mark = Mark::kWarning, .title = "etcd is nearly full",
    .meaning = "The database of etcd has reached 80% of etcd_quota_bytes.",
    .advice = "a prune drops its history; if the keys themselves fill it, raise etcd_quota_bytes",
    .fallback = kPruneEtcd, .folds_under = {kQuotaFull, kDisappeared}},
-  {.code = kNetworkFilling, .title = "an overlay network has few addresses left",
+  {.code = kNetworkFilling, .mark = Mark::kWarning, .title = "an overlay network has few addresses left",
    .meaning = "80% of an overlay network's addresses are in use. Without a free one, no task starts there.",
    .advice = "move services to a larger network, or use --endpoint-mode dnsrr or ports in host mode",
    .remedies = {kVerify}, .fallback = kInspect},
-  {.code = kClockOff, .title = "the clock is wrong",
+  {.code = kClockOff, .mark = Mark::kWarning, .title = "the clock is wrong",
    .meaning = "A node's clock differs from the controller's by more than 30 s. Certificates and leases then fail.",
    .advice = "turn on time synchronisation on each; if all nodes differ, check the controller's clock",
    .fallback = {"Show node", "ssh {addr} sudo timedatectl set-ntp true", "inspect"}, .find = find_clocks},
-  {.code = kSecurityUpdates, .title = "security updates are pending",
+  {.code = kSecurityUpdates, .mark = Mark::kWarning, .title = "security updates are pending",
    .meaning = "The package lists of a node offer security updates. Those of the cluster's own services are listed as ServiceUpdates.",
    .advice = "a patch installs them node by node",
    .fallback = {"Patch", "clusterctl node patch {nodes}", "patch"}, .folds_under = {kDisappeared}},
-  {.code = kServiceUpdates, .title = "security updates of the cluster's services are pending",
+  {.code = kServiceUpdates, .mark = Mark::kWarning, .title = "security updates of the cluster's services are pending",
    .meaning = "The package lists offer security updates of the engine, containerd, runc, etcd or the registry, which a plain patch leaves out.",
    .advice = "a patch with the services drains each node, installs them and reboots",
    .fallback = {"Patch", "clusterctl node patch --with-services {nodes}", "patch-services"}, .folds_under = {kDisappeared}},
-  {.code = kUpdatesKeptBack, .title = "apt keeps security updates back",
+  {.code = kUpdatesKeptBack, .mark = Mark::kWarning, .title = "apt keeps security updates back",
    .meaning = "A security update needs the removal of a package, or a newer version of one that clusterctl leaves alone.",
    .advice = "take the node into maintenance, and run apt-get full-upgrade there",
    .fallback = {"Start maintenance", "clusterctl node maintenance enter {first}", "maintenance-enter"}, .folds_under = {kDisappeared}},
-  {.code = kPackagesUnfinished, .title = "packages are not completely installed",
+  {.code = kPackagesUnfinished, .mark = Mark::kWarning, .title = "packages are not completely installed",
    .meaning = "An installation on the node was interrupted or has failed. Until it is finished, apt may refuse all other work.",
    .advice = "a patch finishes them, or says why it cannot",
    .fallback = {"Patch", "clusterctl node patch {nodes}", "patch"}, .folds_under = {kDisappeared}},
-  {.code = kReplicasHeaped, .title = "all replicas of a service are on one node",
+  {.code = kReplicasHeaped, .mark = Mark::kWarning, .title = "all replicas of a service are on one node",
    .meaning = "A service has several replicas, all on one node, although another node could run one. It fails with that node.",
    .advice = "a rebalance spreads them without an outage",
    .fallback = {"Rebalance", "clusterctl workload rebalance", "rebalance"}, .find = find_heaps},
-  {.code = kRebootDue, .title = "a reboot is due",
+  {.code = kRebootDue, .mark = Mark::kWarning, .title = "a reboot is due",
    .meaning = "A node has a newer kernel than the one that runs, an installed package has asked for a reboot, or a system service still runs with a library that an update has replaced.",
    .advice = "reboot the nodes; the job drains one at a time",
    .fallback = {"Reboot", "clusterctl node reboot {nodes}", "reboot"}, .folds_under = {kDisappeared}},
-  {.code = kVersionsDiffer, .title = "versions of {} differ",
+  {.code = kVersionsDiffer, .mark = Mark::kWarning, .title = "versions of {} differ",
    .meaning = "Nodes run another version of a service than the wanted one, or than the others if none is set.",
    .advice = "upgrade the service, or set its version variable on the nodes that should differ",
    .fallback = kInspect, .find = find_versions},
-  {.code = kSharedChassis, .title = "{} share a failure domain",
+  {.code = kSharedChassis, .mark = Mark::kWarning, .title = "{} share a failure domain",
    .meaning = "One chassis, or one value of the label failure_domain, holds so many managers that the majority fails with it, or holds all registry nodes. This holds up no work.",
    .advice = "promote a node of another domain and demote one of these; mute the check if the site has too few domains",
    .fallback = kInspect, .find = find_shared_chassis},
-  {.code = kWaiting, .title = "machines wait to be accepted",
+  {.code = kWaiting, .mark = Mark::kAsk, .title = "machines wait to be accepted",
    .meaning = "A machine has announced itself, and the accept policy is manual.",
    .advice = "accept or reject each one",
    .fallback = {"Accept", "clusterctl node accept {nodes}", "accept"}, .find = find_waiting},
 };
 
-// The conditions of nodes are checks too. Their own table has the meaning and the remedies.
-struct ConditionWords {
-  std::string_view word, title, advice;
-  std::vector<std::string_view> folds_under = {};
-  Fallback fallback = kInspect;
-};
-const std::vector<ConditionWords> kConditionWords{
-  {fleet::condition::kFailed, "a job has failed", "remove the cause, then repeat the job", {kDataLost}},
-  {fleet::condition::kInterrupted, "a job was interrupted", "repeat the job"},
-  {fleet::condition::kDirty, "a failed job has left parts behind", "commission the node again, or clean it up"},
-  {fleet::condition::kNotCleaned, "removed without a cleanup", "when it answers, commission it with --keep-existing, which keeps its volumes, or decommission it; if it is gone for good, remove its record", {kOldMajority}},
-  {fleet::condition::kIdentityConflict, "two machines claim one node", "see docs/identity.md"},
-  {fleet::condition::kHardwareReplaced, "the hardware has changed", "confirm it if that was meant"},
-  {fleet::condition::kHostKeyChanged, "the host key has changed", "forget the old key if the machine was reinstalled"},
-  {fleet::condition::kSuperseded, "another controller has taken over", "stop this controller and use the other one; see docs/backup.md"},
-  {fleet::condition::kLeaveRequested, "asked to leave", "decommission it, which deletes its containers and volumes"},
-  {fleet::condition::kMaintenanceOverdue, "maintenance is overdue", "end it, or enter it again with a later end"},
-  {fleet::condition::kNeedsVerification, "a verification is due", "verify the node",
+// A condition that is listed here is folded under these checks.
+const std::map<std::string_view, std::vector<std::string_view>> kConditionsFoldUnder{
+  {fleet::condition::kFailed, {kDataLost}},
+  {fleet::condition::kNotCleaned, {kOldMajority}},
+  {fleet::condition::kNeedsVerification,
    {kMajorityLost, kAddressLost, kAddressHeldTwice, kDiskFull, kDisappeared, kEngineDown, kOutOfSwarm, kRegistryDown,
     kRegistryStorageDown, kSlow, kUnhealthy, kNodeFault}},
-  {fleet::condition::kOldSshKey, "the rotation of the SSH key is unfinished", "finish it when these nodes answer, or remove them",
-   {}, {"Finish the rotation", "clusterctl cluster rotate ssh-key", "rotate-ssh-key"}},
-  {fleet::condition::kOldSwarmCa, "the rotation of the swarm's CA is unfinished", "finish it when these nodes answer, or decommission them",
-   {}, {"Finish the rotation", "clusterctl cluster rotate swarm-ca", "rotate-swarm-ca"}},
-  {fleet::condition::kOldUnlockKey, "the rotation of the unlock key is unfinished", "finish it when these managers answer, or decommission them",
-   {}, {"Finish the rotation", "clusterctl cluster rotate unlock-key", "rotate-unlock-key"}},
-  {fleet::condition::kDrifted, "the configuration has drifted", "an update applies the wanted configuration"},
 };
 // clang-format on
 
+// Each condition of a node is a check too, unless it is only a note.
 std::vector<Check> all_checks() {
   std::vector<Check> out = kOutages;
-  for (const ConditionWords& one : kConditionWords) {
-    const fleet::ConditionType& type = fleet::condition_type(one.word);
-    out.push_back({.code = one.word,
-                   .title = one.title,
-                   .meaning = type.meaning,
-                   .advice = one.advice,
-                   .remedies = type.remedies,
-                   .fallback = one.fallback,
-                   .find = &one == &kConditionWords.front() ? find_conditions : nullptr,
-                   .folds_under = one.folds_under});
+  for (const fleet::ConditionType& type : fleet::condition_types()) {
+    if (type.severity == fleet::Severity::kNote) continue;
+    Check check{.code = type.word,
+                .mark = type.mark,
+                .title = type.title,
+                .meaning = type.meaning,
+                .advice = type.advice,
+                .remedies = type.remedies,
+                .fallback = type.fallback};
+    if (const auto row = kConditionsFoldUnder.find(type.word); row != kConditionsFoldUnder.end())
+      check.folds_under = row->second;
+    if (type.word == fleet::condition::kFailed) check.find = find_conditions;
+    // Drift is the least urgent of the conditions, and comes after the upkeep.
+    if (type.word == fleet::condition::kDrifted)
+      out.insert(out.end(), kUpkeep.begin(), kUpkeep.end());
+    out.push_back(std::move(check));
   }
-  // Drift is the least urgent of the conditions, and comes after the upkeep.
-  out.insert(out.end() - 1, kUpkeep.begin(), kUpkeep.end());
   return out;
 }
 
@@ -276,6 +265,10 @@ std::span<const Check> checks() {
   return kAll;
 }
 
+const Check& check_with_code(std::string_view code) {
+  return *std::ranges::find(checks(), code, &Check::code);
+}
+
 Result<const Check*> find_check(std::string_view code) {
   std::vector<std::string> codes;
   for (const Check& check : checks()) {
@@ -292,6 +285,7 @@ Result<const Check*> find_check(std::string_view code) {
 Json to_json(const Check& check) {
   return {{"code", check.code},
           {"severity", word(check.level)},
+          {"mark", kMarkWords[static_cast<size_t>(check.mark)]},
           {"meaning", check.meaning},
           {"advice", check.advice}};
 }

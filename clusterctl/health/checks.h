@@ -60,20 +60,15 @@ struct Finding {
 };
 using Findings = std::vector<Finding>;
 
-// The remedy of a check if no job fits. The page knows `action`. A command with {node} or {addr}
-// runs for each node, {nodes} names all of them, and {first} only the first.
-struct Fallback {
-  std::string_view label = {}, command = {}, action = {};
-};
-
 struct Check {
   std::string_view code;  // Released codes keep their spelling.
   Level level = Level::kWarning;
+  fleet::Mark mark = fleet::Mark::kFault;
   std::string_view title;  // It begins the row; {} is the subject.
   std::string_view meaning;
   std::string_view advice;
   std::vector<fleet::Remedy> remedies = {};  // best first
-  Fallback fallback = {};
+  fleet::Fallback fallback = {};
   // It is null if the function of another row finds this code too.
   void (*find)(const Facts&, Findings&) = nullptr;
   // A finding is folded under one of these on the same node, or on no node in particular.
@@ -136,6 +131,8 @@ inline constexpr std::string_view kWaiting = "WaitingForAcceptance";
 
 // Returns the checks, the most urgent first.
 std::span<const Check> checks();
+// `code` must be in the table.
+const Check& check_with_code(std::string_view code);
 // Accepts any case. Fails with kNotFound "no_such_check" and suggests the nearest code.
 Result<const Check*> find_check(std::string_view code);
 Json to_json(const Check& check);

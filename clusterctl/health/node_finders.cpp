@@ -151,7 +151,7 @@ constexpr WarningCheck kChecksOfWarnings[] = {
     {"network_filling", code::kNetworkFilling},
     {fleet::kSecurityUpdatesWarning, code::kSecurityUpdates},
     {fleet::kRebootDueWarning, code::kRebootDue},
-    {"service_updates", code::kServiceUpdates},
+    {fleet::kServiceUpdatesWarning, code::kServiceUpdates},
     {"security_kept_back", code::kUpdatesKeptBack},
     {"packages_unfinished", code::kPackagesUnfinished}};
 
@@ -295,7 +295,8 @@ void find_warnings(const Facts& facts, Findings& out) {
                      std::ranges::find(kChecksOfWarnings, w.code, &WarningCheck::warning);
                  row != std::end(kChecksOfWarnings)) {
         finding.code = row->check;
-        // The role knows whose disk it is.
+        // Only the role knows whose disk it is and what installs the updates, and its hint says so.
+        // test_pruning.py and test_patch.py in tests/unit-ansible hold the roles to these words.
         if (finding.code == code::kDiskLow && w.hint.find("node prune") != std::string::npos)
           offer_prune(finding);
         if (finding.code == code::kServiceUpdates && w.hint.find("node patch") == std::string::npos)

@@ -17,10 +17,6 @@ namespace {
 constexpr size_t kShownMessages = 3;
 constexpr size_t kLongestRange = 40;
 
-const Check& check_of(const Finding& finding) {
-  return *std::ranges::find(checks(), finding.code, &Check::code);
-}
-
 // Some finders ask what the others have found, so those that name nodes go first.
 Findings find_all(const Facts& facts) {
   Findings out;
@@ -45,10 +41,11 @@ class Causes {
 
   // The table has no cycle, so this ends.
   const Finding& root_of(const Finding& finding) const {
-    for (const std::string_view code : check_of(finding).folds_under) {
+    for (const std::string_view code : check_with_code(finding.code).folds_under) {
       if (const Finding* cause = explaining(finding, finding.node, code)) return root_of(*cause);
     }
-    const bool cut_off = std::ranges::count(check_of(finding).folds_under, code::kIsolated) > 0;
+    const bool cut_off =
+        std::ranges::count(check_with_code(finding.code).folds_under, code::kIsolated) > 0;
     const Finding* isolation = cut_off ? explaining(finding, nullptr, code::kIsolated) : nullptr;
     return isolation ? *isolation : finding;
   }
@@ -59,7 +56,8 @@ class Causes {
     const auto there = by_place_.find({node, code});
     if (there == by_place_.end() || (!node && code != code::kIsolated)) return nullptr;
     for (const Finding* other : there->second) {
-      if (!check_of(*other).explains_own_item_only || other->item == finding.item) return other;
+      if (!check_with_code(other->code).explains_own_item_only || other->item == finding.item)
+        return other;
     }
     return nullptr;
   }
@@ -73,7 +71,7 @@ Row& row_for(std::vector<Row>& rows, const Finding& finding) {
   });
   if (found != rows.end()) return *found;
   Row& row = rows.emplace_back();
-  row.check = &check_of(finding);
+  row.check = &check_with_code(finding.code);
   row.subject = finding.subject;
   row.level = Level::kOk;
   return row;

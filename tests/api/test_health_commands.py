@@ -26,8 +26,9 @@ def test_every_cure_is_understood(stopped):
     """No daemon runs, so a command that is understood ends with 69, and any other with 64."""
     options = set(re.findall(r'"(--[a-z-]+)"', (TOP / "clusterctl/controller/views/row_remedies.cpp").read_text()))
     assert options == set(re.findall(r"--[a-z-]+", " ".join(CURES))) - {"--yes"}
-    fallbacks = set(re.findall(r'", "clusterctl ([^"]+)", "', (TOP / "clusterctl/health/checks.cpp").read_text()))
-    assert {"node disk {node}", "workload ls --short", "manager ls --refresh"} <= fallbacks
+    tables = "".join((TOP / "clusterctl" / name).read_text() for name in ("health/checks.cpp", "fleet/conditions.h", "fleet/conditions.cpp"))
+    fallbacks = set(re.findall(r'", "clusterctl ([^"]+)", "', tables))
+    assert {"node inspect {first}", "cluster rotate ssh-key", "node disk {node}", "workload ls --short", "manager ls --refresh"} <= fallbacks
     for cure in CURES + [one + " --yes" * one.startswith(("cluster rotate", "node patch", "node prune")) for one in sorted(fallbacks)]:
         done = stopped.cli(*shlex.split(cure.format(node="w1", first="w1", nodes="'worker[1-3,7]' m2")))
         assert done.returncode == 69, (cure, done)

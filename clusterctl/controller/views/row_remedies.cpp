@@ -216,7 +216,7 @@ std::string fallback_command(const health::Row& row, const std::vector<std::stri
 }
 
 Json fallback_remedy(const health::Row& row, const FailedRemedies& failed) {
-  const health::Fallback& fallback = row.check->fallback;
+  const fleet::Fallback& fallback = row.check->fallback;
   const std::vector<std::string> nodes = row.nodes();
   Json out{{"label", fallback.label}, {"nodes", nodes}, {"command", fallback_command(row, nodes)}};
   if (!fallback.action.empty()) out["action"] = fallback.action;

@@ -39,14 +39,15 @@ Json isolation_problem(Time since) {
   return {{"code", health::code::kIsolated},
           {"message", "most nodes stopped answering at once, at " + format_time(since) +
                           ": node presence may be out of date, and automatic work is suspended"},
-          {"hint", "look at this machine's own network first"},
+          {"hint", health::check_with_code(health::code::kIsolated).advice},
           {"node", ""},
           {"since", format_time(since)},
           {"remedies", Json::array()}};
 }
 
 Json acceptance_problem(const plan::NodeList& waiting) {
-  const Json accept{{"label", "Accept"}, {"action", "accept"}};
+  const fleet::Fallback& remedy = health::check_with_code(health::code::kWaiting).fallback;
+  const Json accept{{"label", remedy.label}, {"action", remedy.action}};
   return {{"code", health::code::kWaiting},
           {"message", fmt::format("{} {} to be accepted", plan::some_names(waiting),
                                   waiting.size() == 1 ? "waits" : "wait")},
@@ -60,7 +61,6 @@ Json acceptance_problem(const plan::NodeList& waiting) {
 struct NodeProblem {
   std::string_view code;
   std::string message;
-  std::vector<fleet::Remedy> remedies;
   std::string_view verb = "inspect";  // as in `clusterctl node VERB NAME`
   std::optional<Time> since = {};
   std::string job = {};
@@ -69,18 +69,15 @@ struct NodeProblem {
 
 std::vector<NodeProblem> problems_of_node(const fleet::Node& node, const fleet::Cluster& cluster,
                                           const fleet::MemberReports& members, Time now) {
-  using enum fleet::Remedy;
   std::vector<NodeProblem> out;
   for (const fleet::Condition& c : node.status.conditions) {
-    const fleet::ConditionType& type = fleet::condition_type(c.type);
     if (health::is_problem(c, node, cluster))
-      out.push_back({c.type, c.reason, type.remedies, type.hint, c.since, c.job});
+      out.push_back({c.type, c.reason, fleet::condition_type(c.type).hint, c.since, c.job});
   }
   if (plan::is_shut_down(node)) return out;
   if (node.status.presence == fleet::Presence::kDisappeared && fleet::is_commissioned(node)) {
     out.push_back({.code = health::code::kDisappeared,
                    .message = "does not answer",
-                   .remedies = {kPowerCycle, kVerify, kRemoveAsDead},
                    .since = node.status.last_seen});
   }
   if (!node.status.applied) return out;
@@ -90,20 +87,27 @@ std::vector<NodeProblem> problems_of_node(const fleet::Node& node, const fleet::
       out.push_back(
           {.code = health::code::kUnhealthy,
            .message = service + ": " + why,
-           .remedies = {kUpdate, kVerify},
            .service = service,
            .cause = status.healthy ? std::string(fleet::cause::kNotReached) : status.cause});
     }
     if (const std::string why = health::certificate_trouble(status, now); !why.empty())
-      out.push_back({health::code::kCertificateEnds, service + ": " + why, {kUpdate}, "update"});
+      out.push_back({health::code::kCertificateEnds, service + ": " + why, "update"});
   }
   return out;
+}
+
+// A condition that a newer version has stored has no check, and so no remedies.
+std::vector<fleet::Remedy> remedies_of_check(std::string_view code) {
+  const auto checks = health::checks();
+  const auto check = std::ranges::find(checks, code, &health::Check::code);
+  return check == checks.end() ? std::vector<fleet::Remedy>() : check->remedies;
 }
 
 // `known` has what the cause of the problem says about its remedies.
 Json remedies_of_problem(const NodeProblem& problem, const health::Finding& known,
                          const Remedies& remedies, const FailedRemedies& failed, Time now) {
-  Json out = remedies.offer(known.remedies.value_or(problem.remedies), *known.node, problem.job);
+  Json out = remedies.offer(known.remedies.value_or(remedies_of_check(problem.code)), *known.node,
+                            problem.job);
   if (known.request.is_object()) {
     out.push_back({{"label", "Unlock"}, {"request", known.request}});
     out.back()["request"]["nodes"] = Json::array({known.node->name});

@@ -28,6 +28,7 @@ TEST(Checks, EveryCheckHasACureAndFoldingHasNoCycle) {
   };
   for (const Check& check : checks()) {
     EXPECT_FALSE(check.fallback.command.empty() || check.advice.empty()) << check.code;
+    EXPECT_FALSE(check.title.empty()) << check.code;
     EXPECT_LT(depth(depth, check, 0), 8) << check.code;
   }
 }

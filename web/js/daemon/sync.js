@@ -3,6 +3,7 @@
 // A hidden tab asks for nothing, and reloads everything when it is shown again.
 import { address, viewHref } from "../address.js";
 import { withChecks } from "../fleet/checks.js";
+import { setMarks } from "../fleet/marks.js";
 import { redraw, state } from "../state.js";
 import { now } from "../text.js";
 import { loadNodes } from "./nodes.js";
@@ -83,7 +84,7 @@ async function loadAll() {
     get("me?pass=true"),
     get("cluster"),
     get(`jobs?limit=10&fields=${JOB_FIELDS}`),
-    state.fleet?.meanings ?? loadMeanings(),
+    state.fleet?.meanings ?? loadChecks(),
   ]);
   if (clusterId && clusterId !== cluster.id) {
     startOver(`Another cluster, “${cluster.name}”, now answers at this address.`);
@@ -93,9 +94,11 @@ async function loadAll() {
   return { ...changing, me, cluster, lastJobs: jobs, meanings };
 }
 
-async function loadMeanings() {
-  /** @type {{checks: {code: string, meaning: string}[]}} */
-  const { checks } = await get("health/checks?fields=code,meaning");
+/** Sets the marks of the checks, and returns their meanings. */
+async function loadChecks() {
+  /** @type {{checks: Check[]}} */
+  const { checks } = await get("health/checks?fields=code,mark,meaning");
+  setMarks(checks);
   return Object.fromEntries(checks.map(({ code, meaning }) => [code, meaning]));
 }
 

@@ -19,52 +19,13 @@ export const MARKS = {
 };
 const GRAVITY = /** @type {Mark[]} */ (Object.keys(MARKS));
 
-/**
- * Conditions and checks that are not listed count as faults.
- * @type {Record<string, Mark>}
- */
-const CODES = {
-  BackupNotCopied: "warning",
-  BackupTooOld: "warning",
-  CONTROLLER_ISOLATED: "warning",
-  CertificateEnds: "ask",
-  ClockOff: "warning",
-  Disappeared: "away",
-  DiskLow: "warning",
-  Drifted: "ask",
-  HardwareFault: "warning",
-  HardwareReplaced: "ask",
-  HostKeyChanged: "ask",
-  IpvsMissing: "warning",
-  LeaveRequested: "ask",
-  MachineInDoubt: "warning",
-  MaintenanceOverdue: "ask",
-  MajorityAtRisk: "warning",
-  MajorityLost: "warning",
-  NeedsVerification: "ask",
-  NetworkFilling: "warning",
-  NodeFault: "ask",
-  NotSeen: "unknown",
-  OldSshKey: "ask",
-  OldSwarmCa: "ask",
-  OldUnlockKey: "ask",
-  PackagesUnfinished: "warning",
-  Pending: "free",
-  PoweredOff: "away",
-  QuotaLow: "warning",
-  RebootDue: "warning",
-  Replaced: "free",
-  ReplicasMissing: "warning",
-  ReplicasOnOneNode: "warning",
-  SecurityUpdates: "warning",
-  ServiceUpdates: "warning",
-  SharedChassis: "warning",
-  ShutDown: "free",
-  Slow: "warning",
-  UpdatesKeptBack: "warning",
-  VersionsDiffer: "warning",
-  WaitingForAcceptance: "ask",
-};
+/** @type {Record<string, Mark>} */
+let markOfCheck = {};
+
+/** @param {Check[]} checks */
+export function setMarks(checks) {
+  markOfCheck = Object.fromEntries(checks.map(({ code, mark }) => [code, mark]));
+}
 
 /** @type {Record<string, string>} */
 const BUSY = {
@@ -73,13 +34,11 @@ const BUSY = {
   Maintenance: "being worked on",
 };
 
-/** @param {string} code */
-const markOfCode = code => CODES[code] ?? "fault";
-
 /** @param {FleetNode} node @returns {Generator<[Mark, string]>} */
 function* findings({ spec, status, checks = {} }) {
   const { applied, maintenance } = status;
-  for (const { type, reason } of status.conditions) yield [markOfCode(type), reason];
+  // A condition that is no check is only a note.
+  for (const { type, reason } of status.conditions) yield [markOfCheck[type] ?? "free", reason];
   for (const { service, message, fault } of status.warnings ?? []) {
     if (fault) yield ["ask", `${service}: ${message}`];
   }
@@ -88,7 +47,7 @@ function* findings({ spec, status, checks = {} }) {
     yield [applied ? "away" : "free", `no answer${since}`];
   }
   if (spec.acceptance === "pending") yield ["ask", "waiting to be accepted"];
-  for (const [code, title] of Object.entries(checks)) yield [markOfCode(code), title];
+  for (const [code, title] of Object.entries(checks)) yield [markOfCheck[code] ?? "fault", title];
   for (const [name, service] of Object.entries(status.services)) {
     if (applied && !service.healthy) yield ["fault", `${name}: ${service.message}`];
   }

@@ -51,7 +51,7 @@ function macDigits(text) {
 /** @param {FleetNode} node */
 function machineWords({ id, spec, status }) {
   const prefixes = Array.from(id, (_, index) => id.slice(0, index + 1)).slice(3);
-  const macs = [status.hardware?.macs ?? []].flat().map(macDigits);
+  const macs = (status.hardware?.macs ?? []).map(macDigits);
   return [spec.addr, status.hardware?.serial ?? "", ...macs, ...prefixes];
 }
 

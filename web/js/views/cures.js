@@ -34,11 +34,12 @@ const fitting = ({ remedies }, node) => remedies.filter(one => !node || one.node
  * A link cannot carry variables, so a cure that has some is a retry of the job they are from.
  * @param {Remedy} remedy @param {string} node @returns {{kind: string, values: Values}}
  */
-function workOf({ request, action = "", job, nodes }, node) {
-  if (job) return { kind: action || "retry", values: { job } };
+function workOf({ request, action, job, nodes }, node) {
+  if (job) return { kind: action ?? "retry", values: { job } };
+  const name = action ?? "";
   const { kind, ...values } = request ?? {
-    kind: action,
-    nodes: action in CLUSTER_ACTIONS || action in HARDWARE_ACTIONS ? undefined : nodes,
+    kind: name,
+    nodes: name in CLUSTER_ACTIONS || name in HARDWARE_ACTIONS ? undefined : nodes,
   };
   return { kind, values: node && values.nodes ? { ...values, nodes: node } : values };
 }

@@ -139,7 +139,7 @@ function lane(node, timeline, log, scale) {
   const pieces = joinOverlapping(
     log.cut ? piecesFromTimeline(name, timeline) : piecesFromLog(name, log),
   );
-  if (current?.waiting_for.includes(name)) {
+  if (current?.since && current.waiting_for.includes(name)) {
     const from = Math.max(Date.parse(current.since), pieces.at(-1)?.to ?? 0);
     pieces.push({ from, to: now(), name: current.task, outcome: "running" });
   }

@@ -51,19 +51,19 @@ function services(node) {
 
 /** @param {FleetNode} node */
 function machine({ id, spec, status, failure_domain: domain }) {
-  const hardware = status.hardware ?? {};
+  const { hardware } = status;
   const found = status.machine;
   const facts = {
     Address: spec.addr,
     Login: dotted(spec.ssh.user, `port ${spec.ssh.port}`),
     Group: plain(spec.host_group),
     Capabilities: plainCapabilities((status.applied ?? spec).capabilities).join(", "),
-    Model: dotted(hardware.vendor, hardware.model),
-    Serial: hardware.serial,
+    Model: dotted(hardware?.vendor, hardware?.model),
+    Serial: hardware?.serial,
     Enclosure: domain?.chassis,
     Domain: domain && `${domain.name} (${DOMAIN_SOURCES[domain.source]})`,
-    Size: hardware.cpus && `${hardware.cpus} CPUs, ${Math.round(+hardware.memory_mb / 1024)} GiB`,
-    System: hardware.os && dotted(`${hardware.os} ${hardware.os_version}`, hardware.kernel),
+    Size: hardware?.cpus && `${hardware.cpus} CPUs, ${Math.round(hardware.memory_mb / 1024)} GiB`,
+    System: hardware?.os && dotted(`${hardware.os} ${hardware.os_version}`, hardware.kernel),
     BMC: found && dotted(found.bmc, found.model, found.form, found.slot && `slot ${found.slot}`),
     Profile: found?.profile,
     Power: found && powerOf(found),

@@ -68,7 +68,7 @@ export function titleOf({ action, input }) {
 /** @param {Form} open @param {Problem} problem */
 function refuse(open, problem) {
   Object.assign(open, { phase: "refused", preview: undefined, problem });
-  const overrides = [problem, ...(problem.problems ?? [])].flatMap(one => one.override ?? []);
+  const overrides = (problem.problems ?? []).flatMap(one => one.override ?? []);
   for (const key of overrides) {
     if (FIELDS[key]) open.shown.add(key);
   }

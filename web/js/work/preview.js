@@ -181,7 +181,7 @@ function swarmView({ id, address, error, members = [], globals, needs = [], ...f
   return [
     table("keys", ["Member", "Found"], rows),
     listed(globals) && h("p", `Global variables: ${listed(globals)}`),
-    warnings([...found.warnings, ...found.later, ...unset]),
+    warnings([...(found.warnings ?? []), ...(found.later ?? []), ...unset]),
     members.some(one => one.finding === "new") &&
       h("p.acts", actionLink("adopt", { adoption: id, address })),
   ];
