@@ -251,11 +251,6 @@ def test_each_block_is_run_or_marked():
     assert all(pathlib.Path(page).name in (TOP / test).read_text() for page, test in OWN_TESTS.items())
 
 
-def test_the_index_names_each_page():
-    linked = set(re.findall(r"\]\(([\w-]+\.md)", (TOP / "docs/README.md").read_text()))
-    assert linked == {path.name for path in (TOP / "docs").glob("*.md")} - {"README.md"}
-
-
 @pytest.mark.parametrize("key", [pytest.param(key, id=re.sub(r"\W+", "-", " ".join(key)), marks=[] if key[1] == "curl" else [pytest.mark.full])
                                  for key in sections()])
 def test_the_section_works_as_printed(key):

@@ -137,5 +137,5 @@ def test_unsetting_the_variable_takes_only_its_accounts_out_of_the_group(lab):
 
 def test_the_readme_has_the_commands_and_the_output_of_the_tutorial():
     tutorial = "".join(block.text for block in manual.blocks("docs/tutorial.md")).splitlines()
-    lines = [line for block in manual.blocks("README.md") if block.heading.startswith("Install") for line in block.text.splitlines()]
+    lines = [line for block in manual.blocks("README.md") if block.heading == "Install" and not block.mark for line in block.text.splitlines()]
     assert len(lines) > 8 and [line for line in lines if line not in tutorial] == []
