@@ -116,6 +116,8 @@ PARTS = [
     Part("lab-package-13", "lab", "lab", 20, "the package on Debian 13", "lab/test_package.py", "trixie", covers=PACKAGE),
     Part("lab-controllers", "lab", "lab", 22, "three packaged controllers lose a leader, reboot", "lab/test_controllers.py lab/test_controllers_reboot.py",
          covers=GROUP + " packaging/ *own_reboot *controllers_turn *out_of_service"),
+    Part("lab-released", "lab", "lab", 20, "the last release's cluster and controllers are upgraded", "lab/test_released_group.py",
+         covers=GROUP + " " + CLUSTER + " packaging/ clusterctl/job/"),
     Part("lab-contract", "lab", "lab", 22, "the stand-ins for UCP, DTR and volplugin", "contract/",
          covers="tests/doubles/ddc/ tests/doubles/ucp tests/doubles/dtr tests/doubles/volplugin"),
     Part("lab-health", "lab", "lab", 26, "the daemon finds faults, and no false ones", "lab/test_health.py",

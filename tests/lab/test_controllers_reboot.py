@@ -1,36 +1,19 @@
 """Three controllers run on the three managers, and reboot their own machines. A global service in host mode answers at the virtual address."""
 
-import json
 import re
-import time
 
 import pytest
 
 import package_build
 import product
+from controller_group import NODES, ask, roles, wait_for_the_group
 from onlookers import Load
 from real_cluster import both_say
 from slow_services import Stack, Tasks, give_image
 
 pytestmark = pytest.mark.full
 
-NODES = ["node1", "node2", "node3"]
 until = product.Product.until
-
-
-def ask(lab, command):
-    """Returns the JSON of the first machine that answers, or an empty record."""
-    time.sleep(1)
-    answers = (lab.sh(node, f"timeout 10 clusterctl {command} -o json", check=False) for node in NODES)
-    return next((json.loads(answer) for answer in answers if answer.endswith("}")), {})
-
-
-def roles(lab):
-    return {one["name"]: one["role"] for one in ask(lab, "controller ls").get("controllers", [])}
-
-
-def wait_for_the_group(lab):
-    until(lambda: sorted(roles(lab).values()) == ["leader", "standby", "standby"], 180, "a leader and two standbys")
 
 
 def install(lab):

@@ -1,0 +1,120 @@
+"""The last release builds a cluster with three controllers on its managers, and pauses an update. This tree's package then takes over.
+
+The tests run in order, and follow docs/upgrading.md.
+"""
+
+import json
+import re
+
+import pytest
+
+import package_build
+import product
+import real_cluster
+from controller_group import NODES as MANAGERS, ask, roles, wait_for_the_group
+from released_package import package_of
+
+pytestmark = pytest.mark.full
+
+RELEASE = "0e5f9b48"
+NODES = MANAGERS + ["node4"]
+UNITS = ["docker", "containerd", "etcd", "clusterctl-ucarp", "clusterctl-etcd"]
+until = product.Product.until
+
+
+def install(lab, node, package):
+    lab.feed(node, "cat >/root/clusterctl.deb", package)
+    lab.sh(node, "apt-get -qq update; DEBIAN_FRONTEND=noninteractive apt-get -qy install --no-install-recommends /root/clusterctl.deb ansible-core")
+
+
+def starts(lab):
+    """Returns the id of each unit's last start, by node and unit."""
+    return {(node, unit): lab.sh(node, "systemctl show -P InvocationID " + unit) for node in NODES for unit in UNITS}
+
+
+def restarted_since(lab, before):
+    return {key for key, start in starts(lab).items() if start != before[key]}
+
+
+def containers(lab):
+    return {node: lab.sh(node, "docker ps -q | sort") for node in NODES}
+
+
+def nodes_with_new_setting(lab):
+    return [node for node in NODES if lab.sh(node, "grep -c 20m /etc/docker/daemon.json", check=False) == "1"]
+
+
+@pytest.fixture(scope="module", name="lab")
+def cluster_of_the_release(tmp_path_factory):
+    package = package_of(RELEASE)
+    lab = product.Lab("released", tmp_path_factory.mktemp("lab"), product.HOST_RELEASE)
+    try:
+        lab.up(len(NODES))
+        for node in MANAGERS:
+            install(lab, node, package)
+        with open(lab.settings["LAB_SSH_KEY"], "rb") as key:
+            lab.feed("node1", "umask 077; cat >/root/.ssh/id_ed25519", key.read())
+        lab.sh("node1", f"clusterctl cluster init --vip {lab.vip} && clusterctl discover ops@{lab.address('node1')}-13 --host-group service-master --yes && "
+                        f"clusterctl discover ops@{lab.address('node4')} --host-group service-worker --yes && clusterctl node commission 'node[1-4]' --yes")
+        join = re.search(r"clusterctl controller join .*", lab.sh("node1", "clusterctl controller enable"))[0]
+        for node in MANAGERS[1:]:
+            lab.sh(node, join)
+        wait_for_the_group(lab)
+        real_cluster.give_image(lab, *NODES)
+        real_cluster.create(lab, "shop", "--replicas 4")
+        until(lambda: len(real_cluster.tasks(lab, "shop")) == 4)
+        yield lab
+    finally:
+        lab.run("down")
+
+
+@pytest.fixture(scope="module", name="job")
+def update_paused_after_its_first_node(lab):
+    lab.sh("node1", "clusterctl global set docker_log_max_size=20m")
+    job = lab.sh("node1", "clusterctl node update --yes --detach -o name")
+    until(lambda: any(stage["name"] == "drain" and stage.get("started") for stage in ask(lab, "job inspect " + job)["stages"]), 300, "the first drain")
+    lab.sh("node1", "clusterctl job pause " + job)
+    until(lambda: ask(lab, "job inspect " + job).get("state") == "paused", 600, "the pause")
+    assert len(nodes_with_new_setting(lab)) == 1
+    until(lambda: len(real_cluster.tasks(lab, "shop")) == 4)
+    return job
+
+
+def test_upgrading_the_controllers_restarts_no_service_and_no_container(lab, job):
+    before, running, listed = starts(lab), containers(lab), roles(lab)
+    leader, *standbys = sorted(listed, key=listed.get)
+    for node in [*standbys, leader]:
+        if node == leader:
+            lab.sh(node, "clusterctl controller step-down")
+        old = lab.sh(node, "systemctl show -P InvocationID clusterctl")
+        install(lab, node, package_build.package())
+        assert lab.sh(node, "systemctl show -P InvocationID clusterctl") != old
+        wait_for_the_group(lab)
+    assert ask(lab, "job inspect " + job)["state"] == "paused"
+    assert restarted_since(lab, before) == set() and containers(lab) == running
+
+
+def test_the_paused_update_goes_on_and_restarts_only_the_remaining_engines(lab, job):
+    before, done = starts(lab), nodes_with_new_setting(lab)
+    lab.sh("node1", "clusterctl job resume " + job)
+    assert ask(lab, "job inspect " + job)["state"] == "succeeded"
+    assert nodes_with_new_setting(lab) == NODES
+    restarted = restarted_since(lab, before)
+    print("restarted:", sorted(restarted))
+    assert {key for key in restarted if key[1] != "clusterctl-ucarp"} == {(node, "docker") for node in NODES if node not in done}
+    assert not [key for key in restarted if key[0] in done]
+
+
+def test_the_next_update_restarts_only_nodes_that_its_plan_takes_out_of_service(lab, job):
+    assert ask(lab, "job inspect " + job)["state"] == "succeeded"
+    plan = json.loads(lab.sh("node1", "clusterctl node update --plan -o json"))
+    before = starts(lab)
+    print(lab.sh("node1", "clusterctl node update --plan; clusterctl node update --yes 2>&1"))
+    restarted = restarted_since(lab, before)
+    print("restarted:", sorted(restarted))
+    named = {(node, unit) for stage, unit in (("drain", "docker"), ("handover", "clusterctl-ucarp"))
+             for one in plan["stages"] if one["name"] == stage for node in one["nodes"]}
+    assert restarted <= named
+    until(lambda: len(real_cluster.tasks(lab, "shop")) == 4)
+    until(lambda: ask(lab, "health").get("verdict") == "ok", 180, "a healthy cluster")
+    real_cluster.both_say(lab, "node1", MANAGERS)
