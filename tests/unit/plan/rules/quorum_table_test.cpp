@@ -65,7 +65,7 @@ const std::vector<Verb>& verbs() {
        {{"kind", "commission"}, {"nodes", {"n1"}}, {"host_group", "service-master"}},
        "",
        [](int t, int h) { return h >= q(t) && h == t; }},
-      {"the same",
+      {"commission a further manager",
        {{"kind", "commission"},
         {"nodes", {"n1"}},
         {"host_group", "service-master"},
@@ -80,7 +80,7 @@ const std::vector<Verb>& verbs() {
        {{"kind", "decommission"}, {"nodes", {"LIVE"}}},
        "",
        [](int t, int h) { return t > 1 && h >= q(t) && h - 1 >= q(t - 1); }},
-      {"the same",
+      {"decommission a manager that answers",
        {{"kind", "decommission"}, {"nodes", {"LIVE"}}, {"force", true}},
        "--force",
        [](int t, int h) { return t == 1 || (h >= q(t) && h - 1 >= q(t - 1)); }},
@@ -88,7 +88,7 @@ const std::vector<Verb>& verbs() {
        {{"kind", "decommission"}, {"nodes", {"DEAD"}}},
        "",
        [](int, int) { return false; }},
-      {"the same",
+      {"decommission a dead manager",
        {{"kind", "decommission"}, {"nodes", {"DEAD"}}, {"force", true}, {"powered_off", true}},
        "--force --i-have-powered-it-off",
        [](int t, int h) { return t == 1 || h >= q(t); }},
@@ -98,7 +98,7 @@ const std::vector<Verb>& verbs() {
        "",
        [](int t, int h) { return h >= q(t); }},
       {"update a manager that answers", {{"kind", "update"}, {"nodes", {"LIVE"}}}, "", kStays},
-      {"the same",
+      {"update a manager that answers",
        {{"kind", "update"}, {"nodes", {"LIVE"}}, {"allow_outage", true}},
        "--allow-outage",
        kStaysOrStops},
@@ -107,7 +107,7 @@ const std::vector<Verb>& verbs() {
        "",
        [](int, int) { return false; }},
       {"reboot a manager that answers", {{"kind", "reboot"}, {"nodes", {"LIVE"}}}, "", kStays},
-      {"the same",
+      {"reboot a manager that answers",
        {{"kind", "reboot"}, {"nodes", {"LIVE"}}, {"allow_outage", true}},
        "--allow-outage",
        kStaysOrStops},
@@ -115,7 +115,7 @@ const std::vector<Verb>& verbs() {
        {{"kind", "maintenance-enter"}, {"nodes", {"LIVE"}}},
        "",
        kStays},
-      {"the same",
+      {"maintenance enter of a manager that answers",
        {{"kind", "maintenance-enter"}, {"nodes", {"LIVE"}}, {"allow_outage", true}},
        "--allow-outage",
        kStaysOrStops},
@@ -127,7 +127,7 @@ const std::vector<Verb>& verbs() {
        {{"kind", "promote"}, {"nodes", {"w1"}}},
        "",
        [](int t, int h) { return h >= q(t) && h == t; }},
-      {"the same",
+      {"promote a worker",
        {{"kind", "promote"}, {"nodes", {"w1"}}, {"force", true}},
        "--force",
        [](int t, int h) { return h >= q(t); }},
@@ -224,10 +224,12 @@ std::string table() {
 
 constexpr std::string_view kHead = R"(# What each number of managers allows
 
-tests/unit/plan/rules/quorum_table_test.cpp generates this page from the planner's answers. Each column
-is a cluster with that many managers and two workers. A code is a refusal, explained in
-[placement.md](placement.md) or [errors.md](errors.md); `–` means that there is no such node.
-Of the options that are not listed, only `--no-drain` matters: a drain needs the majority.
+<!-- tests/unit/plan/rules/quorum_table_test.cpp generates this page from the planner's answers. -->
+Look up here which work clusterctl accepts while some managers are dead. Each column of the table
+is a cluster with that many managers and two workers. A code in a cell is the error with which
+clusterctl refuses the request, as [placement](placement.md) and [errors](errors.md) explain. A dash
+in a cell means that the cluster has no such node. A drain needs the quorum, so `--no-drain` is
+the only unlisted option that changes an answer.
 
 )";
 
