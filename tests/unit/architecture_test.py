@@ -32,9 +32,6 @@ UNORDERED = {"fleet": "identity placement backup power", "job": "hooks rolling",
 TABLES = {"controller/jobs/request_hooks.cpp", "controller/jobs/stage_hooks.cpp", "cli/commands/job/kinds.cpp"}
 AGAINST_THE_ORDER = {
     ("controller/state/core.h", "controller/vars/secrets.h"),
-    ("controller/jobs/proposal.cpp", "controller/power/bmc_results.h"),
-    ("controller/jobs/steppers.cpp", "controller/backup/folder.h"),
-    ("controller/jobs/steppers.cpp", "controller/backup/hooks.h"),
     ("cli/commands/discover/discover.cpp", "cli/commands/node/commands.h"),
 }
 MOST_SOURCES = 35  # .cpp files in one folder

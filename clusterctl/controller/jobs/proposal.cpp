@@ -10,12 +10,12 @@
 #include "catalog/service.h"
 #include "controller/jobs/former_managers.h"
 #include "controller/jobs/service_version.h"
+#include "controller/jobs/stage_hooks.h"
 #include "controller/jobs/takeover.h"
 #include "controller/nodes/node_change.h"
 #include "controller/nodes/node_records.h"
 #include "controller/nodes/secret_records.h"
 #include "controller/nodes/spec_overrides.h"
-#include "controller/power/bmc_results.h"
 #include "controller/state/change.h"
 #include "controller/state/core.h"
 #include "fleet/conditions.h"
@@ -175,8 +175,13 @@ Status commit_proposal(Edit& edit, const job::Proposal& proposal) {
     if (!job.overrun.at) job.overrun = stored->second->overrun;
     job.resource_version = stored->second->resource_version + 1;
   }
+  for (const ProposalHook& hook : proposal_hooks()) {
+    if (hook.before_nodes) hook.before_nodes(edit, proposal.job);
+  }
   put_node_changes(edit, proposal, job);
-  put_bmc_results(edit, proposal);
+  for (const ProposalHook& hook : proposal_hooks()) {
+    if (hook.after_nodes) hook.after_nodes(edit, proposal);
+  }
   note_former_managers(edit, job);
   forget_votes(edit, proposal);
   recognize_machines(edit, proposal);

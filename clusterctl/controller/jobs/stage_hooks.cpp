@@ -4,7 +4,9 @@
 #include <vector>
 
 #include "controller/backup/assessments.h"
+#include "controller/backup/folder.h"
 #include "controller/backup/hooks.h"
+#include "controller/power/bmc_results.h"
 #include "controller/rotate/ssh_key_hooks.h"
 #include "controller/rotate/swarm_key_hooks.h"
 
@@ -32,6 +34,15 @@ const StageHook& hook_of(std::string_view stage) {
   };
   const auto it = std::ranges::find(kHooks, stage, &StageHook::stage);
   return it == kHooks.end() ? kNoHook : *it;
+}
+
+std::span<const ProposalHook> proposal_hooks() {
+  static constexpr ProposalHook kHooks[] = {
+      // The plaintext of a backup is gone by the time that anybody sees the job end.
+      {.at_end = remove_backup_work, .before_nodes = note_failed_backup},
+      {.after_nodes = put_bmc_results},
+  };
+  return kHooks;
 }
 
 }  // namespace clusterctl::controller

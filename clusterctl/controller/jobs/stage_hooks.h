@@ -3,15 +3,19 @@
 // daemon that was killed meanwhile runs it again, so a second call must do no harm.
 #pragma once
 
+#include <span>
+#include <string>
 #include <string_view>
 
 #include "base/error.h"
 #include "base/json.h"
+#include "job/environment.h"
 #include "job/job.h"
 
 namespace clusterctl::controller {
 
 class Core;
+class Edit;
 struct State;
 
 // An error from either function fails the stage and stops the job.
@@ -28,5 +32,17 @@ struct StageHook {
 
 // Returns a row without functions if the stage has no hook.
 const StageHook& hook_of(std::string_view stage);
+
+// A feature's part in each proposal of a stepper, whatever its stage. The columns run in this
+// order.
+struct ProposalHook {
+  // Runs without the lock if the job ends, and so before anybody sees that it has ended.
+  void (*at_end)(const Core&, const std::string& job_id) = nullptr;
+  // These add to the proposal's commit, before and after the changes of its nodes.
+  void (*before_nodes)(Edit&, const job::Job&) = nullptr;
+  void (*after_nodes)(Edit&, const job::Proposal&) = nullptr;
+};
+
+std::span<const ProposalHook> proposal_hooks();
 
 }  // namespace clusterctl::controller

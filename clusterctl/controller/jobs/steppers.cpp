@@ -4,8 +4,6 @@
 #include <stop_token>
 
 #include "base/log.h"
-#include "controller/backup/folder.h"
-#include "controller/backup/hooks.h"
 #include "controller/jobs/controllers_turn.h"
 #include "controller/jobs/job_queue.h"
 #include "controller/jobs/proposal.h"
@@ -164,8 +162,9 @@ std::shared_ptr<const fleet::Snapshot> Steppers::fleet() const {
 }
 
 Status Steppers::propose(const job::Proposal& proposal) {
-  // The plaintext of a backup is gone by the time that anybody sees the job end.
-  if (job::is_final(proposal.job.state)) remove_backup_work(core_, proposal.job.id);
+  for (const ProposalHook& hook : proposal_hooks()) {
+    if (hook.at_end && job::is_final(proposal.job.state)) hook.at_end(core_, proposal.job.id);
+  }
   Edit edit(core_, Caller::daemon("stepper"));
   const auto now = edit.state();
   if (proposal.takes_out) {
@@ -179,7 +178,6 @@ Status Steppers::propose(const job::Proposal& proposal) {
     if (const auto other = job::conflict_of_batch(open, proposal.job, !full))
       return fail(Code::kConflict, "busy", "job " + other->job);
   }
-  note_failed_backup(edit, proposal.job);
   return commit_proposal(edit, proposal);
 }
 
