@@ -3,6 +3,9 @@
 #include <memory>
 #include <string>
 
+#include "base/strings.h"
+#include "plan/kinds.h"
+
 namespace clusterctl::api {
 namespace {
 
@@ -18,8 +21,17 @@ const Json& resolved_reference(const Json& value) {
 
 }  // namespace
 
+std::string served_openapi_text() {
+  constexpr std::string_view kPlace = R"("JobKind": {"type": "string")";
+  std::string text(kOpenapiText);
+  if (const size_t at = text.find(kPlace); at != std::string::npos)
+    text.insert(at + kPlace.size(),
+                R"(, "enum": [")" + join(plan::kind_names(), R"(", ")") + R"("])");
+  return text;
+}
+
 void add_openapi_route(Router& router) {
-  const auto text = std::make_shared<const std::string>(kOpenapiText);
+  const auto text = std::make_shared<const std::string>(served_openapi_text());
   router.get("/openapi.json", Right::kRead,
              [text](const Request&) -> Result<Response> { return Response::json(text); });
 }

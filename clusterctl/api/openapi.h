@@ -2,6 +2,7 @@
 // Any thread.
 #pragma once
 
+#include <string>
 #include <string_view>
 
 #include "api/http_types.h"
@@ -9,6 +10,10 @@
 namespace clusterctl::api {
 
 extern const std::string_view kOpenapiText;
+
+// Returns the document that the daemon serves: the file, with the names of plan::kinds() as the
+// values of JobKind.
+std::string served_openapi_text();
 
 // Adds GET /openapi.json.
 void add_openapi_route(Router& router);

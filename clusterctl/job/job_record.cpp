@@ -171,7 +171,9 @@ Job decode(const Json& j) {
   job.reason = j.at("reason");
   job.error = j.at("error");
   job.hint = j.at("hint");
-  if (auto request = plan::parse_request(j.at("request"))) job.request = *request;
+  auto request = plan::request_from_record(j.at("request"));
+  if (!request) throw std::runtime_error(request.error().message);
+  job.request = std::move(*request);
   for (const Json& s : j.at("stages")) job.stages.push_back(stage_from(s));
   for (const Json& n : j.at("nodes")) job.nodes.push_back(outcome_from(n));
   for (const std::string id : j.at("managers")) job.work.roles[id] = fleet::Role::kManager;

@@ -63,7 +63,7 @@ std::vector<std::string> capabilities_of(const fleet::Node& node, const Job& job
 // Returns true if the job commissions the node, or checks whether it could.
 bool is_newcomer(const fleet::Node& node, const Job& job) {
   const plan::Kind& kind = plan::kind_of(job.part_of(node.id));
-  return kind.joins || (kind.takes.has(plan::Field::kKeepExisting) && !node.status.applied);
+  return kind.joins || (kind.takes.has(&plan::Request::keep_existing) && !node.status.applied);
 }
 
 // Returns true if the stage's nodes may count as having its variables afterwards.

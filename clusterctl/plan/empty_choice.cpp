@@ -4,7 +4,7 @@
 
 #include "base/strings.h"
 #include "fleet/input_checks.h"
-#include "plan/kinds.h"
+#include "plan/request_fields.h"
 
 namespace clusterctl::plan {
 
@@ -34,19 +34,14 @@ Status check_excluded_values(std::string_view selector) {
 Status check_choice_of_job(const Json& body, const Request& request) {
   if (!request.nodes.empty() || !request.from.empty()) return {};
   const Kind& kind = kind_of(request.kind);
-  const bool chooses_nodes = kind.targets == Targets::kNodes && !kind.takes.has(Field::kAdoption);
-  const struct {
-    const char *key, *code;
-    bool chooses;
-  } fields[] = {{"nodes", "no_nodes", chooses_nodes},
-                {"selector", "no_nodes", chooses_nodes},
-                {"host_group", "no_nodes", chooses_nodes},
-                {"services", "no_services", kind.takes.has(Field::kServices)},
-                {"workloads", "bad_workload", kind.takes.has(Field::kWorkloads)},
-                {"bmcs", "bad_bmc", kind.takes.has(Field::kBmcs)}};
-  for (const auto& field : fields) {
-    if (!field.chooses || !has_empty_field(body, field.key)) continue;
-    return fail(Code::kInvalid, field.code, fmt::format("\"{}\" is empty", field.key),
+  const bool chooses_nodes = kind.targets == Targets::kNodes && !kind.takes.has(&Request::adoption);
+  for (const RequestField* field : request_fields_by(&Places::kind)) {
+    const bool narrows = field->chooses_nodes
+                             ? chooses_nodes
+                             : !field->empty_code.empty() && kind.takes.has(field->member);
+    if (!narrows || !has_empty_field(body, field->name)) continue;
+    return fail(Code::kInvalid, std::string(field->chooses_nodes ? "no_nodes" : field->empty_code),
+                fmt::format("\"{}\" is empty", field->name),
                 "give it a value; is a variable unset?");
   }
   return check_excluded_values(request.selector);

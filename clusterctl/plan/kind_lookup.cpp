@@ -2,8 +2,14 @@
 #include <algorithm>
 
 #include "plan/kinds.h"
+#include "plan/request_fields.h"
 
 namespace clusterctl::plan {
+
+bool Fields::has(Field field) const {
+  const auto used = std::span(fields_).first(size_);
+  return std::find(used.begin(), used.end(), field) != used.end();
+}
 
 const std::vector<std::string>& kind_names() {
   static const std::vector<std::string> kNames = [] {
@@ -43,6 +49,17 @@ std::optional<fleet::Lifecycle> busy_state(const Kind& kind) {
 
 bool is_for_reboot(const fleet::Maintenance& stay) {
   return kind_of(stay.kind).maintenance == MaintenanceAction::kReboot;
+}
+
+Error limit_overrides(Error refusal, const Fields& offered) {
+  const auto is_offered = [&](const std::string& name) {
+    const RequestField* field = request_field_named(name);
+    return field && offered.has(field->member);
+  };
+  for (Problem& problem : refusal.problems) {
+    if (!std::ranges::all_of(problem.lifted_by, is_offered)) problem.lifted_by.clear();
+  }
+  return refusal;
 }
 
 }  // namespace clusterctl::plan

@@ -8,12 +8,13 @@
 // CONTRIBUTING.md lists the steps outside this room.
 #pragma once
 
-#include <cstdint>
+#include <array>
 #include <initializer_list>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <variant>
 #include <vector>
 
 #include "fleet/backup/backups.h"
@@ -39,71 +40,27 @@ inline constexpr const char* kReleaseAddress = "release-address";
 inline constexpr const char* kBackup = "backup";
 }  // namespace kind_name
 
-// The request fields that only some kinds accept, in the order of field_names.cpp.
-enum class Field : uint8_t {
-  kCapabilities,
-  kWith,
-  kTakeVars,
-  kAvailability,
-  kHostGroup,
-  kLevel,
-  kPoweredOff,
-  kControllerHost,
-  kKeepExisting,
-  kWipe,
-  kMaxUnavailable,
-  kMaxFailures,
-  kDrain,
-  kServices,
-  kDeadline,
-  kAcceptDowntime,
-  kVars,
-  kOwner,
-  kUntil,
-  kFor,
-  kKeepOnFailure,
-  kVersion,
-  kAlways,
-  kAdoption,
-  kTrustNotes,
-  kSwarmId,
-  kSkipBackup,
-  kFrom,
-  kFromBackup,
-  kCanary,
-  kNoReboot,
-  kUnasked,
-  kCutPower,
-  kLampOff,
-  kBmcs,
-  kAbrupt,
-  kChangeServices,
-  kAll,
-  kSkipDead,
-  kWithServices,
-  kWorkloads,
-  kForce,
-  kAllowOutage
-};
-// Returns the field's name in JSON.
-std::string_view field_name(Field field);
-std::optional<Field> field_named(std::string_view name);
+// Names a request field by its member, as in `&Request::wipe`. request_fields.h has their table.
+using Field = std::variant<bool Request::*, int Request::*, std::string Request::*, Json Request::*,
+                           std::vector<std::string> Request::*, decltype(&Request::nodes),
+                           std::optional<int> Request::*, std::optional<Time> Request::*,
+                           std::optional<std::chrono::seconds> Request::*,
+                           std::optional<fleet::Availability> Request::*>;
 
 class Fields {
  public:
   constexpr Fields(std::initializer_list<Field> fields = {}) {
-    for (const Field field : fields) bits_ |= uint64_t{1} << static_cast<unsigned>(field);
+    for (const Field& field : fields) fields_.at(size_++) = field;
   }
-  constexpr bool has(Field field) const {
-    return (bits_ >> static_cast<unsigned>(field) & 1U) != 0;
-  }
-  friend constexpr Fields operator|(Fields a, Fields b) {
-    a.bits_ |= b.bits_;
+  bool has(Field field) const;
+  friend constexpr Fields operator|(Fields a, const Fields& b) {
+    for (size_t i = 0; i < b.size_; ++i) a.fields_.at(a.size_++) = b.fields_.at(i);
     return a;
   }
 
  private:
-  uint64_t bits_ = 0;
+  std::array<Field, 24> fields_{};  // A row of kinds.cpp with more fields does not compile.
+  size_t size_ = 0;
 };
 
 // The events that a job applies to each of its nodes (fleet/lifecycle.h). `start` leads to the busy
@@ -159,9 +116,8 @@ struct Kind {
   // again when a queued job starts, so it must be pure. make_plan adds the checks that all kinds
   // share.
   Result<Plan> (*make)(const Context&) = nullptr;
-  // The optional fields that a request may contain. Any other Field is refused with "not_for_kind",
-  // except kForce and kAllowOutage. Every kind accepts those two, and the fields that Field does
-  // not list, such as `nodes` and `timeout`.
+  // The optional fields that a request may contain. Any other is refused with "not_for_kind",
+  // unless its row in request_fields.cpp has `every_kind`, as `nodes` and `force` have.
   Fields takes = {};
   // The options that `clusterctl apply` passes on to jobs of this kind. Leave it empty unless
   // plan/apply/jobs.cpp creates such jobs.
@@ -215,7 +171,7 @@ struct Kind {
   // batches (see budget_for).
   BudgetCheck asks_budget = BudgetCheck::kNever;
   // The check of plan_rolling also compares the nodes, and only those that differ are worked on
-  // (job/hooks/update.h). Such a kind should take Field::kAlways, which turns this off.
+  // (job/hooks/update.h). Such a kind should take Request::always, which turns this off.
   bool compares = false;
   // The job gives up managers that may come back with their old data, and the daemon follows them
   // from then on (controller/jobs/former_managers.h).
@@ -283,6 +239,6 @@ std::optional<fleet::Lifecycle> busy_state(const Kind& kind);
 bool is_for_reboot(const fleet::Maintenance& stay);
 
 // Removes the overrides that need a field which the caller cannot give.
-Error limit_overrides(Error refusal, Fields offered);
+Error limit_overrides(Error refusal, const Fields& offered);
 
 }  // namespace clusterctl::plan

@@ -36,6 +36,7 @@ struct Compared {
 };
 
 // A job request, parsed and checked without regard to the fleet (JobRequest in openapi.json).
+// Each member of the JSON has a row in request_fields.cpp, and its default here.
 struct Request {
   std::string kind;
   SharedValue<std::vector<std::string>> nodes;  // names, ids or prefixes as given
@@ -109,6 +110,9 @@ struct Limits {
 };
 Result<Limits> parse_limits(const Json& body);
 Json to_json(const Request& request);
+// Reads what to_json() has stored, in any release. It fails with kInternal "damaged" if a value has
+// the wrong form. The rules and limits for new requests do not apply, since they may have changed.
+Result<Request> request_from_record(const Json& record);
 
 using fleet::RunVars;
 

@@ -2,189 +2,378 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <cctype>
+
+#include "base/duration.h"
+#include "base/name_ranges.h"
+#include "base/numbers.h"
 #include "base/strings.h"
-#include "plan/kinds.h"
-#include "plan/plain_fields.h"
+#include "base/time.h"
+#include "base/versions.h"
+#include "fleet/input_checks.h"
+#include "fleet/selector.h"
+#include "fleet/words.h"
+#include "plan/context.h"
+#include "plan/request_rules.h"
 
 namespace clusterctl::plan {
 namespace {
 
-void refuse_field(fleet::Problems& problems, const Request& r, std::string_view name,
-                  std::string_view hint) {
+template <typename T>
+T& member_of(Request& r, const RequestField& f) {
+  return r.*std::get<T Request::*>(f.member);
+}
+
+void one_of(fleet::Problems& problems, const std::string& value,
+            const std::vector<std::string>& known, std::string code, std::string_view what) {
+  if (std::find(known.begin(), known.end(), value) != known.end()) return;
+  const std::string near = nearest(std::string_view(value).substr(0, 64), known);
   problems.add(Code::kInvalid,
-               Problem{"not_for_kind", fmt::format("\"{}\" does not apply to {}", name, r.kind),
-                       std::string(hint), ""});
+               Problem{std::move(code), fmt::format("{} is not a {}", fleet::shown(value), what),
+                       near.empty() ? "one of: " + join(known, ", ")
+                                    : fmt::format("did you mean \"{}\"?", near),
+                       ""});
 }
 
-std::string kinds_that_take(Field field) {
-  std::vector<std::string> names;
-  for (const Kind& kind : kinds()) {
-    if (kind.takes.has(field)) names.emplace_back(kind.name);
+void read_kind(fleet::Problems& problems, const Json& body, const RequestField& f, Request& r) {
+  r.kind = problems.take(get_string(body, f.name));
+  one_of(problems, r.kind, kind_names(), "unknown_kind", "kind of job");
+}
+
+void read_level(fleet::Problems& problems, const Json& body, const RequestField& f, Request& r) {
+  r.level = problems.take(get_string(body, f.name, r.level));
+  one_of(problems, r.level, {"membership", "state", "packages", "images"}, "unknown_word", "level");
+}
+
+void read_if_busy(fleet::Problems& problems, const Json& body, const RequestField& f, Request& r) {
+  r.if_busy = problems.take(get_string(body, f.name, r.if_busy));
+  one_of(problems, r.if_busy, {"queue", "refuse"}, "unknown_word", "value of if_busy");
+}
+
+void read_drain(fleet::Problems& problems, const Json& body, const RequestField& f, Request& r) {
+  r.drain = problems.take(get_string(body, f.name, r.drain));
+  one_of(problems, r.drain, {"auto", "always", "never"}, "unknown_word", "value of drain");
+}
+
+void read_availability(fleet::Problems& problems, const Json& body, const RequestField& f,
+                       Request& r) {
+  const std::string word = problems.take(get_string(body, f.name));
+  if (word.empty()) return;
+  one_of(problems, word, fleet::all_words<fleet::Availability>(), "unknown_word",
+         "value of availability");
+  r.availability = fleet::from_word<fleet::Availability>(word);
+}
+
+void read_nodes(fleet::Problems& problems, const Json& body, const RequestField&, Request& r) {
+  r.nodes = problems.take(expand_name_lists(problems.take(get_strings(body, "nodes"))));
+  if (r.nodes.size() > kMaxNodes) {
+    problems.add(Code::kInvalid, too_many_nodes(r.nodes.size()));
+    r.nodes.clear();
   }
-  return join(names, ", ");
-}
-
-// Refuses a field that the kind would ignore, since the user expects it to have an effect.
-void check_field(fleet::Problems& problems, const Request& r, bool given, Field field,
-                 const std::string& hint = "") {
-  if (!given || kind_of(r.kind).takes.has(field)) return;
-  refuse_field(problems, r, field_name(field),
-               hint.empty() ? "it belongs to " + kinds_that_take(field) : hint);
-}
-
-void check_maintenance_fields(fleet::Problems& problems, const Request& r) {
-  check_field(problems, r, !r.owner.empty(), Field::kOwner, "it names the owner of a maintenance");
-  check_field(problems, r, r.until || r.lasts, r.until ? Field::kUntil : Field::kFor,
-              "it sets the expected end of a maintenance");
-  check_field(problems, r, r.keep_on_failure, Field::kKeepOnFailure,
-              "a node that fails is restored, or stays in maintenance");
-  check_field(problems, r, !r.vars.empty(), Field::kVars,
-              "this kind of job applies no configuration");
-  if (r.until && r.lasts) {
-    problems.add(Code::kInvalid,
-                 Problem{"until_and_for", "\"until\" and \"for\" cannot be combined",
-                         "give either an end time or a duration", ""});
-  }
-}
-
-void check_rolling(fleet::Problems& problems, const Request& r) {
-  const Kind& kind = kind_of(r.kind);
-  check_field(problems, r, !r.max_unavailable.empty(), Field::kMaxUnavailable);
-  check_field(problems, r, r.max_failures != 1, Field::kMaxFailures);
-  check_field(problems, r, r.canary > 0, Field::kCanary);
-  check_field(problems, r, r.always, Field::kAlways);
-  check_field(problems, r, r.drain != "auto", Field::kDrain);
-  check_field(problems, r, !r.services.empty(), Field::kServices,
-              "it limits an update to some services");
-  if (reassigns(r) && !r.services.empty()) {
-    refuse_field(
-        problems, r, "services",
-        "a change of group or capabilities affects all services of a node; give one or the other");
-  }
-  check_field(problems, r, r.deadline.has_value(), Field::kDeadline,
-              "it limits how long a drain may take");
-  check_field(problems, r, r.accept_downtime, Field::kAcceptDowntime);
-  if (kind.group_selects && !kind.regroups && !r.host_group.empty() && !r.nodes.empty()) {
-    problems.add(Code::kInvalid,
-                 Problem{"not_for_kind",
-                         fmt::format("\"host_group\" does not apply to {} of named nodes", r.kind),
-                         "give either names or the group; `clusterctl node update NAME "
-                         "--host-group=GROUP` changes the group",
-                         ""});
-  }
-}
-
-void check_combinations(fleet::Problems& problems, const Request& r) {
-  check_field(problems, r, !r.workloads.empty(), Field::kWorkloads);
-  const auto exclude = [&](bool both, std::string_view one, std::string_view other,
-                           std::string hint) {
-    if (!both) return;
+  const bool blank = std::any_of(r.nodes.begin(), r.nodes.end(),
+                                 [](const std::string& n) { return trim(n).empty(); });
+  const auto given = body.find("nodes");
+  if (blank || (given != body.end() && given->is_array() && given->empty())) {
     problems.add(
         Code::kInvalid,
-        Problem{"not_for_kind", fmt::format("\"{}\" and {} cannot be combined", one, other),
-                std::move(hint), ""});
+        Problem{"no_nodes", blank ? "\"nodes\" holds an empty name" : "\"nodes\" is an empty list",
+                "name the nodes; is a variable unset?", ""});
+  }
+}
+
+void read_host_group(fleet::Problems& problems, const Json& body, const RequestField& f,
+                     Request& r) {
+  r.host_group = problems.take(get_string(body, f.name));
+  if (!r.host_group.empty()) problems.take(fleet::check_word(r.host_group, "host group"));
+}
+
+void read_selector(fleet::Problems& problems, const Json& body, const RequestField& f, Request& r) {
+  r.selector = problems.take(get_string(body, f.name));
+  if (auto selector = fleet::Selector::parse(r.selector); !selector) problems.add(selector.error());
+}
+
+void read_vars(fleet::Problems& problems, const Json& body, const RequestField& f, Request& r) {
+  r.vars = problems.take(get_object(body, f.name));
+  if (r.vars.is_object())
+    problems.take(fleet::check_vars(r.vars, f.name, fleet::kMaxRequestVarsBytes));
+}
+
+std::optional<std::chrono::seconds> duration_in(fleet::Problems& problems, const Json& body,
+                                                const char* key, const DurationLimits& limits = {},
+                                                const char* code = "bad_duration") {
+  const auto value = body.find(key);
+  if (value == body.end() || value->is_null()) return std::nullopt;
+  const auto duration = parse_duration_within(plain_text(*value), limits);
+  if (duration) return std::chrono::duration_cast<std::chrono::seconds>(*duration);
+  problems.add(Code::kInvalid,
+               Problem{code, fmt::format("\"{}\": {}", key, duration.error().message),
+                       duration.error().hint, ""});
+  return std::nullopt;
+}
+
+void read_duration(fleet::Problems& problems, const Json& body, const RequestField& f, Request& r) {
+  member_of<std::optional<std::chrono::seconds>>(r, f) = duration_in(problems, body, f.name);
+}
+
+void read_deadline(fleet::Problems& problems, const Json& body, const RequestField& f, Request& r) {
+  const auto deadline =
+      duration_in(problems, body, f.name, {.most = std::chrono::weeks(1)}, "bad_deadline");
+  if (deadline) r.deadline = static_cast<int>(deadline->count());
+}
+
+void read_until(fleet::Problems& problems, const Json& body, const RequestField& f, Request& r) {
+  const std::string until = problems.take(get_string(body, f.name));
+  if (until.empty()) return;
+  const auto time = parse_time(until);
+  if (time) {
+    r.until = *time;
+  } else {
+    problems.add(
+        Code::kInvalid,
+        Problem{"bad_until", fmt::format("\"until\" has to be a time, not {}", fleet::shown(until)),
+                "a time like 2026-11-30T22:00:00Z or 2026-11-30T23:00:00+01:00", ""});
+  }
+}
+
+Problem bad_number(const RequestField& f, const Json& value, std::string hint) {
+  return {fmt::format("bad_{}", f.name),
+          fmt::format("\"{}\" is {}", f.name, fleet::shown(plain_text(value))), std::move(hint),
+          ""};
+}
+
+void read_budget(fleet::Problems& problems, const Json& body, const RequestField& f, Request& r) {
+  const auto given = body.find(f.name);
+  if (given == body.end()) return;
+  const auto number = whole_number_of(*given);
+  r.max_unavailable = number ? std::to_string(*number) : plain_text(*given);
+  if (budget(r.max_unavailable, 100)) return;
+  problems.add(Code::kInvalid,
+               bad_number(f, *given, "a number of at least 1, or a percentage such as \"10%\""));
+}
+
+void read_count(fleet::Problems& problems, const Json& body, const RequestField& f, Request& r) {
+  const auto given = body.find(f.name);
+  if (given == body.end()) return;
+  const int64_t number = whole_number_of(*given).value_or(0);
+  if (number >= 1 && number <= static_cast<int64_t>(kMaxNodes)) {
+    member_of<int>(r, f) = static_cast<int>(number);
+    return;
+  }
+  problems.add(Code::kInvalid,
+               bad_number(f, *given, fmt::format("a whole number from 1 to {}", kMaxNodes)));
+}
+
+// Reads a list of words, sorts it and removes duplicates.
+std::vector<std::string> words_in(fleet::Problems& problems, const Json& body, const char* key,
+                                  std::string_view one, const Problem& too_many) {
+  std::vector<std::string> words = problems.take(get_strings(body, key));
+  if (words.size() > fleet::kMaxListItems) {
+    problems.add(Code::kInvalid, too_many);
+    words.resize(fleet::kMaxListItems);
+  }
+  for (const std::string& word : words) problems.take(fleet::check_word(word, one));
+  std::sort(words.begin(), words.end());
+  words.erase(std::unique(words.begin(), words.end()), words.end());
+  return words;
+}
+
+void read_capabilities(fleet::Problems& problems, const Json& body, const RequestField& f,
+                       Request& r) {
+  r.capabilities = words_in(problems, body, f.name, "capability",
+                            Problem{"too_many_capabilities", "too many capabilities",
+                                    fmt::format("at most {}", fleet::kMaxListItems), ""});
+}
+
+void read_services(fleet::Problems& problems, const Json& body, const RequestField&, Request& r) {
+  r.services = words_in(problems, body, "services", "service",
+                        Problem{"too_many_services", "too many services",
+                                fmt::format("at most {}", fleet::kMaxListItems), ""});
+  if (const auto given = body.find("services");
+      given != body.end() && given->is_array() && given->empty()) {
+    problems.add(Code::kInvalid, Problem{"no_services", "\"services\" is an empty list",
+                                         "name the services; is a variable unset?", ""});
+  }
+}
+
+// The message names the service, so `services` has an earlier place.
+void read_version(fleet::Problems& problems, const Json& body, const RequestField&, Request& r) {
+  const auto version = body.find("version");
+  if (version == body.end()) return;
+  const bool named = r.services.size() == 1 && fleet::check_word(r.services[0], "service");
+  const std::string service = named ? r.services[0] : "service";
+  if (auto fine = fleet::check_version(service, *version); !fine) {
+    problems.add(fine.error());
+  } else if (version_numbers(version->get_ref<const std::string&>()).empty()) {
+    problems.add(Code::kInvalid,
+                 Problem{"bad_version",
+                         fmt::format("{} is not a version of {}",
+                                     fleet::shown(version->get_ref<const std::string&>()), service),
+                         "a version begins with a number, e.g. \"20.10.24\"", ""});
+  } else {
+    r.version = version->get<std::string>();
+  }
+}
+
+void read_bmcs(fleet::Problems& problems, const Json& body, const RequestField&, Request& r) {
+  r.bmcs = problems.take(get_strings(body, "bmcs"));
+  std::ranges::sort(r.bmcs);
+  r.bmcs.erase(std::unique(r.bmcs.begin(), r.bmcs.end()), r.bmcs.end());
+  if (r.bmcs.size() > kMaxNodes || (r.bmcs.empty() && body.value("bmcs", Json()).is_array())) {
+    problems.add(Code::kInvalid, Problem{"bad_bmc", "\"bmcs\" is an empty or overlong list",
+                                         "name the BMCs; is a variable unset?", ""});
+  }
+}
+
+// These are the names that swarm allows for a service.
+void read_workloads(fleet::Problems& problems, const Json& body, const RequestField&, Request& r) {
+  r.workloads = problems.take(get_strings(body, "workloads"));
+  std::ranges::sort(r.workloads);
+  r.workloads.erase(std::unique(r.workloads.begin(), r.workloads.end()), r.workloads.end());
+  const auto is_name = [](const std::string& name) {
+    return !name.empty() && name.size() <= 63 && std::ranges::all_of(name, [](unsigned char c) {
+      return std::isalnum(c) != 0 || c == '-' || c == '_' || c == '.';
+    });
   };
-  exclude(r.all && (!r.nodes.empty() || !r.selector.empty() || !r.host_group.empty()), "all",
-          "a choice of nodes", "leave out one of the two");
-  exclude(r.with_services && r.no_reboot, "with_services", "\"no_reboot\"",
-          "the engine and etcd get their updates during a reboot");
-}
-
-void check_pair(fleet::Problems& problems, const Request& r) {
-  if (kind_of(r.kind).targets != Targets::kPair ||
-      (r.nodes.size() == 1 && !r.with.empty() && r.selector.empty()))
-    return;
+  const auto bad = std::ranges::find_if_not(r.workloads, is_name);
+  const bool empty = r.workloads.empty() && body.value("workloads", Json()).is_array();
+  if (bad == r.workloads.end() && !empty && r.workloads.size() <= kMaxNodes) return;
   problems.add(Code::kInvalid,
-               Problem{"replace_form", "replace needs exactly one node and its replacement",
-                       "`clusterctl node replace OLD --with NEW`", ""});
+               Problem{"bad_workload",
+                       bad == r.workloads.end()
+                           ? "\"workloads\" is an empty or overlong list"
+                           : fmt::format("{} is not the name of a service", fleet::shown(*bad)),
+                       "`clusterctl workload ls` lists the services", ""});
 }
 
-void check_in_use(fleet::Problems& problems, const Request& r) {
-  check_field(problems, r, r.keep_existing, Field::kKeepExisting);
-  check_field(problems, r, r.wipe, Field::kWipe);
-  if (r.wipe && kind_of(r.kind).leaves && (r.level == "membership" || r.leaves_off())) {
-    refuse_field(problems, r, "wipe",
-                 r.leaves_off() ? "a machine that is powered off cannot be wiped"
-                                : "the level membership deletes nothing; leave out one of the two");
-  }
-  if (!r.keep_existing || !r.wipe) return;
-  problems.add(Code::kInvalid,
-               Problem{"keep_and_wipe", "\"keep_existing\" and \"wipe\" cannot be combined",
-                       "either keep what the machine holds, or delete it", ""});
+// Reads one line of free text.
+template <size_t kLongest>
+void read_line(fleet::Problems& problems, const Json& body, const RequestField& f, Request& r) {
+  const std::string text = problems.take(get_string(body, f.name));
+  member_of<std::string>(r, f) = trim(text);
+  const auto is_control = [](unsigned char c) { return c < 0x20 || c == 0x7f; };
+  if (valid_utf8(text) && std::ranges::none_of(text, is_control) && text.size() <= kLongest) return;
+  problems.add(
+      Code::kInvalid,
+      Problem{fmt::format("bad_{}", f.name), fmt::format("\"{}\" is not one line of text", f.name),
+              fmt::format("at most {} bytes, no control characters", kLongest), ""});
 }
 
-void check_upgrade(fleet::Problems& problems, const Request& r) {
-  check_field(problems, r, !r.version.empty(), Field::kVersion);
-  if (!kind_of(r.kind).takes.has(Field::kVersion) || (r.services.size() == 1 && !r.version.empty()))
-    return;
-  problems.add(Code::kInvalid,
-               Problem{"upgrade_form", "service-upgrade takes one service and its new version",
-                       "`clusterctl service upgrade NAME --version VERSION`", ""});
+Status refuse_host_group(const Request& r) {
+  return not_for_kind(r, "host_group",
+                      kind_of(r.kind).targets == Targets::kPair
+                          ? "the new node inherits the group of the old one"
+                          : "name the nodes, or select them by label");
 }
 
-void check_power(fleet::Problems& problems, const Request& r) {
-  const Kind& kind = kind_of(r.kind);
-  check_field(problems, r, !r.bmcs.empty(), Field::kBmcs);
-  if (!r.cut_power || !kind.takes.has(Field::kCutPower) || kind.switches) return;
-  if (r.powered_off) {
-    problems.add(
-        Code::kInvalid,
-        Problem{"cut_and_powered_off", "\"cut_power\" and \"powered_off\" cannot be combined",
-                "either let the BMC prove that the machine is off, or vouch for it", ""});
-  } else if (!r.force && !kind.needs_no_force) {
-    problems.add(Code::kInvalid, Problem{"needs_force",
-                                         "\"cut_power\" needs \"force\" as well",
-                                         "the machine leaves without a cleanup; add --force",
-                                         "",
-                                         {"force"}});
-  }
+constexpr std::string_view kEndHint = "it sets the expected end of a maintenance";
+
+// If `until` is given too, its refusal says the same.
+Status refuse_for(const Request& r) {
+  return r.until ? Status() : not_for_kind(r, "for", kEndHint);
 }
 
-void check_capabilities(fleet::Problems& problems, const Request& r) {
-  if (r.capabilities.empty()) return;
-  const Kind& kind = kind_of(r.kind);
-  if (kind.regroups && r.nodes.empty())
-    return refuse_field(problems, r, "capabilities", "name the nodes that get them");
-  check_field(problems, r, true, Field::kCapabilities,
-              "commission, update, promote and demote change them");
-}
+// clang-format off
+constexpr RequestField kRequestFields[] = {
+    {.name = "keep_existing", .member = &Request::keep_existing, .places = {17, 8}},
+    {.name = "wipe", .member = &Request::wipe, .places = {18, 9}},
+    {.name = "kind", .member = &Request::kind, .read = read_kind, .places = {1}, .every_kind = true,
+     .written = Written::kAlways},
+    {.name = "nodes", .member = &Request::nodes, .read = read_nodes, .places = {2},
+     .every_kind = true, .chooses_nodes = true},
+    {.name = "host_group", .member = &Request::host_group, .read = read_host_group,
+     .places = {3, 4}, .refuse = refuse_host_group, .chooses_nodes = true},
+    {.name = "capabilities", .member = &Request::capabilities, .read = read_capabilities,
+     .places = {4, 1}, .hint = "commission, update, promote and demote change them"},
+    {.name = "availability", .member = &Request::availability, .read = read_availability,
+     .places = {9, 3}},
+    {.name = "vars", .member = &Request::vars, .read = read_vars, .places = {10, 24},
+     .hint = "this kind of job applies no configuration"},
+    {.name = "selector", .member = &Request::selector, .read = read_selector, .places = {11},
+     .every_kind = true, .chooses_nodes = true},
+    {.name = "level", .member = &Request::level, .read = read_level, .places = {12, 5},
+     .hint = "it sets how thoroughly decommission cleans", .written = Written::kIfKindTakesIt,
+     .rereads_stored = true},
+    {.name = "force", .member = &Request::force, .places = {14}, .every_kind = true},
+    {.name = "powered_off", .member = &Request::powered_off, .places = {15, 6},
+     .hint = "it belongs to decommission and replace with force"},
+    {.name = "allow_outage", .member = &Request::allow_outage, .places = {16}, .every_kind = true},
+    {.name = "keep_on_failure", .member = &Request::keep_on_failure, .places = {20, 23},
+     .hint = "a node that fails is restored, or stays in maintenance"},
+    {.name = "if_busy", .member = &Request::if_busy, .read = read_if_busy, .places = {13},
+     .every_kind = true, .rereads_stored = true},
+    {.name = "dry_run", .member = &Request::dry_run, .places = {21}, .every_kind = true},
+    {.name = "timeout", .member = &Request::timeout, .read = read_duration, .places = {23},
+     .every_kind = true},
+    {.name = "max_failures", .member = &Request::max_failures, .read = read_count,
+     .places = {26, 14}, .rereads_stored = true},
+    {.name = "max_unavailable", .member = &Request::max_unavailable, .read = read_budget,
+     .places = {25, 13}, .rereads_stored = true},
+    {.name = "deadline", .member = &Request::deadline, .read = read_deadline, .places = {31, 19},
+     .hint = "it limits how long a drain may take"},
+    {.name = "drain", .member = &Request::drain, .read = read_drain, .places = {30, 17},
+     .rereads_stored = true},
+    {.name = "silence_timeout", .member = &Request::silence_timeout, .read = read_duration,
+     .places = {24}, .every_kind = true},
+    {.name = "controller_host", .member = &Request::controller_host, .places = {19, 7},
+     .hint = "only commission puts a machine into service"},
+    {.name = "with", .member = &Request::with},
+    {.name = "take_vars", .member = &Request::take_vars},
+    {.name = "reason", .member = &Request::reason, .read = read_line<500>, .places = {33},
+     .every_kind = true},
+    {.name = "owner", .member = &Request::owner, .read = read_line<100>, .places = {34, 21},
+     .hint = "it names the owner of a maintenance"},
+    {.name = "until", .member = &Request::until, .read = read_until, .places = {36, 22},
+     .hint = kEndHint},
+    {.name = "for", .member = &Request::lasts, .read = read_duration, .places = {35, 22},
+     .refuse = refuse_for},
+    {.name = "services", .member = &Request::services, .read = read_services, .places = {5, 18},
+     .hint = "it limits an update to some services", .empty_code = "no_services"},
+    {.name = "version", .member = &Request::version, .read = read_version, .places = {6, 11}},
+    {.name = "always", .member = &Request::always, .places = {29, 16}},
+    {.name = "accept_downtime", .member = &Request::accept_downtime, .places = {28, 20}},
+    {.name = "look", .member = &Request::look, .places = {22}, .every_kind = true,
+     .written = Written::kNever},
+    {.name = "adoption", .member = &Request::adoption},
+    {.name = "trust_notes", .member = &Request::trust_notes},
+    {.name = "swarm_id", .member = &Request::swarm_id},
+    {.name = "skip_backup", .member = &Request::skip_backup},
+    {.name = "from", .member = &Request::from},
+    {.name = "from_backup", .member = &Request::from_backup},
+    {.name = "canary", .member = &Request::canary, .read = read_count, .places = {27, 15},
+     .rereads_stored = true},
+    {.name = "no_reboot", .member = &Request::no_reboot},
+    {.name = "unasked", .member = &Request::unasked},
+    {.name = "cut_power", .member = &Request::cut_power},
+    {.name = "off", .member = &Request::lamp_off},
+    {.name = "bmcs", .member = &Request::bmcs, .read = read_bmcs, .places = {7, 10},
+     .empty_code = "bad_bmc"},
+    {.name = "abrupt", .member = &Request::abrupt},
+    {.name = "change_services", .member = &Request::change_services},
+    {.name = "all", .member = &Request::all},
+    {.name = "skip_dead", .member = &Request::skip_dead},
+    {.name = "with_services", .member = &Request::with_services},
+    {.name = "workloads", .member = &Request::workloads, .read = read_workloads, .places = {8, 12},
+     .empty_code = "bad_workload"},
+};
+// clang-format on
 
 }  // namespace
 
-void check_request_fields(fleet::Problems& problems, const Request& r) {
-  const bool pair = kind_of(r.kind).targets == Targets::kPair;
-  check_capabilities(problems, r);
-  for (const PlainField& f : kPlainFields) check_field(problems, r, f.given(r), f.field);
-  check_pair(problems, r);
-  check_field(problems, r, r.availability.has_value(), Field::kAvailability);
-  check_field(problems, r, !r.host_group.empty(), Field::kHostGroup,
-              pair ? "the new node inherits the group of the old one"
-                   : "name the nodes, or select them by label");
-  check_field(problems, r, r.level != "state", Field::kLevel,
-              "it sets how thoroughly decommission cleans");
-  check_field(problems, r, r.powered_off, Field::kPoweredOff,
-              "it belongs to decommission and replace with force");
-  check_field(problems, r, r.controller_host, Field::kControllerHost,
-              "only commission puts a machine into service");
-  check_in_use(problems, r);
-  check_power(problems, r);
-  check_upgrade(problems, r);
-  check_combinations(problems, r);
-  check_rolling(problems, r);
-  check_maintenance_fields(problems, r);
-  if (r.powered_off && !r.force && !kind_of(r.kind).needs_no_force) {
-    problems.add(Code::kInvalid,
-                 Problem{"needs_force",
-                         "\"powered_off\" needs \"force\" as well",
-                         "`clusterctl node decommission NAME --force --i-have-powered-it-off`",
-                         "",
-                         {"force"}});
-  }
-  if (!r.nodes.empty() && !r.selector.empty()) {
-    problems.add(
-        Code::kInvalid,
-        Problem{"nodes_and_selector", "\"nodes\" and \"selector\" cannot be combined",
-                "name the nodes, or select them; `clusterctl node label` sets labels", ""});
+std::span<const RequestField> request_fields() {
+  return kRequestFields;
+}
+
+void read_field(fleet::Problems& problems, const Json& body, const RequestField& field,
+                Request& request) {
+  if (field.read) {
+    field.read(problems, body, field, request);
+  } else if (std::holds_alternative<bool Request::*>(field.member)) {
+    bool& flag = member_of<bool>(request, field);
+    flag = problems.take(get_bool(body, field.name, flag));
+  } else {
+    auto& text = member_of<std::string>(request, field);
+    text = problems.take(get_string(body, field.name, text));
   }
 }
 

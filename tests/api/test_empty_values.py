@@ -70,14 +70,15 @@ def reach(daemon, request):
     return names_in([plan["title"], [stage["nodes"] for stage in plan["stages"]]]) if plan else set()
 
 
-def job_requests():
-    return [dict(NEEDED_FIELDS.get(kind, {}), kind=kind) for kind in SCHEMAS["JobKind"]["enum"]]
+def job_requests(daemon):
+    kinds = daemon.get("/openapi.json").ok()["components"]["schemas"]["JobKind"]["enum"]
+    return [dict(NEEDED_FIELDS.get(kind, {}), kind=kind) for kind in kinds]
 
 
 def choices_of_jobs(daemon):
     """Returns {field: a sample that changes what some kind works on}."""
     found = {}
-    for request in job_requests():
+    for request in job_requests(daemon):
         usual = reach(daemon, request)
         for (field, schema), word in itertools.product(SCHEMAS["JobRequest"]["properties"].items(), SAMPLES):
             sample = {"string": word, "array": [word]}.get(str(schema.get("type")))
@@ -89,7 +90,7 @@ def choices_of_jobs(daemon):
 def test_no_empty_field_widens_a_job_of_any_kind(site):
     choices, found = choices_of_jobs(site), set()
     assert set(choices) >= {"nodes", "selector", "host_group", "services", "bmcs"}
-    for request, (field, sample) in itertools.product(job_requests(), choices.items()):
+    for request, (field, sample) in itertools.product(job_requests(site), choices.items()):
         if plan_job(site, {**request, field: sample}).status == 400:  # The kind does not take it.
             continue
         for beside, empty, route in itertools.product([{}, {"host_group": "service-worker"}, {"selector": "rack=a"}], EMPTIES, ["/v1/jobs", "/v1/plans"]):
@@ -100,7 +101,7 @@ def test_no_empty_field_widens_a_job_of_any_kind(site):
 
 def test_empty_fields_beside_named_nodes_count_as_omitted(site):
     planned = 0
-    for request, node, empty in itertools.product(job_requests(), ["m1", "w1", "n1"], ["", None]):
+    for request, node, empty in itertools.product(job_requests(site), ["m1", "w1", "n1"], ["", None]):
         named = dict(request, nodes=[node])
         plain, padded = plan_job(site, named), plan_job(site, {"selector": empty, "host_group": empty, "services": None, "bmcs": None, **named})
         assert (padded.status, padded.json.get("plan")) == (plain.status, plain.json.get("plan")), named

@@ -18,8 +18,8 @@ def files_with(pattern):
 
 
 def test_the_guide_has_its_lists():
-    assert list(LISTS) == ["A service", "A kind of work", "A field of a node", "A condition", "A health check", "A route", "A command",
-                           "A fuzz target"]
+    assert list(LISTS) == ["A service", "A kind of work", "A field of a request", "A field of a node", "A condition", "A health check", "A route",
+                           "A command", "A fuzz target"]
     assert all(len(rows) >= 2 for rows in LISTS.values())
 
 
@@ -29,7 +29,7 @@ def test_each_file_has_the_named_place(title):
 
 
 def test_the_model_of_a_kind_is_named_in_exactly_the_listed_sources():
-    cures = {"clusterctl/health/checks.cpp"}  # A check names the work that cures it.
+    cures = {"clusterctl/health/checks.cpp", "clusterctl/api/openapi.json"}  # A check names the work that cures it, and the API describes that.
     assert files_with(r'"reboot"|\bplan_reboot\b') - cures == set(LISTS["A kind of work"]) & set(SOURCES)
 
 
@@ -48,6 +48,20 @@ def test_the_word_of_each_condition_stands_in_one_file():
     words = re.findall(r'"([A-Z]\w+)"', SOURCES[header])
     assert len(words) >= 12
     assert files_with('"(' + "|".join(words) + ')"') == {header, "clusterctl/cli/views/status_parts.cpp"}
+
+
+def test_the_model_of_a_request_field_is_named_in_exactly_the_listed_sources():
+    rights = {"clusterctl/controller/state/permission.cpp"}  # This field sets variables, which needs a right.
+    assert files_with(r"\btake_vars\b") - rights == set(LISTS["A field of a request"])
+
+
+def test_only_the_table_and_openapi_json_list_the_fields_of_a_request():
+    table = "clusterctl/plan/request_fields.cpp"
+    names = set(re.findall(r'\{\.name = "(\w+)"', SOURCES[table]))
+    assert len(names) > 50
+    listing = {file for file, text in SOURCES.items() if len(names & set(re.findall(r'"(\w+)"', text))) > len(names) / 2}
+    # The command line cannot include the table. That file declares the options that several commands share.
+    assert listing - {"clusterctl/cli/commands/job/command.cpp"} == {table, "clusterctl/api/openapi.json"}
 
 
 def test_only_listed_files_enumerate_the_fields_of_a_node():

@@ -47,7 +47,7 @@ Result<plan::Adoption> adoption_of(const Core& core, const fleet::Snapshot& flee
 
 Status check_no_open_adoption(const State& now) {
   for (const auto& [id, job] : now.jobs) {
-    if (job::is_final(job->state) || !plan::kind_of(job->kind).takes.has(plan::Field::kAdoption))
+    if (job::is_final(job->state) || !plan::kind_of(job->kind).takes.has(&plan::Request::adoption))
       continue;
     return fail(Code::kConflict, "duplicate",
                 fmt::format("job {} ({}) has not ended", id, job->title), busy_hint(*job));

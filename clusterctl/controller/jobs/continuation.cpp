@@ -69,7 +69,7 @@ Result<plan::Request> continuation_request(const State& now, const job::Job& old
   if (!keeps_nodes) request.nodes.clear();
   request.if_busy = "queue";
   // The backup that counts is the one from before the first change.
-  if (what.resume && kind.takes.has(plan::Field::kSkipBackup) && !job::owes_backup(old))
+  if (what.resume && kind.takes.has(&plan::Request::skip_backup) && !job::owes_backup(old))
     request.skip_backup = true;
   if (auto ok = check_nodes_exist(old, chosen, *now.fleet); !ok) return fail(ok.error());
   if (what.limits.timeout) request.timeout = what.limits.timeout;

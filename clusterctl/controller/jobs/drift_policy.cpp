@@ -69,7 +69,7 @@ bool any_job_paused(const State& state) {
 
 plan::Request request_for(std::string kind, std::vector<std::string> nodes) {
   plan::Request out;
-  out.unasked = plan::kind_of(kind).takes.has(plan::Field::kUnasked);
+  out.unasked = plan::kind_of(kind).takes.has(&plan::Request::unasked);
   out.kind = std::move(kind);
   out.nodes = std::move(nodes);
   return out;

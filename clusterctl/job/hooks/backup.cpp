@@ -35,7 +35,7 @@ std::optional<Stop> stop_before_backup(const Job& job, const StageStatus& next) 
 
 void explain_failed_backup(Job& job) {
   const plan::Kind& kind = plan::kind_of(job.kind);
-  if (!kind.takes.has(plan::Field::kSkipBackup) || !backup_has_failed(job)) return;
+  if (!kind.takes.has(&plan::Request::skip_backup) || !backup_has_failed(job)) return;
   job.error = fmt::format("the backup failed, so nothing was {}: {}", kind.done, job.error);
   job.hint += job.hint.empty() ? "" : "; ";
   job.hint += fmt::format("--skip-backup {} without a backup", kind.does);

@@ -12,6 +12,7 @@
 #include "plan/context.h"
 #include "plan/drift/drift.h"
 #include "plan/kinds.h"
+#include "plan/request_fields.h"
 #include "plan/rules/shared_chassis.h"
 
 namespace clusterctl::plan {
@@ -215,9 +216,10 @@ class Steps {
 
   void add_options(Json& body) const {
     const Kind& kind = kind_of(body["kind"].get_ref<const std::string&>());
+    const Fields passed = kind.from_apply | Fields{&Request::timeout, &Request::silence_timeout};
     for (const auto& [key, value] : wanted_.options.items()) {
-      const auto field = field_named(key);  // nullopt: every kind accepts it
-      if (!field || kind.from_apply.has(*field)) body[key] = value;
+      const RequestField* field = request_field_named(key);
+      if (!field || passed.has(field->member)) body[key] = value;
     }
   }
 

@@ -9,6 +9,7 @@
 #include "fleet/words.h"
 #include "plan/maintenance/maintenance.h"
 #include "plan/maintenance/no_drain.h"
+#include "plan/request_rules.h"
 
 namespace clusterctl::plan {
 
@@ -119,6 +120,12 @@ Result<Plan> plan_maintenance_exit(const Context& context) {
   }
   for (Stage& stage : stages_of(context, back)) plan.stages.push_back(std::move(stage));
   return plan;
+}
+
+Status check_end_of_maintenance(const Request& request) {
+  if (!request.until || !request.lasts) return {};
+  return fail(Code::kInvalid, "until_and_for", "\"until\" and \"for\" cannot be combined",
+              "give either an end time or a duration");
 }
 
 }  // namespace clusterctl::plan

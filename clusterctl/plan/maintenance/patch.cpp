@@ -1,6 +1,7 @@
 // Plans a patch. It fetches on all nodes first, and begins each batch with the stage `patch`. Only
 // the nodes that need a reboot afterwards go through the stages of one, except for verify.
 #include "plan/maintenance/reboot.h"
+#include "plan/request_rules.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -46,6 +47,12 @@ Result<Plan> plan_patch(const Context& context) {
 
 std::vector<Problem> recheck_patch(const Context& context, const Plan& plan) {
   return context.request().no_reboot ? std::vector<Problem>() : recheck_stopping(context, plan);
+}
+
+Status check_patch_of_services(const Request& request) {
+  if (!request.with_services || !request.no_reboot) return {};
+  return not_together("with_services", "\"no_reboot\"",
+                      "the engine and etcd get their updates during a reboot");
 }
 
 }  // namespace clusterctl::plan

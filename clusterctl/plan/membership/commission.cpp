@@ -20,6 +20,7 @@
 #include "plan/kinds.h"
 #include "plan/membership/pending.h"
 #include "plan/membership/ungrouped.h"
+#include "plan/request_rules.h"
 #include "plan/rules/candidates.h"
 #include "plan/rules/capabilities.h"
 
@@ -373,6 +374,12 @@ std::optional<Stage> cleanup_for(const Plan& plan, const fleet::Snapshot& snapsh
   out.vars.initiator.clear();
   if (out.nodes.empty()) return std::nullopt;
   return out;
+}
+
+Status check_keep_or_wipe(const Request& request) {
+  if (!request.keep_existing || !request.wipe) return {};
+  return fail(Code::kInvalid, "keep_and_wipe", "\"keep_existing\" and \"wipe\" cannot be combined",
+              "either keep what the machine holds, or delete it");
 }
 
 }  // namespace clusterctl::plan

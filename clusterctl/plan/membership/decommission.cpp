@@ -14,6 +14,7 @@
 #include "plan/kinds.h"
 #include "plan/maintenance/out_of_service.h"
 #include "plan/power/power.h"
+#include "plan/request_rules.h"
 #include "plan/rules/adopted.h"
 #include "plan/rules/majority.h"
 #include "plan/update/stages.h"
@@ -259,6 +260,18 @@ void Decommission::add_dead_stages(const RunVars& vars) {
   if (watch) plan_.stages.push_back(context_.stage(stage_name::kObserve, staying_, vars, gone));
 }
 
+// Refuses a field that only `force` allows.
+Status check_forced(const Request& request, std::string_view field, std::string hint) {
+  if (request.force || kind_of(request.kind).needs_no_force) return {};
+  fleet::Problems problems;
+  problems.add(Code::kInvalid, Problem{"needs_force",
+                                       fmt::format("\"{}\" needs \"force\" as well", field),
+                                       std::move(hint),
+                                       "",
+                                       {"force"}});
+  return problems.refuse("the request is refused");
+}
+
 }  // namespace
 
 std::vector<fleet::LostMember> lost_members(const Context& context, const NodeList& nodes) {
@@ -303,6 +316,32 @@ Status check_removable(const fleet::Snapshot& snapshot, const catalog::Catalog& 
 
 Result<Plan> plan_decommission(const Context& context) {
   return Decommission(context).make();
+}
+
+Status check_wipe_of_leaving(const Request& request) {
+  if (!request.wipe || !kind_of(request.kind).leaves) return {};
+  if (request.leaves_off())
+    return not_for_kind(request, "wipe", "a machine that is powered off cannot be wiped");
+  if (request.level != "membership") return {};
+  return not_for_kind(request, "wipe",
+                      "the level membership deletes nothing; leave out one of the two");
+}
+
+Status check_cut_power(const Request& request) {
+  const Kind& kind = kind_of(request.kind);
+  if (!request.cut_power || !kind.takes.has(&Request::cut_power) || kind.switches) return {};
+  if (request.powered_off) {
+    return fail(Code::kInvalid, "cut_and_powered_off",
+                "\"cut_power\" and \"powered_off\" cannot be combined",
+                "either let the BMC prove that the machine is off, or vouch for it");
+  }
+  return check_forced(request, "cut_power", "the machine leaves without a cleanup; add --force");
+}
+
+Status check_powered_off(const Request& request) {
+  if (!request.powered_off) return {};
+  return check_forced(request, "powered_off",
+                      "`clusterctl node decommission NAME --force --i-have-powered-it-off`");
 }
 
 }  // namespace clusterctl::plan

@@ -15,6 +15,7 @@
 #include "plan/context.h"
 #include "plan/kinds.h"
 #include "plan/membership/moves.h"
+#include "plan/request_rules.h"
 #include "plan/rules/candidates.h"
 #include "plan/rules/capabilities.h"
 
@@ -258,6 +259,19 @@ void Reassign::fill() {
 
 Result<Plan> plan_reassign(const Context& context) {
   return Reassign(context).make();
+}
+
+Status check_new_capabilities(const Request& request) {
+  if (request.capabilities.empty() || !kind_of(request.kind).regroups || !request.nodes.empty())
+    return {};
+  return not_for_kind(request, "capabilities", "name the nodes that get them");
+}
+
+Status check_services_of_reassign(const Request& request) {
+  if (request.services.empty() || !reassigns(request)) return {};
+  return not_for_kind(
+      request, "services",
+      "a change of group or capabilities affects all services of a node; give one or the other");
 }
 
 }  // namespace clusterctl::plan

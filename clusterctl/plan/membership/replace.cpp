@@ -14,6 +14,7 @@
 #include "plan/context.h"
 #include "plan/kinds.h"
 #include "plan/power/power.h"
+#include "plan/request_rules.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -195,7 +196,8 @@ void Replace::keep(Result<Plan> half, Plan& into) {
     into = std::move(*half);
     return;
   }
-  const Fields offered = kind_of(request_.kind).takes | Fields{Field::kForce, Field::kAllowOutage};
+  const Fields offered =
+      kind_of(request_.kind).takes | Fields{&Request::force, &Request::allow_outage};
   const Error error = limit_overrides(half.error(), offered);
   if (error.problems.empty()) problems_.add(error);
   for (const Problem& p : error.problems) {
@@ -313,6 +315,14 @@ void Replace::join_halves() {
 
 Result<Plan> plan_replace(const Context& context) {
   return Replace(context).make();
+}
+
+Status check_replace_form(const Request& request) {
+  const bool is_pair =
+      request.nodes.size() == 1 && !request.with.empty() && request.selector.empty();
+  if (is_pair || kind_of(request.kind).targets != Targets::kPair) return {};
+  return fail(Code::kInvalid, "replace_form", "replace needs exactly one node and its replacement",
+              "`clusterctl node replace OLD --with NEW`");
 }
 
 }  // namespace clusterctl::plan

@@ -83,7 +83,7 @@ Tally tally(const Plan& plan) {
 }  // namespace
 
 bool skips_dead(const Request& request) {
-  return kind_of(request.kind).takes.has(Field::kSkipDead) &&
+  return kind_of(request.kind).takes.has(&Request::skip_dead) &&
          (request.skip_dead || request.nodes.empty());
 }
 

@@ -142,7 +142,7 @@ class Foresight {
     if (!plan_.cleanup) plan_.cleanup = Cleanup{level, {}};
     if (level == "membership") return;
     const std::string hint =
-        kind_of(plan_.kind).takes.has(Field::kLevel)
+        kind_of(plan_.kind).takes.has(&Request::level)
             ? "`--level membership` takes the node out of the cluster and keeps them"
             : "an earlier job left the node uncleaned; first copy the data that you need, or pass "
               "--keep-existing if the node was removed as dead";

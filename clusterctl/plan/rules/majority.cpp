@@ -85,7 +85,7 @@ std::optional<Problem> check_scheduling(const Context& context, const Plan& plan
   const Kind& kind = kind_of(plan.kind);
   std::string hint =
       fleet::with_recovery(fleet::majority_hint(lost->missing(), stopped_members(context)));
-  if (kind.takes.has(Field::kDrain)) hint += ". --no-drain goes ahead without a drain";
+  if (kind.takes.has(&Request::drain)) hint += ". --no-drain goes ahead without a drain";
   return Problem{"quorum",
                  fmt::format("{}, so {} cannot be {}", lost_majority_text(*lost), some_names(nodes),
                              kind.sets ? kind.done : "drained"),

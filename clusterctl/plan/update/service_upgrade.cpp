@@ -12,6 +12,7 @@
 #include "plan/backup/backup.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
+#include "plan/request_rules.h"
 #include "plan/rules/offered_services.h"
 #include "plan/rules/tested_engines.h"
 
@@ -207,6 +208,14 @@ Json vars_of(const catalog::Catalog& catalog, const Request& request) {
 
 Result<Plan> plan_service_upgrade(const Context& context) {
   return ServiceUpgrade(context).make();
+}
+
+Status check_upgrade_form(const Request& request) {
+  const bool complete = request.services.size() == 1 && !request.version.empty();
+  if (complete || !kind_of(request.kind).takes.has(&Request::version)) return {};
+  return fail(Code::kInvalid, "upgrade_form",
+              "service-upgrade takes one service and its new version",
+              "`clusterctl service upgrade NAME --version VERSION`");
 }
 
 }  // namespace clusterctl::plan

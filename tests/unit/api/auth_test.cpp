@@ -230,7 +230,7 @@ TEST_F(ServiceTest, FromSocketToHandler) {
   EXPECT_EQ(answer.headers["allow"], "GET, HEAD, OPTIONS");
   EXPECT_EQ(client.ask("GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n").body, "ok\n");
   answer = client.ask("GET /openapi.json HTTP/1.1\r\nHost: localhost\r\n" + token + "\r\n");
-  EXPECT_EQ(answer.body, kOpenapiText);
+  EXPECT_EQ(answer.body, served_openapi_text());
   EXPECT_EQ(client.ask("GET /%zz HTTP/1.1\r\nHost: localhost\r\n" + token + "\r\n").status, 400);
 }
 

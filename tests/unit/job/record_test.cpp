@@ -114,6 +114,14 @@ TEST(JobRecord, OneOfAnEarlierVersionHasNoLedger) {
   EXPECT_EQ(job->stages[0].def.batch, 0);
 }
 
+TEST(JobRecord, ADamagedRequestIsReported) {
+  Json record = to_record(example());
+  record["request"]["level"] = "deep";
+  const auto job = from_record(record);
+  ASSERT_FALSE(job);
+  EXPECT_NE(job.error().message.find("\"level\""), std::string::npos) << job.error().line();
+}
+
 TEST(JobRecord, RefusesDamage) {
   Json record = to_record(example());
   record["state"] = "sideways";

@@ -79,14 +79,10 @@ TEST(Kinds, ANameOfANewerVersionIsTreatedLikeAnyChange) {
   EXPECT_EQ(plan.error().reason, "unknown_kind");
 }
 
-TEST(Kinds, FieldsHaveTheirNames) {
-  EXPECT_EQ(field_name(Field::kCapabilities), "capabilities");
-  EXPECT_EQ(field_name(Field::kVars), "vars");
-  EXPECT_EQ(field_named("allow_outage"), Field::kAllowOutage);
-  EXPECT_FALSE(field_named("timeout")) << "every kind takes it";
-  const Fields some = Fields{Field::kVars} | Fields{Field::kLevel};
-  EXPECT_TRUE(some.has(Field::kVars) && some.has(Field::kLevel));
-  EXPECT_FALSE(some.has(Field::kOwner));
+TEST(Kinds, AUnionOfFieldsHasThoseOfBothSides) {
+  const Fields some = Fields{&Request::vars} | Fields{&Request::level};
+  EXPECT_TRUE(some.has(&Request::vars) && some.has(&Request::level));
+  EXPECT_FALSE(some.has(&Request::owner));
 }
 
 }  // namespace

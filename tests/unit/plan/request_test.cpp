@@ -1,6 +1,8 @@
 #include <gtest/gtest.h>
 
+#include "base/time.h"
 #include "plan/plan_fixture.h"
+#include "plan/request_fields.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -116,6 +118,72 @@ TEST(Request, HostileInputIsRefusedNotCrashedOn) {
   EXPECT_EQ(problems({{"kind", "check"}, {"vars", {{"x", std::string(400 << 10, 'x')}}}},
                      Code::kTooLarge),
             Codes{"vars_too_large"});
+}
+
+TEST(Request, EachFieldHasItsOwnMemberAndCanBeRead) {
+  for (const RequestField& field : request_fields()) {
+    const bool is_plain = std::holds_alternative<bool Request::*>(field.member) ||
+                          std::holds_alternative<std::string Request::*>(field.member);
+    EXPECT_TRUE(field.read || is_plain) << field.name;
+    EXPECT_EQ(std::ranges::count(request_fields(), field.member, &RequestField::member), 1)
+        << field.name;
+    const auto takes_it = [&](const Kind& kind) { return kind.takes.has(field.member); };
+    EXPECT_NE(field.every_kind, std::ranges::any_of(kinds(), takes_it)) << field.name;
+  }
+}
+
+TEST(Request, RulesAndForeignFieldsAreReportedInTheReleasedOrder) {
+  EXPECT_EQ(
+      problems({{"kind", "replace"},
+                {"canary", 1},
+                {"keep_existing", true},
+                {"wipe", true},
+                {"off", true},
+                {"powered_off", true}}),
+      (Codes{"not_for_kind", "replace_form", "keep_and_wipe", "not_for_kind", "needs_force"}));
+}
+
+// No kind takes all of these, and no new request may have this timeout or version.
+Json stored_request() {
+  return {{"kind", "defragment"},
+          {"nodes", {"n1", "n2"}},
+          {"availability", "drain"},
+          {"vars", {{"x", 1}}},
+          {"force", true},
+          {"timeout", 40000000},
+          {"deadline", 90},
+          {"max_failures", 2},
+          {"max_unavailable", "10%"},
+          {"drain", "never"},
+          {"services", {"etcd"}},
+          {"version", "latest"},
+          {"until", format_time(Time(std::chrono::hours(1)))}};
+}
+
+TEST(Request, AStoredRequestOpensWholeAlthoughANewOneWouldBeRefused) {
+  Json record = stored_request();
+  record["of_a_newer_version"] = true;
+  const auto request = request_from_record(record);
+  ASSERT_TRUE(request) << request.error().line();
+  EXPECT_EQ(to_json(*request), stored_request());
+}
+
+TEST(Request, ADamagedStoredValueIsReportedWithItsField) {
+  std::vector<std::pair<std::string, Json>> damages{
+      {"force", "yes"},          {"nodes", Json::array()}, {"services", Json::array({1})},
+      {"level", "deep"},         {"drain", "nevr"},        {"if_busy", ""},
+      {"max_unavailable", "x"},  {"max_failures", 0},      {"timeout", -1},
+      {"availability", "drian"}, {"until", "soon"}};
+  for (const RequestField& field : request_fields()) damages.emplace_back(field.name, Json());
+  for (const auto& [name, value] : damages) {
+    Json record = stored_request();
+    record[name] = value;
+    const auto request = request_from_record(record);
+    ASSERT_FALSE(request) << name << " " << value;
+    EXPECT_EQ(request.error().message, "the request has no valid \"" + name + "\"");
+  }
+  EXPECT_FALSE(request_from_record(Json::object()));
+  EXPECT_FALSE(request_from_record(Json("commission")));
 }
 
 TEST(Request, VariablesAreNeverARole) {

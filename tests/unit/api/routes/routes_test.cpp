@@ -10,6 +10,7 @@
 #include "api/resources.h"
 #include "base/strings.h"
 #include "controller/fixture.h"
+#include "plan/request_fields.h"
 
 namespace clusterctl::api {
 namespace {
@@ -166,6 +167,20 @@ TEST(OpenApi, DifferencesAreFound) {
 }
 
 using controller::ControllerTest;
+
+TEST(ServedDocument, ListsTheJobKindsOfTheTable) {
+  const Json schemas = Json::parse(served_openapi_text())["components"]["schemas"];
+  EXPECT_EQ(schemas.at("JobKind").at("enum"), Json(plan::kind_names()));
+}
+
+TEST(ServedDocument, DescribesExactlyTheRequestFieldsOfTheTable) {
+  const Json schemas = Json::parse(served_openapi_text())["components"]["schemas"];
+  std::vector<std::string> described, rows;
+  for (const auto& field : schemas.at("JobRequest").at("properties").items())
+    described.push_back(field.key());
+  for (const plan::RequestField& field : plan::request_fields()) rows.emplace_back(field.name);
+  EXPECT_THAT(described, testing::UnorderedElementsAreArray(rows));
+}
 
 TEST_F(ControllerTest, EveryRouteIsInTheDocumentAndBack) {
   Router router;

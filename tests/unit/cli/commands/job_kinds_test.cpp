@@ -1,9 +1,7 @@
-// Checks that the command line, openapi.json and the daemon list the same job kinds.
+// Checks that the command line and the daemon list the same job kinds.
 #include <gtest/gtest.h>
 
-#include <fstream>
 #include <set>
-#include <sstream>
 
 #include "cli/commands/job/command.h"
 #include "cli/commands/job/kinds.h"
@@ -11,13 +9,6 @@
 
 namespace clusterctl::cli {
 namespace {
-
-Json interface_schemas() {
-  std::ifstream file(SOURCE_DIR "/clusterctl/api/openapi.json");
-  std::stringstream text;
-  text << file.rdbuf();
-  return Json::parse(text.str())["components"]["schemas"];
-}
 
 // "node check" -> the command, of every noun.
 std::map<std::string, const Command*> commands(const Tree& tree) {
@@ -31,18 +22,6 @@ std::map<std::string, const Command*> commands(const Tree& tree) {
 
 std::string command_path(const JobKind& kind) {
   return std::string(kind.noun) + " " + kind.command_name();
-}
-
-TEST(JobKinds, TheInterfaceDescribesTheKindsOfTheTable) {
-  EXPECT_EQ(interface_schemas()["JobKind"]["enum"], Json(plan::kind_names()));
-}
-
-TEST(JobKinds, TheInterfaceDescribesTheFieldsOfTheTable) {
-  const Json fields = interface_schemas()["JobRequest"]["properties"];
-  for (int i = 0; i <= static_cast<int>(plan::Field::kAllowOutage); ++i) {
-    const std::string name(plan::field_name(static_cast<plan::Field>(i)));
-    EXPECT_TRUE(fields.contains(name)) << name;
-  }
 }
 
 TEST(JobKinds, EveryKindHasItsCommand) {

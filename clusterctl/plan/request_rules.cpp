@@ -1,0 +1,88 @@
+#include "plan/request_rules.h"
+
+#include <fmt/format.h>
+
+#include <map>
+
+#include "base/strings.h"
+#include "plan/request_fields.h"
+
+namespace clusterctl::plan {
+namespace {
+
+// Refuses a field that the kind would ignore, since the user expects it to have an effect.
+Status check_kind_takes(const Request& r, const RequestField& field) {
+  if (field.every_kind || !is_given(field, r) || kind_of(r.kind).takes.has(field.member)) return {};
+  if (field.refuse) return field.refuse(r);
+  if (!field.hint.empty()) return not_for_kind(r, field.name, field.hint);
+  std::vector<std::string> takers;
+  for (const Kind& kind : kinds()) {
+    if (kind.takes.has(field.member)) takers.emplace_back(kind.name);
+  }
+  return not_for_kind(r, field.name, "it belongs to " + join(takers, ", "));
+}
+
+Status check_all_or_choice(const Request& r) {
+  if (!r.all || (r.nodes.empty() && r.selector.empty() && r.host_group.empty())) return {};
+  return not_together("all", "a choice of nodes", "leave out one of the two");
+}
+
+Status check_names_or_group(const Request& r) {
+  const Kind& kind = kind_of(r.kind);
+  if (!kind.group_selects || kind.regroups || r.host_group.empty() || r.nodes.empty()) return {};
+  return fail(Code::kInvalid, "not_for_kind",
+              fmt::format("\"host_group\" does not apply to {} of named nodes", r.kind),
+              "give either names or the group; `clusterctl node update NAME "
+              "--host-group=GROUP` changes the group");
+}
+
+Status check_names_or_selector(const Request& r) {
+  if (r.nodes.empty() || r.selector.empty()) return {};
+  return fail(Code::kInvalid, "nodes_and_selector", "\"nodes\" and \"selector\" cannot be combined",
+              "name the nodes, or select them; `clusterctl node label` sets labels");
+}
+
+struct RequestRule {
+  int place;  // Its problem follows those of the fields that have this number as Places::kind.
+  Status (*check)(const Request&);
+};
+
+// clang-format off
+constexpr RequestRule kRules[] = {
+    {1, check_new_capabilities},
+    {2, check_replace_form},
+    {9, check_wipe_of_leaving},
+    {9, check_keep_or_wipe},
+    {10, check_cut_power},
+    {11, check_upgrade_form},
+    {12, check_all_or_choice},
+    {12, check_patch_of_services},
+    {18, check_services_of_reassign},
+    {20, check_names_or_group},
+    {24, check_end_of_maintenance},
+    {24, check_powered_off},
+    {24, check_names_or_selector},
+};
+// clang-format on
+
+}  // namespace
+
+void check_request_rules(fleet::Problems& problems, const Request& request) {
+  std::multimap<int, Status> by_place;
+  for (const RequestField& field : request_fields())
+    by_place.emplace(field.places.kind, check_kind_takes(request, field));
+  for (const RequestRule& rule : kRules) by_place.emplace(rule.place, rule.check(request));
+  for (const auto& entry : by_place) problems.take(entry.second);
+}
+
+Status not_for_kind(const Request& request, std::string_view field, std::string_view hint) {
+  return fail(Code::kInvalid, "not_for_kind",
+              fmt::format("\"{}\" does not apply to {}", field, request.kind), std::string(hint));
+}
+
+Status not_together(std::string_view field, std::string_view other, std::string hint) {
+  return fail(Code::kInvalid, "not_for_kind",
+              fmt::format("\"{}\" and {} cannot be combined", field, other), std::move(hint));
+}
+
+}  // namespace clusterctl::plan
