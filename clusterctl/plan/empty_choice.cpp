@@ -35,13 +35,13 @@ Status check_choice_of_job(const Json& body, const Request& request) {
   if (!request.nodes.empty() || !request.from.empty()) return {};
   const Kind& kind = kind_of(request.kind);
   const bool chooses_nodes = kind.targets == Targets::kNodes && !kind.takes.has(&Request::adoption);
-  for (const RequestField* field : request_fields_by(&Places::kind)) {
-    const bool narrows = field->chooses_nodes
+  for (const RequestField& field : request_fields()) {
+    const bool narrows = field.chooses_nodes
                              ? chooses_nodes
-                             : !field->empty_code.empty() && kind.takes.has(field->member);
-    if (!narrows || !has_empty_field(body, field->name)) continue;
-    return fail(Code::kInvalid, std::string(field->chooses_nodes ? "no_nodes" : field->empty_code),
-                fmt::format("\"{}\" is empty", field->name),
+                             : !field.empty_code.empty() && kind.takes.has(field.member);
+    if (!narrows || !has_empty_field(body, field.name)) continue;
+    return fail(Code::kInvalid, std::string(field.chooses_nodes ? "no_nodes" : field.empty_code),
+                fmt::format("\"{}\" is empty", field.name),
                 "give it a value; is a variable unset?");
   }
   return check_excluded_values(request.selector);

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <limits>
-#include <map>
 
 #include "base/time.h"
 #include "fleet/backup/backups.h"
@@ -100,15 +99,6 @@ bool is_written(const RequestField& field, const Request& r) {
 
 }  // namespace
 
-std::vector<const RequestField*> request_fields_by(int Places::* place) {
-  std::multimap<int, const RequestField*> sorted;
-  for (const RequestField& field : request_fields()) sorted.emplace(field.places.*place, &field);
-  std::vector<const RequestField*> out;
-  out.reserve(sorted.size());
-  for (const auto& entry : sorted) out.push_back(entry.second);
-  return out;
-}
-
 const RequestField* request_field_named(std::string_view name) {
   for (const RequestField& field : request_fields()) {
     if (field.name == name) return &field;
@@ -145,8 +135,7 @@ Result<Request> parse_request(const Json& body) {
   for (const auto& [key, value] : body.items())
     problems.take(check_keys(Json{{key, value}}, known, "a job request"));
   Request r;
-  for (const RequestField* field : request_fields_by(&Places::value))
-    read_field(problems, body, *field, r);
+  for (const RequestField& field : request_fields()) read_field(problems, body, field, r);
   if (problems.empty()) check_request_rules(problems, r);
   if (problems.empty()) problems.take(check_choice_of_job(body, r));
   if (!problems.empty()) return problems.refuse("the request is refused");

@@ -7,19 +7,11 @@
 
 #include <span>
 #include <string_view>
-#include <vector>
 
 #include "fleet/problems.h"
 #include "plan/kinds.h"
 
 namespace clusterctl::plan {
-
-// The places of a field's problems in a refusal, whose first problem gives its code and message.
-// Fields with the same place follow the table. A new row keeps these defaults.
-struct Places {
-  int value = 32;  // among the wrong values
-  int kind = 2;    // among the fields that the kind does not take, and the rules of request_rules.h
-};
 
 // Says when to_json() writes a field.
 enum class Written { kUnlessDefault, kAlways, kIfKindTakesIt, kNever };
@@ -32,7 +24,6 @@ struct RequestField {
   // Checks the value in `body`, where it may be absent, and sets the member. If this is null, the
   // member is a flag or a text that may have any value.
   void (*read)(fleet::Problems&, const Json& body, const RequestField&, Request&) = nullptr;
-  Places places = {};
   // Every kind accepts the field. Otherwise only the kinds that have it in Kind::takes do.
   bool every_kind = false;
   // The hint when another kind refuses the field. The default lists the kinds that take it.
@@ -48,10 +39,8 @@ struct RequestField {
   bool rereads_stored = false;
 };
 
-// Returns all rows in table order, in which a hint lists them.
+// Returns all rows in table order, in which a refusal lists their problems.
 std::span<const RequestField> request_fields();
-// Returns all rows, sorted by one of their places.
-std::vector<const RequestField*> request_fields_by(int Places::* place);
 // Returns null if there is no such field.
 const RequestField* request_field_named(std::string_view name);
 

@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <map>
-
 #include "base/strings.h"
 #include "plan/request_fields.h"
 
@@ -42,37 +40,32 @@ Status check_names_or_selector(const Request& r) {
               "name the nodes, or select them; `clusterctl node label` sets labels");
 }
 
-struct RequestRule {
-  int place;  // Its problem follows those of the fields that have this number as Places::kind.
-  Status (*check)(const Request&);
-};
+using RequestRule = Status (*)(const Request&);
 
 // clang-format off
 constexpr RequestRule kRules[] = {
-    {1, check_new_capabilities},
-    {2, check_replace_form},
-    {9, check_wipe_of_leaving},
-    {9, check_keep_or_wipe},
-    {10, check_cut_power},
-    {11, check_upgrade_form},
-    {12, check_all_or_choice},
-    {12, check_patch_of_services},
-    {18, check_services_of_reassign},
-    {20, check_names_or_group},
-    {24, check_end_of_maintenance},
-    {24, check_powered_off},
-    {24, check_names_or_selector},
+    check_new_capabilities,
+    check_replace_form,
+    check_wipe_of_leaving,
+    check_keep_or_wipe,
+    check_cut_power,
+    check_upgrade_form,
+    check_all_or_choice,
+    check_patch_of_services,
+    check_services_of_reassign,
+    check_names_or_group,
+    check_end_of_maintenance,
+    check_powered_off,
+    check_names_or_selector,
 };
 // clang-format on
 
 }  // namespace
 
 void check_request_rules(fleet::Problems& problems, const Request& request) {
-  std::multimap<int, Status> by_place;
   for (const RequestField& field : request_fields())
-    by_place.emplace(field.places.kind, check_kind_takes(request, field));
-  for (const RequestRule& rule : kRules) by_place.emplace(rule.place, rule.check(request));
-  for (const auto& entry : by_place) problems.take(entry.second);
+    problems.take(check_kind_takes(request, field));
+  for (const RequestRule rule : kRules) problems.take(rule(request));
 }
 
 Status not_for_kind(const Request& request, std::string_view field, std::string_view hint) {
