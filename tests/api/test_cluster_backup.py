@@ -274,7 +274,7 @@ def test_a_failing_schedule_starts_one_job_and_is_a_health_check(cluster):
 def test_an_upgrade_begins_with_a_backup(cluster):
     with_modes(cluster, swarm="live", etcd="live")
     upgrade = {"services": ["docker"], "version": "24.0.7"}
-    assert stages(planned(cluster, "service-upgrade", **upgrade))[:5] == ["check", "fetch", "backup", "observe", "drain"]
+    assert stages(planned(cluster, "service-upgrade", **upgrade))[:6] == ["check", "fetch", "backup", "observe", "handover", "drain"]
     assert "backup" not in cluster.cli("service", "upgrade", "docker", "--version", "24.0.7", "--skip-backup", "--plan").stdout
     cluster.double.orders(backup="fail-host:m2:swarm:the disk is full")
     job = cluster.wait(cluster.submit("service-upgrade", max_failures=3, **upgrade)["id"], "failed")
