@@ -6,26 +6,16 @@
 #include <algorithm>
 
 #include "base/digest.h"
-#include "base/time.h"
+#include "base/json_fields.h"
 
 namespace clusterctl::access {
 namespace {
 
 constexpr std::string_view kPrefix = "CCTA-1-";
-constexpr std::string_view kNoEnd = "9999-12-31T23:59:59.000Z";
 constexpr size_t kIdSize = 12, kSecretSize = 40;
 
 bool all_of(std::string_view text, std::string_view letters) {
   return text.find_first_not_of(letters) == std::string_view::npos;
-}
-
-std::optional<Grant> grant_of_token(const Json& record) {
-  const auto role = get_string(record, "role");
-  const auto scope = get_object(record, "scope");
-  if (!role || !scope) return std::nullopt;
-  const auto selector = get_string(*scope, "selector"), group = get_string(*scope, "host_group");
-  if (!selector || !group) return std::nullopt;
-  return Grant{role->empty() ? Roles() : Roles::of_words({*role}), {*selector, *group}};
 }
 
 }  // namespace
@@ -51,52 +41,48 @@ bool token_matches(const ApiToken& token, std::string_view text) {
          CRYPTO_memcmp(digest.data(), token.digest.data(), digest.size()) == 0;
 }
 
-Json token_view(const ApiToken& t) {
-  return {{"id", t.id},
-          {"kind", "api"},
-          {"name", t.name},
-          {"read_only", t.read_only || t.grant.only_reads()},
-          {"role", t.grant.roles.empty() ? Json() : Json(t.grant.roles.words().front())},
-          {"scope", to_json(t.grant.scope)},
-          {"by", t.by},
-          {"created", format_time(t.created)},
-          {"expires", t.expires ? Json(format_time(*t.expires)) : Json()}};
+static void convert(JsonFields& f, Role& role) {
+  f.word(role, role_words());
 }
 
-Json to_record(const ApiToken& t) {
-  Json out = token_view(t);
-  out.erase("kind");
-  out["v"] = 1;
-  out["digest"] = t.digest;
-  // A program that knows no roles must take such a token for less than it is.
-  if (!t.grant.roles.empty()) out["read_only"] = true;
-  for (const char* key : {"role", "scope"}) {
-    if (out[key].is_null()) out.erase(key);
-  }
+static void convert(JsonFields& f, Scope& scope) {
+  f.field("selector", scope.selector);
+  f.field("host_group", scope.host_group);
+}
+
+static void convert(JsonFields& f, ApiToken& t) {
+  f.required("id", t.id).not_empty();
+  f.field("name", t.name);
+  f.field("by", t.by);
+  f.required("created", t.created);
+  f.field("expires", t.expires);
+  if (f.is_record()) f.required("digest", t.digest).not_empty();
+
+  const bool has_role = !t.grant.roles.empty();
+  Role role = has_role ? *role_named(t.grant.roles.words().front()) : Role::kViewer;
+  const bool read_role = f.field_if(has_role, "role", role).in() != nullptr;
+  f.field_if(!t.grant.scope.empty(), "scope", t.grant.scope);
+  // A program that knows no roles must take such a token for less than it is. A record without
+  // the field gives the lesser rights too.
+  bool read_only = f.reading() || t.read_only || (f.is_record() ? has_role : t.grant.only_reads());
+  f.field("read_only", read_only);
+  if (!f.reading()) return;
+  if (read_role) t.grant.roles = {role};
+  t.read_only = read_only && !read_role;
+}
+
+Json token_view(const ApiToken& token) {
+  Json out{{"kind", "api"}, {"role", nullptr}, {"scope", nullptr}};
+  out.update(encode_view(token));
   return out;
 }
 
+Json to_record(const ApiToken& token) {
+  return encode_record(token);
+}
+
 Result<ApiToken> api_token_from_record(const Json& record) {
-  ApiToken out;
-  out.id = get_string(record, "id", "").value_or("");
-  out.name = get_string(record, "name", "").value_or("");
-  out.digest = get_string(record, "digest", "").value_or("");
-  out.by = get_string(record, "by", "").value_or("");
-  // A damaged record must never give a token more rights.
-  const auto read_only = get_bool(record, "read_only", true);
-  const auto created = parse_time(get_string(record, "created", "").value_or(""));
-  const bool ends = record.contains("expires") && !record["expires"].is_null();
-  const auto expires = parse_time(ends ? get_string(record, "expires", "").value_or("") : kNoEnd);
-  const auto grant = grant_of_token(record);
-  if (!out.id.empty() && !out.digest.empty() && read_only && created && expires && grant) {
-    out.grant = *grant;
-    out.read_only = *read_only && grant->roles.empty();
-    out.created = *created;
-    if (ends) out.expires = *expires;
-    return out;
-  }
-  return fail(Code::kInternal, "damaged", fmt::format("the record of token {} is damaged", out.id),
-              "restore the state directory from a backup");
+  return decode_record<ApiToken>(record);
 }
 
 }  // namespace clusterctl::access

@@ -12,6 +12,10 @@
 #include "base/files.h"
 #include "base/json.h"
 
+namespace clusterctl {
+class JsonFields;
+}
+
 namespace clusterctl::backup {
 
 // A backup of the cluster's data that belongs to a backup of the controller, whose store has its
@@ -22,8 +26,8 @@ struct ClusterArchive {
   std::vector<std::string> services = {};
 };
 Json cluster_archives_json(const std::vector<ClusterArchive>& archives);
-// Leaves out any entry whose file could lie outside a folder.
-std::vector<ClusterArchive> cluster_archives_from(const Json& list);
+// It refuses a file that could lie outside a folder.
+void convert(JsonFields& f, ClusterArchive& archive);
 
 // All paths of a request are absolute and normal, without a slash at the end.
 struct SaveRequest {

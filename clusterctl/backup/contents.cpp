@@ -7,6 +7,7 @@
 #include "backup/backup.h"
 #include "backup/destination.h"
 #include "base/controls.h"
+#include "base/json_fields.h"
 #include "base/strings.h"
 #include "base/yaml.h"
 
@@ -52,27 +53,14 @@ bool is_member_name(const std::string& name) {
 }
 
 Json cluster_archives_json(const std::vector<ClusterArchive>& archives) {
-  Json out = Json::array();
-  for (const ClusterArchive& one : archives) {
-    out.push_back({{"file", one.file},
-                   {"sha256", one.sha256},
-                   {"modified", one.modified},
-                   {"services", one.services}});
-  }
-  return out;
+  return encode_view(archives);
 }
 
-std::vector<ClusterArchive> cluster_archives_from(const Json& list) {
-  std::vector<ClusterArchive> out;
-  if (!list.is_array()) return out;
-  for (const Json& one : list) {
-    const std::string file = one.is_object() ? get_string(one, "file").value_or("") : "";
-    if (!is_plain_file_name(file)) continue;
-    out.push_back({file, get_string(one, "sha256").value_or(""),
-                   get_int(one, "modified").value_or(0),
-                   get_strings(one, "services").value_or(std::vector<std::string>())});
-  }
-  return out;
+void convert(JsonFields& f, ClusterArchive& archive) {
+  f.required("file", archive.file).must_be(is_plain_file_name(archive.file), "a plain file name");
+  f.field("sha256", archive.sha256);
+  f.field("modified", archive.modified);
+  f.field("services", archive.services);
 }
 
 fs::path path_below(const fs::path& folder, const fs::path& path) {

@@ -13,6 +13,7 @@
 #include "backup/contents.h"
 #include "backup/new_paths.h"
 #include "backup/places.h"
+#include "base/json_fields.h"
 #include "base/strings.h"
 #include "store/sealed_store.h"
 
@@ -49,9 +50,19 @@ Result<Manifest> read_manifest(ArchiveReader& in, const fs::path& archive) {
   const int64_t format = json ? get_int(*json, "format").value_or(0) : 0;
   if (format < 1) return damaged_archive(archive, "its manifest cannot be read");
   if (format > kFormat) return too_new(archive);
-  const auto text = [&](std::string_view key) { return get_string(*json, key).value_or(""); };
-  return Manifest{truncate_utf8(one_line(text("created")), 80), text("config"), text("state_dir"),
-                  cluster_archives_from(json->value("cluster_archives", Json()))};
+  Manifest out;
+  std::string config, state_dir;
+  const Status read = read_record(*json, [&](JsonFields& f) {
+    f.field("created", out.created);
+    f.field("config", config);
+    f.field("state_dir", state_dir);
+    f.field("cluster_archives", out.cluster_archives);
+  });
+  if (!read) return damaged_archive(archive, "in its manifest, " + read.error().message);
+  out.created = truncate_utf8(one_line(out.created), 80);
+  out.config = config;
+  out.state_dir = state_dir;
+  return out;
 }
 
 Status check_no_daemon(const fs::path& state_dir) {

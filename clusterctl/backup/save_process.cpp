@@ -9,6 +9,7 @@
 
 #include <cstdlib>
 
+#include "base/json_fields.h"
 #include "base/pause.h"
 #include "base/process.h"
 #include "base/strings.h"
@@ -43,6 +44,10 @@ Result<SaveRequest> read_save_request(const std::string& bytes) {
   const auto text = [&](const char* key) { return get_string(*json, key).value_or(""); };
   const auto now = parse_time(text("now"));
   if (!now) return fail(now.error());
+  std::vector<ClusterArchive> archives;
+  const Status read =
+      read_record(*json, [&](JsonFields& f) { f.field("cluster_archives", archives); });
+  if (!read) return fail(read.error());
   return SaveRequest{
       text("archive"),
       text("config"),
@@ -52,7 +57,7 @@ Result<SaveRequest> read_save_request(const std::string& bytes) {
       *now,
       {get_strings(*json, "recipients").value_or(std::vector<std::string>()), text("passphrase")},
       text("work_dir"),
-      cluster_archives_from(json->value("cluster_archives", Json()))};
+      std::move(archives)};
 }
 
 // Returns true if the child has succeeded.

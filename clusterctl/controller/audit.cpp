@@ -55,10 +55,12 @@ Result<AuditPage> Audit::find(const AuditQuery& query) const {
   const AuditFilter filter(query, *core_.fleet());
   AuditPage out;
   const uint64_t from = query.oldest_first ? query.after + 1 : query.after - 1;  // 0 wraps around
-  const Status read =
-      core_.audit_log().each(from, !query.oldest_first, [&](uint64_t, const std::string& text) {
+  const Status read = core_.audit_log().each(
+      from, !query.oldest_first, [&](uint64_t number, const std::string& text) {
         if (!filter.may_match(text)) return true;
         auto record = parse_json_object(text, "a record of the audit");
+        if (!record)
+          log::warn("record {} of the audit is damaged (run `clusterctl audit verify`)", number);
         if (!record || !filter.matches(*record)) return true;
         out.more = out.records.size() == query.limit;
         if (!out.more) out.records.push_back(std::move(*record));

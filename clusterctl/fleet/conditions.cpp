@@ -140,8 +140,4 @@ bool clear_condition(NodeStatus& status, std::string_view type) {
   return std::erase_if(status.conditions, [&](const Condition& c) { return c.type == type; }) > 0;
 }
 
-Json to_json(const Condition& c) {
-  return {{"type", c.type}, {"reason", c.reason}, {"job", c.job}, {"since", format_time(c.since)}};
-}
-
 }  // namespace clusterctl::fleet

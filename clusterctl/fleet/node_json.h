@@ -12,25 +12,23 @@
 #include "fleet/node.h"
 #include "fleet/words.h"
 
+namespace clusterctl {
+class JsonFields;
+}
+
 namespace clusterctl::fleet {
 
 // `role` comes from the catalog: "manager", "worker", or "" if the node has no group.
 Json to_json(const Node& node, std::string_view role);
 Json to_json(const NodeSpec& spec);
-Json to_json(const NodeStatus& status);
-Json to_json(const Member& member);
-Json to_json(const ServiceStatus& status);
-Json to_json(const Hardware& hardware);
-Json to_json(const ScannedMachine& machine);
-Json to_json(const Identity& identity);
-Json to_json(const Elsewhere& elsewhere);
-Json to_json(const Requested& requested);
-Json to_json(const Applied& applied);
-Json to_json(const Condition& condition);
+
+// Other records hold these parts of a node too (base/json_fields.h).
+void convert(JsonFields& f, NodeSpec& spec);
+void convert(JsonFields& f, Availability& availability);
+void convert(JsonFields& f, ScannedMachine& machine);
 
 // node_from_json reads back every field that to_store writes. For a bad record it fails with
-// kInternal "damaged" and names the fault.
-inline constexpr int kNodeVersion = 1;
+// kInternal "damaged" and names the field.
 Json to_store(const Node& node);
 Result<Node> node_from_json(const Json& record);
 

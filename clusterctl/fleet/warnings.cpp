@@ -32,9 +32,4 @@ bool clear_warnings(Node& node) {
   return replace_warnings(node, {});
 }
 
-Json to_json(const Warning& w) {
-  return {{"service", w.service}, {"code", w.code}, {"message", w.message},
-          {"hint", w.hint},       {"door", w.door}, {"fault", w.fault}};
-}
-
 }  // namespace clusterctl::fleet

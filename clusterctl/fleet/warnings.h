@@ -31,6 +31,4 @@ bool record_warnings(Node& node, const WarningReport& report);
 // Returns true if the node had a warning.
 bool clear_warnings(Node& node);
 
-Json to_json(const Warning& warning);
-
 }  // namespace clusterctl::fleet

@@ -13,6 +13,10 @@
 #include "base/json.h"
 #include "health/checks.h"
 
+namespace clusterctl {
+class JsonFields;
+}
+
 namespace clusterctl::health {
 
 struct Mute {
@@ -43,8 +47,6 @@ struct Memory {
 };
 
 Json to_json(const Mute& mute);  // as the API shows it
-Json to_record(const Memory& memory);
-// Leaves out what it cannot read, because none of it is worth refusing to start.
-Memory memory_from(const Json& record);
+void convert(JsonFields& f, Memory& memory);
 
 }  // namespace clusterctl::health

@@ -2,6 +2,8 @@
 
 #include <array>
 
+#include "job/record_parts.h"
+
 namespace clusterctl::job {
 namespace {
 
@@ -32,6 +34,19 @@ std::string_view to_word(StageState s) {
 }
 std::string_view to_word(OutcomeState s) {
   return kOutcomes[static_cast<size_t>(s)];
+}
+
+void convert(JsonFields& f, State& state) {
+  f.word(state, kStates);
+}
+void convert(JsonFields& f, StageState& state) {
+  f.word(state, kStageStates);
+}
+void convert(JsonFields& f, OutcomeState& state) {
+  f.word(state, kOutcomes);
+}
+void convert(JsonFields& f, UndoState& state) {
+  f.word(state, kUndoStates);
 }
 
 std::optional<size_t> Job::index_of_node(const std::string& node_id) const {

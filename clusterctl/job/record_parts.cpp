@@ -1,228 +1,208 @@
 #include "job/record_parts.h"
 
-#include "fleet/words.h"
+#include "base/strings.h"
 #include "job/job_json.h"
+#include "plan/kinds.h"
+#include "plan/stage_record.h"
 
 namespace clusterctl::job {
 namespace {
 
-Json time_number(const std::optional<Time>& t) {
-  return t ? Json(t->time_since_epoch().count()) : Json();
+// Writing must not give the job a copy of its own.
+template <typename T>
+T& shared_content(JsonFields& f, SharedValue<T>& value) {
+  return f.reading() ? value.edit() : const_cast<T&>(value.get());
 }
 
-Json problem_rows(const std::vector<Problem>& problems) {
-  Json out = Json::array();
-  for (const Problem& p : problems) out.push_back({p.code, p.message, p.hint, p.node});
-  return out;
+void problem_row(JsonFields& f, Problem& p) {
+  f.row(p.code, p.message, p.hint, p.node);
 }
 
-Json changes_json(const std::map<std::string, plan::SpecChange>& changes) {
-  Json out = Json::object();
-  for (const auto& [id, c] : changes) {
-    out[id] = {c.host_group, c.capabilities, fleet::word(c.availability)};
-    if (!c.labels && !c.vars && !c.versions) continue;
-    out[id].push_back(c.labels ? Json(*c.labels) : Json());
-    out[id].push_back(c.vars ? *c.vars : Json());
-    if (c.versions) out[id].push_back(*c.versions);
-  }
-  return out;
-}
-
-// Stores each distinct list of services once, so that large jobs stay small.
-Json services_json(const std::map<std::string, std::vector<std::string>>& services) {
-  std::map<std::vector<std::string>, std::vector<std::string>> groups;
-  for (const auto& [id, list] : services) groups[list].push_back(id);
-  Json out = Json::array();
-  for (const auto& [list, ids] : groups) out.push_back({list, ids});
-  return out;
-}
-
-Json vars_json(const plan::RunVars& v) {
-  Json lost = Json::array();
-  for (const fleet::LostMember& l : v.lost)
-    lost.push_back({{"name", l.name}, {"addr", l.addr}, {"ids", l.ids}});
-  Json out{{"initiator", v.initiator},
-           {"peer", v.peer},
-           {"managers", v.managers},
-           {"endpoint", v.endpoint},
-           {"lost", lost},
-           {"leaving", v.leaving},
-           {"level", v.cleanup_level},
-           {"only", v.only_services},
-           {"drain_deadline", v.drain_deadline ? Json(*v.drain_deadline) : Json()}};
-  if (!v.due_services.empty()) out["due"] = v.due_services;
-  if (v.compare) out["compare"] = true;
-  if (!v.own.empty()) out["own"] = v.own;
-  return out;
-}
-
-Json availability_json(const std::map<std::string, fleet::Availability>& wanted) {
-  Json out = Json::object();
-  for (const auto& [id, a] : wanted) out[id] = fleet::word(a);
-  return out;
-}
-
-Json def_json(const plan::Stage& s) {
-  Json out{{"name", s.name},
-           {"playbook", s.playbook},
-           {"nodes", s.nodes},
-           {"peers", s.peers},
-           {"one_by_one", s.one_by_one},
-           {"availability", availability_json(s.availability)},
-           {"in_service", s.in_service ? Json(*s.in_service) : Json()},
-           {"restores", s.restores},
-           {"batch", s.batch},
-           {"as_before", s.as_before},
-           {"about", s.about},
-           {"services", services_json(s.services)},
-           {"vars", vars_json(s.vars)}};
-  if (!s.only_if.empty()) out["only_if"] = s.only_if;
-  if (s.optional) out["optional"] = true;
-  return out;
-}
-
-Json control_json(const Job& job) {
-  const Continuation& c = job.continuation;
-  return {{"pause",
-           {{"requested", job.pause.requested},
-            {"since", time_number(job.pause.since)},
-            {"sum", job.pause.sum.count()}}},
-          {"overrun",
-           {{"reason", job.overrun.reason},
-            {"error", job.overrun.error},
-            {"at", time_number(job.overrun.at)}}},
-          {"continuation",
-           {{"continues", c.continues},
-            {"continued_by", c.continued_by},
-            {"taken", c.taken},
-            {"order", c.order},
-            {"resumed_at", c.resumed_at},
-            {"passed", c.passed},
-            {"keeps_secrets", c.keeps_secrets},
-            {"secrets_gone", c.secrets_gone}}}};
+void check_kind_word(JsonFields place, const std::string& kind) {
+  if (place.in()) place.must_be(contains(plan::kind_names(), kind), "a kind of job");
 }
 
 template <typename T>
-Json record_entries(const SharedList<T>& list) {
-  Json out = Json::array();
-  for (const T& entry : list) out.push_back(record_entry(entry));
-  return out;
+void shared_entries(JsonFields place, SharedList<T>& list) {
+  place.each(list, [](JsonFields& f, T& entry) { convert(f, entry); });
 }
 
 }  // namespace
 
-Json record_entry(const StageStatus& s) {
-  Json out{{"def", def_json(s.def)},
-           {"run", s.run},
-           {"nodes", s.nodes},
-           {"state", to_word(s.state)},
-           {"closing", s.added_to_undo},
-           {"started", time_number(s.started)},
-           {"ended", time_number(s.ended)},
-           {"fences", s.fences}};
-  if (s.orphaned) out["orphaned"] = true;
-  if (!s.own_boot.empty()) out["own_boot"] = s.own_boot;
-  if (!s.reports.empty()) out["reports"] = s.reports;
-  return out;
+static void convert(JsonFields& f, Pause& pause) {
+  f.required("requested", pause.requested);
+  f.required("since", pause.since);
+  f.required("sum", pause.sum);
 }
 
-Json record_entry(const NodeOutcome& n) {
-  Json out{{"node", n.node},
-           {"name", n.name},
-           {"state", to_word(n.state)},
-           {"touched", n.touched},
-           {"begun", n.begun},
-           {"was_out", n.was_out},
-           {"generation", n.generation},
-           {"stage", n.stage},
-           {"service", n.service},
-           {"task", n.task},
-           {"message", n.message},
-           {"hint", n.hint},
-           {"code", n.code},
-           {"cleanup", n.cleanup}};
-  if (n.settled) out["settled"] = true;
-  if (n.comparison)
-    out["comparison"] = {{"differences", n.comparison->differences},
-                         {"disrupts", n.comparison->disrupts},
-                         {"inactive", n.comparison->inactive},
-                         {"variables", n.comparison->variables}};
-  return out;
+static void convert(JsonFields& f, Overrun& overrun) {
+  f.required("reason", overrun.reason);
+  f.required("error", overrun.error);
+  f.required("at", overrun.at);
 }
 
-Json record_entry(const UndoEntry& e) {
-  return {e.node, e.what, e.from, e.to, to_word(e.state)};
+static void convert(JsonFields& f, Continuation& c) {
+  f.required("continues", c.continues);
+  f.required("continued_by", c.continued_by);
+  f.required("passed", c.passed);
+  f.required("keeps_secrets", c.keeps_secrets);
+  f.required("secrets_gone", c.secrets_gone);
+  f.field("taken", c.taken);
+  f.field("order", c.order);
+  f.field("resumed_at", c.resumed_at);
 }
 
-Json head_fields(const Job& job) {
-  Json j{{"v", 1},
-         {"id", job.id},
-         {"kind", job.kind},
-         {"title", job.title},
-         {"initiator", job.initiator},
-         {"state", to_word(job.state)},
-         {"cancel", job.cancel_requested},
-         {"cancel_now", job.cancel_now},
-         {"control", control_json(job)},
-         {"reason", job.reason},
-         {"error", job.error},
-         {"hint", job.hint},
-         {"rendered", job.rendered},
-         {"created", time_number(job.created)},
-         {"started", time_number(job.started)},
-         {"ended", time_number(job.ended)},
-         {"resource_version", job.resource_version}};
-  if (!job.chain.plan.empty())
-    j["chain"] = {
-        {"plan", job.chain.plan}, {"after", job.chain.after}, {"removes", job.chain.removes}};
-  if (job.held_batch != 0) j["held_batch"] = job.held_batch ? Json(*job.held_batch) : Json();
-  return j;
+static void convert(JsonFields& f, Chain& chain) {
+  f.required("plan", chain.plan);
+  f.required("after", chain.after);
+  f.required("removes", chain.removes);
 }
 
-Json request_fields(const Job& job) {
-  return {{"request", plan::to_json(job.request)}};
+static void convert(JsonFields& f, Comparison& c) {
+  f.required("differences", c.differences);
+  f.required("disrupts", c.disrupts);
+  f.field("inactive", c.inactive);
+  f.field("variables", c.variables);
 }
 
-Json work_fields(const Job& job) {
-  Json j{{"changes", changes_json(job.work.changes)},
-         {"undo", changes_json(job.undo_specs)},
-         {"cleanup", job.work.undo_cleanup ? def_json(*job.work.undo_cleanup) : Json()},
-         {"managers", Json::array()}};
-  if (!job.work.parts.empty()) j["parts"] = job.work.parts;
-  for (const auto& [id, stages] : job.work.undo_stages) {
-    for (const plan::Stage& s : stages) j["put_back"][id].push_back(def_json(s));
+void convert(JsonFields& f, StageStatus& stage) {
+  f.use_numbers_for_times();
+  f.required("def", stage.def);
+  f.required("run", stage.run);
+  f.required("nodes", stage.nodes);
+  f.required("state", stage.state);
+  f.required("closing", stage.added_to_undo);
+  f.required("started", stage.started);
+  f.required("ended", stage.ended);
+  f.field("fences", stage.fences);
+  f.unless_empty("orphaned", stage.orphaned);
+  f.unless_empty("own_boot", stage.own_boot);
+  f.unless_empty("reports", stage.reports);
+}
+
+void convert(JsonFields& f, NodeOutcome& node) {
+  f.required("node", node.node);
+  f.required("name", node.name);
+  f.required("state", node.state);
+  f.required("touched", node.touched);
+  f.required("stage", node.stage);
+  f.required("service", node.service);
+  f.required("task", node.task);
+  f.required("message", node.message);
+  f.required("hint", node.hint);
+  f.required("cleanup", node.cleanup);
+  f.field("begun", node.begun);
+  f.field("was_out", node.was_out);
+  f.field("generation", node.generation);
+  f.field("code", node.code);
+  f.unless_empty("settled", node.settled);
+  f.unless_empty("comparison", node.comparison);
+}
+
+void convert(JsonFields& f, UndoEntry& entry) {
+  f.row(entry.node, entry.what, entry.from, entry.to, entry.state);
+  if (!f.reading()) return;
+  f.item(1).one_of({"availability", "handover"});
+  for (const size_t value : {2U, 3U}) {
+    if (entry.what == "handover") f.item(value).one_of({"in service", "aside"});
+    if (entry.what == "availability") f.item(value).one_of({"active", "pause", "drain"});
   }
+}
+
+void head_fields(JsonFields& f, Job& job) {
+  f.use_numbers_for_times();
+  f.required("id", job.id).not_empty();
+  check_kind_word(f.required("kind", job.kind), job.kind);
+  f.required("title", job.title);
+  f.required("initiator", job.initiator);
+  f.required("state", job.state);
+  f.required("cancel", job.cancel_requested);
+  f.required("cancel_now", job.cancel_now);
+  f.required("reason", job.reason);
+  f.required("error", job.error);
+  f.required("hint", job.hint);
+  f.required("created", job.created);
+  f.required("started", job.started);
+  f.required("ended", job.ended);
+  f.required("resource_version", job.resource_version);
+  f.field("rendered", job.rendered);
+  f.field_if(!job.chain.plan.empty(), "chain", job.chain);
+  f.field_if(job.held_batch != 0, "held_batch", job.held_batch);
+  JsonFields control = f.member("control");
+  control.required("pause", job.pause);
+  control.required("overrun", job.overrun);
+  control.required("continuation", job.continuation);
+}
+
+void request_fields(JsonFields& f, Job& job) {
+  JsonFields place = f.member("request").must_exist();
+  if (place.out()) *place.out() = plan::to_json(job.request);
+  if (!place.in()) return;
+  place.is_object();
+  auto request = plan::request_from_record(*place.in());
+  if (!request) return place.note("cannot be read: " + request.error().message);
+  job.request = std::move(*request);
+  check_kind_word(place.member("kind"), job.request.kind);
+}
+
+void work_fields(JsonFields& f, Job& job) {
+  f.required("changes", shared_content(f, job.work.changes));
+  f.required("undo", shared_content(f, job.undo_specs));
+  f.required("cleanup", job.work.undo_cleanup);
+  f.unless_empty("parts", job.work.parts);
+  for (const auto& [id, kind] : job.work.parts) {
+    if (f.reading()) check_kind_word(f.member("parts").member(id), kind);
+  }
+  auto put_back = job.work.undo_stages;
+  std::erase_if(put_back, [](const auto& entry) { return entry.second.empty(); });
+  f.unless_empty("put_back", put_back);
+  std::vector<std::string> managers;
   for (const auto& [id, role] : job.work.roles) {
-    if (role == fleet::Role::kManager) j["managers"].push_back(id);
+    if (role == fleet::Role::kManager) managers.push_back(id);
   }
-  return j;
+  f.required("managers", managers);
+  if (!f.reading()) return;
+  job.work.undo_stages = std::move(put_back);
+  for (const std::string& id : managers) job.work.roles[id] = fleet::Role::kManager;
 }
 
-Json later_fields(const Job& job) {
-  return job.work.later.empty() ? Json::object() : Json{{"later", job.work.later.get()}};
+void later_fields(JsonFields& f, Job& job) {
+  f.unless_empty("later", shared_content(f, job.work.later));
 }
 
-Json basis_fields(const Job& job) {
-  return job.work.basis.empty() ? Json::object() : Json{{"basis", job.work.basis.get()}};
+void basis_fields(JsonFields& f, Job& job) {
+  f.unless_empty("basis", shared_content(f, job.work.basis));
 }
 
-Json finding_fields(const Job& job) {
-  Json j{{"problems", problem_rows(job.problems)}, {"warnings", problem_rows(job.warnings)}};
-  if (job.troubles_before) j["troubles"] = *job.troubles_before;
-  if (!job.freed.empty()) j["freed"] = problem_rows(job.freed);
-  if (!job.moved.empty()) j["moved"] = job.moved;
-  return j;
+void finding_fields(JsonFields& f, Job& job) {
+  f.member("problems").must_exist().each(job.problems, problem_row);
+  f.member("warnings").must_exist().each(job.warnings, problem_row);
+  f.member_if(!job.freed.empty(), "freed").each(job.freed, problem_row);
+  f.unless_empty("troubles", job.troubles_before);
+  f.unless_empty("moved", job.moved);
+}
+
+void add_worker_roles(Job& job) {
+  for (const NodeOutcome& n : job.nodes)
+    job.work.roles.edit().emplace(n.node, fleet::Role::kWorker);
+}
+
+static void convert(JsonFields& f, Job& job) {
+  for (const auto part :
+       {head_fields, request_fields, work_fields, later_fields, basis_fields, finding_fields})
+    part(f, job);
+  shared_entries(f.member("stages").must_exist(), job.stages);
+  shared_entries(f.member("nodes").must_exist(), job.nodes);
+  shared_entries(f.member("ledger"), job.undo_steps);
+  if (f.reading()) add_worker_roles(job);
 }
 
 Json to_record(const Job& job) {
-  Json j = head_fields(job);
-  for (const auto fields :
-       {request_fields, work_fields, later_fields, basis_fields, finding_fields})
-    j.update(fields(job));
-  j["stages"] = record_entries(job.stages);
-  j["nodes"] = record_entries(job.nodes);
-  j["ledger"] = record_entries(job.undo_steps);
-  return j;
+  return encode_record(job);
+}
+
+Result<Job> from_record(const Json& record) {
+  return decode_record<Job>(record);
 }
 
 }  // namespace clusterctl::job

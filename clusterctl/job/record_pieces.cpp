@@ -17,7 +17,7 @@ constexpr const char* kLengths = "in_pieces";
 // Members of the record that are as large as the job, and that few steps change.
 struct Section {
   const char* name;
-  Json (*fields)(const Job&);
+  void (*fields)(JsonFields&, Job&);
   bool (*same)(const Job&, const Job&);
 };
 
@@ -65,18 +65,42 @@ void put_list(const ListCut& cut, const SharedList<T>& list, const SharedList<T>
     if (record) continue;
     Json entries = Json::array();
     for (size_t i = piece * cut.entries; i < std::min(list.size(), (piece + 1) * cut.entries); ++i)
-      entries.push_back(record_entry(list[i]));
+      entries.push_back(encode_view(list[i]));
     record = Json{{"v", 1}, {cut.member, std::move(entries)}};
   }
   for (size_t piece = cut.pieces_for(list.size()); piece < cut.pieces_for(stored.size()); ++piece)
     out.changed[cut.name(piece)] = std::nullopt;
 }
 
-tl::unexpected<Error> lacks_piece(const Json& head, std::string_view what) {
-  return fail(Code::kInternal, "damaged",
-              fmt::format("the record of job {} lacks a piece of its {}",
-                          get_string(head, "id").value_or(""), what),
-              "restore the state directory from a backup");
+Json section_record(void (*fields)(JsonFields&, Job&), const Job& job) {
+  return write_record([&](JsonFields& f) { fields(f, const_cast<Job&>(job)); });
+}
+
+Status read_piece(const std::string& key, const std::map<std::string, Json>& pieces,
+                  const std::string& name, const FieldList& list) {
+  const auto piece = pieces.find(name);
+  if (piece == pieces.end()) return damaged_record(key, fmt::format("it lacks its piece {}", name));
+  const Status read = read_record(piece->second, list);
+  return read ? read : damaged_record(key + "/" + name, read.error());
+}
+
+template <typename T>
+Status read_list(const ListCut& cut, const std::string& key, const Json& head,
+                 const std::map<std::string, Json>& pieces, SharedList<T>& list) {
+  size_t length = 0;
+  const auto lengths = [&](JsonFields& f) { f.member(kLengths).required(cut.member, length); };
+  if (auto read = read_record(head, lengths); !read) return damaged_record(key, read.error());
+  for (size_t number = 0; number < cut.pieces_for(length); ++number) {
+    std::vector<T> entries;
+    const size_t expected = std::min(cut.entries, length - list.size());
+    const Status read = read_piece(key, pieces, cut.name(number), [&](JsonFields& f) {
+      JsonFields place = f.required(cut.member, entries);
+      place.must_be(entries.size() == expected, fmt::format("a list of length {}", expected));
+    });
+    if (!read) return read;
+    for (T& entry : entries) list.push_back(std::move(entry));
+  }
+  return {};
 }
 
 }  // namespace
@@ -87,12 +111,10 @@ bool is_stored_in_pieces(const Job& job) {
 }
 
 Pieces to_pieces(const Job& job, const Job* stored) {
-  Pieces out{head_fields(job), {}};
+  Pieces out{section_record(head_fields, job), {}};
   for (const Section& section : kSections) {
     if (stored && section.same(job, *stored)) continue;
-    Json record = section.fields(job);
-    record["v"] = 1;
-    out.changed[section.name] = std::move(record);
+    out.changed[section.name] = section_record(section.fields, job);
   }
   const Job none;
   const Job& before = stored ? *stored : none;
@@ -106,23 +128,21 @@ bool is_head(const Json& record) {
   return record.contains(kLengths);
 }
 
-Result<Json> join_pieces(Json head, std::map<std::string, Json> pieces) {
+Result<Job> from_pieces(const std::string& key, const Json& head,
+                        const std::map<std::string, Json>& pieces) {
+  Job job;
+  Status read = read_record(head, [&](JsonFields& f) { head_fields(f, job); });
+  if (!read) return damaged_record(key, read.error());
   for (const Section& section : kSections) {
-    if (!pieces[section.name].is_object()) return lacks_piece(head, section.name);
-    head.update(pieces[section.name]);
+    const auto list = [&](JsonFields& f) { section.fields(f, job); };
+    if (read) read = read_piece(key, pieces, section.name, list);
   }
-  for (const ListCut& cut : {kStageCut, kNodeCut, kLedgerCut}) {
-    const auto length = static_cast<size_t>(get_int(head[kLengths], cut.member).value_or(-1));
-    Json list = Json::array();
-    for (size_t number = 0; list.size() < length; ++number) {
-      Json& piece = pieces[cut.name(number)];
-      if (!piece.contains(cut.member)) return lacks_piece(head, cut.member);
-      for (Json& entry : piece[cut.member]) list.push_back(std::move(entry));
-    }
-    head[cut.member] = std::move(list);
-  }
-  head.erase(kLengths);
-  return head;
+  if (read) read = read_list(kStageCut, key, head, pieces, job.stages);
+  if (read) read = read_list(kNodeCut, key, head, pieces, job.nodes);
+  if (read) read = read_list(kLedgerCut, key, head, pieces, job.undo_steps);
+  if (!read) return fail(read.error());
+  add_worker_roles(job);
+  return job;
 }
 
 }  // namespace clusterctl::job

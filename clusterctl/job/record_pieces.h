@@ -24,7 +24,8 @@ Pieces to_pieces(const Job& job, const Job* stored);
 
 // Returns true if the record with a job's own key needs its pieces.
 bool is_head(const Json& record);
-// Returns the whole record for from_record(). Fails with kInternal "damaged" if a piece is missing.
-Result<Json> join_pieces(Json head, std::map<std::string, Json> pieces);
+// Decodes the job with this key of the store. The error names the piece that is damaged or missing.
+Result<Job> from_pieces(const std::string& key, const Json& head,
+                        const std::map<std::string, Json>& pieces);
 
 }  // namespace clusterctl::job

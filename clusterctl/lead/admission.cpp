@@ -7,6 +7,7 @@
 
 #include "base/digest.h"
 #include "base/ids.h"
+#include "base/json_fields.h"
 #include "base/strings.h"
 
 namespace clusterctl::lead {
@@ -40,11 +41,15 @@ tl::unexpected<Error> wrong_token(std::string message) {
 Result<Ticket> read_ticket(Group& group, const std::string& token, Time now) {
   const auto value = group.etcd()->get(ticket_key(token));
   if (!value) return fail(value.error());
-  const Json json = *value ? parse_json_object((*value)->value, "").value_or(Json()) : Json();
-  const int64_t expires = json.is_object() ? get_int(json, "expires").value_or(0) : 0;
-  if (expires <= now.time_since_epoch().count()) return fail(wrong_token_error());
-  return Ticket{(*value)->key, (*value)->lease, expires,
-                get_strings(json, "admitted").value_or(std::vector<std::string>())};
+  if (!*value) return fail(wrong_token_error());
+  Ticket out{(*value)->key, (*value)->lease, 0, {}};
+  const Status read = parse_record((*value)->value, [&](JsonFields& f) {
+    f.required("expires", out.expires);
+    f.field("admitted", out.admitted);
+  });
+  if (!read) return wrong_token("the record of this token is damaged: " + read.error().message);
+  if (out.expires <= now.time_since_epoch().count()) return fail(wrong_token_error());
+  return out;
 }
 
 Status put_address(Group& group, const MemberAddress& contact) {

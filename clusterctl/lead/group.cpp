@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "base/json_fields.h"
 #include "base/log.h"
 #include "base/pause.h"
 #include "lead/etcd_version.h"
@@ -19,12 +20,12 @@ store::EtcdAccess own_access(const Member& member) {
   return out;
 }
 
-Json record_of(const std::string& text) {
-  return parse_json_object(text, "a record of the group").value_or(Json::object());
+std::string damage_line(std::string_view key, const Error& why, std::string_view hint) {
+  return fmt::format("{} ({})", damaged_record(key, why).value().message, hint);
 }
 
 Entry entry_of(MemberAddress contact, const std::map<std::string, std::string>& records,
-               const std::vector<store::EtcdMember>& members) {
+               const std::vector<store::EtcdMember>& members, std::vector<std::string>& damage) {
   Entry out;
   out.contact = std::move(contact);
   for (const store::EtcdMember& member : members) {
@@ -34,8 +35,14 @@ Entry entry_of(MemberAddress contact, const std::map<std::string, std::string>& 
     out.started = !member.name.empty();
   }
   if (const auto it = records.find(std::string(kReportPrefix) + out.contact.id);
-      it != records.end())
-    out.report = report_from(record_of(it->second));
+      it != records.end()) {
+    if (auto report = stored_report(it->second)) {
+      out.report = std::move(*report);
+    } else {
+      damage.push_back(
+          damage_line(it->first, report.error(), "restart clusterctl on " + out.contact.name));
+    }
+  }
   if (const auto it = records.find(std::string(kUrlPrefix) + out.contact.id); it != records.end())
     out.last_url = it->second;
   return out;
@@ -160,8 +167,16 @@ Result<Roster> Group::read_roster() const {
   Roster out{own.contact.name, *leader, true};
   for (const auto& [key, text] : records) {
     if (!key.starts_with(kAddressPrefix)) continue;
-    if (auto contact = member_address_from(record_of(text)))
-      out.entries.push_back(entry_of(std::move(*contact), records, *members));
+    auto contact = stored_member_address(text);
+    if (!contact) {
+      out.damage.push_back(
+          damage_line(key, contact.error(),
+                      "end the group with `clusterctl controller disable`, and form it again"));
+      // Otherwise this controller would take itself for removed, which it never takes back.
+      if (key.substr(kAddressPrefix.size()) != own.contact.name) continue;
+      contact = own.contact;
+    }
+    out.entries.push_back(entry_of(std::move(*contact), records, *members, out.damage));
   }
   const Entry* listed = out.find(own.contact.name);
   out.removed = !out.entries.empty() && (!listed || listed->contact.id != own.contact.id);
@@ -193,6 +208,9 @@ Status Group::refresh() {
   if (!read) return fail(read.error());
   remember_others(*read);
   const MutexLock lock(mutex_);
+  for (const std::string& line : read->damage) {
+    if (std::ranges::count(roster_.damage, line) == 0) log::warn("{}", line);
+  }
   roster_ = std::move(*read);
   read_at_ = begin;
   return {};

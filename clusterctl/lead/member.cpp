@@ -11,13 +11,13 @@
 #include "access/certificate.h"
 #include "access/private_file.h"
 #include "base/ids.h"
+#include "base/json_fields.h"
 #include "base/names.h"
 #include "base/strings.h"
 
 namespace clusterctl::lead {
 namespace {
 
-constexpr int kMemberFormat = 1;
 constexpr std::array<std::string_view, 4> kPhaseWords{"founding", "member", "leaving", "removed"};
 // Only the controllers trust these certificates, and each holds the authority's key. A shorter life
 // would therefore protect nothing, and its end would stop the group.
@@ -42,28 +42,36 @@ Status read_port(const Json& json, std::string_view key, int& port) {
   return {};
 }
 
-Json member_json(const Member& member) {
-  return {{"v", kMemberFormat},
-          {"seat", to_json(member.contact)},
-          {"phase", kPhaseWords.at(static_cast<size_t>(member.phase))},
-          {"group", member.group},
-          {"initial_cluster", member.initial_cluster},
-          {"others", member.others}};
+void address_fields(JsonFields& f, MemberAddress& contact) {
+  f.required("id", contact.id);
+  f.required("name", contact.name);
+  f.required("address", contact.address);
+  f.field("client_port", contact.client_port);
+  f.field("peer_port", contact.peer_port);
+  if (!f.in()) return;
+  if (const auto valid = member_address_from(*f.in()); !valid)
+    f.note("is wrong: " + valid.error().message);
+}
+
+void member_fields(JsonFields& f, Member& member) {
+  address_fields(f.member("seat").must_exist(), member.contact);
+  f.member("phase").must_exist().word(member.phase, kPhaseWords);
+  f.field("group", member.group);
+  f.field("initial_cluster", member.initial_cluster);
+  f.field("others", member.others);
+}
+
+Json member_json(Member member) {
+  return write_record([&](JsonFields& f) { member_fields(f, member); });
 }
 
 Result<Member> member_from(const Json& json, fs::path dir) {
-  const auto contact =
-      get_object(json, "seat").and_then([](const Json& j) { return member_address_from(j); });
-  if (!contact) return fail(contact.error());
-  const auto* phase = std::ranges::find(kPhaseWords, get_string(json, "phase").value_or(""));
-  if (get_int(json, "v").value_or(0) != kMemberFormat || phase == kPhaseWords.end())
-    return fail(Code::kRefused, "newer_format", "a newer clusterctl has written it");
-  return Member{std::move(dir),
-                *contact,
-                static_cast<Phase>(phase - kPhaseWords.begin()),
-                get_string(json, "group").value_or(""),
-                get_string(json, "initial_cluster").value_or(""),
-                get_strings(json, "others").value_or(std::vector<std::string>())};
+  Member out;
+  out.dir = std::move(dir);
+  const Status read = read_record(json, [&](JsonFields& f) { member_fields(f, out); });
+  if (read) return out;
+  const bool newer = read.error().reason == "newer_schema";
+  return fail(Code::kRefused, newer ? "newer_format" : "damaged", read.error().message);
 }
 
 // `authority` is the key and the certificate of the group's authority.
@@ -112,11 +120,14 @@ std::string MemberAddress::peer_url() const {
 }
 
 Json to_json(const MemberAddress& contact) {
-  return {{"id", contact.id},
-          {"name", contact.name},
-          {"address", contact.address},
-          {"client_port", contact.client_port},
-          {"peer_port", contact.peer_port}};
+  return write_view([&](JsonFields& f) { address_fields(f, const_cast<MemberAddress&>(contact)); });
+}
+
+Result<MemberAddress> stored_member_address(std::string_view text) {
+  MemberAddress out;
+  const Status read = parse_record(text, [&](JsonFields& f) { address_fields(f, out); });
+  if (!read) return fail(read.error());
+  return out;
 }
 
 Result<MemberAddress> member_address_from(const Json& json, MemberAddress defaults) {

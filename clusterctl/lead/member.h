@@ -29,7 +29,9 @@ struct MemberAddress {
   std::string peer_url() const;
 };
 Json to_json(const MemberAddress& contact);
-// Reads and checks a request or a record. A missing field gets the value of `defaults`.
+// Reads and checks a record of the group.
+Result<MemberAddress> stored_member_address(std::string_view text);
+// Reads and checks a request. A missing field gets the value of `defaults`.
 Result<MemberAddress> member_address_from(const Json& json, MemberAddress defaults = {});
 
 // The state is in SQLite while a controller founds a group or leaves one, and in etcd in between.

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/json_fields.h"
 #include "base/strings.h"
 #include "base/versions.h"
 #include "lead/own_disk.h"
@@ -100,55 +101,34 @@ std::string_view role_of(const Roster& roster, const Entry& entry) {
 
 }  // namespace
 
-Json to_json(const Report& report) {
-  return {{"v", 1},
-          {"url", report.url},
-          {"fingerprint", report.fingerprint},
-          {"version", report.version},
-          {"commit", report.build.commit},
-          {"package", report.build.package},
-          {"playbooks", report.playbooks},
-          {"settings", report.settings},
-          {"keys", report.keys},
-          {"lacks", report.lacks},
-          {"lead_trouble", report.lead_trouble},
-          {"copy_trouble", report.copy_trouble},
-          {"last_call", report.last_call},
-          {"term", report.term},
-          {"etcd_answers", report.etcd_answers},
-          {"machine_id", report.machine_id},
-          {"etcd_version", report.etcd_version},
-          {"etcd_trouble", report.etcd_trouble},
-          {"etcd_hint", report.etcd_hint},
-          {"low_disk", report.low_disk}};
+static void convert(JsonFields& f, Report& report) {
+  f.field("url", report.url);
+  f.field("fingerprint", report.fingerprint);
+  f.field("version", report.version);
+  f.field("commit", report.build.commit);
+  f.field("package", report.build.package);
+  f.field("playbooks", report.playbooks);
+  f.field("settings", report.settings);
+  f.field("keys", report.keys);
+  f.field("lacks", report.lacks);
+  f.field("lead_trouble", report.lead_trouble);
+  f.field("copy_trouble", report.copy_trouble);
+  f.field("last_call", report.last_call);
+  f.field("term", report.term);
+  f.required("etcd_answers", report.etcd_answers);
+  f.field("machine_id", report.machine_id);
+  f.field("etcd_version", report.etcd_version);
+  f.field("etcd_trouble", report.etcd_trouble);
+  f.field("etcd_hint", report.etcd_hint);
+  f.field("low_disk", report.low_disk);
 }
 
-Report report_from(const Json& json) {
-  const auto text = [&](std::string_view key) { return get_string(json, key).value_or(""); };
-  const auto list = [&](std::string_view key) {
-    return get_strings(json, key).value_or(std::vector<std::string>());
-  };
-  Report out{text("url"),
-             text("fingerprint"),
-             text("version"),
-             text("playbooks"),
-             {},
-             list("keys"),
-             list("lacks"),
-             text("lead_trouble"),
-             text("copy_trouble"),
-             text("last_call")};
-  out.term = static_cast<uint64_t>(get_int(json, "term").value_or(0));
-  out.etcd_answers = get_bool(json, "etcd_answers").value_or(false);
-  out.machine_id = text("machine_id");
-  out.etcd_version = text("etcd_version");
-  out.etcd_trouble = text("etcd_trouble");
-  out.etcd_hint = text("etcd_hint");
-  out.low_disk = text("low_disk");
-  out.build = {text("commit"), text("package")};
-  const Json settings = get_object(json, "settings").value_or(Json::object());
-  for (const auto& [name, digest] : settings.items()) out.settings[name] = plain_text(digest);
-  return out;
+Json to_json(const Report& report) {
+  return encode_record(report);
+}
+
+Result<Report> stored_report(std::string_view text) {
+  return parse_record(text).and_then(decode_record<Report>);
 }
 
 const Entry* Roster::find(const std::string& name) const {

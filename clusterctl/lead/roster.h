@@ -38,7 +38,7 @@ struct Report {
   Build build = {};
 };
 Json to_json(const Report& report);
-Report report_from(const Json& json);
+Result<Report> stored_report(std::string_view text);
 
 struct Entry {
   MemberAddress contact;
@@ -56,6 +56,7 @@ struct Roster {
   std::vector<Entry> entries = {};
   // These are from this controller's own report, which no etcd may have taken.
   std::string etcd_trouble = {}, etcd_hint = {};
+  std::vector<std::string> damage = {};  // a line for each record that cannot be read
 
   const Entry* find(const std::string& name) const;
   // Returns the controllers that could take over now.

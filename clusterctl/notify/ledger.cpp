@@ -1,23 +1,16 @@
 #include "notify/ledger.h"
 
-#include "base/json.h"
+#include "base/json_fields.h"
 
 namespace clusterctl::notify {
 namespace {
 
 constexpr const char* kCursorsRecord = "files/notifications";
 
-Result<Cursors> cursors_from(const std::string& text, const std::string& name, const char* hint) {
-  const auto damaged = [&] {
-    return fail(Code::kInternal, "damaged", name + " cannot be read", hint);
-  };
-  const auto json = parse_json_object(text, name);
-  if (!json || !json->contains("cursors") || !(*json)["cursors"].is_object()) return damaged();
+Result<Cursors> cursors_from(const std::string& text) {
   Cursors out;
-  for (const auto& [receiver, seq] : (*json)["cursors"].items()) {
-    if (!seq.is_number_unsigned()) return damaged();
-    out[receiver] = seq.get<uint64_t>();
-  }
+  const Status read = parse_record(text, [&](JsonFields& f) { f.required("cursors", out); });
+  if (!read) return fail(read.error());
   return out;
 }
 
@@ -26,7 +19,11 @@ Result<Cursors> cursors_in_file(const fs::path& file) {
   if (!fs::exists(file, ec)) return Cursors();
   const auto text = read_file(file, 1 << 20);
   if (!text) return fail(text.error());
-  return cursors_from(*text, file.string(), "remove it: receivers then get only new events");
+  auto cursors = cursors_from(*text);
+  if (cursors) return cursors;
+  return fail(Code::kInternal, "damaged",
+              file.string() + " cannot be read: " + cursors.error().message,
+              "remove it: receivers then get only new events");
 }
 
 }  // namespace
@@ -35,8 +32,9 @@ Result<Cursors> StoreLedger::load() {
   const auto records = store_.load(kCursorsRecord);
   if (!records) return fail(records.error());
   if (records->empty()) return cursors_in_file(old_file_);
-  return cursors_from(records->front().value, std::string("the record ") + kCursorsRecord,
-                      "restore the state directory from a backup");
+  auto cursors = cursors_from(records->front().value);
+  if (!cursors) return damaged_record(kCursorsRecord, cursors.error());
+  return cursors;
 }
 
 Status StoreLedger::save(const Cursors& cursors) {

@@ -237,7 +237,11 @@ RunState FileRuns::follow(const std::string& id, std::stop_token stop,
     // start now, and would use up the one automatic resume.
     if (state.lease_lost && stop.stop_possible() && LeaseWatch(settings_.lease_file).lost())
       state = {Phase::kRunning, std::nullopt};
-    if (state.phase == Phase::kInterrupted) end_leftovers_of(dir);
+    if (state.phase == Phase::kInterrupted) {
+      if (const auto exit = read_exit(dir); !exit && exit.error().reason == "run_format")
+        log::warn("{} (the run counts as interrupted)", exit.error().message);
+      end_leftovers_of(dir);
+    }
     if (state.phase != Phase::kRunning || stop.stop_requested()) return state;
     std::unique_lock lock(mutex);
     wake.wait_for(lock, stop, kFollowTick, [] { return false; });
@@ -286,6 +290,8 @@ Status FileRuns::scrub(const std::string& id) {
     return fail(Code::kConflict, "running", fmt::format("the run {} has not ended", id));
   if (phase == Phase::kInterrupted) end_leftovers_of(dir);
   const auto record = read_run_record(dir);
+  if (!record && record.error().reason == "run_format")
+    log::warn("{} (the run's ssh sockets are not removed)", record.error().message);
   std::error_code ignored;
   fs::remove(dir.known_hosts(), ignored);
   if (phase != Phase::kPrepared) fs::remove(dir.exit_reserve(), ignored);

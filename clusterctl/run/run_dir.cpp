@@ -7,7 +7,7 @@
 #include <cerrno>
 #include <system_error>
 
-#include "base/json.h"
+#include "base/json_fields.h"
 #include "run/connections.h"
 
 namespace clusterctl::run {
@@ -21,7 +21,50 @@ RunState state_after_shim(const RunDir& dir) {
   return {Phase::kInterrupted, std::nullopt, exit.has_value()};
 }
 
+void path_field(JsonFields& f, std::string_view key, fs::path& path) {
+  std::string text = path.string();
+  f.field(key, text);
+  if (f.reading()) path = text;
+}
+
+template <typename T>
+Result<T> read_run_file(const fs::path& file, size_t most_bytes) {
+  const auto text = read_file(file, most_bytes);
+  if (!text) return fail(text.error());
+  auto value = parse_record(*text).and_then(decode_record<T>);
+  if (value) return value;
+  return fail(Code::kInternal, "run_format",
+              fmt::format("{} is damaged: {}", file.string(), value.error().message));
+}
+
 }  // namespace
+
+static void convert(JsonFields& f, RunRecord& record) {
+  int format = kFormat;
+  f.required("format", format).must_be(format == kFormat, "1");
+  f.required("id", record.id);
+  f.required("argv", record.argv);
+  f.required("env", record.env);
+  f.field("job", record.job);
+  f.field("stage", record.stage);
+  f.field("playbook", record.playbook);
+  f.field("created", record.created);
+  f.field("kill_after_ms", record.kill_after);
+  f.field("max_log_bytes", record.max_log_bytes);
+  f.field("shares_connections", record.shares_connections);
+  path_field(f, "control_dir", record.control_dir);
+  path_field(f, "lease_file", record.lease_file);
+}
+
+static void convert(JsonFields& f, Exit& exit) {
+  f.required("code", exit.code);
+  f.field("signal", exit.signal);
+  f.field("ended", exit.ended);
+  f.field("cancelled", exit.cancelled);
+  f.field("truncated", exit.truncated);
+  f.field("events_lost", exit.events_lost);
+  f.field("lease_lost", exit.lease_lost);
+}
 
 bool path_exists(const fs::path& path) {
   std::error_code ignored;
@@ -40,51 +83,11 @@ Status make_private_dir(const fs::path& path) {
 }
 
 Status write_run_record(const RunDir& dir, const RunRecord& record) {
-  const Json json = {{"format", kFormat},
-                     {"id", record.id},
-                     {"job", record.job},
-                     {"stage", record.stage},
-                     {"playbook", record.playbook},
-                     {"argv", record.argv},
-                     {"env", record.env},
-                     {"created", record.created},
-                     {"control_dir", record.control_dir.string()},
-                     {"kill_after_ms", record.kill_after.count()},
-                     {"max_log_bytes", record.max_log_bytes},
-                     {"lease_file", record.lease_file.string()},
-                     {"shares_connections", record.shares_connections}};
-  return create_file(dir.run_json(), dump_json(json, 1) + "\n", 0600);
+  return create_file(dir.run_json(), dump_json(encode_view(record), 1) + "\n", 0600);
 }
 
 Result<RunRecord> read_run_record(const RunDir& dir) {
-  const auto text = read_file(dir.run_json(), 4 << 20);
-  if (!text) return fail(text.error());
-  const auto json = parse_json_object(*text, dir.run_json().string());
-  if (!json) return fail(json.error());
-  const auto format = get_int(*json, "format");
-  if (!format || *format != kFormat) {
-    return fail(Code::kInternal, "run_format",
-                fmt::format("{} is not of format {}", dir.run_json().string(), kFormat));
-  }
-  RunRecord out;
-  try {
-    out.id = json->at("id").get<std::string>();
-    out.job = json->value("job", "");
-    out.stage = json->value("stage", "");
-    out.playbook = json->value("playbook", "");
-    out.created = json->value("created", "");
-    out.argv = json->at("argv").get<std::vector<std::string>>();
-    out.env = json->at("env").get<std::map<std::string, std::string>>();
-    out.control_dir = json->value("control_dir", "");
-    out.kill_after = std::chrono::milliseconds(json->value("kill_after_ms", int64_t{10000}));
-    out.max_log_bytes = json->value("max_log_bytes", size_t{256 << 20});
-    out.lease_file = json->value("lease_file", "");
-    out.shares_connections = json->value("shares_connections", false);
-  } catch (const Json::exception& e) {
-    return fail(Code::kInternal, "run_format",
-                fmt::format("{} is damaged: {}", dir.run_json().string(), e.what()));
-  }
-  return out;
+  return read_run_file<RunRecord>(dir.run_json(), 4 << 20);
 }
 
 Status link_shared_vars(const RunDir& dir, const std::string& text) {
@@ -104,37 +107,11 @@ Status link_shared_vars(const RunDir& dir, const std::string& text) {
 }
 
 std::string exit_text(const Exit& exit) {
-  return dump_json({{"code", exit.code},
-                    {"signal", exit.signal},
-                    {"ended", exit.ended},
-                    {"cancelled", exit.cancelled},
-                    {"truncated", exit.truncated},
-                    {"events_lost", exit.events_lost},
-                    {"lease_lost", exit.lease_lost}}) +
-         "\n";
+  return dump_json(encode_view(exit)) + "\n";
 }
 
 Result<Exit> read_exit(const RunDir& dir) {
-  const auto text = read_file(dir.exit(), 1 << 16);
-  if (!text) return fail(text.error());
-  const auto json = parse_json_object(*text, dir.exit().string());
-  if (!json) return fail(json.error());
-  const auto code = get_int(*json, "code");
-  const auto signal = get_int(*json, "signal");
-  const auto ended = get_string(*json, "ended");
-  const auto cancelled = get_bool(*json, "cancelled");
-  const auto truncated = get_bool(*json, "truncated");
-  const auto lost = get_bool(*json, "events_lost");
-  if (!code || !signal || !ended || !cancelled || !truncated || !lost || !json->contains("code")) {
-    return fail(Code::kInternal, "run_format", fmt::format("{} is damaged", dir.exit().string()));
-  }
-  return Exit{static_cast<int>(*code),
-              static_cast<int>(*signal),
-              *cancelled,
-              *truncated,
-              *lost,
-              *ended,
-              get_bool(*json, "lease_lost").value_or(false)};
+  return read_run_file<Exit>(dir.exit(), 1 << 16);
 }
 
 RunState read_state(const RunDir& dir) {

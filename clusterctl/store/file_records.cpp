@@ -7,7 +7,7 @@
 
 #include "base/base64.h"
 #include "base/digest.h"
-#include "base/json.h"
+#include "base/json_fields.h"
 #include "base/strings.h"
 #include "store/batch.h"
 
@@ -32,19 +32,30 @@ Json content_record(std::string_view bytes) {
   return {{"v", 1}, {"content", base64_encode(bytes)}};
 }
 
-std::optional<StoredFile> file_of(const Json& head, const std::map<std::string, Json>& records) {
-  std::vector<const Json*> parts{&head};
-  for (const std::string& key : get_strings(head, "pieces").value_or(std::vector<std::string>())) {
-    const auto piece = records.find(key);
-    if (piece == records.end()) return std::nullopt;
-    parts.push_back(&piece->second);
+// Appends the record's bytes to `content`.
+void read_content(JsonFields& f, std::string& content) {
+  std::string text;
+  JsonFields place = f.required("content", text);
+  const auto bytes = base64_decode(text);
+  if (place.must_be(bytes.has_value(), "base64")) content += *bytes;
+}
+
+Result<StoredFile> file_of(const std::string& key, const std::map<std::string, Json>& records) {
+  StoredFile out{"", 0600};
+  std::vector<std::string> pieces;
+  Status read = read_record(records.at(key), [&](JsonFields& f) {
+    read_content(f, out.content);
+    f.field("mode", out.mode);
+    f.field("pieces", pieces);
+  });
+  if (!read) return damaged_record(key, read.error());
+  for (const std::string& name : pieces) {
+    const auto piece = records.find(name);
+    if (piece == records.end()) return damaged_record(key, "one of its pieces is missing");
+    read = read_record(piece->second, [&](JsonFields& f) { read_content(f, out.content); });
+    if (!read) return damaged_record(name, read.error());
   }
-  StoredFile out{"", static_cast<mode_t>(get_int(head, "mode", 0600).value_or(0600)) & 0777};
-  for (const Json* part : parts) {
-    const auto bytes = base64_decode(get_string(*part, "content").value_or("?"));
-    if (!bytes) return std::nullopt;
-    out.content += *bytes;
-  }
+  out.mode &= 0777;
   return out;
 }
 
@@ -53,14 +64,10 @@ std::optional<StoredFile> file_of(const Json& head, const std::map<std::string, 
 Result<StoredFiles> load_files(Store& store) {
   const auto records = store.load("files/");
   if (!records) return fail(records.error());
-  const auto damaged = [](const std::string& key) {
-    return fail(Code::kInternal, "damaged", fmt::format("the record {} is damaged", one_line(key)),
-                "restore the state directory from a backup");
-  };
   std::map<std::string, Json> values;
   for (const Record& record : *records) {
-    auto value = parse_json_object(record.value, "record");
-    if (!value) return damaged(record.key);
+    auto value = parse_record(record.value);
+    if (!value) return damaged_record(record.key, value.error());
     values[record.key] = std::move(*value);
   }
   StoredFiles out;
@@ -68,8 +75,10 @@ Result<StoredFiles> load_files(Store& store) {
     if (!key.starts_with(kFilePrefix)) continue;
     const std::string name = key.substr(kFilePrefix.size());
     const auto is_odd = [](const std::string& part) { return part.empty() || part[0] == '.'; };
-    auto file = file_of(value, values);
-    if (!file || std::ranges::any_of(split(name, '/'), is_odd)) return damaged(key);
+    if (std::ranges::any_of(split(name, '/'), is_odd))
+      return damaged_record(key, "its key is not the name of a file");
+    auto file = file_of(key, values);
+    if (!file) return fail(file.error());
     out[name] = std::move(*file);
   }
   return out;

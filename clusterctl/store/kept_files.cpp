@@ -11,6 +11,7 @@
 #include "base/controls.h"
 #include "base/digest.h"
 #include "base/json.h"
+#include "base/json_fields.h"
 #include "base/log.h"
 #include "base/strings.h"
 
@@ -46,8 +47,11 @@ Result<std::string> holder_of_files(Store& store) {
   const auto records = store.load(kHolderRecord);
   if (!records) return fail(records.error());
   if (records->empty()) return "";
-  const auto value = parse_json_object(records->front().value, kHolderRecord);
-  return value ? get_string(*value, "member") : fail(value.error());
+  std::string member;
+  const Status read =
+      parse_record(records->front().value, [&](JsonFields& f) { f.required("member", member); });
+  if (!read) return damaged_record(kHolderRecord, read.error());
+  return member;
 }
 
 Status set_holder_of_files(Store& store, const std::string& member) {

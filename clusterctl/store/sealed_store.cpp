@@ -6,6 +6,7 @@
 #include <array>
 
 #include "base/json.h"
+#include "base/json_fields.h"
 #include "base/log.h"
 #include "base/strings.h"
 #include "store/batch.h"
@@ -88,9 +89,7 @@ Result<std::string> SealedStore::opened(const Record& record) const {
   const auto key = keys_.find(id);
   if (!key) return missing_key(id, keys_);
   if (auto clear = unseal(*key, record.key, record.value)) return std::move(*clear);
-  return fail(Code::kInternal, "damaged",
-              fmt::format("the sealed record {} is damaged", one_line(record.key)),
-              "restore the state directory from a backup");
+  return damaged_record(record.key, "its sealing key does not open it");
 }
 
 Result<std::vector<Record>> SealedStore::load(std::string_view prefix) {
@@ -153,10 +152,14 @@ Status SealedStore::read_progress() {
   if (!records) return fail(records.error());
   if (records->empty()) return {};
   const auto text = opened(records->front());
-  const auto json = text ? parse_json_object(*text, kProgressKey) : fail(text.error());
-  if (!json) return fail(json.error());
-  progress_ = {get_bool(*json, "unfinished").value_or(true),
-               get_strings(*json, "retired").value_or(std::vector<std::string>())};
+  if (!text) return fail(text.error());
+  Progress stored{true, {}};
+  const Status read = parse_record(*text, [&](JsonFields& f) {
+    f.field("unfinished", stored.unfinished);
+    f.field("retired", stored.retired);
+  });
+  if (!read) return damaged_record(kProgressKey, read.error());
+  progress_ = std::move(stored);
   MutexLock key_lock(key_mutex_);
   key_ = keys_.find(sealed_by(records->front().value));
   return {};

@@ -291,6 +291,25 @@ def test_a_restore_replaces_nothing(saved, daemon, other):
     refused(other, "restore", saved, "%s exists and differs" % other.config_file)
 
 
+def test_damaged_accept_policy_stops_the_daemon_until_a_backup_is_restored(stopped):
+    stopped.config["state_dir"] = str(stopped.state_dir)
+    daemon = stopped.start()
+    daemon.send("PATCH", "/v1/cluster", {"accept_policy": "manual"}).ok()
+    archive = backup(daemon)
+    daemon.stop()
+    with contextlib.closing(sqlite3.connect(daemon.directory / STORE, isolation_level=None)) as store:
+        assert store.execute("""UPDATE record SET value = replace(value, '"manual"', '7') WHERE key = 'cluster'""").rowcount == 1
+        before = list(store.iterdump())
+    _, told = daemon.fails_to_start()
+    assert 'the record cluster is damaged: "accept_policy" must be a string' in told
+    assert "move the state directory away, then run `clusterctl restore` with a backup" in told
+    with contextlib.closing(sqlite3.connect(daemon.directory / STORE)) as store:
+        assert list(store.iterdump()) == before
+    daemon.state_dir.rename(daemon.directory / "damaged")
+    succeeds(run(daemon, "restore", archive))
+    assert daemon.start().get("/v1/cluster").ok()["accept_policy"] == "manual"
+
+
 def test_no_backup_is_made_without_the_key_or_of_a_damaged_store(daemon):
     daemon.stop()
     (daemon.directory / "id_ed25519").unlink()

@@ -18,7 +18,8 @@ def files_with(pattern):
 
 
 def test_the_guide_has_its_lists():
-    assert list(LISTS) == ["A service", "A kind of work", "A field of a request", "A field of a node", "A condition", "A health check", "A route",
+    assert list(LISTS) == ["A service", "A kind of work", "A field of a request", "A field of a node", "A stored field", "A condition", "A health check",
+                           "A route",
                            "A command", "A fuzz target"]
     assert all(len(rows) >= 2 for rows in LISTS.values())
 

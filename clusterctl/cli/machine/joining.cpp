@@ -8,7 +8,7 @@
 #include <cerrno>
 
 #include "base/ids.h"
-#include "base/json.h"
+#include "base/json_fields.h"
 #include "cli/machine/membership.h"
 
 namespace clusterctl::cli {
@@ -18,21 +18,24 @@ fs::path joining_file(const fs::path& root) {
   return root / "etc/clusterctl/joining.json";
 }
 
-Status write_joining(const Joining& joining) {
-  const Preparation& p = joining.preparation;
-  const fs::path file = joining_file(p.login.root);
+void joining_fields(JsonFields& f, Joining& joining) {
+  Preparation& p = joining.preparation;
+  f.required("attempt", joining.attempt).not_empty();
+  f.required("user", p.login.user).not_empty();
+  f.required("public_key", p.login.public_key).not_empty();
+  f.field("server", joining.server);
+  f.field("makes_user", p.makes_user);
+  f.field("writes_sudo", p.writes_sudo);
+  f.field("adds_key", p.adds_key);
+  f.field("had_folder", p.had_folder);
+  f.field("had_keys", p.had_keys);
+  f.unless_empty("sudo_before", p.sudo_before);
+}
+
+Status write_joining(Joining joining) {
+  const fs::path file = joining_file(joining.preparation.login.root);
   if (auto made = make_dirs(file.parent_path(), 0755); !made) return made;
-  Json j{{"v", 1},
-         {"attempt", joining.attempt},
-         {"server", joining.server},
-         {"user", p.login.user},
-         {"public_key", p.login.public_key},
-         {"makes_user", p.makes_user},
-         {"writes_sudo", p.writes_sudo},
-         {"adds_key", p.adds_key},
-         {"had_folder", p.had_folder},
-         {"had_keys", p.had_keys}};
-  if (p.sudo_before) j["sudo_before"] = *p.sudo_before;
+  const Json j = write_record([&](JsonFields& f) { joining_fields(f, joining); });
   return write_file_atomic(file, dump_json(j, 2) + "\n", 0600);
 }
 
@@ -41,23 +44,12 @@ Result<std::optional<Joining>> read_joining(const fs::path& root) {
   const auto text = read_file(file, 256 << 10);
   if (!text && text.error().code == Code::kNotFound) return std::nullopt;
   if (!text) return fail(text.error());
-  const auto j = parse_json_object(*text, file.string());
-  if (!j) return fail(j.error());
   Joining out;
-  const auto word = [&](const char* key) { return get_string(*j, key).value_or(""); };
-  const auto flag = [&](const char* key) { return get_bool(*j, key).value_or(false); };
-  out.attempt = word("attempt");
-  out.server = word("server");
-  Preparation& p = out.preparation;
-  p.login = {root, word("user"), word("public_key"), ""};
-  p.makes_user = flag("makes_user");
-  p.writes_sudo = flag("writes_sudo");
-  p.adds_key = flag("adds_key");
-  p.had_folder = flag("had_folder");
-  p.had_keys = flag("had_keys");
-  if (j->contains("sudo_before")) p.sudo_before = word("sudo_before");
-  if (!out.attempt.empty() && !p.login.user.empty() && !p.login.public_key.empty()) return out;
-  return fail(Code::kInternal, "damaged", fmt::format("{} is damaged", file.string()),
+  out.preparation.login.root = root;
+  const Status read = parse_record(*text, [&](JsonFields& f) { joining_fields(f, out); });
+  if (read) return out;
+  return fail(Code::kInternal, "damaged",
+              fmt::format("{} is damaged: {}", file.string(), read.error().message),
               "check authorized_keys and /etc/sudoers.d/clusterctl-* for leftovers of clusterctl, "
               "then remove the damaged file");
 }

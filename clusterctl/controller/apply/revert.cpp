@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 
+#include "base/json_fields.h"
 #include "controller/state/edit.h"
 #include "controller/state/revision.h"
 #include "controller/vars/secrets.h"
@@ -77,14 +78,15 @@ Result<plan::DesiredFleet> desired_state_at(Core& core, const State& now, uint64
     auto records = core.load_records(edit, below);
     if (!records) return fail(records.error());
     for (const store::Record& record : *records) {
-      auto value = parse_json(record.value, "record " + record.key, 64);
-      if (!value) return fail(value.error());
       const std::string id = record.key.substr(below.size());
-      if (id == "globals") {
-        if (!globals) globals = value->at("vars");
-      } else {
-        then.try_emplace(id, PreviousNode{value->at("name"), value->at("spec")});
-      }
+      Json vars;
+      PreviousNode node;
+      const Status read = parse_record(record.value, [&](JsonFields& f) {
+        id == "globals" ? f.required("vars", vars).is_object() : convert(f, node);
+      });
+      if (!read) return damaged_record(record.key, read.error());
+      if (id != "globals") then.try_emplace(id, std::move(node));
+      if (id == "globals" && !globals) globals = std::move(vars);
     }
   }
   return desired_state_from(now, then, globals);

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "base/json_fields.h"
+#include "base/log.h"
 #include "base/numbers.h"
 #include "base/time.h"
 #include "controller/state/change.h"
@@ -39,6 +41,25 @@ std::string member_text(const Json& record, std::string_view key) {
 
 uint64_t member_number(const Json& record, std::string_view key, int64_t least) {
   return static_cast<uint64_t>(std::max(least, get_int(record, key).value_or(least)));
+}
+
+void ends_fields(JsonFields& f, AuditEnds& ends) {
+  f.field("first", ends.first).at_least(1);
+  f.field("last", ends.last);
+  f.field("before", ends.before);
+  f.field("hash", ends.hash);
+}
+
+// Whoever tampers with the audit must not stop the daemon by it. verify() then finds the gaps.
+AuditEnds stored_ends(const std::string& text) {
+  AuditEnds ends;
+  const Status read = parse_record(text, [&](JsonFields& f) { ends_fields(f, ends); });
+  if (!read) {
+    log::warn("{} (run `clusterctl audit verify`)",
+              damaged_record(kEndsKey, read.error()).value().message);
+  }
+  ends.first = std::max<uint64_t>(ends.first, 1);
+  return ends;
 }
 
 // Follows the chain record by record, and goes on after a fault.
@@ -107,11 +128,7 @@ void AuditLog::load(const std::vector<store::Record>& records, const State& stat
   AuditEnds ends;
   const store::Record* newest = nullptr;
   for (const store::Record& record : records) {
-    if (record.key == kEndsKey) {
-      const Json stored = object_or_empty(record.value);
-      ends = {member_number(stored, "first", 1), member_number(stored, "last", 0),
-              member_text(stored, "before"), member_text(stored, "hash")};
-    }
+    if (record.key == kEndsKey) ends = stored_ends(record.value);
     if (number_of_audit_key(record.key) == 0) continue;
     newest = &record;
     const auto names = [&](const std::string& job) {
@@ -144,11 +161,7 @@ AuditEnds AuditLog::put(const Change& change, Time now, Batch& batch) const {
       batch.put(audit_key(out.last), record);
     }
   }
-  batch.put(std::string(kEndsKey), {{"v", 1},
-                                    {"first", out.first},
-                                    {"last", out.last},
-                                    {"before", out.before},
-                                    {"hash", out.hash}});
+  batch.put(std::string(kEndsKey), write_record([&](JsonFields& f) { ends_fields(f, out); }));
   return out;
 }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/json_fields.h"
 #include "base/strings.h"
 #include "controller/state/change.h"
 #include "fleet/backup/policy.h"
@@ -132,7 +133,7 @@ Json settings_of(const fleet::Bmc& bmc) {
 }
 
 Json settings_of(const fleet::BackupPolicy& policy) {
-  Json out = fleet::backup_policy_record(policy);
+  Json out = encode_record(policy);
   out.erase("copy");
   return out;
 }

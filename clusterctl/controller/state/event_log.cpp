@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
+#include "base/json_fields.h"
 #include "base/name_lists.h"
 #include "base/strings.h"
-#include "base/time.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -15,31 +15,18 @@ constexpr size_t kMostAlike = 100, kMaxNamesBytes = 200;
 
 }  // namespace
 
-Json to_json(const Event& e) {
-  Json out{{"seq", e.seq}, {"time", format_time(e.time)}, {"type", e.type}, {"message", e.message}};
-  if (!e.node.empty()) out["node"] = e.node;
-  if (!e.job.empty()) out["job"] = e.job;
-  if (e.incident != 0) out["incident"] = e.incident;
-  return out;
+Json to_json(const Event& event) {
+  return encode_view(event);
 }
 
-Result<Event> event_from_json(const Json& record) {
-  Event e;
-  const auto seq = get_int(record, "seq");
-  const auto time = get_string(record, "time");
-  const auto type = get_string(record, "type");
-  if (!seq || !time || !type)
-    return fail(Code::kInternal, "damaged", "an event record cannot be read");
-  const auto parsed = parse_time(*time);
-  if (!parsed) return fail(parsed.error());
-  e.seq = static_cast<uint64_t>(*seq);
-  e.time = *parsed;
-  e.type = *type;
-  e.node = get_string(record, "node").value_or("");
-  e.job = get_string(record, "job").value_or("");
-  e.message = get_string(record, "message").value_or("");
-  e.incident = static_cast<uint64_t>(get_int(record, "incident").value_or(0));
-  return e;
+void convert(JsonFields& f, Event& e) {
+  f.required("seq", e.seq);
+  f.required("time", e.time);
+  f.required("type", e.type);
+  f.field("message", e.message);
+  f.unless_empty("node", e.node);
+  f.unless_empty("job", e.job);
+  f.unless_empty("incident", e.incident);
 }
 
 void fold_events(std::vector<Event>& events) {

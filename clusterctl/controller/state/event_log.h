@@ -13,6 +13,10 @@
 #include "base/clock.h"
 #include "base/json.h"
 
+namespace clusterctl {
+class JsonFields;
+}
+
 namespace clusterctl::controller {
 
 struct Event {
@@ -25,7 +29,7 @@ struct Event {
   uint64_t incident = 0;  // the number that pairs health.raised with health.cleared, or 0
 };
 Json to_json(const Event& event);
-Result<Event> event_from_json(const Json& record);
+void convert(JsonFields& f, Event& event);
 
 // Replaces more than 100 like events about nodes by one without a node, which counts and names
 // them. One commit would otherwise displace the whole log and overflow the queues of webhooks.

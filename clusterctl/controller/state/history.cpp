@@ -6,8 +6,8 @@
 #include <string_view>
 #include <unordered_map>
 
+#include "base/json_fields.h"
 #include "base/strings.h"
-#include "base/time.h"
 #include "controller/state/change.h"
 #include "fleet/conditions.h"
 
@@ -68,42 +68,20 @@ void add_job_ends(const State& before, const Change& change, std::vector<History
 
 }  // namespace
 
-Json to_json(const HistoryEntry& e) {
-  return {{"time", format_time(e.time)},
-          {"type", e.type},
-          {"message", e.message},
-          {"job", e.job},
-          {"by", e.by},
-          {"reason", e.reason}};
+Json to_json(const HistoryEntry& entry) {
+  return encode_view(entry);
 }
 
-Json to_record(const HistoryEntry& e) {
-  Json out = to_json(e);
-  out["v"] = 1;
-  out["node"] = e.node;
-  out["number"] = e.number;
-  return out;
-}
-
-Result<HistoryEntry> history_from_record(const Json& record) {
-  try {
-    HistoryEntry e;
-    e.number = record.at("number");
-    e.node = record.at("node");
-    e.type = record.at("type");
-    e.message = record.at("message");
-    e.job = record.at("job");
-    e.by = record.at("by");
-    e.reason = record.at("reason");
-    auto time = parse_time(record.at("time").get<std::string>());
-    if (!time) return fail(time.error());
-    e.time = *time;
-    return e;
-  } catch (const std::exception& error) {
-    return fail(Code::kInternal, "damaged",
-                std::string("an entry of a node's history cannot be read: ") + error.what(),
-                "restore the state directory from a backup");
-  }
+void convert(JsonFields& f, HistoryEntry& e) {
+  f.required("time", e.time);
+  f.required("type", e.type);
+  f.required("message", e.message);
+  f.required("job", e.job);
+  f.required("by", e.by);
+  f.required("reason", e.reason);
+  if (!f.is_record()) return;
+  f.required("node", e.node);
+  f.required("number", e.number);
 }
 
 std::string history_key(const std::string& node, uint64_t number) {

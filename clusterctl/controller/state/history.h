@@ -11,9 +11,12 @@
 #include <vector>
 
 #include "base/clock.h"
-#include "base/error.h"
 #include "base/json.h"
 #include "base/shared_map.h"
+
+namespace clusterctl {
+class JsonFields;
+}
 
 namespace clusterctl::controller {
 
@@ -31,8 +34,7 @@ struct HistoryEntry {
   std::string reason;  // the reason given for the change or job, or empty
 };
 Json to_json(const HistoryEntry& entry);  // for the API: without node and number
-Json to_record(const HistoryEntry& entry);
-Result<HistoryEntry> history_from_record(const Json& record);
+void convert(JsonFields& f, HistoryEntry& entry);
 
 using NodeHistory = std::vector<HistoryEntry>;  // oldest first
 using Histories = SharedMap<NodeHistory>;       // by node id

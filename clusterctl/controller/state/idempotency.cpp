@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/digest.h"
+#include "base/json_fields.h"
 #include "base/time.h"
 
 namespace clusterctl::controller {
@@ -12,16 +13,11 @@ constexpr size_t kForgottenAtOnce = 10;  // so that a commit stays small
 
 }  // namespace
 
-Json to_record(const KeyRecord& record) {
-  return {{"v", 1},
-          {"request", record.request},
-          {"made", record.made},
-          {"used", record.used.time_since_epoch().count()}};
-}
-
-KeyRecord key_from_record(const Json& record) {
-  return {get_string(record, "request").value_or(""), get_string(record, "made").value_or(""),
-          Time{std::chrono::milliseconds(get_int(record, "used").value_or(0))}};
+void convert(JsonFields& f, KeyRecord& record) {
+  f.use_numbers_for_times();
+  f.field("request", record.request);
+  f.field("made", record.made);
+  f.field("used", record.used);
 }
 
 std::string request_digest(std::string_view route, const Json& body) {

@@ -14,6 +14,10 @@
 #include "base/error.h"
 #include "base/json.h"
 
+namespace clusterctl {
+class JsonFields;
+}
+
 namespace clusterctl::controller {
 
 // A caller's key and its outcome.
@@ -27,8 +31,7 @@ struct KeyRecord {
   std::string made;     // id of the created object
   Time used{};
 };
-Json to_record(const KeyRecord& record);
-KeyRecord key_from_record(const Json& record);
+void convert(JsonFields& f, KeyRecord& record);
 
 // Returns a digest of the route and the body. The order of the body's keys does not matter.
 std::string request_digest(std::string_view route, const Json& body);

@@ -8,8 +8,11 @@
 #include <string_view>
 
 #include "base/clock.h"
-#include "base/error.h"
 #include "base/json.h"
+
+namespace clusterctl {
+class JsonFields;
+}
 
 namespace clusterctl::controller {
 
@@ -31,7 +34,6 @@ struct JoinToken {
 std::string_view state_word(const JoinToken& token, Time now);
 
 Json to_json(const JoinToken& token, Time now);  // for the API
-Json to_record(const JoinToken& token);
-Result<JoinToken> join_token_from(const Json& record);
+void convert(JsonFields& f, JoinToken& token);
 
 }  // namespace clusterctl::controller

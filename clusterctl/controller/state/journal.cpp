@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/json_fields.h"
 #include "base/log.h"
 #include "controller/state/large_value.h"
 
@@ -14,12 +15,13 @@ namespace {
 constexpr std::string_view kCommitPrefix = "commit/";
 constexpr std::string_view kCommitReady = "commit/ready";
 constexpr std::string_view kProbeKey = "meta/probe";
+// A large value begins like this, and must not open as an empty record if all its parts are gone.
+constexpr std::string_view kHeadOfParts = R"({"parts":[)";
 constexpr size_t kProbeBytes = 64 << 10;  // as much as a step of a job may need
 // A larger operation gets its own chunk and still fits: no value is longer than one part of a large
 // value, and escaping at most doubles it.
 constexpr size_t kChunkBytes = store::kMaxValueBytes / 2;
 static_assert(3 * kMaxWholeBytes <= store::kMaxValueBytes);
-constexpr int kDepth = 72;  // JSON depth of a chunk, including its records
 
 size_t bytes_of(const store::Operation& op) {
   return op.key.size() + (op.value ? op.value->size() : 0);
@@ -58,10 +60,11 @@ std::string chunk_text(const std::vector<store::Operation>& part) {
   return fmt::format(R"({{"v":1,"changes":[{}]}})", list);
 }
 
-// Reads a value that chunk_text has written; earlier versions wrote the values as texts.
-std::optional<std::string> value_in_chunk(const Json& value) {
-  if (value.is_null()) return std::nullopt;
-  return value.is_string() ? value.get<std::string>() : dump_json(value);
+// Reads a change that chunk_text has written; earlier versions wrote the values as texts.
+void change_in_chunk(JsonFields& f, store::Operation& op) {
+  Json value;
+  f.row(op.key, value);
+  if (!value.is_null()) op.value = plain_text(value);
 }
 
 // Reassembles large values and drops the records of their parts.
@@ -73,13 +76,11 @@ Result<std::vector<store::Record>> whole(std::vector<store::Record> records) {
     const std::string key = record.key.substr(kPartPrefix.size(), name - 1 - kPartPrefix.size());
     parts[key][record.key.substr(name)] = std::move(record.value);
   }
-  if (parts.empty()) return records;
   std::erase_if(records,
                 [](const store::Record& record) { return record.key.starts_with(kPartPrefix); });
   for (store::Record& record : records) {
-    const auto its = parts.find(record.key);
-    if (its == parts.end()) continue;
-    auto text = join_value(record.key, record.value, its->second);
+    if (!parts.contains(record.key) && !record.value.starts_with(kHeadOfParts)) continue;
+    auto text = join_value(record.key, record.value, parts[record.key]);
     if (!text) return fail(text.error());
     record.value = std::move(*text);
   }
@@ -87,10 +88,6 @@ Result<std::vector<store::Record>> whole(std::vector<store::Record> records) {
 }
 
 }  // namespace
-
-tl::unexpected<Error> damaged(const Error& why) {
-  return fail(Code::kInternal, "damaged", why.message, "restore the state directory from a backup");
-}
 
 Result<std::vector<store::Record>> Journal::open() {
   if (auto done = roll_forward(); !done) return fail(done.error());
@@ -218,19 +215,22 @@ Status Journal::roll_forward() {
   // The committed change has this many chunks. Any others remain from an incomplete one.
   size_t chunks = 0;
   if (records->back().key == kCommitReady) {
-    auto ready = parse_json(records->back().value, "record commit/ready");
-    const auto count = ready ? get_int(*ready, "chunks") : fail(ready.error());
-    if (!count) return damaged(count.error());
-    chunks = static_cast<size_t>(*count);
+    const Status read = parse_record(records->back().value, [&](JsonFields& f) {
+      JsonFields place = f.required("chunks", chunks);
+      place.must_be(chunks > 0 && chunks < records->size(), "the number of stored chunks");
+    });
+    if (!read) return damaged_record(kCommitReady, read.error());
   }
   std::vector<store::Operation> ops, clear;
   for (const store::Record& record : *records) {
     clear.push_back({record.key, std::nullopt, std::nullopt});
     if (clear.size() > chunks) continue;
-    auto chunk = parse_json(record.value, "record " + record.key, kDepth);
-    if (!chunk) return damaged(chunk.error());
-    for (const Json& change : chunk->at("changes"))
-      ops.push_back({change.at(0), value_in_chunk(change.at(1)), std::nullopt});
+    std::vector<store::Operation> changes;
+    const Status read = parse_record(record.value, [&](JsonFields& f) {
+      f.member("changes").must_exist().each(changes, change_in_chunk);
+    });
+    if (!read) return damaged_record(record.key, read.error());
+    std::ranges::move(changes, std::back_inserter(ops));
   }
   if (!ops.empty()) {
     log::info("finishing a change of {} records that the last daemon had begun", ops.size());

@@ -19,9 +19,6 @@
 
 namespace clusterctl::controller {
 
-// Returns the error for a record that cannot be read.
-tl::unexpected<Error> damaged(const Error& why);
-
 class Journal {
  public:
   explicit Journal(store::Store& store) : store_(store) {}

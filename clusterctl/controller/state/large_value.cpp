@@ -7,6 +7,7 @@
 #include <cstdint>
 
 #include "base/digest.h"
+#include "base/json_fields.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -48,11 +49,6 @@ size_t first_part(std::string_view text) {
   return length;
 }
 
-tl::unexpected<Error> damaged_value(std::string_view key) {
-  return fail(Code::kInternal, "damaged", fmt::format("a part of the record {} is missing", key),
-              "restore the state directory from a backup");
-}
-
 }  // namespace
 
 std::string parts_prefix(std::string_view key) {
@@ -75,17 +71,16 @@ Parts cut_value(std::string_view text) {
 
 Result<std::string> join_value(std::string_view key, std::string_view head,
                                const std::map<std::string, std::string>& parts) {
-  const auto names = parse_json(head, "record " + std::string(key));
-  const auto list = names ? get_strings(*names, "parts") : fail(names.error());
-  if (!list) return damaged_value(key);
-  std::string out;
-  for (const std::string& name : *list) {
+  std::vector<std::string> names;
+  Status read = parse_record(head, [&](JsonFields& f) { f.required("parts", names); });
+  if (!read) return damaged_record(key, read.error());
+  std::string out, text;
+  for (const std::string& name : names) {
     const auto part = parts.find(name);
-    if (part == parts.end()) return damaged_value(key);
-    const auto value = parse_json(part->second, "record " + parts_prefix(key) + name);
-    const auto text = value ? get_string(*value, "text") : fail(value.error());
-    if (!text) return damaged_value(key);
-    out += *text;
+    if (part == parts.end()) return damaged_record(key, "one of its parts is missing");
+    read = parse_record(part->second, [&](JsonFields& f) { f.required("text", text); });
+    if (!read) return damaged_record(parts_prefix(key) + name, read.error());
+    out += text;
   }
   return out;
 }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/json_fields.h"
 #include "controller/state/core.h"
 #include "controller/state/ssh_keys.h"
 #include "fleet/conditions.h"
@@ -50,11 +51,16 @@ bool any_node_owes(const plan::KeyRotation& rotation, const fleet::Snapshot& bef
 
 }  // namespace
 
+void convert(JsonFields& f, OpenRotation& rotation) {
+  f.field("order", rotation.order);
+  f.field("from", rotation.from);
+}
+
+// read_records() has refused a damaged record.
 std::optional<OpenRotation> open_rotation(const State& state, const plan::KeyRotation& rotation) {
   const auto record = state.secrets.find(rotation.record());
   if (record == state.secrets.end()) return std::nullopt;
-  return OpenRotation{get_string(record->second, "order").value_or(""),
-                      get_string(record->second, "from").value_or("")};
+  return decode_record<OpenRotation>(record->second).value_or(OpenRotation());
 }
 
 bool has_begun_rotation(const State& state, const job::Job& job) {
@@ -72,7 +78,7 @@ void begin_rotation(Edit& edit, const job::Job& job, const std::string& from) {
     fleet::set_condition(changed, rotation.condition, rotation.reason, job.id, edit.now());
     ++count;
   }
-  edit.change.secrets[rotation.record()] = Json{{"order", order_of_rotation(job)}, {"from", from}};
+  edit.change.secrets[rotation.record()] = encode_view(OpenRotation{order_of_rotation(job), from});
   edit.change.add_event(
       "job.stage", "", job.id,
       fmt::format("the rotation begins on {} {}", count, count == 1 ? "node" : "nodes"));

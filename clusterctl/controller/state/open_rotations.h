@@ -8,12 +8,17 @@
 #include "controller/state/edit.h"
 #include "plan/drift/key_rotations.h"
 
+namespace clusterctl {
+class JsonFields;
+}
+
 namespace clusterctl::controller {
 
 struct OpenRotation {
   std::string order;  // the job that began it
   std::string from;   // a digest of what it replaces, so that a repeated run replaces it only once
 };
+void convert(JsonFields& f, OpenRotation& rotation);
 std::optional<OpenRotation> open_rotation(const State& state, const plan::KeyRotation& rotation);
 
 // Returns true if this job, or one that it resumes, has begun the unfinished rotation of its kind.

@@ -2,48 +2,52 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <set>
 
+#include "base/json_fields.h"
+#include "base/strings.h"
+#include "controller/state/open_rotations.h"
 #include "controller/state/secret_salt.h"
+#include "controller/state/ssh_keys.h"
 #include "fleet/identity/tombstone.h"
 #include "fleet/node_json.h"
+#include "fleet/selector.h"
 #include "job/job_json.h"
 #include "job/record_pieces.h"
+#include "plan/drift/key_rotations.h"
+#include "plan/kinds.h"
 
 namespace clusterctl::controller {
 namespace {
 
 constexpr std::string_view kKeyPrefix = "keys/";  // Idempotency-Keys
 
-Json cluster_record(const fleet::Cluster& c) {
-  return {{"v", 1},
-          {"id", c.id},
-          {"name", c.name},
-          {"accept_policy", c.accept_policy},
-          {"max_unavailable", c.max_unavailable},
-          {"drift_policy", c.drift_policy},
-          {"version", c.version},
-          {"term", c.term},
-          {"term_holder", c.term_holder}};
+void cluster_fields(JsonFields& f, fleet::Cluster& c) {
+  f.required("id", c.id).not_empty();
+  f.field("name", c.name).not_empty();
+  f.field("accept_policy", c.accept_policy).one_of({"always", "manual"});
+  f.field("max_unavailable", c.max_unavailable)
+      .must_be(plan::budget(c.max_unavailable, 100).has_value(), "a number or a percentage");
+  f.field("drift_policy", c.drift_policy).one_of({"never", "ask", "auto"});
+  f.field("version", c.version).at_least(1);
+  f.field("term", c.term).at_least(1);
+  f.field("term_holder", c.term_holder);
 }
 
-fleet::Cluster cluster_from(const Json& j) {
-  fleet::Cluster c;
-  c.id = get_string(j, "id").value_or("");
-  c.name = get_string(j, "name").value_or("default");
-  c.accept_policy = get_string(j, "accept_policy").value_or("always");
-  c.max_unavailable = get_string(j, "max_unavailable").value_or("1");
-  c.drift_policy = get_string(j, "drift_policy", "ask").value_or("ask");
-  c.version = static_cast<uint64_t>(get_int(j, "version", 1).value_or(1));
-  c.term = static_cast<uint64_t>(get_int(j, "term", 1).value_or(1));
-  c.term_holder = get_string(j, "term_holder").value_or("");
-  return c;
-}
-
-Json machines_record(const fleet::Machines& machines) {
-  Json list = Json::array();
-  for (const fleet::Machine& machine : machines) list.push_back(fleet::to_json(machine));
-  return {{"v", 1}, {"machines", std::move(list)}};
+// The daemon's own secrets have a fixed form. The others are users' variables, whose names have @.
+void secret_fields(JsonFields& f, const std::string& name, Json& value) {
+  JsonFields place = f.required("value", value);
+  if (name.find('@') != std::string::npos) return;
+  const auto check = [&](auto form) { place.holds(form); };
+  if (name == kSshKeyRing) check(SshKeyRing());
+  if (name == plan::kFormerUnlockKeys) check(std::vector<std::string>());
+  if (name == kSecretSalt || name == fleet::kDestinationSecret ||
+      name.starts_with(fleet::password_secret("")))
+    check(std::string());
+  for (const plan::KeyRotation& rotation : plan::key_rotations()) {
+    if (name == rotation.record()) check(OpenRotation());
+  }
 }
 
 // The data read so far. Histories, jobs and plans are assembled from several records.
@@ -51,7 +55,7 @@ struct Collected {
   Stored out;
   std::shared_ptr<fleet::Snapshot> fleet = std::make_shared<fleet::Snapshot>();
   std::map<std::string, NodeHistory> history;
-  std::map<std::string, std::vector<Json>> plans;
+  std::map<std::string, std::map<std::string, Json>> plans;  // by id, then by key
   std::map<std::string, Json> job_heads;
   std::map<std::string, std::map<std::string, Json>> job_pieces;
   fleet::Backups backups;
@@ -64,157 +68,187 @@ struct Item {
   uint64_t revision = 0;
 };
 
-// Passes the value to `take`, or returns the error.
-template <typename T, typename Take>
-Status taken(Result<T> read, Take take) {
-  if (!read) return fail(read.error());
-  take(std::move(*read));
+Status wrong_field(std::string_view field, std::string_view fault) {
+  return fail(Code::kInternal, "damaged", fmt::format("\"{}\" {}", field, fault));
+}
+
+// With another id, the next change would write a second record.
+Status check_own_key(const Item& item, std::string_view field, std::string_view expected) {
+  return item.id == expected ? Status() : wrong_field(field, "does not match the key");
+}
+
+template <typename T>
+Status read_into(T& out, const Item& item) {
+  return read_record(item.value, [&](JsonFields& f) { convert(f, out); });
+}
+
+void leave_out(Collected& r, std::string_view key, const Error& why, std::string hint) {
+  r.out.left_out.push_back(damaged_record(key, why).value());
+  r.out.left_out.back().hint = std::move(hint);
+}
+
+Status read_node_record(Collected& r, const Item& item) {
+  auto node = fleet::node_from_json(item.value);
+  if (!node) return fail(node.error());
+  if (auto ok = check_own_key(item, "id", node->id); !ok) return ok;
+  const auto& maintenance = node->status.maintenance;
+  if (maintenance && !contains(plan::kind_names(), maintenance->kind))
+    return wrong_field("status.maintenance.kind", "must be a kind of job");
+  r.fleet->nodes.put(item.id, std::move(*node));
   return {};
 }
 
-Status add_job(Collected& r, const Json& record) {
-  return taken(job::from_record(record), [&](job::Job job) {
-    const std::string id = job.id;
-    r.out.state.jobs[id] = std::make_shared<job::Job>(std::move(job));
-  });
+Status read_job_record(Collected& r, const Item& item) {
+  if (const size_t slash = item.id.find('/'); slash != std::string::npos) {
+    r.job_pieces[item.id.substr(0, slash)][item.id.substr(slash + 1)] = item.value;
+    return {};
+  }
+  if (job::is_head(item.value)) {
+    r.job_heads[item.id] = item.value;
+  } else {
+    auto job = job::from_record(item.value);
+    if (!job) return fail(job.error());
+    r.out.state.jobs[item.id] = std::make_shared<job::Job>(std::move(*job));
+  }
+  return check_own_key(item, "id", get_string(item.value, "id").value_or(""));
 }
 
+Status read_token_record(Collected& r, const Item& item) {
+  auto token = access::api_token_from_record(item.value);
+  if (!token) return fail(token.error());
+  if (!fleet::Selector::parse(token->grant.scope.selector))
+    return wrong_field("scope.selector", "must be a selector");
+  r.out.state.tokens[item.id] = *token;
+  return check_own_key(item, "id", token->id);
+}
+
+// Each member stands alone, so that a damaged incident ends no mute.
+Status read_health_record(Collected& r, const Item& item) {
+  health::Memory memory;
+  if (!item.value.is_object()) return read_into(memory, item);
+  for (const auto& [name, value] : item.value.items()) {
+    health::Memory next = memory;
+    const Status read = read_into(next, {"", Json{{name, value}}});
+    if (read) memory = std::move(next);
+    if (!read) {
+      leave_out(
+          r, "health", read.error(),
+          fmt::format("\"{}\" is left out; `clusterctl health` shows what is muted now", name));
+    }
+  }
+  r.out.state.health = std::make_shared<health::Memory>(std::move(memory));
+  return {};
+}
+
+// tests/unit/controller/state/records.json has an example of each kind, which a test damages.
 struct RecordKind {
   std::string_view prefix;
   Status (*read)(Collected& r, const Item& item);
+  bool may_be_left_out = false;  // A damaged record is reported, and the daemon starts without it.
 };
 
 constexpr RecordKind kRecordKinds[] = {
-    {"nodes/",
-     [](Collected& r, const Item& item) {
-       return taken(fleet::node_from_json(item.value), [&](fleet::Node node) {
-         const std::string id = node.id;  // taken before the record is moved away
-         r.fleet->nodes.put(id, std::move(node));
-       });
-     }},
+    {"nodes/", read_node_record},
+    {"jobs/", read_job_record},
+    {"tokens/", read_token_record},
+    {"health", read_health_record, true},
     {"tombstones/",
-     [](Collected& r, const Item& item) {
-       r.fleet->tombstones[item.id] = fleet::tombstone_from(item.value);
-       return Status();
-     }},
-    {"jobs/",
-     [](Collected& r, const Item& item) {
-       const size_t slash = item.id.find('/');
-       if (slash != std::string::npos) {
-         r.job_pieces[item.id.substr(0, slash)][item.id.substr(slash + 1)] = item.value;
-       } else if (job::is_head(item.value)) {
-         r.job_heads[item.id] = item.value;
-       } else {
-         return add_job(r, item.value);
-       }
-       return Status();
-     }},
+     [](Collected& r, const Item& item) { return read_into(r.fleet->tombstones[item.id], item); }},
     // A plan consists of plans/<id> and the records below it, in order.
     {"plans/",
      [](Collected& r, const Item& item) {
-       r.plans[item.id.substr(0, item.id.find('/'))].push_back(item.value);
+       r.plans[item.id.substr(0, item.id.find('/'))]["plans/" + item.id] = item.value;
        return Status();
      }},
     // The replaced values are stored below the revision and read on demand.
     {kRevisionPrefix,
      [](Collected& r, const Item& item) {
        if (item.id.find('/') != std::string::npos) return Status();
-       return taken(revision_from_json(item.value), [&](Revision revision) {
-         const uint64_t number = revision.number;
-         r.out.state.revisions[number] = std::make_shared<Revision>(std::move(revision));
-       });
+       const auto revision = std::make_shared<Revision>();
+       if (Status read = read_into(*revision, item); !read) return read;
+       r.out.state.revisions[revision->number] = revision;
+       return check_own_key(item, "revision",
+                            revision_key(revision->number).substr(kRevisionPrefix.size()));
      }},
     {"events/",
      [](Collected& r, const Item& item) {
-       return taken(event_from_json(item.value),
-                    [&](Event event) { r.out.events.push_back(std::move(event)); });
-     }},
-    {"secrets/",
-     [](Collected& r, const Item& item) {
-       r.out.state.secrets[item.id] = item.value.value("value", Json());
-       return Status();
-     }},
-    {"tokens/",
-     [](Collected& r, const Item& item) {
-       return taken(access::api_token_from_record(item.value), [&](access::ApiToken token) {
-         const std::string id = token.id;
-         r.out.state.tokens[id] = std::move(token);
-       });
-     }},
+       Event event;
+       Status read = read_into(event, item);
+       if (read) read = check_own_key(item, "seq", fmt::format("{:020}", event.seq));
+       if (read) r.out.events.push_back(std::move(event));
+       return read;
+     },
+     true},
     {"history/",
      [](Collected& r, const Item& item) {
-       return taken(history_from_record(item.value), [&](HistoryEntry entry) {
-         const std::string node = entry.node;
-         r.history[node].push_back(std::move(entry));
-       });
+       HistoryEntry entry;
+       Status read = read_into(entry, item);
+       if (read && "history/" + item.id != history_key(entry.node, entry.number))
+         return wrong_field("node", "or \"number\" does not match the key");
+       if (read) r.history[entry.node].push_back(entry);
+       return read;
+     },
+     true},
+    {"secrets/",
+     [](Collected& r, const Item& item) {
+       Json& value = r.out.state.secrets[item.id];
+       return read_record(item.value, [&](JsonFields& f) { secret_fields(f, item.id, value); });
      }},
     {kKeyPrefix,
-     [](Collected& r, const Item& item) {
-       r.out.keys[item.id] = key_from_record(item.value);
-       return Status();
-     }},
+     [](Collected& r, const Item& item) { return read_into(r.out.keys[item.id].emplace(), item); }},
     {kJoinTokenPrefix,
      [](Collected& r, const Item& item) {
-       return taken(join_token_from(item.value), [&](JoinToken token) {
-         const std::string id = token.id;
-         r.out.state.join_tokens[id] = std::move(token);
-       });
+       JoinToken& token = r.out.state.join_tokens[item.id];
+       const Status read = read_into(token, item);
+       return read ? check_own_key(item, "id", token.id) : read;
      }},
     {kRemovedMachinePrefix,
      [](Collected& r, const Item& item) {
-       r.out.state.removed_machines[item.id] = removed_machine_from(item.value);
-       return Status();
+       return read_into(r.out.state.removed_machines[item.id], item);
      }},
     {"backups/",
-     [](Collected& r, const Item& item) {
-       return taken(fleet::backup_from_record(item.value),
-                    [&](fleet::Backup backup) { r.backups.all[item.id] = std::move(backup); });
-     }},
+     [](Collected& r, const Item& item) { return read_into(r.backups.all[item.id], item); }},
     {"bmcs/",
      [](Collected& r, const Item& item) {
-       r.bmcs.all[item.id] = fleet::bmc_from_record(item.value);
-       return Status();
+       fleet::Bmc& bmc = r.bmcs.all[item.id];
+       const Status read = read_into(bmc, item);
+       return read ? check_own_key(item, "name", bmc.name) : read;
      }},
     {"machines/",
      [](Collected& r, const Item& item) {
-       r.bmcs.machines[item.id] = std::make_shared<fleet::Machines>(
-           fleet::read_machines(item.value.value("machines", Json::array()), item.id, Time{}));
-       return Status();
+       const auto machines = std::make_shared<fleet::Machines>();
+       r.bmcs.machines[item.id] = machines;
+       return read_record(item.value, [&](JsonFields& f) { f.required("machines", *machines); });
      }},
     {"backup_policy",
-     [](Collected& r, const Item& item) {
-       r.backups.policy = fleet::backup_policy_from(item.value);
-       return Status();
-     }},
-    {"health",
-     [](Collected& r, const Item& item) {
-       r.out.state.health = std::make_shared<health::Memory>(health::memory_from(item.value));
-       return Status();
-     }},
+     [](Collected& r, const Item& item) { return read_into(r.backups.policy, item); }},
     {"globals",
      [](Collected& r, const Item& item) {
-       r.fleet->globals = item.value.value("vars", Json::object());
        // Earlier releases stored no number, and showed the store's own after a start.
-       r.out.state.globals_revision = static_cast<uint64_t>(
-           get_int(item.value, "revision", static_cast<int64_t>(item.revision)).value_or(0));
-       return Status();
+       r.out.state.globals_revision = item.revision;
+       return read_record(item.value, [&](JsonFields& f) {
+         f.required("vars", r.fleet->globals).is_object();
+         f.field("revision", r.out.state.globals_revision);
+       });
      }},
     {"cluster",
      [](Collected& r, const Item& item) {
-       r.fleet->cluster = cluster_from(item.value);
-       return Status();
+       return read_record(item.value, [&](JsonFields& f) { cluster_fields(f, r.fleet->cluster); });
      }},
 };
 
-Status read_record(const store::Record& record, Collected& out) {
-  if (record.key.starts_with(kAuditPrefix)) return {};  // AuditLog reads them on demand.
-  auto value = parse_json(record.value, "record " + record.key, 64);
-  if (!value) return damaged(value.error());
-  for (const RecordKind& kind : kRecordKinds) {
-    if (record.key.starts_with(kind.prefix))
-      return kind.read(out,
-                       {record.key.substr(kind.prefix.size()), std::move(*value), record.revision});
-  }
+// Other keys have readers of their own, such as AuditLog.
+Status collect_record(const store::Record& record, Collected& out) {
+  const auto fits = [&](const RecordKind& kind) { return record.key.starts_with(kind.prefix); };
+  const RecordKind* kind = std::ranges::find_if(kRecordKinds, fits);
+  if (kind == std::end(kRecordKinds)) return {};
+  auto value = parse_record(record.value);
+  const Status read = value ? kind->read(out, {record.key.substr(kind->prefix.size()),
+                                               std::move(*value), record.revision})
+                            : fail(value.error());
+  if (read) return {};
+  if (!kind->may_be_left_out) return damaged_record(record.key, read.error());
+  leave_out(out, record.key, read.error(), "it is left out, and nothing needs to be done");
   return {};
 }
 
@@ -255,16 +289,16 @@ Result<Stored> read_records(const std::vector<store::Record>& records, fleet::Ow
   Collected r;
   r.fleet->own_host = std::move(own_host);
   for (const store::Record& record : records) {
-    if (auto done = read_record(record, r); !done) return fail(done.error());
+    if (auto done = collect_record(record, r); !done) return fail(done.error());
   }
   State& state = r.out.state;
   for (const auto& [name, value] : state.secrets)
     r.fleet->secret_digests[name] = secret_digest(salted(value, state.secrets));
   for (auto& [node, entries] : r.history) state.history.put(node, std::move(entries));
-  for (auto& [id, head] : r.job_heads) {
-    const auto record = job::join_pieces(std::move(head), std::move(r.job_pieces[id]));
-    if (!record) return fail(record.error());
-    if (auto done = add_job(r, *record); !done) return fail(done.error());
+  for (const auto& [id, head] : r.job_heads) {
+    auto job = job::from_pieces("jobs/" + id, head, r.job_pieces[id]);
+    if (!job) return fail(job.error());
+    state.jobs[id] = std::make_shared<job::Job>(std::move(*job));
   }
   for (const auto& [id, parts] : r.plans) {
     auto plan = plan_from_records(parts);
@@ -278,27 +312,28 @@ Result<Stored> read_records(const std::vector<store::Record>& records, fleet::Ow
 }
 
 void put_records(const State& before, const Change& change, Batch& batch) {
-  const auto record = [](const auto& value) { return to_record(value); };
+  const auto record = [](const auto& value) { return encode_record(value); };
   for (const auto& [id, node] : change.nodes) batch.put("nodes/" + id, fleet::to_store(node));
   for (const std::string& id : change.removed_nodes) batch.remove("nodes/" + id);
-  batch.set("tombstones/", change.tombstones,
-            [](const fleet::Tombstone& tombstone) { return fleet::to_json(tombstone); });
+  batch.set("tombstones/", change.tombstones, record);
   for (const auto& [id, job] : change.jobs) put_job(before, job, batch);
   for (const std::string& id : change.removed_jobs) batch.remove("jobs/" + id);
   if (change.globals) {
     batch.put("globals",
               {{"v", 1}, {"vars", *change.globals}, {"revision", before.globals_revision + 1}});
   }
-  if (change.health) batch.put("health", health::to_record(*change.health));
-  if (change.cluster) batch.put("cluster", cluster_record(*change.cluster));
+  if (change.health) batch.put("health", record(*change.health));
+  if (auto cluster = change.cluster)
+    batch.put("cluster", write_record([&](JsonFields& f) { cluster_fields(f, *cluster); }));
   batch.set("secrets/", change.secrets,
             [](const Json& value) { return Json{{"v", 1}, {"value", value}}; });
-  batch.set("backups/", change.backups, fleet::backup_record);
-  if (change.backup_policy)
-    batch.put("backup_policy", fleet::backup_policy_record(*change.backup_policy));
-  batch.set("bmcs/", change.bmcs, fleet::bmc_record);
-  batch.set("machines/", change.machines, machines_record);
-  batch.set("tokens/", change.tokens, record);
+  batch.set("backups/", change.backups, record);
+  if (change.backup_policy) batch.put("backup_policy", record(*change.backup_policy));
+  batch.set("bmcs/", change.bmcs, record);
+  batch.set("machines/", change.machines, [](fleet::Machines machines) {
+    return write_record([&](JsonFields& f) { f.field("machines", machines); });
+  });
+  batch.set("tokens/", change.tokens, access::to_record);
   batch.set(kJoinTokenPrefix, change.join_tokens, record);
   batch.set(kRemovedMachinePrefix, change.removed_machines, record);
   for (const auto& [id, plan] : change.plans) put_plan(id, plan, batch);

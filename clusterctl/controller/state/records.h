@@ -14,8 +14,11 @@ struct Stored {
   State state;
   std::vector<Event> events;  // oldest first
   KeyChanges keys;
+  // Damaged events, history entries and parts of the health record do not stop the daemon.
+  std::vector<Error> left_out;
 };
-// Fails on a damaged record. `own_host` is copied into the snapshot and is not stored.
+// Fails on any other damaged record, and names its key and the field.
+// `own_host` is copied into the snapshot and is not stored.
 Result<Stored> read_records(const std::vector<store::Record>& records, fleet::OwnHost own_host);
 
 // Adds the change's records, except history, revision and events, which the writer numbers.

@@ -2,17 +2,14 @@
 
 #include <algorithm>
 
+#include "base/json_fields.h"
+
 namespace clusterctl::controller {
 
-Json to_record(const RemovedMachine& machine) {
-  return {{"v", 1},
-          {"leave_digest", machine.leave_digest},
-          {"since", machine.since.time_since_epoch().count()}};
-}
-
-RemovedMachine removed_machine_from(const Json& record) {
-  return {get_string(record, "leave_digest").value_or(""),
-          Time(std::chrono::milliseconds(get_int(record, "since").value_or(0)))};
+void convert(JsonFields& f, RemovedMachine& machine) {
+  f.use_numbers_for_times();
+  f.field("leave_digest", machine.leave_digest);
+  f.field("since", machine.since);
 }
 
 void remember_removed_machine(const RemovedMachines& known, const std::string& id,

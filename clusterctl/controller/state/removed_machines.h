@@ -8,7 +8,10 @@
 #include <string_view>
 
 #include "base/clock.h"
-#include "base/json.h"
+
+namespace clusterctl {
+class JsonFields;
+}
 
 namespace clusterctl::controller {
 
@@ -23,8 +26,7 @@ using RemovedMachines = std::map<std::string, RemovedMachine>;  // by the id of 
 using RemovedMachineChanges =
     std::map<std::string, std::optional<RemovedMachine>>;  // nullopt: remove
 
-Json to_record(const RemovedMachine& machine);
-RemovedMachine removed_machine_from(const Json& record);
+void convert(JsonFields& f, RemovedMachine& machine);
 
 // Adds a machine to `out`, and drops the oldest one if there are too many.
 void remember_removed_machine(const RemovedMachines& known, const std::string& id,

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "base/time.h"
+#include "base/json_fields.h"
 #include "controller/state/change.h"
 #include "fleet/node_json.h"
 
@@ -68,32 +68,27 @@ std::optional<RevisionRecord> revision_of(const fleet::Snapshot& now, const Chan
   return out;
 }
 
-Json to_json(const Revision& r) {
-  return {{"revision", r.number},
-          {"time", format_time(r.time)},
-          {"by", r.by},
-          {"what", r.what},
-          {"nodes", {{"added", r.added}, {"changed", r.changed}, {"removed", r.removed}}},
-          {"globals", r.globals}};
+Json to_json(const Revision& revision) {
+  return encode_view(revision);
 }
 
-Result<Revision> revision_from_json(const Json& j) {
-  try {
-    Revision r;
-    r.number = j.at("revision");
-    r.time = parse_time(j.at("time").get<std::string>()).value_or(Time{});
-    r.by = j.at("by");
-    r.what = j.at("what");
-    r.added = j.at("nodes").at("added").get<std::vector<std::string>>();
-    r.changed = j.at("nodes").at("changed").get<std::vector<std::string>>();
-    r.removed = j.at("nodes").at("removed").get<std::vector<std::string>>();
-    r.globals = j.at("globals").get<std::vector<std::string>>();
-    return r;
-  } catch (const std::exception& e) {
-    return fail(Code::kInternal, "damaged",
-                std::string("the record of a revision cannot be read: ") + e.what(),
-                "restore the state directory from a backup");
-  }
+void convert(JsonFields& f, Revision& r) {
+  f.required("revision", r.number);
+  f.required("time", r.time);
+  f.required("by", r.by);
+  f.required("what", r.what);
+  f.required("globals", r.globals);
+  JsonFields nodes = f.member("nodes").must_exist();
+  nodes.required("added", r.added);
+  nodes.required("changed", r.changed);
+  nodes.required("removed", r.removed);
+}
+
+void convert(JsonFields& f, PreviousNode& node) {
+  f.required("name", node.name);
+  JsonFields spec = f.required("spec", node.spec);
+  std::optional<fleet::NodeSpec> checked;
+  if (f.reading()) spec.holds(checked);
 }
 
 }  // namespace clusterctl::controller

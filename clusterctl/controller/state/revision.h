@@ -10,8 +10,11 @@
 #include <vector>
 
 #include "base/clock.h"
-#include "base/error.h"
 #include "fleet/snapshot.h"
+
+namespace clusterctl {
+class JsonFields;
+}
 
 namespace clusterctl::controller {
 
@@ -32,13 +35,15 @@ struct Revision {
   size_t nodes() const { return added.size() + changed.size() + removed.size(); }
 };
 Json to_json(const Revision& revision);
-Result<Revision> revision_from_json(const Json& record);
+void convert(JsonFields& f, Revision& revision);
 
 // A node as it was before a revision. Each is one record in the store.
 struct PreviousNode {
   std::string name;
   Json spec;  // null: there was no such node
 };
+void convert(JsonFields& f, PreviousNode& node);
+
 struct RevisionRecord {
   Revision revision;
   std::map<std::string, PreviousNode> nodes;  // by id

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <system_error>
 
+#include "base/json_fields.h"
 #include "base/log.h"
 #include "base/strings.h"
 
@@ -10,19 +11,6 @@ namespace clusterctl::controller {
 namespace {
 
 constexpr size_t kMaxSshKeyBytes = 1 << 20;
-
-std::vector<SshKey> ssh_keys_from(const Json& list) {
-  std::vector<SshKey> out;
-  for (const Json& key : list)
-    out.push_back({get_string(key, "file").value_or(""), get_string(key, "public").value_or("")});
-  return out;
-}
-
-Json ssh_keys_json(const std::vector<SshKey>& keys) {
-  Json out = Json::array();
-  for (const SshKey& key : keys) out.push_back({{"file", key.file}, {"public", key.public_key}});
-  return out;
-}
 
 // Only a file with the very content of one of the ring's keys is ever replaced.
 Status replace_configured_key(const Settings& settings, const SshKeyRing& ring) {
@@ -53,21 +41,27 @@ bool SshKeyRing::knows(const std::string& public_key) const {
          std::ranges::count(retired, public_key, &SshKey::public_key) > 0;
 }
 
+static void convert(JsonFields& f, SshKey& key) {
+  f.required("file", key.file).not_empty();
+  f.required("public", key.public_key);
+}
+
+void convert(JsonFields& f, SshKeyRing& ring) {
+  f.field("keys", ring.keys);
+  f.field("retired", ring.retired);
+  f.field("operators_key", ring.operators_key);
+  f.field("newest_in_use", ring.newest_in_use);
+}
+
+// read_records() has refused a damaged ring.
 SshKeyRing ssh_key_ring(const State& state) {
   const auto stored = state.secrets.find(kSshKeyRing);
-  if (stored == state.secrets.end() || !stored->second.is_object()) return {};
-  const Json& ring = stored->second;
-  return {ssh_keys_from(ring.value("keys", Json::array())),
-          ssh_keys_from(ring.value("retired", Json::array())),
-          get_string(ring, "operators_key").value_or(""),
-          get_bool(ring, "newest_in_use").value_or(false)};
+  if (stored == state.secrets.end()) return {};
+  return decode_record<SshKeyRing>(stored->second).value_or(SshKeyRing());
 }
 
 Json to_json(const SshKeyRing& ring) {
-  return {{"keys", ssh_keys_json(ring.keys)},
-          {"retired", ssh_keys_json(ring.retired)},
-          {"operators_key", ring.operators_key},
-          {"newest_in_use", ring.newest_in_use}};
+  return encode_view(ring);
 }
 
 fs::path ssh_key_folder(const Settings& settings) {

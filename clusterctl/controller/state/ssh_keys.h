@@ -10,6 +10,10 @@
 #include "controller/state/change.h"
 #include "controller/state/settings.h"
 
+namespace clusterctl {
+class JsonFields;
+}
+
 namespace clusterctl::controller {
 
 // This is the name of the secret that holds the SshKeyRing.
@@ -31,6 +35,7 @@ struct SshKeyRing {
 };
 SshKeyRing ssh_key_ring(const State& state);
 Json to_json(const SshKeyRing& ring);
+void convert(JsonFields& f, SshKeyRing& ring);
 
 fs::path ssh_key_folder(const Settings& settings);
 

@@ -1,95 +1,70 @@
 #include "controller/state/stored_plan.h"
 
-#include <fmt/format.h>
+#include <algorithm>
+#include <array>
+#include <iterator>
 
-#include "base/time.h"
+#include "base/json_fields.h"
 
 namespace clusterctl::controller {
 namespace {
 
 constexpr size_t kPartBytes = 128 << 10;
+// These are in the order of plan::Reading, whose last value is never stored.
+constexpr std::array<std::string_view, 3> kReadings{"document", "changes", "whole"};
 
-using plan::Reading;
-
-constexpr std::pair<Reading, const char*> kReadings[] = {
-    {Reading::kDocument, "document"}, {Reading::kChanges, "changes"}, {Reading::kWhole, "whole"}};
-
-Json wanted_json(const plan::DesiredFleet& w) {
-  Json out{{"remove", w.remove}, {"prune", w.prune}, {"work", w.work}, {"options", w.options}};
-  out["globals"] = w.globals.value_or(Json());
-  for (const auto& [reading, name] : kReadings) {
-    if (w.reading == reading) out["reading"] = name;
-  }
-  return out;
+void wanted_fields(JsonFields& f, plan::DesiredFleet& w) {
+  f.required("remove", w.remove);
+  f.required("prune", w.prune);
+  f.required("work", w.work);
+  f.required("options", w.options).is_object();
+  f.required("globals", w.globals).must_be(!w.globals || w.globals->is_object(), "an object");
+  f.member("reading").must_exist().word(w.reading, kReadings);
 }
 
-plan::DesiredFleet wanted_from(const Json& j) {
-  plan::DesiredFleet w;
-  w.remove = j.at("remove").get<std::vector<std::string>>();
-  w.prune = j.at("prune");
-  w.work = j.at("work");
-  w.options = j.at("options");
-  if (!j.at("globals").is_null()) w.globals = j.at("globals");
-  for (const auto& [reading, name] : kReadings) {
-    if (j.at("reading") == name) w.reading = reading;
-  }
-  return w;
+void desired_node_row(JsonFields& f, plan::DesiredNode& node) {
+  f.row(node.name, node.spec);
+  if (f.reading()) f.item(1).must_be(node.spec.is_null() || node.spec.is_object(), "an object");
+  if (f.reading() ? f.item(2).in() != nullptr : node.identity != fleet::Identity{})
+    f.row(node.name, node.spec, node.identity.serial, node.identity.uuid, node.identity.macs);
 }
 
-StoredPlan decode(const std::vector<Json>& records) {
-  const Json& j = records.at(0);
-  StoredPlan p;
-  p.id = j.at("id");
-  p.initiator = j.at("initiator");
-  p.title = j.at("title");
-  p.created = parse_time(j.at("created").get<std::string>()).value_or(Time{});
-  p.job = j.at("job");
-  if (!j.at("wanted").is_null()) p.wanted = wanted_from(j.at("wanted"));
-  for (const Json& e : j.at("pins")) p.pins[e.at(0)] = {e.at(1), e.at(2), e.at(3)};
-  p.globals = j.at("globals");
-  p.new_ids = j.at("new_ids").get<std::map<std::string, std::string>>();
-  p.secrets = j.at("secrets").get<std::map<std::string, std::string>>();
-  if (!j.at("applied").is_null())
-    p.applied = parse_time(j.at("applied").get<std::string>()).value_or(Time{});
-  p.jobs = j.at("jobs").get<std::vector<std::string>>();
-  for (size_t i = 1; i < records.size(); ++i) {
-    for (const Json& e : records[i].at("nodes")) {
-      plan::DesiredNode node{e.at(0), e.at(1)};
-      if (e.size() > 2)
-        node.identity = {e.at(2), e.at(3), "", e.at(4).get<std::vector<std::string>>()};
-      p.wanted->nodes.push_back(std::move(node));
-    }
-  }
-  return p;
+void pin_rows(JsonFields& f, std::map<std::string, Pin>& pins) {
+  std::vector<std::pair<std::string, Pin>> rows(pins.begin(), pins.end());
+  f.each(rows, [](JsonFields& place, std::pair<std::string, Pin>& row) {
+    place.row(row.first, row.second.id, row.second.generation, row.second.lifecycle);
+  });
+  if (f.reading()) pins.insert(rows.begin(), rows.end());
 }
 
 }  // namespace
 
+// This is the first record, which has everything except the nodes.
+static void convert(JsonFields& f, StoredPlan& p) {
+  f.required("id", p.id).not_empty();
+  f.required("initiator", p.initiator);
+  f.required("title", p.title);
+  f.required("created", p.created);
+  f.required("job", p.job).must_be(p.job.is_null() || p.job.is_object(), "an object");
+  f.required("globals", p.globals);
+  f.required("new_ids", p.new_ids);
+  f.required("secrets", p.secrets);
+  f.required("applied", p.applied);
+  f.required("jobs", p.jobs);
+  pin_rows(f.member("pins").must_exist(), p.pins);
+  JsonFields wanted = f.member("wanted").must_exist();
+  if (wanted.in() && !wanted.in()->is_null()) p.wanted.emplace();
+  if (p.wanted) wanted_fields(wanted, *p.wanted);
+}
+
 std::vector<Json> to_records(const StoredPlan& p) {
-  Json pins = Json::array();
-  for (const auto& [name, pin] : p.pins)
-    pins.push_back(Json::array({name, pin.id, pin.generation, pin.lifecycle}));
-  Json head{{"v", 1},
-            {"id", p.id},
-            {"initiator", p.initiator},
-            {"title", p.title},
-            {"created", format_time(p.created)},
-            {"wanted", p.wanted ? wanted_json(*p.wanted) : Json()},
-            {"job", p.job},
-            {"pins", std::move(pins)},
-            {"globals", p.globals},
-            {"new_ids", p.new_ids},
-            {"secrets", p.secrets},
-            {"applied", p.applied ? Json(format_time(*p.applied)) : Json()},
-            {"jobs", p.jobs}};
   std::vector<Json> out;
-  out.push_back(std::move(head));
+  out.push_back(encode_record(p));
   if (!p.wanted) return out;
   size_t bytes = kPartBytes;
   for (const plan::DesiredNode& node : p.wanted->nodes) {
-    Json entry = Json::array({node.name, node.spec});
-    if (const fleet::Identity& i = node.identity; i != fleet::Identity{})
-      entry = Json::array({node.name, node.spec, i.serial, i.uuid, i.macs});
+    Json entry = write_view(
+        [&](JsonFields& f) { desired_node_row(f, const_cast<plan::DesiredNode&>(node)); });
     const size_t size = dump_json(entry).size();
     if (bytes + size > kPartBytes) {
       Json part{{"v", 1}, {"nodes", Json::array()}};
@@ -102,13 +77,20 @@ std::vector<Json> to_records(const StoredPlan& p) {
   return out;
 }
 
-Result<StoredPlan> plan_from_records(const std::vector<Json>& records) {
-  try {
-    return decode(records);
-  } catch (const std::exception& e) {
-    return fail(Code::kInternal, "damaged", std::string("a plan cannot be read: ") + e.what(),
-                "restore the state directory from a backup");
+Result<StoredPlan> plan_from_records(const std::map<std::string, Json>& records) {
+  const auto& [first_key, first] = *records.begin();
+  auto out = decode_record<StoredPlan>(first);
+  if (!out) return damaged_record(first_key, out.error());
+  for (auto part = std::next(records.begin()); part != records.end(); ++part) {
+    if (!out->wanted) return damaged_record(first_key, "it has nodes, but \"wanted\" is null");
+    std::vector<plan::DesiredNode> nodes;
+    const Status read = read_record(part->second, [&](JsonFields& f) {
+      f.member("nodes").must_exist().each(nodes, desired_node_row);
+    });
+    if (!read) return damaged_record(part->first, read.error());
+    std::ranges::move(nodes, std::back_inserter(out->wanted->nodes));
   }
+  return out;
 }
 
 }  // namespace clusterctl::controller

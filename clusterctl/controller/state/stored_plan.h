@@ -45,6 +45,7 @@ struct StoredPlan {
 // Splits the plan into records, because one holds at most 512 KiB. The first record has everything
 // except the nodes.
 std::vector<Json> to_records(const StoredPlan& plan);
-Result<StoredPlan> plan_from_records(const std::vector<Json>& records);
+// Takes the records by their keys in the store. The error names the one that is damaged.
+Result<StoredPlan> plan_from_records(const std::map<std::string, Json>& records);
 
 }  // namespace clusterctl::controller

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "base/json_fields.h"
+#include "base/log.h"
 #include "controller/state/records.h"
 
 namespace clusterctl::controller {
@@ -31,6 +33,7 @@ Status Writer::load() {
   if (!records) return fail(records.error());
   auto stored = read_records(*records, own_host_);
   if (!stored) return fail(stored.error());
+  for (const Error& fault : stored->left_out) log::warn("{}", fault.line());
   if (!stored->events.empty()) {
     oldest_seq_ = stored->events.front().seq;
     last_seq_ = stored->events.back().seq;
@@ -52,11 +55,8 @@ void Writer::put_revision(Change& change, Batch& batch) const {
   r.time = clock_.now();
   if (r.what.empty()) r.what = "undo a job's spec change";
   const std::string key = revision_key(r.number), below = key + "/";
-  Json head = to_json(r);
-  head["v"] = 1;
-  batch.put(key, head);
-  for (const auto& [id, before] : record->nodes)
-    batch.put(below + id, {{"v", 1}, {"name", before.name}, {"spec", before.spec}});
+  batch.put(key, encode_record(r));
+  for (const auto& [id, before] : record->nodes) batch.put(below + id, encode_record(before));
   if (record->globals) batch.put(below + "globals", {{"v", 1}, {"vars", *record->globals}});
   size_t kept = 1, nodes = r.nodes();
   for (auto it = now->revisions.rbegin(); it != now->revisions.rend(); ++it) {
@@ -76,7 +76,7 @@ void Writer::put_history(Change& change, Batch& batch) const {
   const auto gone = number_history(state()->history, change.history, clock_.now());
   for (const std::string& key : gone) batch.remove(key);
   for (const HistoryEntry& e : change.history)
-    batch.put(history_key(e.node, e.number), to_record(e));
+    batch.put(history_key(e.node, e.number), encode_record(e));
 }
 
 void Writer::put_events(Change& change, Batch& batch) const {
@@ -86,9 +86,7 @@ void Writer::put_events(Change& change, Batch& batch) const {
     event.seq = ++seq;
     event.time = clock_.now();
     if (newest - seq >= EventLog::kKept) continue;  // beyond what is kept
-    Json record = to_json(event);
-    record["v"] = 1;
-    batch.put(event_key(event.seq), record);
+    batch.put(event_key(event.seq), encode_record(event));
   }
   for (uint64_t old = oldest_seq_; seq - old + 1 > EventLog::kKept && old <= last_seq_; ++old)
     batch.remove(event_key(old));

@@ -16,6 +16,10 @@
 #include "base/json.h"
 #include "fleet/snapshot.h"
 
+namespace clusterctl {
+class JsonFields;
+}
+
 namespace clusterctl::fleet {
 
 // These variables open or lock an archive. They are secret and never reach a node.
@@ -150,11 +154,9 @@ const Backup* newest_backup_of(const Snapshot& snapshot, const std::string& serv
 // The manifest of an archive holds the members of Backup up to `job`.
 Json backup_manifest(const Backup& backup);
 Result<Backup> backup_from_manifest(const Json& manifest);
-// These give the forms of the API, and those of the store.
 Json backup_view(const Backup& backup);
-Json backup_record(const Backup& backup);
-Result<Backup> backup_from_record(const Json& record);
-Json backup_policy_record(const BackupPolicy& policy);
-BackupPolicy backup_policy_from(const Json& record);
+
+void convert(JsonFields& f, Backup& backup);
+void convert(JsonFields& f, BackupPolicy& policy);
 
 }  // namespace clusterctl::fleet

@@ -1,12 +1,9 @@
 // Converts backups and their policy to and from JSON. A manifest may come from anywhere.
 #include <fmt/format.h>
 
-#include <algorithm>
-
+#include "base/json_fields.h"
 #include "base/names.h"
 #include "base/strings.h"
-#include "base/time.h"
-#include "base/time_json.h"
 #include "fleet/backup/backups.h"
 
 namespace clusterctl::fleet {
@@ -18,87 +15,16 @@ constexpr std::array<std::string_view, 4> kBackupCauses{"manual", "schedule", "u
                                                         "recovery"};
 constexpr std::array<std::string_view, 4> kBackupStates{"ok", "unchecked", "damaged", "missing"};
 
-std::string backup_text(const Json& object, std::string_view key) {
-  return truncate_utf8(one_line(get_string(object, key).value_or("")), 500);
+void shorten_backup_text(std::string& text) {
+  text = truncate_utf8(one_line(text), 500);
 }
 
-std::optional<Time> backup_time(const Json& object, std::string_view key) {
-  const auto time = parse_time(backup_text(object, key));
-  return time ? std::optional(*time) : std::nullopt;
-}
-
-// An unknown word gives the first value.
-template <typename Enum>
-Enum backup_enum(const std::array<std::string_view, 4>& words, const std::string& word) {
-  const auto* const it = std::ranges::find(words, word);
-  return static_cast<Enum>(it == words.end() ? 0 : it - words.begin());
-}
-
-SavedService saved_service_from(const Json& entry) {
-  SavedService out{backup_text(entry, "version"), backup_text(entry, "node"), entry};
-  for (const char* key : {"version", "node", "files"}) out.facts.erase(key);
-  if (dump_json(out.facts).size() > kMaxSavedFactBytes) out.facts = Json::object();
-  return out;
-}
-
-Json backup_set_record(const BackupSet& set) {
-  return {{"id", set.id}, {"cluster_backups", set.cluster_backups}, {"copied", set.copied}};
-}
-
-BackupSet backup_set_from(const Json& record) {
-  return {backup_text(record, "id"),
-          get_strings(record, "cluster_backups").value_or(std::vector<std::string>()),
-          get_bool(record, "copied").value_or(false)};
-}
-
-Json copy_progress_record(const CopyProgress& copy) {
-  Json written = Json::array();
-  for (const BackupSet& set : copy.written) written.push_back(backup_set_record(set));
-  return {{"newest", backup_set_record(copy.newest)},
-          {"made", format_time(copy.made)},
-          {"bytes", copy.bytes},
-          {"sha256", copy.sha256},
-          {"written", std::move(written)},
-          {"since", format_time(copy.since)},
-          {"copied", time_or_null(copy.copied)},
-          {"asked", copy.asked},
-          {"answered", copy.answered},
-          {"trouble", copy.trouble}};
-}
-
-CopyProgress copy_progress_from(const Json& record) {
-  CopyProgress out;
-  out.newest = backup_set_from(get_object(record, "newest").value_or(Json::object()));
-  out.made = backup_time(record, "made").value_or(Time{});
-  out.bytes = static_cast<uint64_t>(get_int(record, "bytes").value_or(0));
-  out.sha256 = backup_text(record, "sha256");
-  if (record.contains("written")) {
-    for (const Json& set : record["written"]) out.written.push_back(backup_set_from(set));
-  }
-  out.since = backup_time(record, "since").value_or(Time{});
-  out.copied = backup_time(record, "copied");
-  out.asked = get_int(record, "asked").value_or(0);
-  out.answered = get_int(record, "answered").value_or(0);
-  out.trouble = get_string(record, "trouble").value_or("");
-  return out;
-}
-
-Json destination_record(const BackupDestination& to) {
-  return {{"url", to.url},
-          {"region", to.region},
-          {"access_key", to.access_key},
-          {"authority", to.ca},
-          {"allow_same_disk", to.allow_same_disk},
-          {"folder", to.folder}};
-}
-
-BackupDestination destination_from(const Json& record) {
-  return {backup_text(record, "url"),
-          backup_text(record, "region"),
-          backup_text(record, "access_key"),
-          get_string(record, "authority").value_or(""),
-          get_bool(record, "allow_same_disk").value_or(false),
-          backup_text(record, "folder")};
+// The record has the number `none` in place of null.
+template <typename Duration>
+void duration_or(int64_t none, JsonFields place, std::optional<Duration>& duration) {
+  int64_t count = duration ? duration->count() : none;
+  place.holds(count).at_least(none);
+  if (place.reading() && count > none) duration = Duration(count);
 }
 
 tl::unexpected<Error> bad_manifest(std::string why) {
@@ -115,120 +41,129 @@ std::string_view backup_word(BackupState state) {
   return kBackupStates.at(static_cast<size_t>(state));
 }
 
-Json backup_manifest(const Backup& backup) {
-  Json services = Json::object();
-  for (const auto& [name, saved] : backup.services) {
-    Json& entry = services[name] = saved.facts;
-    entry["version"] = saved.version;
-    entry["node"] = saved.node;
-  }
-  return {{"format", kManifestFormat},        {"id", backup.id},
-          {"time", format_time(backup.time)}, {"cause", backup_word(backup.cause)},
-          {"cluster_id", backup.cluster_id},  {"cluster_name", backup.cluster_name},
-          {"services", std::move(services)},  {"members", backup.members},
-          {"program", backup.program},        {"job", backup.job}};
+static void convert(JsonFields& f, BackupCause& cause) {
+  f.word(cause, kBackupCauses);
 }
 
-Result<Backup> backup_from_manifest(const Json& manifest) {
-  const int64_t format = manifest.is_object() ? get_int(manifest, "format").value_or(0) : 0;
-  if (format > kManifestFormat)
-    return bad_manifest(fmt::format("its format {} needs a newer clusterctl", format));
-  if (format < 1) return bad_manifest("its manifest names no format");
-  const auto time = backup_time(manifest, "time");
-  const auto services = get_object(manifest, "services");
-  if (!time || !services || services->size() > kMostSavedServices)
-    return bad_manifest("its manifest lacks the time or the services");
-  Backup out;
-  out.id = backup_text(manifest, "id");
-  out.time = *time;
-  out.cause = backup_enum<BackupCause>(kBackupCauses, backup_text(manifest, "cause"));
-  out.cluster_id = backup_text(manifest, "cluster_id");
-  out.cluster_name = backup_text(manifest, "cluster_name");
-  out.program = backup_text(manifest, "program");
-  out.job = backup_text(manifest, "job");
-  for (const auto& [name, entry] : services->items()) {
-    if (!is_word(name) || !entry.is_object()) return bad_manifest("its manifest has a bad service");
-    out.services[name] = saved_service_from(entry);
-  }
-  const Json members = manifest.value("members", Json());
-  if (members.is_array() && dump_json(members).size() <= kMaxSavedMemberBytes)
-    out.members = members;
-  return out;
+static void convert(JsonFields& f, BackupState& state) {
+  f.word(state, kBackupStates);
+}
+
+// The facts share one object with the other two fields.
+static void convert(JsonFields& f, SavedService& saved) {
+  f.holds(saved.facts).is_object();
+  f.field("version", saved.version);
+  f.field("node", saved.node);
+  if (!f.reading() || !saved.facts.is_object()) return;
+  for (const char* key : {"version", "node", "files"}) saved.facts.erase(key);
+}
+
+static void manifest_fields(JsonFields& f, Backup& backup) {
+  int format = kManifestFormat;
+  f.required("format", format).must_be(format == kManifestFormat, "1");
+  f.required("time", backup.time);
+  f.field("id", backup.id);
+  f.field("cause", backup.cause);
+  f.field("cluster_id", backup.cluster_id);
+  f.field("cluster_name", backup.cluster_name);
+  f.field("services", backup.services);
+  f.field("members", backup.members).must_be(backup.members.is_array(), "a list");
+  f.field("program", backup.program);
+  f.field("job", backup.job);
+}
+
+void convert(JsonFields& f, Backup& backup) {
+  manifest_fields(f, backup);
+  f.field("file", backup.file);
+  f.field("bytes", backup.bytes);
+  f.field("sha256", backup.sha256);
+  f.field("encrypted", backup.encrypted);
+  f.field("copied", backup.copied);
+  f.field("state", backup.state);
+  f.field("problem", backup.problem);
+  f.field("checked", backup.checked);
+  if (f.is_record()) f.field("modified", backup.modified);
 }
 
 Json backup_view(const Backup& backup) {
-  Json out = backup_manifest(backup);
-  out.update(Json{{"file", backup.file},
-                  {"bytes", backup.bytes},
-                  {"sha256", backup.sha256},
-                  {"encrypted", backup.encrypted},
-                  {"copied", backup.copied},
-                  {"state", backup_word(backup.state)},
-                  {"problem", backup.problem},
-                  {"checked", time_or_null(backup.checked)}});
+  return encode_view(backup);
+}
+
+Json backup_manifest(const Backup& backup) {
+  return write_view([&](JsonFields& f) { manifest_fields(f, const_cast<Backup&>(backup)); });
+}
+
+Result<Backup> backup_from_manifest(const Json& manifest) {
+  const int64_t format = get_int(manifest, "format").value_or(0);
+  if (format > kManifestFormat)
+    return bad_manifest(fmt::format("its format {} needs a newer clusterctl", format));
+  if (format < 1) return bad_manifest("its manifest names no format");
+  // The version is a role's own report, which an archive holds unchecked.
+  Json known = manifest;
+  if (const auto services = known.find("services"); services != known.end()) {
+    for (Json& entry : *services) {
+      if (entry.contains("version") && !entry["version"].is_string()) entry.erase("version");
+    }
+  }
+  Backup out;
+  if (auto read = read_record(known, [&](JsonFields& f) { manifest_fields(f, out); }); !read)
+    return bad_manifest("in its manifest, " + read.error().message);
+  if (out.services.size() > kMostSavedServices)
+    return bad_manifest("its manifest has too many services");
+  for (std::string* text : {&out.id, &out.cluster_id, &out.cluster_name, &out.program, &out.job})
+    shorten_backup_text(*text);
+  for (auto& [name, saved] : out.services) {
+    if (!is_word(name)) return bad_manifest("its manifest has a bad service");
+    for (std::string* text : {&saved.version, &saved.node}) shorten_backup_text(*text);
+    if (dump_json(saved.facts).size() > kMaxSavedFactBytes) saved.facts = Json::object();
+  }
+  if (dump_json(out.members).size() > kMaxSavedMemberBytes) out.members = Json::array();
   return out;
 }
 
-Json backup_record(const Backup& backup) {
-  Json out = backup_view(backup);
-  out["v"] = 1;
-  out["modified"] = backup.modified;
-  return out;
+static void convert(JsonFields& f, BackupSet& set) {
+  f.field("id", set.id);
+  f.field("cluster_backups", set.cluster_backups);
+  f.field("copied", set.copied);
 }
 
-Result<Backup> backup_from_record(const Json& record) {
-  auto out = backup_from_manifest(record);
-  if (!out) return out;
-  out->file = backup_text(record, "file");
-  out->bytes = static_cast<uint64_t>(get_int(record, "bytes").value_or(0));
-  out->sha256 = backup_text(record, "sha256");
-  out->modified = get_int(record, "modified").value_or(0);
-  out->encrypted = get_bool(record, "encrypted").value_or(false);
-  out->copied = get_bool(record, "copied").value_or(false);
-  out->state = backup_enum<BackupState>(kBackupStates, backup_text(record, "state"));
-  out->problem = backup_text(record, "problem");
-  out->checked = backup_time(record, "checked");
-  return out;
+static void convert(JsonFields& f, CopyProgress& copy) {
+  f.field("newest", copy.newest);
+  f.field("made", copy.made);
+  f.field("bytes", copy.bytes);
+  f.field("sha256", copy.sha256);
+  f.field("written", copy.written);
+  f.field("since", copy.since);
+  f.field("copied", copy.copied);
+  f.field("asked", copy.asked);
+  f.field("answered", copy.answered);
+  f.field("trouble", copy.trouble);
 }
 
-Json backup_policy_record(const BackupPolicy& policy) {
-  return {{"v", 1},
-          {"every", policy.every ? policy.every->count() : 0},
-          {"at", policy.at ? policy.at->count() : -1},
-          {"keep", policy.keep},
-          {"allow_outage", policy.allow_outage},
-          {"recipients", policy.recipients},
-          {"since", format_time(policy.since)},
-          {"tried", time_or_null(policy.tried)},
-          {"succeeded", time_or_null(policy.succeeded)},
-          {"tries", policy.tries},
-          {"trouble", policy.trouble},
-          {"controller", policy.controller},
-          {"to", destination_record(policy.to)},
-          {"keep_copies", policy.keep_copies ? Json(*policy.keep_copies) : Json()},
-          {"copy", copy_progress_record(policy.copy)}};
+static void convert(JsonFields& f, BackupDestination& to) {
+  f.field("url", to.url);
+  f.field("region", to.region);
+  f.field("access_key", to.access_key);
+  f.field("authority", to.ca);
+  f.field("allow_same_disk", to.allow_same_disk);
+  f.field("folder", to.folder);
 }
 
-BackupPolicy backup_policy_from(const Json& record) {
-  BackupPolicy out;
-  if (const int64_t every = get_int(record, "every").value_or(0); every > 0)
-    out.every = std::chrono::seconds(every);
-  if (const int64_t at = get_int(record, "at", -1).value_or(-1); at >= 0)
-    out.at = std::chrono::minutes(at);
-  out.keep = static_cast<int>(get_int(record, "keep").value_or(0));
-  out.allow_outage = get_bool(record, "allow_outage").value_or(false);
-  out.recipients = get_strings(record, "recipients").value_or(std::vector<std::string>());
-  out.since = backup_time(record, "since").value_or(Time{});
-  out.tried = backup_time(record, "tried");
-  out.succeeded = backup_time(record, "succeeded");
-  out.tries = static_cast<int>(get_int(record, "tries").value_or(0));
-  out.controller = get_bool(record, "controller").value_or(false);
-  out.to = destination_from(get_object(record, "to").value_or(Json::object()));
-  if (const int64_t keep = get_int(record, "keep_copies", -1).value_or(-1); keep >= 0)
-    out.keep_copies = static_cast<int>(keep);
-  out.copy = copy_progress_from(get_object(record, "copy").value_or(Json::object()));
-  out.trouble = get_string(record, "trouble").value_or("");
-  return out;
+void convert(JsonFields& f, BackupPolicy& policy) {
+  duration_or(0, f.member("every"), policy.every);
+  duration_or(-1, f.member("at"), policy.at);
+  f.field("keep", policy.keep).at_least(0);
+  f.field("allow_outage", policy.allow_outage);
+  f.field("recipients", policy.recipients);
+  f.field("since", policy.since);
+  f.field("tried", policy.tried);
+  f.field("succeeded", policy.succeeded);
+  f.field("tries", policy.tries).at_least(0);
+  f.field("trouble", policy.trouble);
+  f.field("controller", policy.controller);
+  f.field("to", policy.to);
+  f.field("keep_copies", policy.keep_copies).at_least(0);
+  f.field("copy", policy.copy);
 }
 
 }  // namespace clusterctl::fleet

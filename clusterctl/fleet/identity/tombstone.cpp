@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/json_fields.h"
 #include "fleet/conditions.h"
 #include "fleet/input_checks.h"
 #include "fleet/operation.h"
@@ -58,26 +59,15 @@ bool mark_returned(const Snapshot& snapshot, Node& node, Time now) {
       "", now);
 }
 
-Json to_json(const Tombstone& t) {
-  return {{"v", 1},
-          {"id", t.id},
-          {"name", t.name},
-          {"addr", t.addr},
-          {"uuid", t.uuid},
-          {"machine_id", t.machine_id},
-          {"reason", t.reason},
-          {"since", t.since.time_since_epoch().count()}};
-}
-
-Tombstone tombstone_from(const Json& j) {
-  const auto text = [&](const char* key) { return get_string(j, key).value_or(""); };
-  return {text("id"),
-          text("name"),
-          text("addr"),
-          text("uuid"),
-          text("machine_id"),
-          text("reason"),
-          Time(std::chrono::milliseconds(get_int(j, "since").value_or(0)))};
+void convert(JsonFields& f, Tombstone& t) {
+  f.use_numbers_for_times();
+  f.field("id", t.id);
+  f.field("name", t.name);
+  f.field("addr", t.addr);
+  f.field("uuid", t.uuid);
+  f.field("machine_id", t.machine_id);
+  f.field("reason", t.reason);
+  f.field("since", t.since);
 }
 
 }  // namespace clusterctl::fleet

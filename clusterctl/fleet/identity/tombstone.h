@@ -5,8 +5,11 @@
 #include <optional>
 #include <string>
 
-#include "base/json.h"
 #include "fleet/snapshot.h"
+
+namespace clusterctl {
+class JsonFields;
+}
 
 namespace clusterctl::fleet {
 
@@ -21,7 +24,6 @@ const Tombstone* find_tombstone(const Snapshot& snapshot, const Node& node);
 // Sets NotCleaned on an uncommissioned node that has a tombstone. Returns true on a change.
 bool mark_returned(const Snapshot& snapshot, Node& node, Time now);
 
-Json to_json(const Tombstone& tombstone);
-Tombstone tombstone_from(const Json& record);
+void convert(JsonFields& f, Tombstone& tombstone);
 
 }  // namespace clusterctl::fleet

@@ -4,8 +4,9 @@
 
 #include <algorithm>
 
+#include "base/json_fields.h"
 #include "base/strings.h"
-#include "base/time_json.h"
+#include "base/time.h"
 #include "fleet/identity/identity.h"
 #include "fleet/input_checks.h"
 #include "fleet/node_json.h"
@@ -18,11 +19,6 @@ constexpr size_t kMostFaultsOfMachine = 20;
 
 std::string scanned_text(const Json& object, const char* key, size_t most_bytes = 200) {
   return truncate_utf8(trim(one_line(get_string(object, key).value_or(""))), most_bytes);
-}
-
-std::optional<Time> stored_time(const Json& object, const char* key) {
-  const auto time = parse_time(get_string(object, key).value_or(""));
-  return time ? std::optional(*time) : std::nullopt;
 }
 
 std::vector<HardwareFault> scanned_faults(const Json& machine) {
@@ -55,27 +51,8 @@ Machine scanned_machine(const Json& entry, const std::string& bmc, Time seen) {
                .slot = scanned_text(entry, "slot"),
                .profile = scanned_text(entry, "profile"),
                .power = power == "on" || power == "off" ? power : "unknown",
-               .seen = stored_time(entry, "seen").value_or(seen),
+               .seen = parse_time(scanned_text(entry, "seen")).value_or(seen),
                .faults = scanned_faults(entry)};
-  return out;
-}
-
-Json bmc_fields(const Bmc& bmc) {
-  Json out{{"name", bmc.name},
-           {"url", bmc.connection.url},
-           {"user", bmc.user},
-           {"fingerprint", bmc.connection.fingerprint},
-           {"ca", bmc.connection.ca},
-           {"old_tls", bmc.connection.old_tls},
-           {"cipher_suite", bmc.connection.cipher_suite},
-           {"created", format_time(bmc.created)},
-           {"scanned", time_or_null(bmc.scanned)}};
-  if (const auto& failure = bmc.failure) {
-    out["failure"] = {{"code", failure->code},
-                      {"message", failure->message},
-                      {"hint", failure->hint},
-                      {"time", format_time(failure->time)}};
-  }
   return out;
 }
 
@@ -105,46 +82,43 @@ Result<const Bmc*> find_bmc(const Snapshot& snapshot, std::string_view name) {
       near.empty() ? "clusterctl bmc ls lists them" : fmt::format("did you mean \"{}\"?", near));
 }
 
-Json bmc_record(const Bmc& bmc) {
-  Json out = bmc_fields(bmc);
-  out["v"] = 1;
-  out["edition"] = bmc.edition;
-  return out;
+static void convert(JsonFields& f, ScanFailure& failure) {
+  f.field("code", failure.code);
+  f.field("message", failure.message);
+  f.field("hint", failure.hint);
+  f.field("time", failure.time);
 }
 
-Bmc bmc_from_record(const Json& record) {
-  const auto text = [](const Json& object, const char* key) {
-    return get_string(object, key).value_or("");
-  };
-  Bmc out;
-  out.name = text(record, "name");
-  out.user = text(record, "user");
-  out.connection = {text(record, "url"), text(record, "fingerprint"), text(record, "ca"),
-                    get_bool(record, "old_tls").value_or(false),
-                    static_cast<int>(get_int(record, "cipher_suite").value_or(0))};
-  out.created = stored_time(record, "created").value_or(Time{});
-  out.edition = get_int(record, "edition").value_or(0);
-  out.scanned = stored_time(record, "scanned");
-  if (const auto failure = record.find("failure"); failure != record.end()) {
-    out.failure = {text(*failure, "code"), text(*failure, "message"), text(*failure, "hint"),
-                   stored_time(*failure, "time").value_or(Time{})};
-  }
-  return out;
+void convert(JsonFields& f, Bmc& bmc) {
+  f.required("name", bmc.name).not_empty();
+  f.required("url", bmc.connection.url).not_empty();
+  f.field("user", bmc.user);
+  f.field("fingerprint", bmc.connection.fingerprint);
+  f.field("ca", bmc.connection.ca);
+  f.field("old_tls", bmc.connection.old_tls);
+  f.field("cipher_suite", bmc.connection.cipher_suite).at_least(0);
+  f.field("created", bmc.created);
+  f.field("scanned", bmc.scanned);
+  f.unless_empty("failure", bmc.failure);
+  if (f.is_record()) f.field("edition", bmc.edition);
+}
+
+void convert(JsonFields& f, Machine& machine) {
+  convert(f, machine.found);
+  f.field("serial", machine.serial);
+  f.field("uuid", machine.uuid);
+  f.field("macs", machine.macs);
 }
 
 Json bmc_view(const Snapshot& snapshot, const Bmc& bmc) {
-  Json out = bmc_fields(bmc);
+  Json out = encode_view(bmc);
   out["state"] = bmc.failure ? "failed" : bmc.scanned ? "scanned" : "unknown";
   out["machines"] = machines_of(snapshot, bmc.name).size();
   return out;
 }
 
 Json to_json(const Machine& machine) {
-  Json out = to_json(machine.found);
-  out["serial"] = machine.serial;
-  out["uuid"] = machine.uuid;
-  out["macs"] = machine.macs;
-  return out;
+  return encode_view(machine);
 }
 
 Machines read_machines(const Json& list, const std::string& bmc, Time seen) {

@@ -11,6 +11,10 @@
 
 #include "fleet/snapshot.h"
 
+namespace clusterctl {
+class JsonFields;
+}
+
 namespace clusterctl::fleet {
 
 // These settings decide where the password goes, and how well it is protected on its way.
@@ -61,13 +65,13 @@ inline std::string password_secret(const std::string& bmc) {
   return "bmc." + bmc;
 }
 
-Json bmc_record(const Bmc& bmc);
-Bmc bmc_from_record(const Json& record);
+void convert(JsonFields& f, Bmc& bmc);
+void convert(JsonFields& f, Machine& machine);
 // Returns the BMC as the API shows it.
 Json bmc_view(const Snapshot& snapshot, const Bmc& bmc);
 
 Json to_json(const Machine& machine);
-// Reads a list of machines from a scan or from the store. It cuts each text to one short line and
+// Reads the list of machines that a scan has reported. It cuts each text to one short line and
 // keeps only the gravest faults, since a BMC may say anything. `seen` is for entries without a
 // time.
 Machines read_machines(const Json& list, const std::string& bmc, Time seen);

@@ -24,10 +24,11 @@ TEST(RoleTest, AProgramWithoutRolesReadsSuchATokenAsReadOnly) {
   EXPECT_FALSE(read->read_only);
 }
 
-TEST(RoleTest, AnUnknownRoleIsAViewerAndADamagedScopeIsAnError) {
+TEST(RoleTest, AnUnknownRoleAndADamagedScopeAreErrors) {
   Json record = to_record(scoped_operator());
   record["role"] = "emperor";
-  EXPECT_EQ(api_token_from_record(record)->grant.roles, Roles{Role::kViewer});
+  EXPECT_FALSE(api_token_from_record(record));
+  record = to_record(scoped_operator());
   record["scope"] = "rack=a";
   EXPECT_FALSE(api_token_from_record(record));
 }

@@ -1,3 +1,4 @@
+#include "base/json_fields.h"
 #include "health/health_fixture.h"
 
 namespace clusterctl::health {
@@ -13,7 +14,7 @@ TEST_F(HealthTest, FortyNodesThatVanishOneAfterAnotherAreOneIncident) {
   for (int i = 1; i <= 40; ++i)
     fleet_["w" + std::to_string(i)].status.presence = fleet::Presence::kDisappeared;
   watch_for(100);
-  memory_ = memory_from(to_record(memory_));
+  memory_ = *decode_record<Memory>(encode_record(memory_));
   for (int i = 1; i <= 40; ++i) {
     mend("w" + std::to_string(i));
     watch_for(5);

@@ -18,5 +18,20 @@ TEST(Member, FoundingAndLeavingAGroupKeepTheOperatorsCopiesOfItsFolder) {
   EXPECT_TRUE(fs::exists(state.path() / "group.new"));
 }
 
+TEST(Member, ADamagedFieldOfItsFileIsNamed) {
+  const TempDir state;
+  ASSERT_TRUE(found_group(state.path(), {"", "c1", "127.0.0.1"}, SystemClock().now()));
+  const fs::path file = group_dir(state.path()) / "member.json";
+  const Json sound = parse_json(read_file(file).value(), "it").value();
+  for (const auto& [key, value] : sound.items()) {
+    Json damaged = sound;
+    damaged[key] = 7.5;
+    ASSERT_TRUE(write_file_atomic(file, dump_json(damaged), 0600));
+    const auto read = read_member(state.path());
+    ASSERT_FALSE(read) << key;
+    EXPECT_NE(read.error().message.find('"' + key + '"'), std::string::npos) << read.error().line();
+  }
+}
+
 }  // namespace
 }  // namespace clusterctl::lead

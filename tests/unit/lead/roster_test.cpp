@@ -27,6 +27,18 @@ std::vector<std::string> problem_lines(const Roster& roster) {
   return out;
 }
 
+TEST(Roster, ADamagedFieldOfAReportIsNamed) {
+  const Json sound = to_json(*three_controllers().entries[0].report);
+  EXPECT_EQ(to_json(stored_report(dump_json(sound)).value()), sound);
+  for (const auto& [key, value] : sound.items()) {
+    Json damaged = sound;
+    damaged[key] = 7.5;
+    const auto read = stored_report(dump_json(damaged));
+    ASSERT_FALSE(read) << key;
+    EXPECT_THAT(read.error().message, testing::HasSubstr(key));
+  }
+}
+
 TEST(Roster, ThreeEqualControllersHaveNoProblem) {
   EXPECT_THAT(problem_lines(three_controllers()), IsEmpty());
   EXPECT_EQ(three_controllers().ready_standbys().size(), 2U);

@@ -213,6 +213,8 @@ TEST_F(Rig, DamagedFilesAreNoRun) {
   ASSERT_TRUE(runs->prepare(spec("r2")));
   std::ofstream(files_of("r2").exit()) << "not json";
   EXPECT_EQ(runs->look("r2").phase, Phase::kInterrupted);
+  std::ofstream(files_of("r2").exit()) << R"({"code": 0, "lease_lost": "maybe"})";
+  EXPECT_EQ(runs->look("r2").phase, Phase::kInterrupted);
   std::ofstream(files_of("r2").exit()) << "{}";
   EXPECT_EQ(runs->look("r2").phase, Phase::kInterrupted);
 }

@@ -159,7 +159,8 @@ TEST_F(StepCost, AMissingPieceIsReportedAsDamage) {
   ASSERT_TRUE(store_->commit({{"jobs/" + id + "/stages/000015", std::nullopt, {}}}));
   const auto all = stored();
   ASSERT_FALSE(all);
-  EXPECT_EQ(all.error().message, "the record of job " + id + " lacks a piece of its stages");
+  EXPECT_EQ(all.error().message,
+            "the record jobs/" + id + " is damaged: it lacks its piece stages/000015");
 }
 
 TEST_F(StepCost, TheCacheOfTheFleetFollowsEachChange) {

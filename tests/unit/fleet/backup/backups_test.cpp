@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/json_fields.h"
 #include "base/time.h"
 #include "fleet/backup/policy.h"
 
@@ -37,7 +38,21 @@ TEST(Backups, LatestIsTheNewestUsableOneThatIsNoSave) {
   EXPECT_EQ(find_backup(backups, "abcd").error().reason, "ambiguous");
   EXPECT_EQ(find_backup(backups, "wx").error().reason, "no_such_backup");
   const Backup& one = backups.all["abcd2"];
-  EXPECT_EQ(*backup_from_record(backup_record(one)), one);
+  EXPECT_EQ(*decode_record<Backup>(encode_record(one)), one);
+}
+
+TEST(Backups, AManifestWithAWrongFieldIsRefused) {
+  Backups backups;
+  Json manifest = backup_manifest(add_backup(backups, "a", "01"));
+  manifest["services"]["swarm"]["version"] = 26;  // A role may have reported anything.
+  EXPECT_TRUE(backup_from_manifest(manifest));
+  for (const char* key : {"cause", "time", "members", "services"}) {
+    Json wrong = manifest;
+    wrong[key] = "odd";
+    const auto read = backup_from_manifest(wrong);
+    ASSERT_FALSE(read) << key;
+    EXPECT_NE(read.error().message.find(key), std::string::npos) << read.error().line();
+  }
 }
 
 TEST(Backups, ExpirySparesTheNewestGoodOneCopiesAndRecentSaves) {
@@ -71,7 +86,7 @@ TEST(Backups, ANightlyScheduleRetriesLessAndLessOften) {
   EXPECT_EQ(next_backup_time(policy), in_march("03T02:30"));
   EXPECT_TRUE(schedule_allows_outage(policy, in_march("03T03:29")));
   EXPECT_FALSE(schedule_allows_outage(policy, in_march("03T03:30")));
-  EXPECT_EQ(backup_policy_from(backup_policy_record(policy)), policy);
+  EXPECT_EQ(*decode_record<BackupPolicy>(encode_record(policy)), policy);
 }
 
 }  // namespace

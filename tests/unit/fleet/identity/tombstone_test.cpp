@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/json_fields.h"
 #include "fakes/fleet_builder.h"
 
 namespace clusterctl::fleet {
@@ -56,7 +57,7 @@ TEST_F(TombstoneTest, MarksOnceAndNobodyWhoServes) {
 
 TEST_F(TombstoneTest, IsReadAsItWasWritten) {
   const Tombstone& t = fleet_.tombstones.begin()->second;
-  EXPECT_EQ(to_json(tombstone_from(to_json(t))), to_json(t));
+  EXPECT_EQ(encode_record(*decode_record<Tombstone>(encode_record(t))), encode_record(t));
   EXPECT_EQ(t.reason, "removed by force");
 }
 
