@@ -12,7 +12,7 @@ import sys
 import tempfile
 from typing import Any, Dict
 
-from harness import TOP, Daemon
+from harness import TOP, Daemon, wait_for
 
 ROUTES = ["/v1/nodes", "/v1/jobs", "/v1/join-tokens", "/v1/plans", "/v1/revisions", "/v1/globals", "/v1/cluster", "/v1/tokens", "/v1/status",
           "/v1/events", "/v1/managers", "/v1/services", "/v1/inventory", "/v1/notifications"]
@@ -109,5 +109,26 @@ def make(folder: pathlib.Path) -> None:
         shutil.rmtree(made.directory)
 
 
+def make_paused(folder: pathlib.Path) -> None:
+    """An update of two workers is paused between them."""
+    daemon = Daemon(pathlib.Path(tempfile.mkdtemp(prefix="d")))
+    del daemon.config["ssh"]["private_key"], daemon.config["listen"]["tcp"], daemon.config["auth"]
+    daemon.start()
+    for name, group in (("m1", "service-master"), ("w1", "service-worker"), ("w2", "service-worker")):
+        daemon.add(name, group)
+    daemon.commission("m1", "w1", "w2")
+    daemon.double.orders(verify="gate:go")
+    job = daemon.submit("update", nodes=["w1", "w2"], drain="always")["id"]
+    daemon.double.wait_gate("go")
+    daemon.send("POST", f"/v1/jobs/{job}/pause", {}).ok(202)
+    daemon.double.open_gate("go")
+    wait_for(lambda: daemon.job(job)["state"] == "paused", "the pause")
+    daemon.stop()
+    save(daemon, folder)
+    shutil.copy2(daemon.double.directory / "cluster.json", folder / "cluster.json")
+    daemon.end()
+    shutil.rmtree(daemon.directory)
+
+
 if __name__ == "__main__":
-    make(pathlib.Path(sys.argv[2]))
+    {"make": make, "make-paused": make_paused}[sys.argv[1]](pathlib.Path(sys.argv[2]))

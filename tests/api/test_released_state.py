@@ -83,6 +83,17 @@ def test_work_goes_on(opened):
     assert len(last["nodes"]) == 2 and opened.node("w1")["status"]["lifecycle"] == "Decommissioned"
 
 
+def test_an_update_that_the_last_release_paused_goes_on_with_its_remaining_node(stopped):
+    released_state.restore(STATES[0].with_name("0e5f9b48") / "paused", stopped)
+    job = stopped.start().get("/v1/jobs/last").ok()
+    assert job["state"] == "paused" and [node["name"] for node in job["nodes"] if node["state"] != "succeeded"] == ["w2"]
+    stopped.send("POST", f"/v1/jobs/{job['id']}/resume", {}).ok(202)
+    ended = stopped.wait(job["id"], "succeeded")
+    assert [stage["nodes"] for stage in ended["stages"] if stage["name"] == "site"] == [["w1"], ["w2"]]
+    assert stopped.double.playbooks().count("site") == 1
+    assert [stopped.lifecycle(name) for name in ("w1", "w2")] == ["Allocated", "Allocated"]
+
+
 @pytest.mark.parametrize("archive", sorted(STATES[0].parent.glob("*/cluster-backups/*.gz")), ids=lambda path: path.parents[1].name)
 def test_a_released_backup_of_the_cluster_is_restored(archive, stopped):
     released_state.restore(archive.parents[1], stopped)
