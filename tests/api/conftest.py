@@ -1,3 +1,4 @@
+import os
 import pathlib
 import shutil
 import sys
@@ -8,12 +9,20 @@ import pytest
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 
 from contiv import enable, finish, post, up  # noqa: E402
-from harness import Daemon  # noqa: E402
+from harness import Daemon, wait_for  # noqa: E402
 from joining import make_machine  # noqa: E402
 
 
 def pytest_addoption(parser):
     parser.addoption("--update-golden", action="store_true", help="write tests/api/golden anew instead of comparing with it")
+
+
+def log_of_next_start(running):
+    """The daemon refuses a damaged record, so a reader that is stricter than its writer would keep it from starting again."""
+    running.power_cut()
+    running.launch()
+    wait_for(lambda: "listening on" in running.log() or running.process.poll() is not None, "the next start")
+    return running.log()
 
 
 @pytest.fixture
@@ -23,8 +32,10 @@ def stopped():
     directory = pathlib.Path(tempfile.mkdtemp(prefix="d"))
     made = Daemon(directory)
     yield made
+    log = log_of_next_start(made) if os.environ.get("CLUSTERCTL_TEST_REOPEN") and made.process else ""
     made.end()
     shutil.rmtree(directory, ignore_errors=True)
+    assert " is damaged: " not in log, "the daemon refuses a record that it has written itself"
 
 
 @pytest.fixture
