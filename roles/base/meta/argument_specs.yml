@@ -1,96 +1,105 @@
 ---
 argument_specs:
   main:
-    short_description: Set the host name and list the managers in /etc/hosts
+    short_description: The role base prepares each node's host name, /etc/hosts, packages and firewall
     options: &options
       base_set_host_name:
         type: bool
         default: true
         description: >-
-          Whether the machine's host name is set to its node name, unless that name is an IP address. An adopted machine is renamed only if you set this
-          variable yourself.
+          C(base_set_host_name) decides whether clusterctl sets a machine's host name to its node name, unless that name is an IP address. An adopted machine is
+          renamed only if you set C(base_set_host_name) yourself.
       base_manage_hosts:
         type: bool
         default: true
         description: >-
-          Whether clusterctl lists this node, the managers and the cluster's endpoint in /etc/hosts. On an adopted machine, clusterctl edits /etc/hosts only if
-          you set this variable yourself.
+          C(base_manage_hosts) decides whether clusterctl lists the node itself, the managers and the cluster's endpoint (normally the virtual IP address) in
+          each node's /etc/hosts. On an adopted machine, clusterctl edits /etc/hosts only if you set C(base_manage_hosts) yourself.
       base_endpoint_alias:
         type: str
         default: clusterctl-endpoint
         description: >-
-          Host name under which /etc/hosts lists the cluster's endpoint, which is normally the virtual IP address. If this is empty, the endpoint gets no entry.
+          C(base_endpoint_alias) is the host name under which each node's /etc/hosts lists the cluster's endpoint (normally the virtual IP address), or empty
+          for no entry.
       base_extra_packages:
         type: list
         elements: str
         default: []
-        description: Extra packages to install on the node, as C(name) or C(name=version). A package written as C(name?) is skipped if no repository has it.
+        description: >-
+          C(base_extra_packages) lists extra packages to install on the node, as C(name) or C(name=version). In C(base_extra_packages), a package written as
+          C(name?) is skipped if no repository has it.
       base_block_unattended_upgrades:
         type: bool
         default: true
-        description: Put the packages of Docker and etcd on the blacklist of unattended-upgrades, which would restart them on all nodes at once.
+        description: >-
+          C(base_block_unattended_upgrades) puts the packages of Docker and etcd on the blacklist of unattended-upgrades, which would otherwise restart Docker
+          and etcd on all nodes at once.
       base_package_lists_max_age:
         type: int
         default: 3600
-        description: Maximum age of the package lists in seconds. Older package lists are refreshed before a package is installed.
+        description: Before clusterctl installs a package, it refreshes the node's package lists if they are older than C(base_package_lists_max_age) seconds.
       base_watch_updates:
         type: bool
         default: true
         description: >-
-          Whether the daily full health check and C(node verify) report pending security updates, a required reboot and the available package versions.
+          C(base_watch_updates) decides whether the daily full health check and C(node verify) report pending security updates, a required reboot and the
+          available package versions.
       base_refresh_package_lists:
         type: bool
         default: false
         description: >-
-          Whether the package lists are refreshed before the node reports its available updates. C(service ls --refresh) sets this variable for one job.
+          C(base_refresh_package_lists) decides whether a node refreshes its package lists before it reports its available updates. C(service ls --refresh)
+          turns on C(base_refresh_package_lists) for one job.
       base_patch_exclude:
         type: list
         elements: str
         default: []
-        description: Names of additional packages that C(node patch) does not upgrade.
+        description: C(base_patch_exclude) lists packages that C(node patch) must not upgrade, in addition to those that clusterctl holds back itself.
       base_lock_wait:
         type: int
         default: 300
-        description: Seconds that an installation or a reboot waits while another program is changing packages or package lists on the node.
+        description: >-
+          C(base_lock_wait) sets how many seconds an installation or a reboot waits while another program is changing packages or package lists on the node.
       base_min_free_mb:
         type: int
         default: 2048
-        description: Megabytes that have to be free under /var/lib before a node is commissioned.
+        description: C(base_min_free_mb) sets how many megabytes must be free under /var/lib before a node is commissioned.
       base_max_clock_skew:
         type: int
         default: 30
-        description: Seconds by which the node's clock may differ from the controller's clock.
+        description: C(base_max_clock_skew) is the number of seconds by which a node's clock may differ from the controller's clock.
       base_probe_ports:
         type: bool
         default: true
-        description: Whether C(node check) and C(node verify) test that the other nodes can reach the ports of this node's services.
+        description: >-
+          C(base_probe_ports) decides whether C(node check) and C(node verify) test that a node's service ports can be reached from the other nodes.
       base_open_ports:
         type: bool
         default: true
         description: >-
-          Whether clusterctl opens the cluster's ports in an active firewalld or ufw. A node that was commissioned without these firewall rules gets them only
-          if you set this variable to true yourself.
+          C(base_open_ports) decides whether clusterctl opens the cluster's ports in an active firewalld or ufw. A node that was commissioned without
+          clusterctl's firewall rules gets them only if you set C(base_open_ports) to true yourself.
       base_cluster_networks:
         type: list
         elements: str
         default: []
         description: >-
-          Networks from which the node's firewall lets traffic reach the cluster's ports. Empty means C(control_subnet), or else the subnet of the node's own
-          address.
+          C(base_cluster_networks) lists the networks from which a node's firewall lets traffic reach the cluster's ports. If C(base_cluster_networks) is empty,
+          the firewall admits C(control_subnet), or else the subnet of the node's own address.
       base_reboot_wait:
         type: int
         default: 900
-        description: Seconds a node may take to come back up after the reboot command.
+        description: C(base_reboot_wait) sets how many seconds a node may take to come back up after clusterctl has told it to reboot.
       base_reboot_delay:
         type: int
         default: 2
-        description: Seconds between the reboot command and the reboot.
+        description: C(base_reboot_delay) sets how many seconds a node waits before it reboots, once clusterctl has told it to reboot.
       control_interface:
         type: str
         default: ""
         description: >-
-          Network interface for cluster traffic. Empty means the interface that has the node's SSH address (C(ansible_host)), or else the one with the default
-          route.
+          C(control_interface) is the network interface for traffic between the nodes. If C(control_interface) is empty, clusterctl uses the interface that has
+          the node's SSH address (C(ansible_host)), or else the one with the default route.
   upgrade:
     short_description: Like main, but may restart services
     options: *options

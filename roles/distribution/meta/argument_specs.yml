@@ -1,45 +1,51 @@
 ---
 argument_specs:
   main:
-    short_description: Run an open registry with TLS and passwords
+    short_description: The role distribution runs an open-source image registry with TLS and passwords
     options: &options
       distribution_version:
         type: str
         default: ""
         description: >-
-          Version of the package docker-registry to install, or the first part of a version. Empty means whichever version the package repository has.
+          C(distribution_version) is the version of the package docker-registry to install, or the first part of a version. If C(distribution_version) is empty,
+          clusterctl installs whichever version of docker-registry the package repository has.
       distribution_port:
         type: int
         default: 5000
-        description: Port on which each replica of the registry listens.
+        description: C(distribution_port) is the port on which each replica of the open-source registry listens.
       distribution_users:
         type: dict
         default: {}
         no_log: true
-        description: Additional users of the registry with their passwords, besides C(registry_username). Every user of the registry may push and pull.
+        description: >-
+          C(distribution_users) maps additional users of the open-source registry, besides C(registry_username), to their passwords. Every user of the
+          open-source registry may push and pull.
       distribution_directory:
         type: str
         default: /var/lib/clusterctl-registry
         description: >-
-          Folder in which the registry keeps its images. If C(dtr_storage) is C(nfs) and C(dtr_nfs_url) is empty, you must mount the NFS share at this folder on
-          each replica yourself.
+          C(distribution_directory) is the folder in which the open-source registry keeps its images. If C(dtr_storage) is C(nfs) and C(dtr_nfs_url) is empty,
+          you must mount the registry's NFS share at C(distribution_directory) on each replica yourself.
       distribution_uid:
         type: int
         default: 60700
         description: >-
-          Numeric user and group id under which the registry runs. The registry's user id is the same on all replicas, because they may share a folder.
+          C(distribution_uid) is the numeric user and group id under which the open-source registry runs, and is the same on all replicas because they may share
+          a folder.
       distribution_change_storage:
         type: bool
         default: false
-        description: Whether an update may switch a registry replica to a different storage. The images in the old storage are not moved to the new one.
+        description: >-
+          C(distribution_change_storage) decides whether an update may switch a replica of the open-source registry to a different storage. When you change the
+          registry's storage, clusterctl does not move the existing images to the new storage.
       distribution_min_free_mb:
         type: int
         default: 2048
-        description: A registry replica reports a warning if fewer megabytes than this are free in its image folder.
+        description: A replica of the open-source registry reports a warning if fewer than C(distribution_min_free_mb) megabytes are free in its image folder.
       distribution_wait:
         type: int
         default: 30
-        description: Seconds that verification waits for a registry replica to answer.
+        description: C(distribution_wait) sets how many seconds the verification of a node waits for a registry replica to answer.
   upgrade:
     short_description: Like main
     options: *options

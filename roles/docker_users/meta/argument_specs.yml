@@ -1,14 +1,14 @@
 ---
 argument_specs:
   main:
-    short_description: Put accounts into the group docker
+    short_description: The role docker_users lets accounts use Docker without sudo
     options: &options
       docker_users:
         type: raw
         default: []
         description: >-
-          Existing accounts that may use Docker without sudo, as a list or separated by commas. An account that may use Docker can become root on that node, and
-          on all nodes if the node is a manager.
+          C(docker_users) names existing accounts that may use Docker without sudo, as a list or separated by commas. An account that may use Docker on a node
+          can become root there, and on all nodes if that node is a manager.
   upgrade:
     short_description: Like main
     options: *options

@@ -1,39 +1,42 @@
 ---
 argument_specs:
   main:
-    short_description: Spread the managers', the registry's and published ports over the nodes
+    short_description: The role haproxy balances traffic to the managers, the registry and published ports
     options: &options
       haproxy_on:
         type: str
         default: ""
         description: >-
-          Where haproxy runs: C(managers), or C(load-balancer) for the nodes with that capability. If this is empty, clusterctl installs no haproxy.
+          C(haproxy_on) selects where haproxy runs: on the C(managers), or on the nodes that you have given the capability C(load-balancer). If C(haproxy_on) is
+          empty, clusterctl installs no haproxy.
       haproxy_manager_port:
         type: int
         default: 3377
-        description: Port that haproxy forwards to C(swarm_port) on the managers. If haproxy does not run on a manager, you can use port 2377.
+        description: >-
+          C(haproxy_manager_port) is the port that haproxy forwards to the swarm's management port (C(swarm_port)) on the managers. If haproxy does not run on a
+          manager, you can set C(haproxy_manager_port) to the swarm's usual port 2377.
       haproxy_ucp_port:
         type: int
         default: 8443
-        description: Port that haproxy forwards to UCP on the managers, if the cluster runs UCP.
+        description: C(haproxy_ucp_port) is the port that haproxy forwards to UCP on the managers, if the cluster runs UCP.
       haproxy_registry_port:
         type: int
         default: 5443
-        description: Port that haproxy forwards to the replicas of the registry, if the cluster has a registry.
+        description: C(haproxy_registry_port) is the port that haproxy forwards to the replicas of the registry, if the cluster has a registry.
       haproxy_ports:
         type: dict
         default: {}
         description: >-
-          Additional ports for haproxy, each mapped to the published port of a swarm service to which haproxy forwards it on all nodes, for example C({"80":
-          30080}).
+          C(haproxy_ports) maps additional ports of haproxy to the published ports of swarm services, which haproxy reaches through all nodes, for example
+          C({"80": 30080}).
       haproxy_stats_port:
         type: int
         default: 8404
-        description: Port of haproxy's statistics, which only the cluster's nodes may read.
+        description: C(haproxy_stats_port) is the port of haproxy's statistics, which only the cluster's nodes may read.
       haproxy_idle_timeout:
         type: int
         default: 3600
-        description: Seconds after which haproxy closes an idle connection.
+        description: haproxy closes a connection that has been idle for C(haproxy_idle_timeout) seconds.
   upgrade:
     short_description: Like main
     options: *options

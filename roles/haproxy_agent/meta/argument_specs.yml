@@ -1,16 +1,16 @@
 ---
 argument_specs:
   main:
-    short_description: Tell the load balancers whether this node takes requests
+    short_description: The role haproxy_agent tells haproxy whether a node accepts requests
     options: &options
       haproxy_agent_port:
         type: int
         default: 8405
-        description: Port on which the load balancers ask each node whether it accepts requests.
+        description: C(haproxy_agent_port) is the port on which haproxy asks each node whether the node accepts requests.
       haproxy_agent_wait:
         type: int
         default: 15
-        description: Seconds that a job waits for a node's open connections from the load balancers to end before it works on that node.
+        description: Before a job works on a node, it waits up to C(haproxy_agent_wait) seconds for haproxy's open connections to that node to end.
   upgrade:
     short_description: Like main
     options: *options

@@ -1,41 +1,44 @@
 ---
 argument_specs:
   main:
-    short_description: Let the engine of this node trust the registry and log in to it
+    short_description: The role registry makes Docker trust the cluster's registry and log in to it
     options: &options
       registry_provider:
         type: str
         default: dtr
         description: >-
-          Which image registry the cluster uses: C(distribution) (an open-source registry on cluster nodes), C(dtr) (Docker Trusted Registry on cluster nodes),
-          C(external) (an existing registry) or C(none). C(dtr) needs C(scheduler_provider: ucp-swarm), and means the same as C(external) in a plain swarm.
+          C(registry_provider) selects the cluster's image registry: C(distribution) (an open-source registry on cluster nodes), C(dtr) (Docker Trusted Registry
+          on cluster nodes), C(external) (an existing registry) or C(none). DTR needs UCP (C(scheduler_provider: ucp-swarm)), so a plain swarm treats
+          C(registry_provider: dtr) as C(external).
       registry_address:
         type: str
         default: ""
-        description: Host name or address at which all nodes reach the registry, with the port unless it is 443, for example C(registry.example.com:5000).
+        description: >-
+          C(registry_address) is the host name or address at which all nodes reach the registry, with the port unless it is 443, for example
+          C(registry.example.com:5000).
       registry_ca_file:
         type: path
         default: ""
         description: >-
-          PEM file on the controller with the CA that signed the registry's certificate. Empty means clusterctl's own CA for a registry that clusterctl
-          installs, and the system's trusted CAs for any other registry.
+          C(registry_ca_file) is a PEM file on the controller with the CA that signed the registry's certificate. If C(registry_ca_file) is empty, the nodes
+          trust clusterctl's own CA for a registry that clusterctl installs, and the system's CAs for any other registry.
       registry_username:
         type: str
         default: ""
         description: >-
-          User name with which root on each node logs in to the registry. If this is empty, the nodes log in to the C(distribution) registry as C(clusterctl),
-          and do not log in to any other registry.
+          C(registry_username) is the user name with which root on each node logs in to the registry. If C(registry_username) is empty, the nodes log in as
+          C(clusterctl) to the open-source registry that clusterctl installs, and do not log in to any other registry.
       registry_password:
         type: str
         default: ""
         no_log: true
         description: >-
-          Password with which the nodes log in to the registry as C(registry_username). For the user C(clusterctl), the default is a generated password, stored
-          in C(pki/registry/password) in the state directory.
+          C(registry_password) is the password with which the nodes log in to the registry as C(registry_username). For the registry user C(clusterctl), the
+          default is a generated password, stored in C(pki/registry/password) in the controller's state directory.
       registry_wait:
         type: int
         default: 30
-        description: Seconds that verification waits for a registry that is busy or does not answer.
+        description: C(registry_wait) sets how many seconds the verification of a node waits for a registry that is busy or does not answer.
   upgrade:
     short_description: Like main
     options: *options

@@ -1,24 +1,26 @@
 ---
 argument_specs:
   main:
-    short_description: Hold the registry's virtual address on a healthy replica
+    short_description: The role registry_vip keeps the registry's virtual IP address on a healthy replica
     options: &options
       registry_vip:
         type: str
         default: ""
         description: >-
-          The registry's virtual IP address: an unused IPv4 address on the replicas' network, which one healthy replica holds. Set C(registry_address) to the
-          registry's virtual IP address, or to a DNS name for it.
+          C(registry_vip) is the registry's virtual IP address: an unused IPv4 address on the network of the registry's replicas, which one healthy replica
+          holds. If you use C(registry_vip), set C(registry_address) to that virtual IP address or to a DNS name for it.
       registry_vip_router_id:
         type: int
         default: 0
         description: >-
-          VRRP router id of the registry's virtual IP address, from 1 to 255, which must be unique on the network. With 0, the router id is the last number of
-          C(registry_vip).
+          C(registry_vip_router_id) is the VRRP router id of the registry's virtual IP address, from 1 to 255, which must be unique on the network. If
+          C(registry_vip_router_id) is 0, the VRRP router id is the last octet of the address in C(registry_vip).
       registry_vip_wait:
         type: int
         default: 20
-        description: Seconds to wait for the registry's virtual IP address to answer during verification, or to move to another replica.
+        description: >-
+          C(registry_vip_wait) sets how many seconds clusterctl waits for the registry's virtual IP address to move to another replica, or to answer when a node
+          is verified.
   upgrade:
     short_description: Like main
     options: *options

@@ -1,28 +1,31 @@
 ---
 argument_specs:
   main:
-    short_description: Keep room for the infrastructure beside the containers of users
+    short_description: The role slices protects Docker's and etcd's CPU and memory from your containers
     options: &options
       slices_enabled:
         type: bool
         default: false
         description: >-
-          Whether the cluster's own services and your containers run in separate systemd slices. Changing this variable restarts the affected services, and with Docker also the
-          containers.
+          C(slices_enabled) decides whether the cluster's own services, such as Docker and etcd, run in a different systemd slice from your containers. Changing
+          C(slices_enabled) restarts the cluster's own services, and Docker's restart also restarts the containers.
       slices_cpu_weight:
         type: int
         default: 1000
-        description: systemd CPU weight of the cluster's own services, such as Docker and etcd. All containers together have a CPU weight of 100.
+        description: >-
+          C(slices_cpu_weight) is the systemd CPU weight of the cluster's own services, such as Docker and etcd, while all containers together have a weight of
+          100.
       slices_protected_memory:
         type: str
         default: 10%
         description: >-
-          Memory that the kernel protects for the cluster's own services when memory runs short, as a percentage or a size such as C(1G). Memory protection
-          needs cgroup v2.
+          C(slices_protected_memory) sets how much memory the kernel reserves for Docker, etcd and the cluster's other own services when memory runs short, as a
+          percentage or a size such as C(1G). C(slices_protected_memory) takes effect only on nodes with cgroup v2.
       slices_workload_memory:
         type: str
         default: 75%
-        description: The most memory that all containers together may use, as a percentage or a size.
+        description: >-
+          With C(slices_enabled), C(slices_workload_memory) limits the memory that all containers on a node may use together, as a percentage or a size.
   upgrade:
     short_description: Like main
     options: *options

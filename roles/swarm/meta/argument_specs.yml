@@ -1,64 +1,66 @@
 ---
 argument_specs:
   main:
-    short_description: Make the node a member of the swarm
+    short_description: The role swarm makes each node a member of the swarm
     options: &options
       scheduler_provider:
         type: str
         default: swarm-mode
         choices: [swarm-mode, ucp-swarm]
-        description: Whether the cluster is a plain swarm (C(swarm-mode)), or a swarm with UCP on top (C(ucp-swarm)).
+        description: C(scheduler_provider) decides whether the cluster is a plain swarm (C(swarm-mode)), or a swarm with UCP on top (C(ucp-swarm)).
       swarm_port:
         type: int
         default: 2377
-        description: TCP port on which the swarm's managers listen for other nodes.
+        description: C(swarm_port) is the TCP port on which the swarm's managers listen for other nodes.
       swarm_gossip_port:
         type: int
         default: 7946
         description: >-
-          Port for the gossip traffic between Docker engines. Docker cannot change its gossip port, so this variable only tells clusterctl which port to check.
+          Docker cannot change the port for the gossip traffic between its engines, so C(swarm_gossip_port) only tells clusterctl which port to check.
       swarm_data_port:
         type: int
         default: 4789
-        description: UDP port for the overlay traffic between containers, which takes effect only when the swarm is created.
+        description: C(swarm_data_port) is the UDP port for the overlay traffic between containers, which takes effect only when the swarm is created.
       swarm_data_address:
         type: str
         default: ""
         description: >-
-          Address or interface for the overlay traffic between containers. Empty means the address that the node uses for the swarm's management traffic.
+          C(swarm_data_address) is a node's address or interface for the overlay traffic between containers, by default the address that the node uses for the
+          swarm's management traffic.
       swarm_address_pools:
         type: list
         elements: str
         default: []
         description: >-
-          Address pools for overlay networks, which take effect only when the swarm is created. Empty means Docker's 10.0.0.0/8, or a smaller pool if a node
-          already has a route into that range.
+          C(swarm_address_pools) lists the address pools for overlay networks, and takes effect only when the swarm is created. If C(swarm_address_pools) is
+          empty, overlay networks use Docker's 10.0.0.0/8, or a smaller pool if a node already has a route into that range.
       swarm_subnet_size:
         type: int
         default: 24
         description: >-
-          Prefix length of each overlay network's subnet, at most 29, which takes effect only when the swarm is created. Each pool in C(swarm_address_pools)
-          must be at least as large as one overlay subnet.
+          C(swarm_subnet_size) is the prefix length of each overlay network's subnet, at most 29, which takes effect only when the swarm is created. Each pool
+          in C(swarm_address_pools) must be at least as large as one overlay subnet.
       swarm_wait:
         type: int
         default: 90
-        description: Seconds to wait for each step when a node joins or leaves the swarm.
+        description: C(swarm_wait) sets how many seconds clusterctl waits for each step when a node joins or leaves the swarm.
       swarm_verify_wait:
         type: int
         default: 30
-        description: Seconds that verification waits for the swarm to report a node as healthy.
+        description: C(swarm_verify_wait) sets how many seconds the verification of a node waits for the swarm to report a node as healthy.
       swarm_drain_wait:
         type: int
         default: 600
         description: >-
-          Seconds that a drain or a rebalance waits for each task to move to another node. If you pass C(--deadline), that time limits the whole drain instead.
+          C(swarm_drain_wait) sets how many seconds a drain or a rebalance waits for each task to move to another node. If you pass C(--deadline) to a command
+          that drains a node, the deadline limits the whole drain and replaces C(swarm_drain_wait).
       swarm_unlock_key:
         type: str
         default: ""
         no_log: true
         description: >-
-          The unlock key of a swarm with autolock, as C(docker swarm unlock-key -q) prints it. clusterctl uses the unlock key to unlock a manager after Docker
-          restarts, and without the key refuses jobs that would restart a manager's engine.
+          C(swarm_unlock_key) is the unlock key of a swarm with autolock, as C(docker swarm unlock-key -q) prints it. In a swarm with autolock, clusterctl
+          unlocks a manager with C(swarm_unlock_key) after Docker restarts, and without the key refuses jobs that would restart Docker on a manager.
   upgrade:
     short_description: Like main, but may restart services
     options: *options

@@ -1,100 +1,105 @@
 ---
 argument_specs:
   main:
-    short_description: Let this node hold the cluster's virtual address
+    short_description: The role ucarp keeps the virtual IP address on one healthy manager
     options: &options
       service_vip:
         type: str
         required: true
-        description: The cluster's virtual IP address, which must be an unused IPv4 address in the managers' subnet (C(control_subnet)).
+        description: C(service_vip) is the cluster's virtual IP address, which must be an unused IPv4 address in the managers' subnet (C(control_subnet)).
       vip_provider:
         type: str
         default: ucarp
         description: >-
-          What provides the cluster's virtual IP address: C(ucarp) or C(keepalived) on the managers, or C(external) for a load balancer of your own.
+          C(vip_provider) selects what provides the cluster's virtual IP address: C(ucarp) or C(keepalived) on the managers, or C(external) for a load balancer
+          of your own.
       control_interface:
         type: str
         description: >-
-          Network interface that gets the virtual IP address. By default, the virtual IP address goes on the interface that has the node's SSH address
+          C(control_interface) is the network interface that gets the virtual IP address, by default the interface that has the node's SSH address
           (C(ansible_host)).
       control_subnet:
         type: str
-        description: Subnet that must contain the virtual IP address, for example 10.0.0.0/24. The default is the subnet of C(control_interface).
+        description: >-
+          C(control_subnet) is the subnet that must contain the virtual IP address, for example 10.0.0.0/24, and by default the subnet of C(control_interface).
       ucarp_vhid:
         type: int
         default: 0
         description: >-
-          CARP group id or VRRP router id of the virtual IP address, from 1 to 255, which must be unique on the network segment. With 0, clusterctl derives the
-          id from the cluster's name.
+          C(ucarp_vhid) is the CARP group id or VRRP router id of the virtual IP address, from 1 to 255, which must be unique on the network segment. If
+          C(ucarp_vhid) is 0, clusterctl derives the CARP or VRRP id from the cluster's name.
       ucarp_secret:
         type: str
         default: ""
         no_log: true
         description: >-
-          Secret of at most 19 characters that the managers share to authenticate their announcements of the virtual IP address. Empty means a random secret,
-          which the controller keeps in C(pki/ucarp/secret).
+          C(ucarp_secret) is a secret of at most 19 characters that the managers share to authenticate their announcements of the virtual IP address. If
+          C(ucarp_secret) is empty, the managers use a random secret, which the controller keeps in C(pki/ucarp/secret).
       ucarp_program:
         type: path
         default: /usr/sbin/ucarp
-        description: Path of the program ucarp on the node.
+        description: C(ucarp_program) is the path on each manager of ucarp, the program that moves the virtual IP address between the managers.
       ucarp_keepalived_program:
         type: path
         default: /usr/sbin/keepalived
-        description: Path of the program keepalived on the node.
+        description: C(ucarp_keepalived_program) is the path on each manager of keepalived, which can provide the virtual IP address instead of ucarp.
       ucarp_advbase:
         type: int
         default: 1
-        description: Seconds between two announcements by the manager that holds the virtual IP address.
+        description: The manager that holds the virtual IP address announces this to the other managers every C(ucarp_advbase) seconds.
       ucarp_advskew:
         type: int
         default: 0
         description: >-
-          This manager's priority for holding the virtual IP address, from 0 to 239, where a lower number wins. Between managers of equal priority, the current
-          holder keeps the virtual IP address.
+          C(ucarp_advskew) is a manager's priority for holding the virtual IP address, from 0 to 239, where a lower number wins. Between managers of equal
+          priority, the virtual IP address stays with the manager that already holds it.
       ucarp_deadratio:
         type: int
         default: 3
         description: >-
-          How many announcements of the holder may be missed before another manager takes over the virtual IP address. keepalived before 2.2.3 ignores this
-          variable and uses 3.
+          Another manager takes over the virtual IP address when its holder has missed C(ucarp_deadratio) of its periodic announcements. keepalived before
+          version 2.2.3 ignores C(ucarp_deadratio) and uses 3.
       ucarp_interval:
         type: int
         default: 2
-        description: Seconds between two runs of the watchdog, which makes sure that only the elected manager has the virtual IP address.
+        description: Every C(ucarp_interval) seconds, a watchdog makes sure that only the elected manager has the virtual IP address.
       ucarp_check_command:
         type: list
         elements: str
         default: []
         description: >-
-          Health check command, as a list of program and arguments, that must exit with 0 for this node to hold the virtual IP address. The default health check
-          tests whichever of Docker, the swarm, etcd and UCP the node runs.
+          C(ucarp_check_command) is a health check, as a list of program and arguments, that must exit with 0 for a manager to hold the virtual IP address. By
+          default, the health check for the virtual IP address tests whichever of Docker, the swarm, etcd and UCP the manager runs.
       ucarp_check_interval:
         type: int
         default: 3
-        description: Seconds between two health checks that decide whether a manager may hold the virtual IP address.
+        description: C(ucarp_check_interval) is the number of seconds between two health checks that decide whether a manager may hold the virtual IP address.
       ucarp_check_timeout:
         type: int
         default: 5
-        description: Seconds that one run of the health check for the virtual IP address may take.
+        description: C(ucarp_check_timeout) sets how many seconds one run of the health check for the virtual IP address may take.
       ucarp_check_failures:
         type: int
         default: 2
         description: >-
-          How many health checks in a row must fail before a manager gives up the virtual IP address, and must pass before it may hold the address again.
+          C(ucarp_check_failures) sets how many health checks in a row must fail before a manager gives up the virtual IP address, and must pass before it may
+          hold the address again.
       ucarp_verify_wait:
         type: int
         default: 20
-        description: Seconds that verification waits until one manager holds the virtual IP address.
+        description: C(ucarp_verify_wait) sets how many seconds the verification of a node waits until one manager holds the virtual IP address.
       ucarp_handover_wait:
         type: int
         default: 30
-        description: Seconds to wait for another manager to take over the virtual IP address after this node has given it up.
+        description: >-
+          C(ucarp_handover_wait) sets how many seconds clusterctl waits for another manager to take over the virtual IP address after its holder has given it
+          up.
       ucarp_listen:
         type: float
         default: 1.5
         description: >-
-          Seconds that C(node check) listens on the network for other users of the virtual IP address. Verification waits only a third of this time for the
-          virtual IP address to answer.
+          C(ucarp_listen) sets how many seconds C(node check) listens on the network for other machines that use the virtual IP address. The verification of a
+          node waits only a third of C(ucarp_listen) for the virtual IP address to answer.
   upgrade:
     short_description: Like main, after other packages were installed
     options: *options

@@ -1,81 +1,90 @@
 ---
 argument_specs:
   main:
-    short_description: Run volplugin, which provides Docker volumes on NFS and Ceph
+    short_description: The role volplugin provides Docker volumes on NFS and Ceph
     options: &options
       volplugin_version:
         type: str
         default: ""
-        description: The name of the release or build of volplugin, for example C(v0.3.0). Empty means that the cluster has no volplugin.
+        description: >-
+          C(volplugin_version) names the release or build of volplugin to install, for example C(v0.3.0). If C(volplugin_version) is empty, the cluster has no
+          volplugin.
       volplugin_archive:
         type: str
         default: ""
         description: >-
-          The archive with volplugin's programs, which is required, as a URL that every node downloads or the absolute path of a file on the controller. In the
-          URL or path, C({version}) is replaced by C(volplugin_version).
+          volplugin requires C(volplugin_archive), the archive with its programs, as a URL that every node downloads or as the absolute path of a file on the
+          controller. clusterctl replaces C({version}) in C(volplugin_archive) with the value of C(volplugin_version).
       volplugin_checksums:
         type: dict
         default: {}
         description: >-
-          SHA-256 checksum of C(volplugin_archive) for each version, for example C({"v0.3.0": "9f86d0…"}). clusterctl does not install a version of volplugin
-          that has no checksum.
+          C(volplugin_checksums) maps each version of volplugin to the SHA-256 checksum of its archive, for example C({"v0.3.0": "9f86d0…"}). clusterctl does
+          not install a version of volplugin that is missing from C(volplugin_checksums).
       volplugin_global:
         type: dict
         default: {}
-        description: Global settings of volplugin, in the format of C(volcli global upload).
+        description: C(volplugin_global) holds volplugin's global settings, in the format of C(volcli global upload).
       volplugin_policies:
         type: dict
         default: {}
         description: >-
-          volplugin's storage policies by name, each in the format of C(volcli policy upload). A policy's name must not contain dots. Policies that you uploaded
-          to volplugin yourself are kept.
+          C(volplugin_policies) holds volplugin's storage policies by name, each in the format of C(volcli policy upload). The name of a volplugin policy must
+          not contain dots. clusterctl keeps the storage policies that you have uploaded to volplugin yourself.
       volplugin_trials:
         type: dict
         default: {}
         description: >-
-          Volume options, for each policy, of the test volume that verification creates, mounts and removes on every node with volplugin's driver. An NFS policy
-          needs the option C(mount) with a share such as SERVER:/PATH, whose server must be in the subnet of an ordinary network card of the node.
+          C(volplugin_trials) maps volplugin's storage policies to the options of a test volume, which clusterctl creates, mounts and removes when it verifies a
+          node that has volplugin's driver. In C(volplugin_trials), an NFS policy needs the option C(mount) with a share such as SERVER:/PATH, whose server must
+          be in the subnet of an ordinary network card of the node.
       volplugin_networks:
         type: list
         elements: str
         default: []
-        description: Networks and addresses that may reach volplugin's etcd and API, which require no certificate. Empty means the control subnet.
+        description: >-
+          C(volplugin_networks) lists the networks and addresses that may reach volplugin's etcd and API, which require no certificate. If C(volplugin_networks)
+          is empty, the nodes' subnet (C(control_subnet)) may reach volplugin's etcd and API.
       volplugin_driver_name:
         type: str
         default: volcontiv
-        description: Name of the volume driver in Docker.
+        description: C(volplugin_driver_name) is the name under which Docker knows volplugin's volume driver.
       volplugin_port:
         type: int
         default: 9005
-        description: Port of volplugin's API on managers.
+        description: C(volplugin_port) is the port of volplugin's API on managers.
       volplugin_etcd_port:
         type: int
         default: 2389
-        description: Port for clients of volplugin's own etcd on managers.
+        description: C(volplugin_etcd_port) is the port for clients of volplugin's own etcd on managers.
       volplugin_etcd_peer_port:
         type: int
         default: 2390
-        description: Peer port of volplugin's etcd.
+        description: C(volplugin_etcd_peer_port) is the port on which the members of volplugin's own etcd talk to each other.
       volplugin_data_dir:
         type: path
         default: /var/lib/clusterctl-volplugin/etcd
-        description: Data directory of volplugin's own etcd. clusterctl decides from the contents of the data directory whether the node is a new etcd member.
+        description: >-
+          C(volplugin_data_dir) is the data directory of volplugin's own etcd. clusterctl decides from the contents of C(volplugin_data_dir) whether a manager
+          is a new member of volplugin's etcd.
       volplugin_wait:
         type: int
         default: 60
-        description: Seconds to wait for volplugin's etcd or one of its programs to answer after a start, and for an etcd member that can add a new one.
+        description: >-
+          C(volplugin_wait) sets how many seconds clusterctl waits for volplugin's programs or its etcd to answer after a start, and for an existing member of
+          that etcd to admit a new member.
       volplugin_verify_wait:
         type: int
         default: 10
-        description: Seconds that verification waits for volplugin to become healthy.
+        description: C(volplugin_verify_wait) sets how many seconds the verification of a node waits for volplugin to become healthy.
       volplugin_trial_wait:
         type: int
         default: 30
-        description: Seconds that verification may take to create, mount or remove a test volume.
+        description: C(volplugin_trial_wait) sets how many seconds the verification of a node may take to create, mount or remove a volplugin test volume.
       volplugin_download_wait:
         type: int
         default: 60
-        description: Seconds without data after which the download of volplugin's archive times out.
+        description: The download of volplugin's archive times out after C(volplugin_download_wait) seconds without data.
   upgrade:
     short_description: Like main, after another release was chosen
     options: *options
