@@ -86,7 +86,7 @@ TEST_F(OwnFiles, AreGuardedInEachVariableThatNamesAFileOfTheControlHost) {
       const Json options = spec.value("options", Json::object());
       for (const auto& [name, option] : options.items()) {
         const std::string about = dump_json(option.value("description", Json()));
-        if (about.find(" on the control host") == std::string::npos) continue;
+        if (about.find(" on the controller") == std::string::npos) continue;
         const Json path = (top() / "token").string();
         const bool list = option.value("type", "str") == "list";
         EXPECT_FALSE(set(name, list ? Json::array({path}) : path)) << name;

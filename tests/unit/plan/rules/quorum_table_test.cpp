@@ -225,11 +225,11 @@ std::string table() {
 constexpr std::string_view kHead = R"(# What each number of managers allows
 
 <!-- tests/unit/plan/rules/quorum_table_test.cpp generates this page from the planner's answers. -->
-Look up here which work clusterctl accepts while some managers are dead. Each column of the table
-is a cluster with that many managers and two workers. A code in a cell is the error with which
-clusterctl refuses the request, as [placement](placement.md) and [errors](errors.md) explain. A dash
-in a cell means that the cluster has no such node. A drain needs the quorum, so `--no-drain` is
-the only unlisted option that changes an answer.
+Look up here which jobs clusterctl accepts while some managers are dead. Each column stands for a
+cluster of two workers and the number of managers in its title. Where clusterctl refuses a job, the
+table gives the error codes, which [placement](placement.md) and [errors](errors.md) explain. A dash
+in the table means that the cluster has no node to which the request could apply. `--no-drain` can
+make clusterctl accept a job that the table shows as refused, because a drain needs the quorum.
 
 )";
 
