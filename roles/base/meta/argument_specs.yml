@@ -13,14 +13,15 @@ argument_specs:
         type: bool
         default: true
         description: >-
-          C(base_manage_hosts) decides whether clusterctl lists the node itself, the managers and the cluster's endpoint (normally the virtual IP address) in
-          each node's /etc/hosts. On an adopted machine, clusterctl edits /etc/hosts only if you set C(base_manage_hosts) yourself.
+          C(base_manage_hosts) decides whether clusterctl edits each node's /etc/hosts. clusterctl's entries in a node's /etc/hosts name that node, the managers
+          and the cluster's address (normally the virtual IP address). On an adopted machine, clusterctl edits /etc/hosts only if you set C(base_manage_hosts)
+          yourself.
       base_endpoint_alias:
         type: str
         default: clusterctl-endpoint
         description: >-
-          C(base_endpoint_alias) is the host name under which each node's /etc/hosts lists the cluster's endpoint (normally the virtual IP address), or empty
-          for no entry.
+          C(base_endpoint_alias) is a host name for the cluster's address (normally the virtual IP address), and is written to each node's /etc/hosts. If
+          C(base_endpoint_alias) is empty, /etc/hosts gets no entry for the cluster's address.
       base_extra_packages:
         type: list
         elements: str
@@ -32,8 +33,8 @@ argument_specs:
         type: bool
         default: true
         description: >-
-          C(base_block_unattended_upgrades) puts the packages of Docker and etcd on the blacklist of unattended-upgrades, which would otherwise restart Docker
-          and etcd on all nodes at once.
+          C(base_block_unattended_upgrades) decides whether clusterctl stops unattended-upgrades from upgrading Docker and etcd. An unattended upgrade of Docker
+          or etcd would restart that service on all nodes at once.
       base_package_lists_max_age:
         type: int
         default: 3600
@@ -42,14 +43,14 @@ argument_specs:
         type: bool
         default: true
         description: >-
-          C(base_watch_updates) decides whether the daily full health check and C(node verify) report pending security updates, a required reboot and the
-          available package versions.
+          C(base_watch_updates) decides whether clusterctl reports each node's pending security updates, available package versions and need for a reboot.
+          clusterctl looks for package updates in its daily health check and in C(node verify).
       base_refresh_package_lists:
         type: bool
         default: false
         description: >-
-          C(base_refresh_package_lists) decides whether a node refreshes its package lists before it reports its available updates. C(service ls --refresh)
-          turns on C(base_refresh_package_lists) for one job.
+          C(base_refresh_package_lists) decides whether a node refreshes its package lists before it reports its available updates. To refresh the nodes'
+          package lists just once, run C(service ls --refresh).
       base_patch_exclude:
         type: list
         elements: str
@@ -77,15 +78,15 @@ argument_specs:
         type: bool
         default: true
         description: >-
-          C(base_open_ports) decides whether clusterctl opens the cluster's ports in an active firewalld or ufw. A node that was commissioned without
-          clusterctl's firewall rules gets them only if you set C(base_open_ports) to true yourself.
+          C(base_open_ports) decides whether clusterctl opens the cluster's ports in an active firewalld or ufw. If an already commissioned node has no firewall
+          rules from clusterctl, you must explicitly set C(base_open_ports) to true to add them.
       base_cluster_networks:
         type: list
         elements: str
         default: []
         description: >-
           C(base_cluster_networks) lists the networks from which a node's firewall lets traffic reach the cluster's ports. If C(base_cluster_networks) is empty,
-          the firewall admits C(control_subnet), or else the subnet of the node's own address.
+          a node opens the cluster's ports to the subnet in C(control_subnet), or to its own subnet if that variable is unset.
       base_reboot_wait:
         type: int
         default: 900

@@ -7,8 +7,8 @@ argument_specs:
         type: str
         default: ""
         description: >-
-          C(distribution_version) is the version of the package docker-registry to install, or the first part of a version. If C(distribution_version) is empty,
-          clusterctl installs whichever version of docker-registry the package repository has.
+          C(distribution_version) is the version of the package docker-registry to install. C(distribution_version) may be a full version number or only its
+          beginning. If C(distribution_version) is empty, clusterctl installs whichever version of docker-registry the package repository has.
       distribution_port:
         type: int
         default: 5000
@@ -36,7 +36,7 @@ argument_specs:
         type: bool
         default: false
         description: >-
-          C(distribution_change_storage) decides whether an update may switch a replica of the open-source registry to a different storage. When you change the
+          C(distribution_change_storage) must be true before C(node update) changes where the open-source registry stores its images. When you change the
           registry's storage, clusterctl does not move the existing images to the new storage.
       distribution_min_free_mb:
         type: int

@@ -9,8 +9,8 @@ argument_specs:
         choices: [distribution, ce, cs, ee, mcr]
         description: >-
           C(docker_edition) selects the edition of Docker to install: C(distribution) is the operating system's package, C(ce) is Docker's own, and C(cs), C(ee)
-          and C(mcr) are commercially supported. Unless C(docker_edition) is C(distribution), Docker's packages must come from a repository that the machine
-          already has, from C(docker_repository) or from C(docker_packages_dir).
+          and C(mcr) are commercially supported. To install a Docker edition other than C(distribution), set C(docker_repository) or C(docker_packages_dir),
+          unless the machine already has a repository with that edition.
       docker_packages:
         type: list
         elements: str
@@ -82,8 +82,8 @@ argument_specs:
         type: bool
         default: true
         description: >-
-          C(docker_start_probe) decides whether C(node verify) tests Docker by starting a container from an image that the node already has. The test container
-          of C(node verify) runs none of its image's programs and is removed at once.
+          C(docker_start_probe) decides whether C(node verify) tests Docker by starting a container from an image that the node already has. When C(node verify)
+          starts a container to test Docker, it runs no program from the image and removes the container at once.
       docker_wait:
         type: int
         default: 60

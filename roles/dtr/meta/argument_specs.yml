@@ -11,8 +11,8 @@ argument_specs:
         type: str
         default: ""
         description: >-
-          C(dtr_image) is the Docker image of DTR's installer, without a tag, and by default C(docker/dtr), C(mirantis/dtr) or C(registry.mirantis.com/msr/dtr),
-          depending on DTR's version. If C(dtr_image) names a mirror, all of DTR's images come from that mirror.
+          C(dtr_image) is the Docker image of DTR's installer, without a tag. C(dtr_image) defaults to C(docker/dtr), C(mirantis/dtr) or
+          C(registry.mirantis.com/msr/dtr), depending on DTR's version. If C(dtr_image) names a mirror, all of DTR's images come from that mirror.
       dtr_https_port:
         type: int
         default: 443
@@ -33,7 +33,8 @@ argument_specs:
         default: local
         description: >-
           C(dtr_storage) selects where the registry keeps its images: C(local) or C(filesystem) (both mean the node's own disk), C(volplugin), C(nfs), C(s3),
-          C(azure), C(gcs), C(swift) or C(oss). DTR's storage is set only at installation, because a later change would lose all image names.
+          C(azure), C(gcs), C(swift) or C(oss). clusterctl never changes DTR's storage after the installation, because DTR would lose the names of all its
+          images.
       dtr_nfs_url:
         type: str
         default: ""
@@ -42,8 +43,9 @@ argument_specs:
         type: str
         default: ""
         description: >-
-          C(dtr_volume) is the Docker volume, or the path on each node, for DTR's images when C(dtr_storage) is C(volplugin) or C(local). If DTR stores its
-          images with volplugin, write C(dtr_volume) as POLICY/NAME, where POLICY is a volplugin NFS policy that does not lock its volumes.
+          C(dtr_volume) names the Docker volume, or the folder on each node, in which DTR keeps its images. C(dtr_volume) applies when C(dtr_storage) is
+          C(volplugin) or C(local). If DTR stores its images with volplugin, write C(dtr_volume) as POLICY/NAME. The volplugin policy for DTR's volume must use
+          NFS and have C(unlocked: true), so that several containers can mount the volume.
       dtr_volume_driver:
         type: str
         default: volcontiv
@@ -53,8 +55,8 @@ argument_specs:
         type: dict
         default: {}
         description: >-
-          C(dtr_volume_options) holds the options with which the volume driver creates DTR's image volume (C(dtr_volume)). With volplugin, C(dtr_volume_options)
-          needs the option C(mount), which names an NFS share as SERVER:/PATH.
+          C(dtr_volume_options) holds the options with which the volume driver creates DTR's image volume (C(dtr_volume)). If DTR stores its images with
+          volplugin, set the key C(mount) in C(dtr_volume_options) to an NFS share, written as SERVER:/PATH.
       dtr_storage_settings:
         type: dict
         default: {}
@@ -96,14 +98,14 @@ argument_specs:
         type: str
         default: ""
         description: >-
-          C(dtr_replica_id) is the id, in quotes, of the DTR replica from which a backup was made. A restore of DTR needs C(dtr_replica_id) only if the backup
-          does not record the id of its replica.
+          When you restore DTR, C(dtr_replica_id) names the DTR replica that made the backup. Write C(dtr_replica_id) in quotes. A restore of DTR needs
+          C(dtr_replica_id) only if the backup does not record the id of its replica.
       dtr_wait:
         type: int
         default: 1800
         description: >-
-          C(dtr_wait) sets how many seconds a job waits for one command of DTR's installer, which may have to pull images. If DTR's installer needs more than
-          C(dtr_wait) seconds, it keeps running on the node, and the next job waits for it again.
+          C(dtr_wait) sets how many seconds a job waits for one command of DTR's installer, which may have to pull images. When a job gives up waiting for DTR's
+          installer, the installer keeps running on the node. A later job waits for a DTR installer that is still running.
       dtr_start_wait:
         type: int
         default: 600
@@ -113,7 +115,8 @@ argument_specs:
         type: int
         default: 60
         description: >-
-          C(dtr_verify_wait) sets how many seconds the verification of a node waits for a DTR replica that has not just been installed, upgraded or restarted.
+          C(dtr_verify_wait) sets how many seconds C(node verify) waits for a DTR replica to be healthy. Just after a DTR replica has been installed, upgraded
+          or restarted, C(dtr_start_wait) applies instead of C(dtr_verify_wait).
   upgrade:
     short_description: Like main; one command of the vendor's tool upgrades all replicas
     options: *options

@@ -7,8 +7,8 @@ argument_specs:
         type: str
         default: clusterctl
         description: >-
-          With C(etcd_provider: clusterctl), each manager runs an etcd member, and with C(external) (your own etcd) or C(none), clusterctl installs no etcd.
-          C(cluster adopt) sets C(etcd_provider) according to the etcd that it finds on the managers.
+          With C(etcd_provider: clusterctl), clusterctl installs an etcd member on each manager. If C(etcd_provider) is C(external) (you run etcd yourself) or
+          C(none), clusterctl installs no etcd. C(cluster adopt) sets C(etcd_provider) according to the etcd that it finds on the managers.
       etcd_address:
         type: str
         default: ""
@@ -28,8 +28,8 @@ argument_specs:
         type: path
         default: /var/lib/etcd/clusterctl
         description: >-
-          C(etcd_data_dir) is etcd's data directory, which may be a mount point. clusterctl decides from the contents of C(etcd_data_dir) whether a manager is a
-          new etcd member.
+          C(etcd_data_dir) is etcd's data directory, which may be a mount point. clusterctl looks for existing data in C(etcd_data_dir) to tell whether a
+          manager is already an etcd member.
       etcd_extra_names:
         type: list
         elements: str
@@ -68,8 +68,8 @@ argument_specs:
         type: int
         default: 2500
         description: >-
-          C(etcd_election_ms) is etcd's election timeout in milliseconds, and its default is long enough that a busy machine does not cause a new leader
-          election.
+          C(etcd_election_ms) is etcd's election timeout in milliseconds. The default of C(etcd_election_ms) is long, so that etcd does not elect a new leader
+          just because a machine is busy.
       etcd_quota_bytes:
         type: int
         default: 2147483648
@@ -91,13 +91,14 @@ argument_specs:
         type: int
         default: 5
         description: >-
-          C(etcd_pending_wait) sets how many seconds an etcd member waits for quorum while the job that sets it up still has other managers to set up. A job
-          that sets up several managers verifies at its end whether etcd is healthy.
+          C(etcd_pending_wait) sets how many seconds a job waits for etcd's quorum on one manager before it goes on to set up the next manager. After a job has
+          set up all its managers, it verifies that etcd is healthy.
       etcd_join_wait:
         type: int
         default: 60
         description: >-
-          C(etcd_join_wait) sets how many seconds a new etcd member waits for a healthy member that can add it, and for its own promotion to a voting member.
+          C(etcd_join_wait) sets how many seconds a new manager waits to be added to the etcd cluster. C(etcd_join_wait) also limits how long a new etcd member
+          waits to become a voting member.
       etcd_verify_wait:
         type: int
         default: 10
@@ -121,7 +122,7 @@ argument_specs:
       etcd_remove_wait:
         type: int
         default: 20
-        description: C(etcd_remove_wait) sets how many seconds clusterctl waits for a healthy etcd member through which another member can be removed.
+        description: Before clusterctl removes an etcd member, it waits up to C(etcd_remove_wait) seconds for one of the remaining members to be healthy.
       etcd_min_free_mb:
         type: int
         default: 1024

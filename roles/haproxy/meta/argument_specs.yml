@@ -7,14 +7,14 @@ argument_specs:
         type: str
         default: ""
         description: >-
-          C(haproxy_on) selects where haproxy runs: on the C(managers), or on the nodes that you have given the capability C(load-balancer). If C(haproxy_on) is
-          empty, clusterctl installs no haproxy.
+          C(haproxy_on) selects the nodes that run haproxy, and is either C(managers) or C(load-balancer). With C(haproxy_on: load-balancer), haproxy runs on
+          the nodes whose list of capabilities includes C(load-balancer). If C(haproxy_on) is empty, clusterctl installs no haproxy.
       haproxy_manager_port:
         type: int
         default: 3377
         description: >-
-          C(haproxy_manager_port) is the port that haproxy forwards to the swarm's management port (C(swarm_port)) on the managers. If haproxy does not run on a
-          manager, you can set C(haproxy_manager_port) to the swarm's usual port 2377.
+          C(haproxy_manager_port) is the port that haproxy forwards to the swarm's management port (C(swarm_port)) on the managers. You can set
+          C(haproxy_manager_port) to 2377 only if no manager runs haproxy, because the swarm itself uses that port on managers.
       haproxy_ucp_port:
         type: int
         default: 8443
@@ -27,8 +27,8 @@ argument_specs:
         type: dict
         default: {}
         description: >-
-          C(haproxy_ports) maps additional ports of haproxy to the published ports of swarm services, which haproxy reaches through all nodes, for example
-          C({"80": 30080}).
+          C(haproxy_ports) lists additional ports that haproxy forwards to the published ports of swarm services. With C({"80": 30080}) in C(haproxy_ports),
+          haproxy listens on port 80 and balances the traffic across port 30080 of all nodes.
       haproxy_stats_port:
         type: int
         default: 8404

@@ -8,8 +8,8 @@ argument_specs:
         default: dtr
         description: >-
           C(registry_provider) selects the cluster's image registry: C(distribution) (an open-source registry on cluster nodes), C(dtr) (Docker Trusted Registry
-          on cluster nodes), C(external) (an existing registry) or C(none). DTR needs UCP (C(scheduler_provider: ucp-swarm)), so a plain swarm treats
-          C(registry_provider: dtr) as C(external).
+          on cluster nodes), C(external) (an existing registry) or C(none). In a cluster without UCP, clusterctl cannot install DTR, so C(registry_provider:
+          dtr) has the same effect as C(registry_provider: external).
       registry_address:
         type: str
         default: ""
@@ -21,7 +21,8 @@ argument_specs:
         default: ""
         description: >-
           C(registry_ca_file) is a PEM file on the controller with the CA that signed the registry's certificate. If C(registry_ca_file) is empty, the nodes
-          trust clusterctl's own CA for a registry that clusterctl installs, and the system's CAs for any other registry.
+          check the registry's certificate against clusterctl's own CA, provided that clusterctl installed the registry. For an external registry without
+          C(registry_ca_file), the nodes use the operating system's CAs.
       registry_username:
         type: str
         default: ""

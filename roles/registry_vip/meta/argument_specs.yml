@@ -7,8 +7,9 @@ argument_specs:
         type: str
         default: ""
         description: >-
-          C(registry_vip) is the registry's virtual IP address: an unused IPv4 address on the network of the registry's replicas, which one healthy replica
-          holds. If you use C(registry_vip), set C(registry_address) to that virtual IP address or to a DNS name for it.
+          C(registry_vip) is the registry's virtual IP address, which one healthy replica of the registry holds at a time. C(registry_vip) must be an unused
+          IPv4 address on the network of the registry's replicas. If you use C(registry_vip), set C(registry_address) to that virtual IP address or to a DNS
+          name for it.
       registry_vip_router_id:
         type: int
         default: 0
@@ -19,8 +20,8 @@ argument_specs:
         type: int
         default: 20
         description: >-
-          C(registry_vip_wait) sets how many seconds clusterctl waits for the registry's virtual IP address to move to another replica, or to answer when a node
-          is verified.
+          C(registry_vip_wait) sets how many seconds clusterctl waits for the registry's virtual IP address to move to another replica. C(node verify) also
+          waits up to C(registry_vip_wait) seconds for the registry's virtual IP address to answer.
   upgrade:
     short_description: Like main
     options: *options

@@ -7,8 +7,8 @@ argument_specs:
         type: bool
         default: false
         description: >-
-          C(slices_enabled) decides whether the cluster's own services, such as Docker and etcd, run in a different systemd slice from your containers. Changing
-          C(slices_enabled) restarts the cluster's own services, and Docker's restart also restarts the containers.
+          C(slices_enabled) decides whether system services such as Docker and etcd run in their own systemd slice (a cgroup), apart from your containers.
+          Changing C(slices_enabled) restarts the cluster's own services, and Docker's restart also restarts the containers.
       slices_cpu_weight:
         type: int
         default: 1000
@@ -19,8 +19,8 @@ argument_specs:
         type: str
         default: 10%
         description: >-
-          C(slices_protected_memory) sets how much memory the kernel reserves for Docker, etcd and the cluster's other own services when memory runs short, as a
-          percentage or a size such as C(1G). C(slices_protected_memory) takes effect only on nodes with cgroup v2.
+          C(slices_protected_memory) sets how much memory the kernel reserves for system services such as Docker and etcd when memory runs short. Write
+          C(slices_protected_memory) as a percentage or as a size such as C(1G). C(slices_protected_memory) takes effect only on nodes with cgroup v2.
       slices_workload_memory:
         type: str
         default: 75%

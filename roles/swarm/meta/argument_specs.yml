@@ -20,7 +20,8 @@ argument_specs:
       swarm_data_port:
         type: int
         default: 4789
-        description: C(swarm_data_port) is the UDP port for the overlay traffic between containers, which takes effect only when the swarm is created.
+        description: >-
+          C(swarm_data_port) is the UDP port for the overlay traffic between containers. C(swarm_data_port) takes effect only when the swarm is created.
       swarm_data_address:
         type: str
         default: ""
@@ -33,13 +34,14 @@ argument_specs:
         default: []
         description: >-
           C(swarm_address_pools) lists the address pools for overlay networks, and takes effect only when the swarm is created. If C(swarm_address_pools) is
-          empty, overlay networks use Docker's 10.0.0.0/8, or a smaller pool if a node already has a route into that range.
+          empty, overlay networks use Docker's default pool, 10.0.0.0/8. If a node already has a route into 10.0.0.0/8, clusterctl chooses a smaller default
+          pool for overlay networks.
       swarm_subnet_size:
         type: int
         default: 24
         description: >-
-          C(swarm_subnet_size) is the prefix length of each overlay network's subnet, at most 29, which takes effect only when the swarm is created. Each pool
-          in C(swarm_address_pools) must be at least as large as one overlay subnet.
+          C(swarm_subnet_size) is the prefix length of each overlay network's subnet, at most 29. C(swarm_subnet_size) takes effect only when the swarm is
+          created. Each pool in C(swarm_address_pools) must be at least as large as one overlay subnet.
       swarm_wait:
         type: int
         default: 90
@@ -52,8 +54,8 @@ argument_specs:
         type: int
         default: 600
         description: >-
-          C(swarm_drain_wait) sets how many seconds a drain or a rebalance waits for each task to move to another node. If you pass C(--deadline) to a command
-          that drains a node, the deadline limits the whole drain and replaces C(swarm_drain_wait).
+          C(swarm_drain_wait) sets how many seconds a drain or a rebalance waits for each task to move to another node. The option C(--deadline) sets one time
+          limit for a whole drain, instead of the limit for each task in C(swarm_drain_wait).
       swarm_unlock_key:
         type: str
         default: ""

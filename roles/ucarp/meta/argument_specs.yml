@@ -21,7 +21,8 @@ argument_specs:
       control_subnet:
         type: str
         description: >-
-          C(control_subnet) is the subnet that must contain the virtual IP address, for example 10.0.0.0/24, and by default the subnet of C(control_interface).
+          C(control_subnet) is the subnet that must contain the virtual IP address, for example 10.0.0.0/24. C(control_subnet) defaults to the subnet of the
+          network interface in C(control_interface).
       ucarp_vhid:
         type: int
         default: 0
@@ -57,19 +58,20 @@ argument_specs:
         type: int
         default: 3
         description: >-
-          Another manager takes over the virtual IP address when its holder has missed C(ucarp_deadratio) of its periodic announcements. keepalived before
-          version 2.2.3 ignores C(ucarp_deadratio) and uses 3.
+          C(ucarp_deadratio) sets how many heartbeats the holder of the virtual IP address may miss before another manager takes the address over. keepalived
+          before version 2.2.3 ignores C(ucarp_deadratio) and uses 3.
       ucarp_interval:
         type: int
         default: 2
-        description: Every C(ucarp_interval) seconds, a watchdog makes sure that only the elected manager has the virtual IP address.
+        description: Every C(ucarp_interval) seconds, a watchdog service removes the virtual IP address from any manager that should not hold it.
       ucarp_check_command:
         type: list
         elements: str
         default: []
         description: >-
-          C(ucarp_check_command) is a health check, as a list of program and arguments, that must exit with 0 for a manager to hold the virtual IP address. By
-          default, the health check for the virtual IP address tests whichever of Docker, the swarm, etcd and UCP the manager runs.
+          C(ucarp_check_command) is your own health check for managers, written as a list of a program and its arguments. A manager may hold the virtual IP
+          address only while C(ucarp_check_command) exits with 0. Without C(ucarp_check_command), a manager may hold the virtual IP address only while Docker,
+          the swarm, etcd and UCP are healthy on it, where installed.
       ucarp_check_interval:
         type: int
         default: 3
@@ -82,8 +84,8 @@ argument_specs:
         type: int
         default: 2
         description: >-
-          C(ucarp_check_failures) sets how many health checks in a row must fail before a manager gives up the virtual IP address, and must pass before it may
-          hold the address again.
+          C(ucarp_check_failures) sets how many health checks in a row must fail before a manager gives up the virtual IP address. A manager may hold the
+          virtual IP address again after C(ucarp_check_failures) health checks in a row have passed.
       ucarp_verify_wait:
         type: int
         default: 20
@@ -92,14 +94,13 @@ argument_specs:
         type: int
         default: 30
         description: >-
-          C(ucarp_handover_wait) sets how many seconds clusterctl waits for another manager to take over the virtual IP address after its holder has given it
-          up.
+          After a manager has given up the virtual IP address, clusterctl waits up to C(ucarp_handover_wait) seconds for another manager to take the address.
       ucarp_listen:
         type: float
         default: 1.5
         description: >-
-          C(ucarp_listen) sets how many seconds C(node check) listens on the network for other machines that use the virtual IP address. The verification of a
-          node waits only a third of C(ucarp_listen) for the virtual IP address to answer.
+          C(ucarp_listen) sets how many seconds C(node check) listens on the network for other machines that use the virtual IP address. When C(node verify)
+          tests whether the virtual IP address answers, its timeout is C(ucarp_listen) seconds divided by three.
   upgrade:
     short_description: Like main, after other packages were installed
     options: *options

@@ -13,8 +13,8 @@ argument_specs:
         type: str
         default: ""
         description: >-
-          C(ucp_image) is the Docker image of UCP's installer, without a tag, and by default C(docker/ucp) or C(mirantis/ucp), depending on UCP's version. If
-          C(ucp_image) names a mirror, such as C(mirror.example.com/mirantis/ucp), all of UCP's images come from that mirror.
+          C(ucp_image) is the Docker image of UCP's installer, without a tag. C(ucp_image) defaults to C(docker/ucp) or C(mirantis/ucp), depending on UCP's
+          version. If C(ucp_image) names a mirror, such as C(mirror.example.com/mirantis/ucp), all of UCP's images come from that mirror.
       ucp_admin_username:
         type: str
         default: admin
@@ -35,7 +35,8 @@ argument_specs:
         type: str
         default: ""
         description: >-
-          C(ucp_license_file) is the absolute path of UCP's licence (docker_subscription.lic) on the controller, which is used when UCP is installed.
+          C(ucp_license_file) is the absolute path of UCP's licence (docker_subscription.lic) on the controller. clusterctl uses C(ucp_license_file) when it
+          installs UCP.
       ucp_names:
         type: list
         elements: str
@@ -89,8 +90,8 @@ argument_specs:
         elements: str
         default: []
         description: >-
-          C(ucp_accept_risks) lists the UCP checks whose failure causes only a warning instead of blocking a job, out of C(ucp_cgroup), C(ucp_address_range),
-          C(ucp_system) and C(ucp_edition).
+          C(ucp_accept_risks) lists the requirements of UCP that a node may fail without blocking a job. C(ucp_accept_risks) accepts C(ucp_cgroup) (an old UCP
+          on cgroup v2), C(ucp_address_range) (colliding address ranges), C(ucp_system) (Debian) and C(ucp_edition) (an unsupported Docker edition).
       ucp_backup:
         type: bool
         default: true
@@ -99,19 +100,20 @@ argument_specs:
       ucp_wait:
         type: int
         default: 600
-        description: C(ucp_wait) sets how many seconds UCP may take to get ready on a node after it joins, reboots, restarts its engine or is upgraded.
+        description: >-
+          C(ucp_wait) sets how many seconds UCP may take to become ready after a node has joined the swarm, rebooted, restarted Docker or been upgraded.
       ucp_tool_wait:
         type: int
         default: 3600
         description: >-
-          C(ucp_tool_wait) sets how many seconds a job waits for one command of UCP's installer. If UCP's installer needs more than C(ucp_tool_wait) seconds, it
-          keeps running on the node, and the next job waits for it again.
+          C(ucp_tool_wait) sets how many seconds a job waits for one command of UCP's installer. When a job gives up waiting for UCP's installer, the installer
+          keeps running on the node. A later job waits for a UCP installer that is still running.
       ucp_verify_wait:
         type: int
         default: 30
         description: >-
-          C(ucp_verify_wait) sets how many seconds the verification of a node waits for UCP to be healthy on a node that has not just joined, restarted or been
-          upgraded.
+          C(ucp_verify_wait) sets how many seconds C(node verify) waits for UCP to be healthy on a node. Just after a node has joined, restarted or been
+          upgraded, C(ucp_wait) applies instead of C(ucp_verify_wait).
       ucp_answer_wait:
         type: int
         default: 20
@@ -119,14 +121,15 @@ argument_specs:
       ucp_leave_wait:
         type: int
         default: 120
-        description: When a manager leaves the cluster, clusterctl waits up to C(ucp_leave_wait) seconds for UCP to remove that manager from UCP's databases.
+        description: >-
+          When a manager leaves the cluster, clusterctl waits up to C(ucp_leave_wait) seconds for UCP to remove that manager from its internal databases.
       image_archives:
         type: list
         elements: str
         default: []
         description: >-
-          C(image_archives) lists folders or files on the controller with Mirantis' image archives of UCP and DTR, such as C(ucp_images_3.8.11.tar.gz). From
-          C(image_archives), clusterctl loads the archives that match the chosen version of UCP or DTR on every node.
+          C(image_archives) lists folders or files on the controller with Mirantis' image archives of UCP and DTR, such as C(ucp_images_3.8.11.tar.gz). Every
+          node loads only those files from C(image_archives) that match the chosen version of UCP or DTR.
       image_registry_username:
         type: str
         default: ""

@@ -19,8 +19,8 @@ argument_specs:
         type: dict
         default: {}
         description: >-
-          C(volplugin_checksums) maps each version of volplugin to the SHA-256 checksum of its archive, for example C({"v0.3.0": "9f86d0…"}). clusterctl does
-          not install a version of volplugin that is missing from C(volplugin_checksums).
+          C(volplugin_checksums) maps each version of volplugin to the SHA-256 checksum of its archive, for example C({"v0.3.0": "9f86d0…"}). clusterctl
+          installs a version of volplugin only if C(volplugin_checksums) has a checksum for it.
       volplugin_global:
         type: dict
         default: {}
@@ -30,21 +30,22 @@ argument_specs:
         default: {}
         description: >-
           C(volplugin_policies) holds volplugin's storage policies by name, each in the format of C(volcli policy upload). The name of a volplugin policy must
-          not contain dots. clusterctl keeps the storage policies that you have uploaded to volplugin yourself.
+          not contain dots. clusterctl does not delete storage policies that you have uploaded to volplugin by hand.
       volplugin_trials:
         type: dict
         default: {}
         description: >-
-          C(volplugin_trials) maps volplugin's storage policies to the options of a test volume, which clusterctl creates, mounts and removes when it verifies a
-          node that has volplugin's driver. In C(volplugin_trials), an NFS policy needs the option C(mount) with a share such as SERVER:/PATH, whose server must
-          be in the subnet of an ordinary network card of the node.
+          C(volplugin_trials) names the volplugin storage policies to test, each with the options for a test volume. When clusterctl verifies a node with
+          volplugin's driver, it creates, mounts and removes a test volume for each policy in C(volplugin_trials). In C(volplugin_trials), an NFS policy needs
+          the option C(mount) with a share such as SERVER:/PATH. volplugin can mount an NFS share only from a server in the node's own subnet, and not through a
+          bond, VLAN or bridge.
       volplugin_networks:
         type: list
         elements: str
         default: []
         description: >-
-          C(volplugin_networks) lists the networks and addresses that may reach volplugin's etcd and API, which require no certificate. If C(volplugin_networks)
-          is empty, the nodes' subnet (C(control_subnet)) may reach volplugin's etcd and API.
+          C(volplugin_networks) lists the networks and addresses that may reach volplugin's etcd and API. volplugin's etcd and API require no certificate from
+          their clients. If C(volplugin_networks) is empty, the nodes' subnet (C(control_subnet)) may reach volplugin's etcd and API.
       volplugin_driver_name:
         type: str
         default: volcontiv
@@ -65,14 +66,14 @@ argument_specs:
         type: path
         default: /var/lib/clusterctl-volplugin/etcd
         description: >-
-          C(volplugin_data_dir) is the data directory of volplugin's own etcd. clusterctl decides from the contents of C(volplugin_data_dir) whether a manager
-          is a new member of volplugin's etcd.
+          C(volplugin_data_dir) is the data directory of volplugin's own etcd. clusterctl looks for existing data in C(volplugin_data_dir) to tell whether a
+          manager is already a member of volplugin's etcd.
       volplugin_wait:
         type: int
         default: 60
         description: >-
-          C(volplugin_wait) sets how many seconds clusterctl waits for volplugin's programs or its etcd to answer after a start, and for an existing member of
-          that etcd to admit a new member.
+          C(volplugin_wait) sets how many seconds clusterctl waits for volplugin or volplugin's etcd to answer after it starts. C(volplugin_wait) also limits
+          how long a new manager waits to join volplugin's etcd.
       volplugin_verify_wait:
         type: int
         default: 10
@@ -80,7 +81,7 @@ argument_specs:
       volplugin_trial_wait:
         type: int
         default: 30
-        description: C(volplugin_trial_wait) sets how many seconds the verification of a node may take to create, mount or remove a volplugin test volume.
+        description: C(volplugin_trial_wait) sets how many seconds C(node verify) waits for a volplugin test volume to be created, mounted or removed.
       volplugin_download_wait:
         type: int
         default: 60
