@@ -138,7 +138,7 @@ TROUBLE = [  # behaviour, exit code, what the one line says
     (web_page_not_found, 65, "not found"),
     (broken_json, 70, "not valid JSON"),
     (a_list, 70, "unexpected answer from"),
-    (gateway, 69, "not ready"),
+    (gateway, 69, "gets no answer from the daemon"),
 ]
 
 
