@@ -132,7 +132,7 @@ TEST(Request, EachFieldHasItsOwnMemberAndCanBeRead) {
   }
 }
 
-TEST(Request, RulesAndForeignFieldsAreReportedInTheReleasedOrder) {
+TEST(Request, FieldsThatTheKindRefusesAreReportedBeforeBrokenRules) {
   EXPECT_EQ(
       problems({{"kind", "replace"},
                 {"canary", 1},
@@ -140,7 +140,7 @@ TEST(Request, RulesAndForeignFieldsAreReportedInTheReleasedOrder) {
                 {"wipe", true},
                 {"off", true},
                 {"powered_off", true}}),
-      (Codes{"not_for_kind", "replace_form", "keep_and_wipe", "not_for_kind", "needs_force"}));
+      (Codes{"not_for_kind", "not_for_kind", "replace_form", "keep_and_wipe", "needs_force"}));
 }
 
 // No kind takes all of these, and no new request may have this timeout or version.
