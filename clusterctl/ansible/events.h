@@ -1,6 +1,6 @@
 // The decoder of a run's event stream, and the per-host outcomes, facts and counts taken from it.
-// The format is in docs/dev/run-contract.md, section 4. The lines are untrusted. RunResult is passive
-// and belongs to one thread.
+// The format is in docs/dev/run-contract.md, section 4. The lines are untrusted. RunResult is
+// passive and belongs to one thread.
 #pragma once
 
 #include <map>

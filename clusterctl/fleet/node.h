@@ -79,7 +79,7 @@ struct Member {
   bool operator==(const Member&) const = default;
 };
 
-// The state of one service on one node, as `verify` reported it (docs/dev/run-contract.md, section 3).
+// The state of one service on one node, as `verify` reported it (docs/dev/run-contract.md).
 struct ServiceStatus {
   std::string version;
   bool healthy = false;

@@ -39,8 +39,8 @@ enum class Effect {
   kChanges     // It changes the node in another way.
 };
 
-// Names the fact that each target must bring for the stage to succeed (docs/dev/run-contract.md). It
-// also selects the checks of the result in job/result_checks.cpp.
+// Names the fact that each target must bring for the stage to succeed (docs/dev/run-contract.md).
+// It also selects the checks of the result in job/result_checks.cpp.
 enum class Proof {
   kNone,          // A run without failed tasks is enough.
   kFindings,      // clusterctl_problems is empty.

@@ -1,7 +1,7 @@
 // The interface that prepares, starts, follows and cancels playbook runs.
 // Each run is one ansible-playbook under a detached shim, so it survives a crash or restart of the
-// daemon (docs/dev/run-contract.md, section 5). Any thread may call; a run belongs to one job thread at
-// a time.
+// daemon (docs/dev/run-contract.md, section 5). Any thread may call; a run belongs to one job
+// thread at a time.
 #pragma once
 
 #include <chrono>
