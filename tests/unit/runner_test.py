@@ -243,7 +243,7 @@ def test_a_process_that_a_test_leaves_behind_fails_its_suite(tree):
 
 def test_every_folder_of_unit_tests_is_built():
     rooms = re.search(r"foreach\(room ([^)]*)\)", (TOP / "tests/unit/CMakeLists.txt").read_text())[1].split()
-    assert {str(path.parent.relative_to(TOP / "tests/unit")) for path in (TOP / "tests/unit").rglob("*_test.cpp")} == set(rooms)
+    assert {path.relative_to(TOP / "tests/unit").parts[0] for path in (TOP / "tests/unit").rglob("*_test.cpp")} == set(rooms)
 
 
 def test_yaml_linters_skip_what_git_ignores(tmp_path):
