@@ -30,7 +30,7 @@ def test_a_lost_majority_is_the_headline_and_one_row_with_its_cure(page, watched
     page.click("Copy", ".cure")
     assert page.run("return String(getSelection())") == "clusterctl node update 'm[2-3]'"
     page.click("MajorityLost · critical")
-    assert "Too few members" in page.find(".meaning").text
+    assert "too few members answer" in page.find(".meaning").text
     page.click("Update…", ".problems")
     page.find(START)
     page.shows("Update m2 and m3", "dialog h2")
