@@ -50,7 +50,8 @@ void ends_fields(JsonFields& f, AuditEnds& ends) {
   f.field("hash", ends.hash);
 }
 
-// Whoever tampers with the audit must not stop the daemon by it. verify() then finds the gaps.
+// Reads the record of the audit's first and last entry. Damage is only logged, so that tampering
+// cannot keep the daemon from starting; verify() then reports the gaps.
 AuditEnds stored_ends(const std::string& text) {
   AuditEnds ends;
   const Status read = parse_record(text, [&](JsonFields& f) { ends_fields(f, ends); });
