@@ -100,7 +100,7 @@ def choose_suites(options: argparse.Namespace) -> dict[Task, str]:
     scope = "rest" if options.rest else "whole" if options.suites else "fast"
     tasks = [task for name in options.suites or SUITE_BY_NAME for task in schedule.of_suite(SUITE_BY_NAME[name], scope)]
     if not tasks:
-        raise ValueError("the fast tier omits nothing of these suites; name them without --rest")
+        raise ValueError("CI's second step runs nothing of these suites; name them without --rest")
     return {task: " ".join(task.arguments) for task in tasks}
 
 

@@ -44,7 +44,9 @@ class Task(NamedTuple):
 
 
 def of_suite(suite: suites.Suite, scope: str) -> list[Task]:
-    """Returns the suite's task for this scope, or none if the other step runs all of the suite."""
+    """Returns the suite's task for this scope, or none if the other step or another suite runs all its tests."""
+    if scope == "rest" and suite.rest_in:
+        return []
     name, members = suite.name, suites.members_of(suite)
     if scope != "whole":
         members = [member for member in members if suites.is_fast(suite, member) == (scope == "fast")]

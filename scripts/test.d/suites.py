@@ -15,6 +15,7 @@ class Suite(NamedTuple):
     # that begins with ! takes names out again. The second step runs everything else.
     fast: str = ""
     release: str = ""  # This is the default of CLUSTERCTL_TEST_RELEASE.
+    rest_in: str = ""  # That suite runs the same tests, so the second step does not run what the fast tier omits of this one.
 
 
 # Suites start in this order, except that one that computes is paired with one that waits (schedule.py).
@@ -26,7 +27,7 @@ SUITES = [
     Suite("trixie", "Debian 13 nodes and their Ansible: a drain; tests of the lab itself", "lab/test_rolling.py lab/test_lab.py"),
     Suite("asan", "unit tests with the address and undefined-behaviour sanitizers"),
     Suite("tsan", "unit tests that have threads, with the thread sanitizer"),
-    Suite("unit", "unit tests of the release build", fast="base fleet catalog plan job health store"),
+    Suite("unit", "unit tests of the release build", fast="base fleet catalog plan job health store", rest_in="asan"),
     Suite("web", "the page's types, lint and format; the page in Chromium", "web/"),
     Suite("roles", "static tests of roles and playbooks; plugins and modules", "unit-ansible/ roles/test_static.py",
           fast="* !bmc_makers !bmc_protocols !bmc_rules !bundle !ca !check_doors !events !other_versions !packages !packing !turns"),

@@ -23,13 +23,17 @@ def collected(*arguments):
     return [line for line in output.splitlines() if "::" in line]
 
 
-def test_the_two_steps_of_ci_run_every_suite_file_and_room_once():
+def test_the_two_steps_of_ci_run_every_suite_and_file_once():
     rows = [*plan().items(), *plan("--rest").items()]
     assert {name.removesuffix("-rest") for name, _ in rows} >= set("lint unit api web roles lab asan fuzz tsan trixie tour".split())
     # The tests of roles on nodes are too long for CI.
     files = [file for file in TEST_FILES if not file.startswith("tests/roles/test_lab")]
-    rooms = {path.relative_to(TOP / "tests/unit").parts[0] for path in (TOP / "tests/unit").rglob("*_test.cpp")}
-    assert sorted(member for _, members in rows for member in members.split()) == sorted([*files, *rooms])
+    assert sorted(member for name, members in rows if name != "unit" for member in members.split()) == sorted(files)
+
+
+def test_the_second_step_runs_the_unit_tests_of_all_rooms_only_with_sanitizers():
+    rest = plan("--rest")
+    assert "unit-rest" not in rest and rest["asan"] == ""
 
 
 def test_every_pattern_of_the_fast_tier_matches_a_file_or_room():
