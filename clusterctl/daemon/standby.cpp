@@ -1,5 +1,7 @@
 #include "daemon/standby.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cstdio>
 
@@ -107,6 +109,21 @@ std::optional<lead::Report> report_of_leader(const lead::Roster& roster) {
   return open && roster.leader != roster.self ? leader->report : std::nullopt;
 }
 
+// Returns a refusal if each controller that answers has failed to take the lead. Then it does not
+// help to wait for a takeover.
+Status check_one_can_lead(const lead::Roster& roster) {
+  const auto may_lead = [](const lead::Entry& entry) {
+    return entry.report && entry.voter && entry.report->lead_trouble.empty();
+  };
+  const lead::Entry* own = roster.find(roster.self);
+  if (!roster.majority || !own || !own->report || own->report->lead_trouble.empty()) return {};
+  if (std::ranges::any_of(roster.entries, may_lead)) return {};
+  return fail(Code::kUnavailable, "not_leader",
+              fmt::format("no controller can lead, and {} reports: {}", roster.self,
+                          own->report->lead_trouble),
+              "`journalctl -u clusterctl` on " + roster.self + " shows the remedy");
+}
+
 }  // namespace
 
 Standby::Standby(const DaemonSetup& setup, GroupContext group_context, const http::Router* memory)
@@ -152,6 +169,8 @@ http::Response Standby::answer(http::Request& request) const {
     // A stream of events would never bring one.
     if (!old.heartbeat) return std::move(old).with("Clusterctl-Stale", "1");
   }
+  if (const Status led = check_one_can_lead(roster); !led && auth_.check(request))
+    return http::problem_response(led.error());
   const auto leader = report_of_leader(roster);
   return api::answer_as_standby(
       request, auth_,

@@ -6,6 +6,7 @@
         three.node("n1")
 """
 
+import base64
 import contextlib
 import http.client
 import json
@@ -70,6 +71,16 @@ class Controller(Daemon):
 
     def etcd_pid(self):
         return int((self.state_dir / "group/etcd.pid").read_text())
+
+    def put_record(self, key, value):
+        """Writes a record straight into this controller's etcd."""
+        folder = self.state_dir / "group"
+        context = ssl.create_default_context(cafile=str(folder / "ca.crt"))
+        context.load_cert_chain(folder / "member.crt", folder / "member.key")
+        body = {name: base64.b64encode(text.encode()).decode() for name, text in (("key", "records/" + key), ("value", value))}
+        with contextlib.closing(http.client.HTTPSConnection(self.address, self.client_port, context=context)) as connection:
+            connection.request("POST", "/v3/kv/put", json.dumps(body))
+            assert connection.getresponse().status == 200
 
 
 class Group(Daemon):

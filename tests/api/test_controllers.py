@@ -233,6 +233,18 @@ def test_a_standby_that_cannot_lead_gives_the_lead_back_and_says_why():
 
 
 @pytest.mark.full
+def test_a_damaged_record_keeps_all_controllers_from_leading_and_each_names_it():
+    with group.running(size=2, lease_seconds=LEASE) as two:
+        leader = two.leader()
+        leader.put_record("globals", "{")
+        leader.send("POST", "/v1/controllers/step-down", {}).ok(202)
+        wait_for(lambda: all("cannot lead" in one.log() and one.view() for one in two.controllers), "the attempts of both", 60)
+        for one in two.controllers:
+            wait_for(lambda one=one: "no controller can lead" in one.get("/v1/nodes").body, "the refusal", 60)
+            assert "the record globals is damaged" in one.get("/v1/nodes").problem(503, "not_leader")["detail"]
+
+
+@pytest.mark.full
 def test_a_removed_controller_never_leads_and_the_last_one_ends_the_group(three):
     commission_manager(three)
     leader, (gone, other) = three.leader(), three.standbys()
