@@ -218,7 +218,7 @@ class S3Destination final : public Destination {
       return failed(request, "the server does not answer in time", "check it and the network");
     return failed(request, error[0] ? error : curl_easy_strerror(code),
                   code == CURLE_PEER_FAILED_VERIFICATION
-                      ? "check the host's name, and give a private authority with --s3-ca FILE"
+                      ? "check the host's name, and give a private CA with --s3-ca FILE"
                       : "check the URL, the server and the network");
   }
 

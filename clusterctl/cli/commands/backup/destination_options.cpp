@@ -28,7 +28,7 @@ void S3Options::add_to(Options& options) {
   options.value("--secret-key-file", "FILE", secret_file_,
                 "for S3: the file with the secret key, or -; default: ask on the terminal");
   options.value("--region", "NAME", region_, "for S3: the bucket's region; default: us-east-1");
-  options.value("--s3-ca", "FILE", ca_file_, "for S3: trust this private authority");
+  options.value("--s3-ca", "FILE", ca_file_, "for S3: trust this private CA");
 }
 
 Result<backup::DestinationSettings> S3Options::read(Session& session) const {

@@ -53,7 +53,7 @@ class ClusterAdopt final : public Command {
     o.value("--reason", "TEXT", reason_, "reason to record with the job and in the nodes' history");
     o.flag("--plan", wish_.plan, "show what would be adopted without doing it");
     o.flag("--detach", detach_, "print the job id and exit without waiting");
-    o.flag("-y,--yes", wish_.yes, "do not ask, and trust every host key, but no note");
+    o.flag("-y,--yes", wish_.yes, "do not ask; trust all host keys, but no stored settings");
   }
 
   Result<int> run(Session& session) override {
