@@ -46,26 +46,25 @@ static void convert(JsonFields& f, Role& role) {
 }
 
 static void convert(JsonFields& f, Scope& scope) {
-  f.field("selector", scope.selector);
-  f.field("host_group", scope.host_group);
+  f.required("selector", scope.selector);
+  f.required("host_group", scope.host_group);
 }
 
 static void convert(JsonFields& f, ApiToken& t) {
   f.required("id", t.id).not_empty();
-  f.field("name", t.name);
-  f.field("by", t.by);
+  f.required("name", t.name);
+  f.required("by", t.by);
   f.required("created", t.created);
-  f.field("expires", t.expires);
+  f.required("expires", t.expires);
   if (f.is_record()) f.required("digest", t.digest).not_empty();
 
   const bool has_role = !t.grant.roles.empty();
   Role role = has_role ? *role_named(t.grant.roles.words().front()) : Role::kViewer;
   const bool read_role = f.field_if(has_role, "role", role).in() != nullptr;
   f.field_if(!t.grant.scope.empty(), "scope", t.grant.scope);
-  // A program that knows no roles must take such a token for less than it is. A record without
-  // the field gives the lesser rights too.
-  bool read_only = f.reading() || t.read_only || (f.is_record() ? has_role : t.grant.only_reads());
-  f.field("read_only", read_only);
+  // A program that knows no roles must take such a token for less than it is.
+  bool read_only = t.read_only || (f.is_record() ? has_role : t.grant.only_reads());
+  f.required("read_only", read_only);
   if (!f.reading()) return;
   if (read_role) t.grant.roles = {role};
   t.read_only = read_only && !read_role;

@@ -65,7 +65,8 @@ Status parse_record(std::string_view text, const FieldList& list) {
 tl::unexpected<Error> damaged_record(std::string_view key, std::string_view why) {
   return fail(Code::kInternal, "damaged",
               fmt::format("the record {} is damaged: {}", shown_in_fault(key), why),
-              "move the state directory away, then run `clusterctl restore` with a backup");
+              "restore a backup, or correct the record; docs/troubleshooting.md, "
+              "\"A damaged record\", has the steps");
 }
 
 tl::unexpected<Error> damaged_record(std::string_view key, const Error& why) {

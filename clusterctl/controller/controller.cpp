@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/json_fields.h"
 #include "controller/adopt/adoptions.h"
 #include "controller/apply/plans.h"
 #include "controller/audit.h"
@@ -45,6 +46,18 @@ void pause_restored_jobs(const State& restored, Change& change) {
     ++job.resource_version;
     change.add_event("job.paused", "", id, "pause requested by a restore");
   }
+}
+
+// The records `cluster` and `globals` may be absent only while no other record depends on them.
+Status check_no_record_is_lost(const State& state) {
+  const bool used = !state.fleet->nodes.empty() || !state.jobs.empty() || !state.tokens.empty() ||
+                    !state.revisions.empty();
+  if (used && state.fleet->cluster.id.empty()) return damaged_record("cluster", "it is missing");
+  for (const auto& [number, revision] : state.revisions) {
+    if (state.globals_revision == 0 && !revision->globals.empty())
+      return damaged_record("globals", "it is missing");
+  }
+  return {};
 }
 
 // Commits the start event. The very first start also creates the cluster record.
@@ -110,6 +123,7 @@ Status Controller::start() {
   {
     Edit edit(core(), Caller::daemon("startup"));
     if (auto done = core().load(edit); !done) return done;
+    if (auto ok = check_no_record_is_lost(*edit.state()); !ok) return ok;
     if (core().settings().trial) return {};
     if (const auto now = edit.state(); !now->jobs.empty())
       core().ids().keep_above(now->jobs.rbegin()->first);

@@ -23,14 +23,19 @@ void convert(JsonFields& f, Availability& availability) {
 }
 
 static void convert(JsonFields& f, Ssh& ssh) {
-  f.field("user", ssh.user);
-  f.field("port", ssh.port).must_be(ssh.port >= 1 && ssh.port <= 65535, "from 1 to 65535");
-  f.field("host_key", ssh.host_key);
-  f.field("jump", ssh.jump);
-  f.field("extra_args", ssh.extra_args);
+  f.required("user", ssh.user);
+  f.required("port", ssh.port).must_be(ssh.port >= 1 && ssh.port <= 65535, "from 1 to 65535");
+  f.required("host_key", ssh.host_key);
+  f.required("jump", ssh.jump);
+  f.required("extra_args", ssh.extra_args);
 }
 
 void convert(JsonFields& f, NodeSpec& spec) {
+  // Every release has stored these fields. Old records lack one that is added to the table later.
+  for (const char* key : {"addr", "ssh", "acceptance", "allocation", "host_group", "capabilities",
+                          "availability", "labels", "vars", "versions"}) {
+    if (f.reading()) f.member(key).must_exist();
+  }
   for (const SpecField& field : spec_fields()) {
     JsonFields place = f.member(field.name);
     std::visit([&](auto member) { place.holds(spec.*member); }, field.member);
@@ -39,37 +44,37 @@ void convert(JsonFields& f, NodeSpec& spec) {
 }
 
 static void convert(JsonFields& f, Applied& a) {
-  f.field("host_group", a.host_group);
-  f.field("capabilities", a.capabilities);
-  f.field("availability", a.availability);
-  f.field("versions", a.versions);
-  f.field("services", a.services);
-  f.field("vars_fingerprint", a.vars_fingerprint);
+  f.required("host_group", a.host_group);
+  f.required("capabilities", a.capabilities);
+  f.required("availability", a.availability);
+  f.required("versions", a.versions);
+  f.required("services", a.services);
+  f.required("vars_fingerprint", a.vars_fingerprint);
   if (!f.is_record()) return;
-  JsonFields digests = f.member("digests");
-  digests.field("vars", a.vars);
-  digests.field("catalog", a.catalog);
+  JsonFields digests = f.member("digests").must_exist();
+  digests.required("vars", a.vars);
+  digests.required("catalog", a.catalog);
   f.unless_empty("moved_managers", a.moved_managers);
 }
 
 static void convert(JsonFields& f, Member& m) {
-  f.field("id", m.id);
-  f.field("name", m.name);
-  f.field("addr", m.addr);
-  f.field("role", m.role);
-  f.field("reachable", m.reachable);
-  f.field("leader", m.leader);
+  f.required("id", m.id);
+  f.required("name", m.name);
+  f.required("addr", m.addr);
+  f.required("role", m.role);
+  f.required("reachable", m.reachable);
+  f.required("leader", m.leader);
 }
 
 static void convert(JsonFields& f, ServiceStatus& s) {
-  f.field("version", s.version);
-  f.field("healthy", s.healthy);
-  f.field("message", s.message);
-  f.field("role", s.role);
-  f.field("member_id", s.member_id);
-  f.field("members", s.members);
-  f.field("endpoint", s.endpoint);
-  f.field("observed", s.observed);
+  f.required("version", s.version);
+  f.required("healthy", s.healthy);
+  f.required("message", s.message);
+  f.required("role", s.role);
+  f.required("member_id", s.member_id);
+  f.required("members", s.members);
+  f.required("endpoint", s.endpoint);
+  f.required("observed", s.observed);
   f.unless_empty("certificate_ends", s.certificate_ends);
   f.unless_empty("cause", s.cause);
   f.unless_empty("looked", s.looked);
@@ -78,125 +83,125 @@ static void convert(JsonFields& f, ServiceStatus& s) {
 }
 
 static void convert(JsonFields& f, Hardware& h) {
-  f.field("vendor", h.vendor);
-  f.field("model", h.model);
-  f.field("serial", h.serial);
-  f.field("uuid", h.uuid);
-  f.field("machine_id", h.machine_id);
-  f.field("series", h.series);
-  f.field("os", h.os);
-  f.field("os_version", h.os_version);
-  f.field("arch", h.arch);
-  f.field("kernel", h.kernel);
-  f.field("host_name", h.host_name);
-  f.field("chassis", h.chassis);
-  f.field("slot", h.slot);
-  f.field("macs", h.macs);
-  f.field("cpus", h.cpus);
-  f.field("memory_mb", h.memory_mb);
+  f.required("vendor", h.vendor);
+  f.required("model", h.model);
+  f.required("serial", h.serial);
+  f.required("uuid", h.uuid);
+  f.required("machine_id", h.machine_id);
+  f.required("series", h.series);
+  f.required("os", h.os);
+  f.required("os_version", h.os_version);
+  f.required("arch", h.arch);
+  f.required("kernel", h.kernel);
+  f.required("host_name", h.host_name);
+  f.required("chassis", h.chassis);
+  f.required("slot", h.slot);
+  f.required("macs", h.macs);
+  f.required("cpus", h.cpus);
+  f.required("memory_mb", h.memory_mb);
 }
 
 static void convert(JsonFields& f, HardwareFault& fault) {
-  f.field("code", fault.code);
-  f.field("severity", fault.severity).one_of({"critical", "major"});
-  f.field("text", fault.text);
+  f.required("code", fault.code);
+  f.required("severity", fault.severity).one_of({"critical", "major"});
+  f.required("text", fault.text);
 }
 
 void convert(JsonFields& f, ScannedMachine& m) {
-  f.field("bmc", m.bmc);
-  f.field("model", m.model);
-  f.field("form", m.form).one_of({"blade", "rack", ""});
-  f.field("place", m.place);
-  f.field("chassis", m.chassis);
-  f.field("slot", m.slot);
-  f.field("profile", m.profile);
-  f.field("power", m.power).one_of({"on", "off", "unknown"});
-  f.field("seen", m.seen);
-  f.field("faults", m.faults);
+  f.required("bmc", m.bmc);
+  f.required("model", m.model);
+  f.required("form", m.form).one_of({"blade", "rack", ""});
+  f.required("place", m.place);
+  f.required("chassis", m.chassis);
+  f.required("slot", m.slot);
+  f.required("profile", m.profile);
+  f.required("power", m.power).one_of({"on", "off", "unknown"});
+  f.required("seen", m.seen);
+  f.required("faults", m.faults);
 }
 
 static void convert(JsonFields& f, Maintenance& m) {
-  f.field("kind", m.kind);
-  f.field("reason", m.reason);
-  f.field("owner", m.owner);
-  f.field("job", m.job);
-  f.field("since", m.since);
-  f.field("until", m.until);
-  f.field("availability_before", m.before);
+  f.required("kind", m.kind);
+  f.required("reason", m.reason);
+  f.required("owner", m.owner);
+  f.required("job", m.job);
+  f.required("since", m.since);
+  f.required("until", m.until);
+  f.required("availability_before", m.before);
 }
 
 static void convert(JsonFields& f, FormerManager& former) {
-  f.field("job", former.job);
-  f.field("since", former.since);
-  f.field("voters", former.voters).at_least(0);
-  f.field("address_services", former.address_services);
-  f.field("returned", former.returned);
-  f.field("released", former.released);
+  f.required("job", former.job);
+  f.required("since", former.since);
+  f.required("voters", former.voters).at_least(0);
+  f.required("address_services", former.address_services);
+  f.required("returned", former.returned);
+  f.required("released", former.released);
 }
 
 static void convert(JsonFields& f, Identity& i) {
-  f.field("serial", i.serial);
-  f.field("uuid", i.uuid);
-  f.field("host_key", i.host_key);
-  f.field("macs", i.macs);
+  f.required("serial", i.serial);
+  f.required("uuid", i.uuid);
+  f.required("host_key", i.host_key);
+  f.required("macs", i.macs);
 }
 
 static void convert(JsonFields& f, Elsewhere& e) {
-  f.field("addr", e.addr);
-  f.field("name", e.name);
-  f.field("since", e.since);
+  f.required("addr", e.addr);
+  f.required("name", e.name);
+  f.required("since", e.since);
 }
 
 static void convert(JsonFields& f, Requested& r) {
-  f.field("host_group", r.host_group);
-  f.field("capabilities", r.capabilities);
-  f.field("labels", r.labels);
-  f.field("os", r.os);
-  f.field("token", r.token);
-  f.field("since", r.since);
-  if (f.is_record()) f.field("leave_digest", r.leave_digest);
+  f.required("host_group", r.host_group);
+  f.required("capabilities", r.capabilities);
+  f.required("labels", r.labels);
+  f.required("os", r.os);
+  f.required("token", r.token);
+  f.required("since", r.since);
+  if (f.is_record()) f.required("leave_digest", r.leave_digest);
 }
 
 static void convert(JsonFields& f, Condition& c) {
-  f.field("type", c.type);
-  f.field("reason", c.reason);
-  f.field("job", c.job);
-  f.field("since", c.since);
+  f.required("type", c.type);
+  f.required("reason", c.reason);
+  f.required("job", c.job);
+  f.required("since", c.since);
 }
 
 static void convert(JsonFields& f, Warning& w) {
-  f.field("service", w.service);
-  f.field("code", w.code);
-  f.field("message", w.message);
-  f.field("hint", w.hint);
-  f.field("door", w.door);
-  f.field("fault", w.fault);
+  f.required("service", w.service);
+  f.required("code", w.code);
+  f.required("message", w.message);
+  f.required("hint", w.hint);
+  f.required("door", w.door);
+  f.required("fault", w.fault);
 }
 
 static void convert(JsonFields& f, MonitorName& name) {
-  f.field("label", name.label);
-  f.field("serial", name.serial);
+  f.required("label", name.label);
+  f.required("serial", name.serial);
 }
 
 static void convert(JsonFields& f, SentLabels& labels) {
-  f.field("asked", labels.asked);
-  f.field("given", labels.given);
+  f.required("asked", labels.asked);
+  f.required("given", labels.given);
 }
 
 static void convert(JsonFields& f, NodeStatus& s) {
-  f.field("lifecycle", s.lifecycle);
-  f.field("previous", s.previous);
-  f.field("presence", s.presence);
-  f.field("last_seen", s.last_seen);
-  f.field("applied", s.applied);
-  f.field("services", s.services);
-  f.field("hardware", s.hardware);
-  f.field("identity", s.identity);
-  f.field("elsewhere", s.elsewhere);
-  f.field("requested", s.requested);
-  f.field("conditions", s.conditions);
-  f.field("maintenance", s.maintenance);
-  f.field("fence_runs", s.fence_runs);
+  f.required("lifecycle", s.lifecycle);
+  f.required("previous", s.previous);
+  f.required("presence", s.presence);
+  f.required("last_seen", s.last_seen);
+  f.required("applied", s.applied);
+  f.required("services", s.services);
+  f.required("hardware", s.hardware);
+  f.required("identity", s.identity);
+  f.required("elsewhere", s.elsewhere);
+  f.required("requested", s.requested);
+  f.required("conditions", s.conditions);
+  f.required("maintenance", s.maintenance);
+  f.required("fence_runs", s.fence_runs);
   f.unless_empty("machine", s.machine);
   f.unless_empty("adopted", s.adopted);
   f.unless_empty("warnings", s.warnings);
@@ -214,7 +219,7 @@ static void convert(JsonFields& f, Node& node) {
   f.required("name", node.name).not_empty();
   f.required("generation", node.generation).at_least(1);
   f.required("resource_version", node.resource_version).at_least(1);
-  f.field("created", node.created);
+  f.required("created", node.created);
   f.required("spec", node.spec);
   f.required("status", node.status);
 }

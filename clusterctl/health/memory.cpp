@@ -12,23 +12,23 @@ static void convert(JsonFields& f, Level& level) {
 }
 
 static void convert(JsonFields& f, Mute& mute) {
-  f.field("code", mute.code);
-  f.field("reason", mute.reason);
-  f.field("by", mute.by);
-  f.field("until", mute.until);
+  f.required("code", mute.code);
+  f.required("reason", mute.reason);
+  f.required("by", mute.by);
+  f.required("until", mute.until);
   if (!f.is_record()) return;
-  f.field("level", mute.level);
-  f.field("items", mute.items);
+  f.required("level", mute.level);
+  f.required("items", mute.items);
 }
 
 static void convert(JsonFields& f, Incident& incident) {
-  f.field("id", incident.id);
-  f.field("outage", incident.outage);
-  f.field("opened", incident.opened);
-  f.field("grown", incident.grown);
-  f.field("told", incident.told);
-  f.field("summary", incident.summary);
-  f.field("troubles", incident.troubles);
+  f.required("id", incident.id);
+  f.required("outage", incident.outage);
+  f.required("opened", incident.opened);
+  f.required("grown", incident.grown);
+  f.required("told", incident.told);
+  f.required("summary", incident.summary);
+  f.required("troubles", incident.troubles);
 }
 
 void convert(JsonFields& f, Memory& memory) {

@@ -47,8 +47,8 @@ static void convert(JsonFields& f, Continuation& c) {
   f.required("passed", c.passed);
   f.required("keeps_secrets", c.keeps_secrets);
   f.required("secrets_gone", c.secrets_gone);
-  f.field("taken", c.taken);
-  f.field("order", c.order);
+  f.required("taken", c.taken);
+  f.required("order", c.order);
   f.field("resumed_at", c.resumed_at);
 }
 
@@ -74,7 +74,7 @@ void convert(JsonFields& f, StageStatus& stage) {
   f.required("closing", stage.added_to_undo);
   f.required("started", stage.started);
   f.required("ended", stage.ended);
-  f.field("fences", stage.fences);
+  f.required("fences", stage.fences);
   f.unless_empty("orphaned", stage.orphaned);
   f.unless_empty("own_boot", stage.own_boot);
   f.unless_empty("reports", stage.reports);
@@ -91,10 +91,10 @@ void convert(JsonFields& f, NodeOutcome& node) {
   f.required("message", node.message);
   f.required("hint", node.hint);
   f.required("cleanup", node.cleanup);
-  f.field("begun", node.begun);
-  f.field("was_out", node.was_out);
-  f.field("generation", node.generation);
-  f.field("code", node.code);
+  f.required("begun", node.begun);
+  f.required("was_out", node.was_out);
+  f.required("generation", node.generation);
+  f.required("code", node.code);
   f.unless_empty("settled", node.settled);
   f.unless_empty("comparison", node.comparison);
 }
@@ -125,10 +125,10 @@ void head_fields(JsonFields& f, Job& job) {
   f.required("started", job.started);
   f.required("ended", job.ended);
   f.required("resource_version", job.resource_version);
-  f.field("rendered", job.rendered);
+  f.required("rendered", job.rendered);
   f.field_if(!job.chain.plan.empty(), "chain", job.chain);
   f.field_if(job.held_batch != 0, "held_batch", job.held_batch);
-  JsonFields control = f.member("control");
+  JsonFields control = f.member("control").must_exist();
   control.required("pause", job.pause);
   control.required("overrun", job.overrun);
   control.required("continuation", job.continuation);
@@ -193,7 +193,7 @@ static void convert(JsonFields& f, Job& job) {
     part(f, job);
   shared_entries(f.member("stages").must_exist(), job.stages);
   shared_entries(f.member("nodes").must_exist(), job.nodes);
-  shared_entries(f.member("ledger"), job.undo_steps);
+  shared_entries(f.member("ledger").must_exist(), job.undo_steps);
   if (f.reading()) add_worker_roles(job);
 }
 

@@ -46,8 +46,8 @@ void address_fields(JsonFields& f, MemberAddress& contact) {
   f.required("id", contact.id);
   f.required("name", contact.name);
   f.required("address", contact.address);
-  f.field("client_port", contact.client_port);
-  f.field("peer_port", contact.peer_port);
+  f.required("client_port", contact.client_port);
+  f.required("peer_port", contact.peer_port);
   if (!f.in()) return;
   if (const auto valid = member_address_from(*f.in()); !valid)
     f.note("is wrong: " + valid.error().message);
@@ -56,9 +56,9 @@ void address_fields(JsonFields& f, MemberAddress& contact) {
 void member_fields(JsonFields& f, Member& member) {
   address_fields(f.member("seat").must_exist(), member.contact);
   f.member("phase").must_exist().word(member.phase, kPhaseWords);
-  f.field("group", member.group);
-  f.field("initial_cluster", member.initial_cluster);
-  f.field("others", member.others);
+  f.required("group", member.group);
+  f.required("initial_cluster", member.initial_cluster);
+  f.required("others", member.others);
 }
 
 Json member_json(Member member) {

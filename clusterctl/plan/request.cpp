@@ -81,20 +81,20 @@ bool load_value(const Json& stored, std::optional<Time>& out) {
   return out.has_value();
 }
 
+bool is_written(const RequestField& field, const Request& r) {
+  if (field.written == Written::kIfKindTakesIt) return kind_of(r.kind).takes.has(field.member);
+  return field.written == Written::kAlways ||
+         (field.written == Written::kUnlessDefault && is_given(field, r));
+}
+
 bool load_field(const Json& record, const RequestField& field, Request& r) {
   const auto stored = record.find(field.name);
-  if (stored == record.end()) return field.written != Written::kAlways;
+  if (stored == record.end()) return !is_written(field, r);
   const auto load = [&](auto member) { return load_value(*stored, r.*member); };
   if (!std::visit(load, field.member)) return false;
   fleet::Problems problems;
   if (field.rereads_stored) read_field(problems, record, field, r);
   return problems.empty();
-}
-
-bool is_written(const RequestField& field, const Request& r) {
-  if (field.written == Written::kIfKindTakesIt) return kind_of(r.kind).takes.has(field.member);
-  return field.written == Written::kAlways ||
-         (field.written == Written::kUnlessDefault && is_given(field, r));
 }
 
 }  // namespace

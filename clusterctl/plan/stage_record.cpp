@@ -20,7 +20,7 @@ void run_vars_fields(JsonFields& f, RunVars& v) {
   f.required("level", v.cleanup_level).one_of({"membership", "state", "packages", "images"});
   f.required("only", v.only_services);
   f.member("lost").must_exist().each(v.lost, lost_member_fields);
-  f.field("drain_deadline", v.drain_deadline).at_least(0);
+  f.required("drain_deadline", v.drain_deadline).at_least(0);
   f.unless_empty("due", v.due_services);
   f.unless_empty("compare", v.compare);
   f.unless_empty("own", v.own).is_object();
@@ -50,12 +50,12 @@ void convert(JsonFields& f, Stage& stage) {
   f.required("one_by_one", stage.one_by_one);
   grouped_services(f.member("services").must_exist(), stage.services);
   run_vars_fields(f.member("vars").must_exist(), stage.vars);
-  f.field("availability", stage.availability);
-  f.field("in_service", stage.in_service);
-  f.field("restores", stage.restores);
-  f.field("batch", stage.batch).at_least(0);
-  f.field("as_before", stage.as_before);
-  f.field("about", stage.about);
+  f.required("availability", stage.availability);
+  f.required("in_service", stage.in_service);
+  f.required("restores", stage.restores);
+  f.required("batch", stage.batch).at_least(0);
+  f.required("as_before", stage.as_before);
+  f.required("about", stage.about);
   f.unless_empty("only_if", stage.only_if);
   f.unless_empty("optional", stage.optional);
 }

@@ -7,6 +7,7 @@ import hashlib
 import io
 import json
 import pathlib
+import re
 import select
 import shutil
 import socket
@@ -19,7 +20,7 @@ import threading
 import pytest
 import yaml
 
-from harness import Daemon, wait_for
+from harness import TOP, Daemon, wait_for
 
 MANIFEST = "clusterctl-backup.json"
 STORE = "state/clusterctl.db"
@@ -302,12 +303,32 @@ def test_damaged_accept_policy_stops_the_daemon_until_a_backup_is_restored(stopp
         before = list(store.iterdump())
     _, told = daemon.fails_to_start()
     assert 'the record cluster is damaged: "accept_policy" must be a string' in told
-    assert "move the state directory away, then run `clusterctl restore` with a backup" in told
+    assert 'restore a backup, or correct the record; docs/troubleshooting.md, "A damaged record"' in told
     with contextlib.closing(sqlite3.connect(daemon.directory / STORE)) as store:
         assert list(store.iterdump()) == before
     daemon.state_dir.rename(daemon.directory / "damaged")
     succeeds(run(daemon, "restore", archive))
     assert daemon.start().get("/v1/cluster").ok()["accept_policy"] == "manual"
+
+
+def test_a_missing_accept_policy_stops_the_daemon_until_it_is_corrected_as_the_manual_says(daemon):
+    statement = re.search(r'"(UPDATE record[^"]*)"', (TOP / "docs/troubleshooting.md").read_text())[1]
+    daemon.stop()
+    with contextlib.closing(sqlite3.connect(daemon.directory / STORE, isolation_level=None)) as store:
+        store.execute("UPDATE record SET value = json_remove(value, '$.accept_policy') WHERE key = 'cluster'")
+    assert 'the record cluster is damaged: "accept_policy" is missing' in daemon.fails_to_start()[1]
+    with contextlib.closing(sqlite3.connect(daemon.directory / STORE, isolation_level=None)) as store:
+        store.execute(statement)
+    assert daemon.start().get("/v1/cluster").ok()["accept_policy"] == "manual"
+
+
+@pytest.mark.parametrize("key", ["cluster", "globals"])
+def test_a_lost_record_stops_the_daemon_and_is_not_made_anew(fleet, key):
+    fleet.stop()
+    with contextlib.closing(sqlite3.connect(fleet.directory / STORE, isolation_level=None)) as store:
+        assert store.execute("DELETE FROM record WHERE key = ?", (key,)).rowcount == 1
+    for _ in range(2):
+        assert f"the record {key} is damaged: it is missing" in fleet.fails_to_start()[1]
 
 
 def test_no_backup_is_made_without_the_key_or_of_a_damaged_store(daemon):

@@ -69,7 +69,8 @@ def test_only_listed_files_enumerate_the_fields_of_a_node():
     enumerating = files_with('"allocation"') & files_with('"versions"') & files_with('"acceptance"')
     assert "clusterctl/fleet/spec_fields.cpp" in enumerating
     # `node inspect` lists the fields that have a layout of their own, and shows any other one as text.
-    assert enumerating - set(LISTS["A field of a node"]) == {"clusterctl/cli/commands/node/inspect.cpp"}
+    # node_json.cpp lists the fields of the first release, to which none is added.
+    assert enumerating - set(LISTS["A field of a node"]) == {"clusterctl/cli/commands/node/inspect.cpp", "clusterctl/fleet/node_json.cpp"}
 
 
 def test_the_help_of_the_import_names_every_field():

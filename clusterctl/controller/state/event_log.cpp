@@ -23,7 +23,7 @@ void convert(JsonFields& f, Event& e) {
   f.required("seq", e.seq);
   f.required("time", e.time);
   f.required("type", e.type);
-  f.field("message", e.message);
+  f.required("message", e.message);
   f.unless_empty("node", e.node);
   f.unless_empty("job", e.job);
   f.unless_empty("incident", e.incident);

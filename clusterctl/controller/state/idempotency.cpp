@@ -15,9 +15,9 @@ constexpr size_t kForgottenAtOnce = 10;  // so that a commit stays small
 
 void convert(JsonFields& f, KeyRecord& record) {
   f.use_numbers_for_times();
-  f.field("request", record.request);
-  f.field("made", record.made);
-  f.field("used", record.used);
+  f.required("request", record.request);
+  f.required("made", record.made);
+  f.required("used", record.used);
 }
 
 std::string request_digest(std::string_view route, const Json& body) {

@@ -12,13 +12,13 @@ std::string_view state_word(const JoinToken& token, Time now) {
 
 void convert(JsonFields& f, JoinToken& t) {
   f.required("id", t.id).not_empty();
-  f.field("by", t.by);
+  f.required("by", t.by);
   f.required("created", t.created);
   f.required("expires", t.expires);
   f.required("uses", t.uses).at_least(1);
-  f.field("used", t.used).at_least(0);
-  f.field("revoked", t.revoked);
-  f.field("revoked_by", t.revoked_by);
+  f.required("used", t.used).at_least(0);
+  f.required("revoked", t.revoked);
+  f.required("revoked_by", t.revoked_by);
   if (f.is_record()) f.required("digest", t.digest).not_empty();
 }
 

@@ -52,8 +52,8 @@ bool any_node_owes(const plan::KeyRotation& rotation, const fleet::Snapshot& bef
 }  // namespace
 
 void convert(JsonFields& f, OpenRotation& rotation) {
-  f.field("order", rotation.order);
-  f.field("from", rotation.from);
+  f.required("order", rotation.order);
+  f.required("from", rotation.from);
 }
 
 // read_records() has refused a damaged record.

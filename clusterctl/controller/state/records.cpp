@@ -25,12 +25,12 @@ constexpr std::string_view kKeyPrefix = "keys/";  // Idempotency-Keys
 
 void cluster_fields(JsonFields& f, fleet::Cluster& c) {
   f.required("id", c.id).not_empty();
-  f.field("name", c.name).not_empty();
-  f.field("accept_policy", c.accept_policy).one_of({"always", "manual"});
-  f.field("max_unavailable", c.max_unavailable)
+  f.required("name", c.name).not_empty();
+  f.required("accept_policy", c.accept_policy).one_of({"always", "manual"});
+  f.required("max_unavailable", c.max_unavailable)
       .must_be(plan::budget(c.max_unavailable, 100).has_value(), "a number or a percentage");
-  f.field("drift_policy", c.drift_policy).one_of({"never", "ask", "auto"});
-  f.field("version", c.version).at_least(1);
+  f.required("drift_policy", c.drift_policy).one_of({"never", "ask", "auto"});
+  f.required("version", c.version).at_least(1);
   f.field("term", c.term).at_least(1);
   f.field("term_holder", c.term_holder);
 }

@@ -8,8 +8,8 @@ namespace clusterctl::controller {
 
 void convert(JsonFields& f, RemovedMachine& machine) {
   f.use_numbers_for_times();
-  f.field("leave_digest", machine.leave_digest);
-  f.field("since", machine.since);
+  f.required("leave_digest", machine.leave_digest);
+  f.required("since", machine.since);
 }
 
 void remember_removed_machine(const RemovedMachines& known, const std::string& id,

@@ -47,10 +47,10 @@ static void convert(JsonFields& f, SshKey& key) {
 }
 
 void convert(JsonFields& f, SshKeyRing& ring) {
-  f.field("keys", ring.keys);
-  f.field("retired", ring.retired);
-  f.field("operators_key", ring.operators_key);
-  f.field("newest_in_use", ring.newest_in_use);
+  f.required("keys", ring.keys);
+  f.required("retired", ring.retired);
+  f.required("operators_key", ring.operators_key);
+  f.required("newest_in_use", ring.newest_in_use);
 }
 
 // read_records() has refused a damaged ring.

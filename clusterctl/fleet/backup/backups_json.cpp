@@ -74,15 +74,20 @@ static void manifest_fields(JsonFields& f, Backup& backup) {
 
 void convert(JsonFields& f, Backup& backup) {
   manifest_fields(f, backup);
-  f.field("file", backup.file);
-  f.field("bytes", backup.bytes);
-  f.field("sha256", backup.sha256);
-  f.field("encrypted", backup.encrypted);
-  f.field("copied", backup.copied);
-  f.field("state", backup.state);
-  f.field("problem", backup.problem);
-  f.field("checked", backup.checked);
-  if (f.is_record()) f.field("modified", backup.modified);
+  // An archive's manifest may lack these, but the record that is made from it has them all.
+  for (const char* key :
+       {"id", "cause", "cluster_id", "cluster_name", "services", "members", "program", "job"}) {
+    if (f.reading()) f.member(key).must_exist();
+  }
+  f.required("file", backup.file);
+  f.required("bytes", backup.bytes);
+  f.required("sha256", backup.sha256);
+  f.required("encrypted", backup.encrypted);
+  f.required("copied", backup.copied);
+  f.required("state", backup.state);
+  f.required("problem", backup.problem);
+  f.required("checked", backup.checked);
+  if (f.is_record()) f.required("modified", backup.modified);
 }
 
 Json backup_view(const Backup& backup) {
@@ -122,44 +127,44 @@ Result<Backup> backup_from_manifest(const Json& manifest) {
 }
 
 static void convert(JsonFields& f, BackupSet& set) {
-  f.field("id", set.id);
-  f.field("cluster_backups", set.cluster_backups);
-  f.field("copied", set.copied);
+  f.required("id", set.id);
+  f.required("cluster_backups", set.cluster_backups);
+  f.required("copied", set.copied);
 }
 
 static void convert(JsonFields& f, CopyProgress& copy) {
-  f.field("newest", copy.newest);
-  f.field("made", copy.made);
-  f.field("bytes", copy.bytes);
-  f.field("sha256", copy.sha256);
-  f.field("written", copy.written);
-  f.field("since", copy.since);
-  f.field("copied", copy.copied);
-  f.field("asked", copy.asked);
-  f.field("answered", copy.answered);
-  f.field("trouble", copy.trouble);
+  f.required("newest", copy.newest);
+  f.required("made", copy.made);
+  f.required("bytes", copy.bytes);
+  f.required("sha256", copy.sha256);
+  f.required("written", copy.written);
+  f.required("since", copy.since);
+  f.required("copied", copy.copied);
+  f.required("asked", copy.asked);
+  f.required("answered", copy.answered);
+  f.required("trouble", copy.trouble);
 }
 
 static void convert(JsonFields& f, BackupDestination& to) {
-  f.field("url", to.url);
-  f.field("region", to.region);
-  f.field("access_key", to.access_key);
-  f.field("authority", to.ca);
-  f.field("allow_same_disk", to.allow_same_disk);
-  f.field("folder", to.folder);
+  f.required("url", to.url);
+  f.required("region", to.region);
+  f.required("access_key", to.access_key);
+  f.required("authority", to.ca);
+  f.required("allow_same_disk", to.allow_same_disk);
+  f.required("folder", to.folder);
 }
 
 void convert(JsonFields& f, BackupPolicy& policy) {
-  duration_or(0, f.member("every"), policy.every);
-  duration_or(-1, f.member("at"), policy.at);
-  f.field("keep", policy.keep).at_least(0);
-  f.field("allow_outage", policy.allow_outage);
-  f.field("recipients", policy.recipients);
-  f.field("since", policy.since);
-  f.field("tried", policy.tried);
-  f.field("succeeded", policy.succeeded);
-  f.field("tries", policy.tries).at_least(0);
-  f.field("trouble", policy.trouble);
+  duration_or(0, f.member("every").must_exist(), policy.every);
+  duration_or(-1, f.member("at").must_exist(), policy.at);
+  f.required("keep", policy.keep).at_least(0);
+  f.required("allow_outage", policy.allow_outage);
+  f.required("recipients", policy.recipients);
+  f.required("since", policy.since);
+  f.required("tried", policy.tried);
+  f.required("succeeded", policy.succeeded);
+  f.required("tries", policy.tries).at_least(0);
+  f.required("trouble", policy.trouble);
   f.field("controller", policy.controller);
   f.field("to", policy.to);
   f.field("keep_copies", policy.keep_copies).at_least(0);

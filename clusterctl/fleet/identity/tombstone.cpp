@@ -61,13 +61,13 @@ bool mark_returned(const Snapshot& snapshot, Node& node, Time now) {
 
 void convert(JsonFields& f, Tombstone& t) {
   f.use_numbers_for_times();
-  f.field("id", t.id);
-  f.field("name", t.name);
-  f.field("addr", t.addr);
-  f.field("uuid", t.uuid);
-  f.field("machine_id", t.machine_id);
-  f.field("reason", t.reason);
-  f.field("since", t.since);
+  f.required("id", t.id);
+  f.required("name", t.name);
+  f.required("addr", t.addr);
+  f.required("uuid", t.uuid);
+  f.required("machine_id", t.machine_id);
+  f.required("reason", t.reason);
+  f.required("since", t.since);
 }
 
 }  // namespace clusterctl::fleet

@@ -83,31 +83,31 @@ Result<const Bmc*> find_bmc(const Snapshot& snapshot, std::string_view name) {
 }
 
 static void convert(JsonFields& f, ScanFailure& failure) {
-  f.field("code", failure.code);
-  f.field("message", failure.message);
-  f.field("hint", failure.hint);
-  f.field("time", failure.time);
+  f.required("code", failure.code);
+  f.required("message", failure.message);
+  f.required("hint", failure.hint);
+  f.required("time", failure.time);
 }
 
 void convert(JsonFields& f, Bmc& bmc) {
   f.required("name", bmc.name).not_empty();
   f.required("url", bmc.connection.url).not_empty();
-  f.field("user", bmc.user);
-  f.field("fingerprint", bmc.connection.fingerprint);
-  f.field("ca", bmc.connection.ca);
-  f.field("old_tls", bmc.connection.old_tls);
-  f.field("cipher_suite", bmc.connection.cipher_suite).at_least(0);
-  f.field("created", bmc.created);
-  f.field("scanned", bmc.scanned);
+  f.required("user", bmc.user);
+  f.required("fingerprint", bmc.connection.fingerprint);
+  f.required("ca", bmc.connection.ca);
+  f.required("old_tls", bmc.connection.old_tls);
+  f.required("cipher_suite", bmc.connection.cipher_suite).at_least(0);
+  f.required("created", bmc.created);
+  f.required("scanned", bmc.scanned);
   f.unless_empty("failure", bmc.failure);
-  if (f.is_record()) f.field("edition", bmc.edition);
+  if (f.is_record()) f.required("edition", bmc.edition);
 }
 
 void convert(JsonFields& f, Machine& machine) {
   convert(f, machine.found);
-  f.field("serial", machine.serial);
-  f.field("uuid", machine.uuid);
-  f.field("macs", machine.macs);
+  f.required("serial", machine.serial);
+  f.required("uuid", machine.uuid);
+  f.required("macs", machine.macs);
 }
 
 Json bmc_view(const Snapshot& snapshot, const Bmc& bmc) {

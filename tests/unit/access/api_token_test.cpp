@@ -63,7 +63,7 @@ TEST(ApiToken, ADamagedRecordIsNoTokenThatMayMore) {
   }
   Json record = to_record(token());
   record.erase("read_only");
-  EXPECT_TRUE(api_token_from_record(record)->read_only);
+  EXPECT_FALSE(api_token_from_record(record));
 }
 
 }  // namespace

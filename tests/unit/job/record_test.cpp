@@ -91,29 +91,6 @@ TEST(JobRecord, KeepsEverything) {
   EXPECT_EQ(again->undo_steps[0].state, UndoState::kDone);
 }
 
-TEST(JobRecord, OfAnOlderDaemonCanBeRead) {
-  Json record = to_record(example());
-  record.erase("control");
-  record["stages"][0].erase("fences");
-  const auto job = from_record(record);
-  ASSERT_TRUE(job) << job.error().line();
-  EXPECT_FALSE(job->pause.requested);
-}
-
-TEST(JobRecord, OneOfAnEarlierVersionHasNoLedger) {
-  Json record = to_record(example());
-  record.erase("ledger");
-  for (const char* key : {"availability", "restores", "batch", "in_service"})
-    record["stages"][0]["def"].erase(key);
-  record["stages"][0]["def"]["vars"].erase("drain_deadline");
-  record["nodes"][0].erase("begun");
-  record["nodes"][0].erase("was_out");
-  const auto job = from_record(record);
-  ASSERT_TRUE(job) << job.error().line();
-  EXPECT_TRUE(job->undo_steps.empty());
-  EXPECT_EQ(job->stages[0].def.batch, 0);
-}
-
 TEST(JobRecord, ADamagedRequestIsReported) {
   Json record = to_record(example());
   record["request"]["level"] = "deep";

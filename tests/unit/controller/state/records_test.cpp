@@ -47,6 +47,20 @@ const std::set<std::string> kPlacesOfWords{"cluster/accept_policy",
                                            "nodes/n1/status/maintenance/kind",
                                            "tokens/a1/scope/selector"};
 
+// These fields are always written, but an earlier release lacked them. So they have a default.
+const std::set<std::string> kPlacesAddedLater{"backup_policy/controller",
+                                              "backup_policy/copy",
+                                              "backup_policy/keep_copies",
+                                              "backup_policy/to",
+                                              "backups/b1/services/swarm/node",
+                                              "backups/b1/services/swarm/version",
+                                              "cluster/term",
+                                              "cluster/term_holder",
+                                              "globals/revision",
+                                              "jobs/j1/control/continuation/resumed_at",
+                                              "jobs/j1/nodes/0/comparison/inactive",
+                                              "jobs/j1/nodes/0/comparison/variables"};
+
 ExampleRecords example_records() {
   const auto text = read_file(SOURCE_DIR "/tests/unit/controller/state/records.json");
   return parse_json(text.value(), "records.json").value().get<ExampleRecords>();
@@ -127,6 +141,18 @@ struct StoredPlace {
     out[key][Json::json_pointer(pointer)] = other;
     return out;
   }
+  ExampleRecords without() const {
+    ExampleRecords out = records;
+    const Json::json_pointer at(pointer);
+    out[key][at.parent_pointer()].erase(at.back());
+    return out;
+  }
+  // A map that loses its only entry may be left out as a whole, so such an entry does not count.
+  bool is_one_of_several_fields() const {
+    if (pointer.empty()) return false;
+    const Json& parent = records.at(key).at(Json::json_pointer(pointer).parent_pointer());
+    return parent.is_object() && parent.size() > 1;
+  }
 };
 
 void for_each_place(const ExampleRecords& all,
@@ -157,8 +183,7 @@ void expect_wrong_type_reported(const StoredPlace& place) {
   }
 }
 
-void expect_reported_or_kept(const StoredPlace& place, const Json& value) {
-  const ExampleRecords records = place.with(value);
+void expect_reported_or_kept(const StoredPlace& place, const ExampleRecords& records) {
   const auto stored = load_examples(records);
   if (reported_lines(stored).starts_with("the record " + place.key + " is damaged: ")) return;
   ASSERT_TRUE(stored) << place.name() << ": " << stored.error().line();
@@ -182,7 +207,8 @@ TEST(StoredRecords, AnUnknownWordIsReportedAndOtherTextIsKept) {
   size_t words = 0;
   for_each_place(example_records(), [&](const StoredPlace& place) {
     if (!place.value().is_string()) return;
-    if (!kPlacesOfWords.contains(place.name())) return expect_reported_or_kept(place, "odd word");
+    if (!kPlacesOfWords.contains(place.name()))
+      return expect_reported_or_kept(place, place.with("odd word"));
     ++words;
     EXPECT_NE(reported_lines(load_examples(place.with("odd word"))), "") << place.name();
   });
@@ -193,8 +219,22 @@ TEST(StoredRecords, NullIsReportedUnlessTheFieldCanBeUnset) {
   for_each_place(example_records(), [](const StoredPlace& place) {
     // These two are left out when they are unset.
     if (place.name() == "jobs/j1/changes/n1/5" || place.name() == "plans/p1/wanted") return;
-    expect_reported_or_kept(place, nullptr);
+    expect_reported_or_kept(place, place.with(nullptr));
   });
+}
+
+TEST(StoredRecords, AMissingFieldIsReportedUnlessItIsLeftOutWhenEmptyOrWasAddedLater) {
+  size_t later = 0;
+  for_each_place(example_records(), [&](const StoredPlace& place) {
+    // Each member of `health` is read alone, so a missing one is not noticed.
+    const bool of_health = place.key == "health" && place.pointer.rfind('/') == 0;
+    if (!place.is_one_of_several_fields() || place.pointer == "/v" || of_health) return;
+    if (!kPlacesAddedLater.contains(place.name()))
+      return expect_reported_or_kept(place, place.without());
+    ++later;
+    EXPECT_EQ(reported_lines(load_examples(place.without())), "") << place.name();
+  });
+  EXPECT_EQ(later, kPlacesAddedLater.size());
 }
 
 TEST(StoredRecords, ADamagedPieceOfAJobIsReportedWithItsOwnKey) {
@@ -210,10 +250,10 @@ TEST(StoredRecords, ADamagedPieceOfAJobIsReportedWithItsOwnKey) {
   });
 }
 
-TEST(StoredRecords, AnAbsentFieldGetsItsDefaultAndAnUnknownOneIsIgnored) {
-  const auto stored = load_examples({{"cluster", {{"id", "c1"}, {"later_field", 7}}}});
-  ASSERT_EQ(reported_lines(stored), "");
-  EXPECT_EQ(stored->state.fleet->cluster, fleet::Cluster{.id = "c1"});
+TEST(StoredRecords, AnUnknownFieldIsIgnored) {
+  ExampleRecords records = example_records();
+  records["cluster"]["later_field"] = 7;
+  EXPECT_EQ(reported_lines(load_examples(records)), "");
 }
 
 TEST(StoredRecords, ADamagedLogEntryIsLeftOutAndTheRestIsLoaded) {
