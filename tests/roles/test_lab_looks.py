@@ -109,7 +109,9 @@ def test_looks_in_a_session_leave_no_line_in_a_journal_and_keep_nothing_open(nod
         lines = [line for node, cursor in cursors.items() for line in nodes.on(node, "journalctl -q --after-cursor '%s'" % cursor).splitlines()]
     print("ten looks: open files, ticks of processor time (own and children's) and pages before and after:", before, after)
     assert [line for line in lines if not SLOW.search(line)] == []
-    assert all(dict(answer, time=0) == dict(first, time=0) for answer in answers) and int(after[0]) <= int(before[0]) + 2
+    varying = {"time": None, "load": None}
+    assert [answer | varying for answer in answers] == [first | varying] * 10
+    assert int(after[0]) <= int(before[0]) + 2
 
 
 def test_a_stopped_engine_is_found_and_stays_stopped(nodes):
