@@ -246,6 +246,17 @@ def test_members_leave_and_join_again(healthy):
     assert all(fact["healthy"] for fact in healthy.facts().values())
 
 
+def test_a_member_with_a_damaged_log_joins_again_and_gets_the_records_back(healthy):
+    healthy.make_managers("node1", "node2", "node3")
+    healthy.on("node1", CTL + "curl -s -X PUT $ETCDCTL_ENDPOINTS/v2/keys/survives -d value=here")
+    before = healthy.members()["node3"]
+    healthy.on("node3", "systemctl stop %s; truncate -s 4 /var/lib/clusterctl-volplugin/etcd/member/wal/*.wal" % ETCD)
+    assert "write-ahead log" in healthy.wrong("node3")
+    healthy.converge(["node3"]).must()
+    assert healthy.members()["node3"] != before and healthy.facts(["node3"])["node3"]["healthy"]
+    assert '"value":"here"' in healthy.on("node3", CTL + "curl -s $ETCDCTL_ENDPOINTS/v2/keys/survives")
+
+
 def test_a_dead_member_is_forgotten(healthy):
     healthy.make_managers("node1", "node2", "node3")
     address = healthy.hosts["node3"]["ansible_host"]
