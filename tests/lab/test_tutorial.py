@@ -139,3 +139,7 @@ def test_the_readme_has_the_commands_and_the_output_of_the_tutorial():
     tutorial = "".join(block.text for block in manual.blocks("docs/tutorial.md")).splitlines()
     lines = [line for block in manual.blocks("README.md") if block.heading == "Install" and not block.mark for line in block.text.splitlines()]
     assert len(lines) > 8 and [line for line in lines if line not in tutorial] == []
+
+
+def test_each_file_of_the_tutorial_has_a_name():
+    assert [block.text for block in manual.blocks("docs/tutorial.md") if block.language not in ("sh", "text") and not block.file] == []
