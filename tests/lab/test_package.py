@@ -50,8 +50,9 @@ class Machines:
         return job
 
     def playbooks(self, node, job):
-        """Returns the folder from which each stage of a job took its playbook."""
-        text = self.on(node, f"for run in $(grep -ls {job} /var/lib/clusterctl/runs/*/run.json); do tr -d '\\n' <$run; echo; done; sleep 1")
+        """Returns the folder from which each stage of a job took its playbook. A run that only waits for its turn lacks the file `started`."""
+        text = self.on(node, f"for run in $(grep -ls {job} /var/lib/clusterctl/runs/*/run.json); do "
+                             "if [ -e $(dirname $run)/started ]; then tr -d '\\n' <$run; echo; fi; done; sleep 1")
         return {run["stage"]: run["argv"][-1].rpartition("/")[0] for run in map(json.loads, text.splitlines())}
 
 
