@@ -118,7 +118,7 @@ def test_an_update_rolls_over_a_real_cluster(lab, c):
     assert "succeeded" in out.stdout
     job = c.job()
     assert [s["nodes"] for s in job["stages"] if s["name"] == "site"] == [["node1"], ["node2"], ["node3"], ["node4"]]
-    assert {e["state"] for e in job["undo"]} == {"undone"} and len(job["undo"]) == 4
+    assert {e["state"] for e in job["undo"]} == {"undone"} and len(job["undo"]) == 4 + 3, "four drains and three handovers"
     after = engine_starts(lab, ALL)
     for node in ALL:
         assert json.loads(lab.sh(node, "cat /etc/docker/daemon.json"))["debug"] is True
