@@ -191,7 +191,10 @@ def both_are_slow(found):
 
 
 def test_services_that_get_little_processor_time_are_slow_and_get_no_restart(lab, c):
-    starve = "systemd-run --unit starve sh -c 'pids=$(pidof dockerd etcd); while kill -STOP $pids; do sleep 12; kill -CONT $pids; sleep 0.001; done'"
+    # The processes have to run now and then, but must not answer, which they may do after even the shortest SIGCONT.
+    # A tracer that attaches (PTRACE_SEIZE) and ends makes a stopped process run only inside the kernel.
+    wake = "import ctypes, sys; [ctypes.CDLL(None).ptrace(0x4206, int(pid), None, None) for pid in sys.argv[1:]]"
+    starve = f"""systemd-run --unit starve sh -c 'pids=$(pidof dockerd etcd); kill -STOP $pids; while sleep 5; do python3 -c "{wake}" $pids; done'"""
     with broken(lab, c, ["node2"], starve, "systemctl stop starve; kill -CONT $(pidof dockerd etcd)"):
         found = wait_for(c, "both are slow", both_are_slow)
         print(c.cli("health", code=None).stdout)
