@@ -33,8 +33,15 @@ def test_a_changed_engine_is_converged_with_the_swarm_and_the_node_has_no_drift_
 
 
 def test_a_batch_converges_what_differs_on_any_of_its_nodes(workers):
-    update(workers, ["differs:w1:swarm:x", "differs:w2:docker:x"], max_unavailable=2)
-    assert limits(workers, "site") == [["docker", "swarm"]]
+    workers.send("PATCH", "/v1/globals", {"vars": {"docker_users": ["ann"]}}).ok()
+    update(workers, [], nodes=["w1", "w2"])
+    update(workers, ["differs:w1:docker_users:x", "differs:w2:docker:x"], nodes=["w1", "w2"], max_unavailable=2)
+    assert limits(workers, "site") == [["docker", "docker_users", "swarm"]]
+
+
+def test_a_node_whose_swarm_is_unhealthy_is_converged_whole_because_the_engine_may_need_a_repair(cluster):
+    update(cluster, "unhealthy:w1:swarm", nodes=["w1"])
+    assert limits(cluster, "site") == [None]
 
 
 def test_an_update_of_named_services_converges_no_other_that_needs_them(cluster):

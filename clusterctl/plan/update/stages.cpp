@@ -62,14 +62,20 @@ const Compared* UpdateStages::comparison_of(const Node& node) const {
 
 // Returns the services that differ on a node of the batch, and those that need them. It returns
 // none if every service has to be converged, as on a node that is not in order or loses a service.
+// That also holds if the scheduler differs, because the engine's role repairs its damaged files.
 std::vector<std::string> UpdateStages::due_services(const NodeList& batch) const {
   const catalog::Catalog& catalog = context_.catalog();
+  const auto schedules = [&](const std::string& name) {
+    const catalog::Service* service = catalog.service(name);
+    return service && service->schedules;
+  };
   std::set<std::string> due;
   bool spares = false;
   for (const Node* node : batch) {
     const Compared* found = comparison_of(*node);
     const auto services = services_.after(*node);
     if (!found || found->differing.empty() || !is_intact(node) ||
+        std::ranges::any_of(found->differing, schedules) ||
         !context_.leftover_services(*node, services).empty())
       return {};
     const Json vars = services_.vars(*node);
