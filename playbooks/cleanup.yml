@@ -68,5 +68,8 @@
           {{ ansible_play_hosts_all | select('in', groups.clusterctl_role_manager) | list | clusterctl_turns(clusterctl_initiator | default(''))
           | reverse | list }}
 
+    # The cleanup has released the node. In the mode `claim`, this step would record the controller's term there again.
     - name: Sync
       ansible.builtin.import_tasks: tasks/sync.yml
+      vars:
+        clusterctl_gate: "{{ hostvars[inventory_hostname].clusterctl_gate | default('') | regex_replace('^claim', 'ask') }}"

@@ -10,6 +10,7 @@ import sys
 import types
 
 import pytest
+import yaml
 from ansible.module_utils import clusterctl_gate, clusterctl_machine
 from python_file import load
 
@@ -122,19 +123,32 @@ def test_a_session_ends_by_itself_when_another_term_is_admitted(top, node):
         assert session.wait(60) == 0
 
 
-def test_ansible_passes_the_gate_of_the_machine_on_which_a_task_runs(top, node):
-    assert node.passes("claim 2 b A 0")
-    hosts = {"old": {"clusterctl_gate": node.words("claim 1 a A 0")}, "new": {"clusterctl_gate": node.words("claim 2 b A 0")}}
+def play(top, node, gates, tasks):
+    """Runs the tasks on one host for each of the gates, and on a host that has none."""
+    hosts = {name: {"clusterctl_gate": node.words(gate)} for name, gate in gates.items()}
     inventory = {"all": {"vars": {"ansible_connection": "local", "ansible_python_interpreter": sys.executable}, "hosts": {"by-hand": {}},
                          "children": {"clusterctl_gated": {"hosts": hosts}}}}
-    tasks = [{"command": f"touch {node.folder}/{{{{ inventory_hostname }}}}.1"},
-             {"command": f"touch {node.folder}/{{{{ inventory_hostname }}}}.2", "delegate_to": "old"}]
     (node.folder / "inventory.json").write_text(json.dumps(inventory))
     (node.folder / "play.yml").write_text(json.dumps([{"hosts": "all", "tasks": tasks}]))
-    done = subprocess.run(["ansible-playbook", "-i", node.folder / "inventory.json", node.folder / "play.yml"], stdin=subprocess.DEVNULL, text=True,
+    return subprocess.run(["ansible-playbook", "-i", node.folder / "inventory.json", node.folder / "play.yml"], stdin=subprocess.DEVNULL, text=True,
                           env=dict(os.environ, ANSIBLE_CONFIG=str(top / "ansible.cfg"), LANG="C.UTF-8"), capture_output=True, check=False)
+
+
+def test_ansible_passes_the_gate_of_the_machine_on_which_a_task_runs(top, node):
+    assert node.passes("claim 2 b A 0")
+    tasks = [{"command": f"touch {node.folder}/{{{{ inventory_hostname }}}}.1"},
+             {"command": f"touch {node.folder}/{{{{ inventory_hostname }}}}.2", "delegate_to": "old"}]
+    done = play(top, node, {"old": "claim 1 a A 0", "new": "claim 2 b A 0"}, tasks)
     assert sorted(path.name for path in node.folder.glob("*.[12]")) == ["by-hand.1", "new.1"], done
     assert done.stdout.count('"msg": "the machine serves another controller') == 3
+
+
+def test_the_last_step_of_a_cleanup_leaves_the_node_released(top, node):
+    last = yaml.safe_load((top / "playbooks/cleanup.yml").read_text())[0]["tasks"][-1]
+    assert node.passes("claim 2 b A 0")
+    shutil.rmtree(node.kept)
+    done = play(top, node, {"left": "claim 2 b A 0"}, [{"command": "true", "vars": last.get("vars", {})}])
+    assert done.returncode == 0 and not node.kept.exists(), done
 
 
 def test_the_etcd_of_the_controllers_is_no_service_of_the_node(tmp_path, monkeypatch):
