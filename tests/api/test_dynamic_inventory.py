@@ -46,6 +46,17 @@ def test_ansible_gets_groups_by_label_and_state(workers):
     assert "w1 | SUCCESS" in shown and "w2" not in shown and LABELS["note"] in shown
 
 
+def test_a_node_whose_update_was_broken_off_is_spared_by_its_group_and_not_drained_by_its_variable(workers):
+    workers.double.orders(site="gate:go:docker")
+    job = workers.submit("update", nodes=["w1"], vars={"docker_version": "24"})
+    workers.double.wait_gate("go")
+    workers.power_cut()
+    workers.start().wait(job["id"], "interrupted")
+    listed = workers.get("/v1/inventory").ok()
+    assert listed["state_maintenance"]["hosts"] == listed["availability_drain"]["hosts"] == ["w1"]
+    assert listed["_meta"]["hostvars"]["w1"]["clusterctl_availability"] == "active"
+
+
 def test_readers_get_the_groups_but_no_variables(cluster):
     cluster.send("PATCH", "/v1/globals", {"vars": {"dsn": "plain-value", "db_password": "secret-value"}}).ok()
     whole = cluster.get("/v1/inventory")

@@ -108,8 +108,7 @@ def test_the_older_controller_is_refused_as_a_target_and_through_a_manager(lab, 
 
 
 def test_playbooks_by_hand_pass(lab, live):
-    assert live.lifecycle("node2") == "Maintenance"  # Its update has failed, so the inventory lists it as drained.
-    assert product.plain_converge(lab, live) == {"node1": {"scribe"}, "node2": {"scribe", "swarm"}}
+    assert product.plain_converge(lab, live) == dict.fromkeys(NODES, {"scribe"})
     assert writers(lab, "node2")[-1] == "nobody"
 
 

@@ -14,10 +14,20 @@
 namespace clusterctl::controller {
 namespace {
 
-// The spec keeps the availability to which a node in maintenance will return.
+bool is_in_maintenance(const fleet::Node& node) {
+  return node.status.lifecycle == fleet::Lifecycle::kMaintenance;
+}
+
+// A playbook that is run by hand sets this availability, so it must neither end a drain nor begin
+// one. The spec keeps the availability to which a node in maintenance will return.
 fleet::Availability listed_availability(const fleet::Node& node) {
-  if (node.status.lifecycle == fleet::Lifecycle::kMaintenance) return fleet::Availability::kDrain;
-  return node.status.maintenance ? plan::last_availability(node) : node.spec.availability;
+  const bool held = is_in_maintenance(node) || node.status.maintenance;
+  return held ? plan::last_availability(node) : node.spec.availability;
+}
+
+// Work that goes to the active nodes must spare one in maintenance, even if it was not drained.
+fleet::Availability grouped_availability(const fleet::Node& node) {
+  return is_in_maintenance(node) ? fleet::Availability::kDrain : listed_availability(node);
 }
 
 // Ansible allows only letters, digits and underscores in the name of a group.
@@ -30,7 +40,7 @@ std::string ansible_group_name(std::string text) {
 std::set<std::string> inventory_groups_of(const fleet::Node& node) {
   std::set<std::string> out{node.status.applied->host_group,
                             "state_" + lower(fleet::word(node.status.lifecycle)),
-                            "availability_" + lower(fleet::word(listed_availability(node))),
+                            "availability_" + lower(fleet::word(grouped_availability(node))),
                             "presence_" + lower(fleet::word(node.status.presence))};
   for (const auto& [key, value] : node.spec.labels)
     out.insert(ansible_group_name("label_" + key + (value.empty() ? "" : "_" + value)));
