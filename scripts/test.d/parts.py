@@ -151,8 +151,9 @@ PARTS = [
          covers="*adopt *rotat *authority *backup *recover *restore roles/swarm/ roles/etcd/"),
     Part("lab-13-adopt", "lab", "lab", 3, "Debian 13: a swarm made by hand is adopted", "lab/test_adopt.py",
          "points_to or are_adopted or adopted_later or only_compares or forced_converge", covers="*adopt *survey", release="trixie"),
-    Part("lab-other", "lab", "lab", 28, "the tutorial, Vagrant and the rest", "lab/",
+    Part("lab-tutorial", "lab", "lab", 14, "the tutorial, typed as it stands", "lab/test_tutorial.py",
          covers=CLUSTER + " docs/tutorial.md docs/applications.md packaging/docker-context roles/docker_users/"),
+    Part("lab-other", "lab", "lab", 20, "keepalived, Vagrant and the rest", "lab/", covers=CLUSTER),
 ]
 
 
