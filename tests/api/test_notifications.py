@@ -136,7 +136,8 @@ def test_nothing_is_lost_or_doubled_over_kill_nine(stopped, receiver):
             daemon.kill()
             hook.gate.set()
             daemon.start()
-    wait_for(lambda: view(daemon)["delivered"] and view(daemon)["state"] == "idle", "everything to be delivered")
+    # The notifier is idle also while it has not yet read the last event.
+    wait_for(lambda: hook.accepted()[-1]["json"]["event"]["node"] == names[-1] and view(daemon)["state"] == "idle", "everything to be delivered")
 
     by_id = {}
     for got in hook.accepted():
@@ -156,8 +157,9 @@ def test_a_receiver_that_is_away_holds_up_neither_jobs_nor_the_end(stopped, rece
     assert daemon.stop() == 0
     hook.gate.set()
     daemon.start()
+    wait_for(lambda: "job.ended" in [got["json"]["event"]["type"] for got in hook.accepted()], "the end of the job")
     wait_for(lambda: view(daemon)["state"] == "idle" and view(daemon)["pending"] == 0, "the rest")
-    assert [g["json"]["event"]["type"] for g in hook.accepted()][-1] == "job.ended"
+    assert hook.accepted()[-1]["json"]["event"]["type"] == "job.ended"
 
 
 def test_a_failing_receiver_is_a_problem_of_the_cluster(stopped, receiver):
