@@ -11,7 +11,7 @@ from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.etcd_client import Client
 from ansible.module_utils.etcd_config import configuration, environment_text
 from ansible.module_utils.etcd_converge import converge, original_of
-from ansible.module_utils.etcd_data import data_of
+from ansible.module_utils.etcd_data import data_of, holds_data
 from ansible.module_utils.etcd_join import stale_entries
 from ansible.module_utils.etcd_names import port_of, url
 from ansible.module_utils.etcd_node import Node
@@ -57,6 +57,7 @@ def test_a_damaged_log_is_no_empty_directory(tmp_path, data):
     (folder / "0000000000000000-0000000000000000.wal").write_bytes(data)
     with pytest.raises(Problem, match="damaged"):
         data_of(str(tmp_path))
+    assert holds_data(str(tmp_path)) and not holds_data(str(tmp_path / "empty"))
 
 
 # ---- member list ------------------------------------------------------------------------------

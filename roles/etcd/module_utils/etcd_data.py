@@ -73,3 +73,11 @@ def data_of(directory):
         except (IndexError, ValueError, IOError):
             continue
     raise DamagedLog("the write-ahead log in %s is damaged" % directory)
+
+
+def holds_data(directory: str) -> bool:
+    """Returns whether the directory has a member's data, even if its log is damaged."""
+    try:
+        return data_of(directory) is not None
+    except DamagedLog:
+        return True

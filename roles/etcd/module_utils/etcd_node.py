@@ -13,7 +13,7 @@ from ansible.module_utils.clusterctl_network import as_address, interfaces
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_systemd import Record, show
 from ansible.module_utils.etcd_client import Client
-from ansible.module_utils.etcd_data import DamagedLog, data_of
+from ansible.module_utils.etcd_data import data_of, holds_data
 from ansible.module_utils.etcd_founding_note import FoundingNote
 from ansible.module_utils.etcd_names import hexadecimal, url, with_paths
 
@@ -88,10 +88,7 @@ class Node(object):
         return data_of(self.s["data_dir"])
 
     def has_data(self) -> bool:
-        try:
-            return self.data() is not None
-        except DamagedLog:
-            return True
+        return holds_data(self.s["data_dir"])
 
     def recorded_for(self, member):
         """The other node whose member this is, as far as the controller has recorded it, or ""."""

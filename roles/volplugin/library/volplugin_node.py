@@ -42,7 +42,7 @@ from typing import Any, Dict
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_network import NAME
 from ansible.module_utils.clusterctl_problem import Problem, in_words
-from ansible.module_utils.etcd_data import DamagedLog, data_of
+from ansible.module_utils.etcd_data import holds_data
 from ansible.module_utils.volplugin_check import check
 from ansible.module_utils.volplugin_layout import SUPERVISOR, parts, stopped
 from ansible.module_utils.volplugin_node import Node
@@ -53,17 +53,9 @@ from ansible.module_utils.volplugin_verify import verify
 from ansible.module_utils.volplugin_wipe import wipe
 
 
-def has_data(node: Node) -> bool:
-    """Damaged data counts. The member's own task replaces it later, if the other members have a majority."""
-    try:
-        return data_of(node.s["data_dir"]) is not None
-    except DamagedLog:
-        return True
-
-
 def prepare(node: Node) -> Dict[str, Any]:
     ready = node.prepare()
-    return {"upload": "" if ready else UPLOAD, "has_store": node.has_store(), "has_data": has_data(node)}
+    return {"upload": "" if ready else UPLOAD, "has_store": node.has_store(), "has_data": holds_data(node.s["data_dir"])}
 
 
 def run(node: Node) -> Dict[str, Any]:
