@@ -15,7 +15,7 @@ class Suite(NamedTuple):
     # that begins with ! takes names out again. The second step runs everything else.
     fast: str = ""
     release: str = ""  # This is the default of CLUSTERCTL_TEST_RELEASE.
-    rest_in: str = ""  # That suite runs the same tests, so the second step does not run what the fast tier omits of this one.
+    rest_in: str = ""  # The suite of this name runs the same tests, so CI's second step leaves this suite out.
 
 
 # Suites start in this order, except that one that computes is paired with one that waits (schedule.py).

@@ -62,7 +62,8 @@ const Compared* UpdateStages::comparison_of(const Node& node) const {
 
 // Returns the services that differ on a node of the batch, and those that need them. It returns
 // none if every service has to be converged, as on a node that is not in order or loses a service.
-// That also holds if the scheduler differs, because the engine's role repairs its damaged files.
+// A node whose scheduler differs is converged whole too, because the engine's role repairs the
+// scheduler's damaged files.
 std::vector<std::string> UpdateStages::due_services(const NodeList& batch) const {
   const catalog::Catalog& catalog = context_.catalog();
   const auto schedules = [&](const std::string& name) {
