@@ -3,7 +3,8 @@ find_package(rapidcheck REQUIRED)
 
 # Each test program runs as two processes with half of its tests each: a process for every single test would spend most of its time on
 # starting. What the tests said is in results/<name>.xml; scripts/test.d/count reads it.
-set(threaded api base client controller http lead look monitor notify run discover store)  # rooms with something for the thread sanitizer to find
+# CI runs these rooms with the thread sanitizer. The rooms api and controller have threads too, but take too long; the full tier runs them.
+set(threaded base client http lead look monitor notify run discover store)
 function(clusterctl_add_tests name program)
   cmake_parse_arguments(ARG "" "FILTER" "ENVIRONMENT" ${ARGN})
   string(REPLACE _test "" room ${program})
