@@ -8,7 +8,7 @@ import types
 
 import pytest
 
-from ansible.module_utils import etcd_corruption, etcd_grpc, etcd_verify
+from ansible.module_utils import etcd_cluster, etcd_corruption, etcd_grpc, etcd_verify
 from ansible.module_utils.clusterctl_problem import Problem, still_wrong
 from test_etcd import varint
 
@@ -109,6 +109,15 @@ def test_the_member_whose_data_differs_is_removed_although_the_alarm_names_anoth
     assert [members.judged(name) for name in NAMES] == [(reason, "corrupt_peer"), (reason, "corrupt_peer"), (reason, "corrupt")]
     assert etcd_corruption.end_corruption(members.node("m3"), members.endpoints["m1"])
     assert members.listed() == ["m1", "m2"] and not members.client.healthy(members.endpoints["m1"])
+
+
+def test_a_converge_sees_the_alarm_although_the_members_still_serve_reads(members, monkeypatch):
+    monkeypatch.setattr(etcd_cluster, "peer_endpoints", lambda _node: [members.endpoints["m1"], members.endpoints["m2"]])
+    assert len(etcd_corruption.look_at_sound_peers(members.node("m3"))[0]) == 2
+    members.raise_alarm("m2")
+    assert not members.client.healthy(members.endpoints["m1"])
+    views, others, _errors = etcd_corruption.look_at_sound_peers(members.node("m3"))
+    assert not views and [etcd_corruption.is_corrupt(one) for one in others] == [True, True]
 
 
 def test_an_alarm_among_equal_members_ends_without_a_removal(members):

@@ -53,7 +53,7 @@ def test_a_member_is_judged_by_the_port_that_it_runs_with(world, store):
 @pytest.mark.parametrize("change, state, text, cause, lists", [
     ({"up": {1}, "leader": 0}, "active", "no majority: 1 of 3 members answer (m2, m3 do not)", "no_majority", True),
     ({"leader": 0}, "active", "not healthy: the member has no leader", "no_majority", True),
-    ({"listed": [1], "up": {1}, "errors": ["alarm:CORRUPT "]}, "active", "the alarm CORRUPT stops all reads and writes: no other member has the data",
+    ({"listed": [1], "up": {1}, "errors": ["alarm:CORRUPT "]}, "active", "the alarm CORRUPT stops all writes: no other member has the data",
      "data_lost", True),
     ({"errors": ["memberID:2 alarm:NOSPACE "]}, "active", "alarm NOSPACE raised by m2", "quota_full", True),
     ({"up": {2, 3}}, "inactive", "etcd.service is inactive", "stopped", False),

@@ -15,9 +15,10 @@ from ansible.module_utils.etcd_names import hexadecimal
 class View(object):
     """The cluster as one usable member sees it."""
 
-    def __init__(self, endpoint, cluster, members):
-        self.endpoint = endpoint
-        self.cluster = cluster
+    def __init__(self, status, members):
+        self.status = status
+        self.endpoint = status["endpoint"]
+        self.cluster = status["cluster"]
         self.members = members
 
     def by_id(self, number):
@@ -34,7 +35,7 @@ def look(client, endpoints):
         if reason:
             others.append(dict(answer, reason=reason))
         else:
-            views.append(View(answer["endpoint"], answer["cluster"], client.members(answer["endpoint"])))
+            views.append(View(answer, client.members(answer["endpoint"])))
     return views, others, [a["error"] for a in answers if "error" in a]
 
 

@@ -8,9 +8,9 @@ import time
 
 from ansible.module_utils.clusterctl_network import host_of
 from ansible.module_utils.clusterctl_problem import Problem
-from ansible.module_utils.etcd_cluster import look_at_peers, others_have_majority
+from ansible.module_utils.etcd_cluster import others_have_majority
 from ansible.module_utils.etcd_config import outdated, remember, write_files
-from ansible.module_utils.etcd_corruption import end_corruption, is_corrupt
+from ansible.module_utils.etcd_corruption import end_corruption, is_corrupt, look_at_sound_peers
 from ansible.module_utils.etcd_damage import member_trouble
 from ansible.module_utils.etcd_data import DamagedLog
 from ansible.module_utils.etcd_join import bootstrap, join, promote
@@ -50,7 +50,7 @@ def run_member(node):
     deadline = time.time() + node.s["join_wait"]
     while True:
         data = node.data()
-        views, others, errors = look_at_peers(node)
+        views, others, errors = look_at_sound_peers(node)
         view = views[0] if views else None
         alarmed = [one for one in others if is_corrupt(one) and not one["learner"] and (not data or one["cluster"] == data["cluster"])]
         if alarmed and not view and end_corruption(node, alarmed[0]["endpoint"]):

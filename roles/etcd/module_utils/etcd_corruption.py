@@ -1,6 +1,6 @@
 """Finds the members whose data has raised the alarm CORRUPT, and ends the alarm without them.
 
-The alarm stops all reads and writes on all members. The member that it names proves nothing: some versions of etcd name none, and a damaged
+The alarm stops all writes on all members. The member that it names proves nothing: some versions of etcd name none, and a damaged
 leader names a sound follower. So the members' hashes of their keys decide.
 """
 
@@ -8,12 +8,12 @@ from typing import Any, Dict, List, NamedTuple, Tuple
 
 from ansible.module_utils.clusterctl_problem import Problem, still_wrong
 from ansible.module_utils.etcd_client import in_parallel
-from ansible.module_utils.etcd_cluster import remove_through
+from ansible.module_utils.etcd_cluster import View, look_at_peers, remove_through
 from ansible.module_utils.etcd_names import hexadecimal
 from ansible.module_utils.etcd_service import stop
 
 Item = Dict[str, Any]
-ALARM = "the alarm CORRUPT stops all reads and writes: "
+ALARM = "the alarm CORRUPT stops all writes: "
 NO_MAJORITY = "no majority of the members has the same data"
 HASH_SECONDS = 120
 
@@ -23,6 +23,13 @@ Comparison = NamedTuple("Comparison", [("sound", List[Item]), ("differing", List
 
 def is_corrupt(status: Item) -> bool:
     return any("CORRUPT" in line for line in status.get("errors", []))
+
+
+def look_at_sound_peers(node: Any) -> Tuple[List[View], List[Item], List[str]]:
+    """As look_at_peers(), but a member with the alarm is not usable. It still serves reads, so etcdctl 3.4 calls it healthy."""
+    views, others, errors = look_at_peers(node)
+    alarmed = [dict(view.status, reason="has the alarm CORRUPT") for view in views if is_corrupt(view.status)]
+    return [view for view in views if not is_corrupt(view.status)], others + alarmed, errors
 
 
 def compared(client: Any, endpoint: str, seconds: int) -> Comparison:
