@@ -21,10 +21,11 @@ RunState state_after_shim(const RunDir& dir) {
   return {Phase::kInterrupted, std::nullopt, exit.has_value()};
 }
 
-void path_field(JsonFields& f, std::string_view key, fs::path& path) {
+JsonFields path_field(JsonFields& f, std::string_view key, fs::path& path) {
   std::string text = path.string();
-  f.field(key, text);
+  JsonFields place = f.field(key, text);
   if (f.reading()) path = text;
+  return place;
 }
 
 template <typename T>
@@ -45,24 +46,24 @@ static void convert(JsonFields& f, RunRecord& record) {
   f.required("id", record.id);
   f.required("argv", record.argv);
   f.required("env", record.env);
-  f.field("job", record.job);
-  f.field("stage", record.stage);
-  f.field("playbook", record.playbook);
-  f.field("created", record.created);
-  f.field("kill_after_ms", record.kill_after);
-  f.field("max_log_bytes", record.max_log_bytes);
+  f.required("job", record.job);
+  f.required("stage", record.stage);
+  f.required("playbook", record.playbook);
+  f.required("created", record.created);
+  f.required("kill_after_ms", record.kill_after);
+  f.required("max_log_bytes", record.max_log_bytes);
   f.field("shares_connections", record.shares_connections);
-  path_field(f, "control_dir", record.control_dir);
+  path_field(f, "control_dir", record.control_dir).must_exist();
   path_field(f, "lease_file", record.lease_file);
 }
 
 static void convert(JsonFields& f, Exit& exit) {
   f.required("code", exit.code);
-  f.field("signal", exit.signal);
-  f.field("ended", exit.ended);
-  f.field("cancelled", exit.cancelled);
-  f.field("truncated", exit.truncated);
-  f.field("events_lost", exit.events_lost);
+  f.required("signal", exit.signal);
+  f.required("ended", exit.ended);
+  f.required("cancelled", exit.cancelled);
+  f.required("truncated", exit.truncated);
+  f.required("events_lost", exit.events_lost);
   f.field("lease_lost", exit.lease_lost);
 }
 

@@ -45,8 +45,8 @@ Result<StoredFile> file_of(const std::string& key, const std::map<std::string, J
   std::vector<std::string> pieces;
   Status read = read_record(records.at(key), [&](JsonFields& f) {
     read_content(f, out.content);
-    f.field("mode", out.mode);
-    f.field("pieces", pieces);
+    f.required("mode", out.mode);
+    f.required("pieces", pieces);
   });
   if (!read) return damaged_record(key, read.error());
   for (const std::string& name : pieces) {

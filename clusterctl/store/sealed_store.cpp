@@ -155,8 +155,8 @@ Status SealedStore::read_progress() {
   if (!text) return fail(text.error());
   Progress stored{true, {}};
   const Status read = parse_record(*text, [&](JsonFields& f) {
-    f.field("unfinished", stored.unfinished);
-    f.field("retired", stored.retired);
+    f.required("unfinished", stored.unfinished);
+    f.required("retired", stored.retired);
   });
   if (!read) return damaged_record(kProgressKey, read.error());
   progress_ = std::move(stored);

@@ -258,9 +258,19 @@ def test_a_join_that_was_killed_at_its_very_end_has_joined(manual, machine):
     joined = tree(machine)
     attempt = json.loads((machine / "etc/clusterctl/joined.json").read_text())["attempt"]
     (machine / "etc/clusterctl/joining.json").write_text(json.dumps(dict(
-        v=1, attempt=attempt, server="http://127.0.0.1:1", user="clusterctl", public_key="ssh-ed25519 AAAA", makes_user=True, writes_sudo=True, adds_key=True)))
+        v=1, attempt=attempt, server="http://127.0.0.1:1", user="clusterctl", public_key="ssh-ed25519 AAAA", makes_user=True, writes_sudo=True, adds_key=True,
+        had_folder=False, had_keys=False)))
     shown = join_machine(machine, manual, new_token(manual)["token"], "--dry-run")
     assert shown.returncode == 0 and tree(machine) == joined
+
+
+def test_a_leave_reports_a_missing_field_and_changes_nothing(manual, machine):
+    assert join_machine(machine, manual, new_token(manual)["token"]).returncode == 0
+    file = machine / "etc/clusterctl/joined.json"
+    file.write_text(json.dumps({key: value for key, value in json.loads(file.read_text()).items() if key != "public_key"}))
+    damaged = tree(machine)
+    refused = on(machine, manual, "cluster", "leave")
+    assert refused.returncode != 0 and '"public_key" is missing' in refused.stderr and tree(machine) == damaged
 
 
 def test_two_joins_at_once_do_not_undo_each_other(manual, machine):

@@ -23,12 +23,12 @@ void joining_fields(JsonFields& f, Joining& joining) {
   f.required("attempt", joining.attempt).not_empty();
   f.required("user", p.login.user).not_empty();
   f.required("public_key", p.login.public_key).not_empty();
-  f.field("server", joining.server);
-  f.field("makes_user", p.makes_user);
-  f.field("writes_sudo", p.writes_sudo);
-  f.field("adds_key", p.adds_key);
-  f.field("had_folder", p.had_folder);
-  f.field("had_keys", p.had_keys);
+  f.required("server", joining.server);
+  f.required("makes_user", p.makes_user);
+  f.required("writes_sudo", p.writes_sudo);
+  f.required("adds_key", p.adds_key);
+  f.required("had_folder", p.had_folder);
+  f.required("had_keys", p.had_keys);
   f.unless_empty("sudo_before", p.sudo_before);
 }
 

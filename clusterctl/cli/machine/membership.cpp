@@ -20,14 +20,14 @@ static void convert(JsonFields& f, Membership& m) {
   f.required("server", m.server).not_empty();
   f.required("id", m.id).not_empty();
   f.required("user", m.user).not_empty();
-  f.field("ca", m.ca);
-  f.field("cluster", m.cluster);
-  f.field("cluster_name", m.cluster_name);
-  f.field("node", m.node);
-  f.field("secret", m.secret);
-  f.field("public_key", m.public_key);
-  f.field("made_user", m.made_user);
-  f.field("attempt", m.attempt);
+  f.required("ca", m.ca);
+  f.required("cluster", m.cluster);
+  f.required("cluster_name", m.cluster_name);
+  f.required("node", m.node);
+  f.required("secret", m.secret);
+  f.required("public_key", m.public_key);
+  f.required("made_user", m.made_user);
+  f.required("attempt", m.attempt);
   f.unless_empty("controllers", m.controllers);
 }
 

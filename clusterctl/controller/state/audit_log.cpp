@@ -44,10 +44,10 @@ uint64_t member_number(const Json& record, std::string_view key, int64_t least) 
 }
 
 void ends_fields(JsonFields& f, AuditEnds& ends) {
-  f.field("first", ends.first).at_least(1);
-  f.field("last", ends.last);
-  f.field("before", ends.before);
-  f.field("hash", ends.hash);
+  f.required("first", ends.first).at_least(1);
+  f.required("last", ends.last);
+  f.required("before", ends.before);
+  f.required("hash", ends.hash);
 }
 
 // Reads the record of the audit's first and last entry. Damage is only logged, so that tampering

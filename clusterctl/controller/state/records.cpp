@@ -126,9 +126,13 @@ Status read_token_record(Collected& r, const Item& item) {
 Status read_health_record(Collected& r, const Item& item) {
   health::Memory memory;
   if (!item.value.is_object()) return read_into(memory, item);
-  for (const auto& [name, value] : item.value.items()) {
+  const Json expected = encode_record(memory);
+  for (const auto& member : expected.items()) {
+    const std::string& name = member.key();
     health::Memory next = memory;
-    const Status read = read_into(next, {"", Json{{name, value}}});
+    const Status read = item.value.contains(name)
+                            ? read_into(next, {"", Json{{name, item.value.at(name)}}})
+                            : wrong_field(name, "is missing");
     if (read) memory = std::move(next);
     if (!read) {
       leave_out(

@@ -219,5 +219,19 @@ TEST_F(Rig, DamagedFilesAreNoRun) {
   EXPECT_EQ(runs->look("r2").phase, Phase::kInterrupted);
 }
 
+TEST_F(Rig, AnExitThatLacksAFieldOfTheFirstReleaseCountsAsInterrupted) {
+  ASSERT_TRUE(runs->prepare(spec()));
+  const Json whole{{"code", 0},          {"signal", 0},        {"ended", ""},
+                   {"cancelled", false}, {"truncated", false}, {"events_lost", false}};
+  std::ofstream(files_of().exit()) << dump_json(whole);
+  EXPECT_EQ(runs->look("r1").phase, Phase::kFinished);
+  for (const auto& field : whole.items()) {
+    Json damaged = whole;
+    damaged.erase(field.key());
+    std::ofstream(files_of().exit()) << dump_json(damaged);
+    EXPECT_EQ(runs->look("r1").phase, Phase::kInterrupted) << field.key();
+  }
+}
+
 }  // namespace
 }  // namespace clusterctl::run

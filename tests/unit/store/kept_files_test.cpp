@@ -101,6 +101,13 @@ TEST_F(Kept, AStoreWithoutFilesRemovesNone) {
   EXPECT_EQ(second_.files().size(), 1u);
 }
 
+TEST_F(Kept, AFileThatLostItsListOfPiecesIsReportedAndNotEmptied) {
+  ASSERT_TRUE(store_->commit({{"files/all/pki/large", R"({"v":1,"content":"","mode":384})", {}}}));
+  const auto files = load_files(*store_);
+  ASSERT_FALSE(files);
+  EXPECT_THAT(files.error().message, testing::HasSubstr("\"pieces\" is missing"));
+}
+
 TEST_F(Kept, AKeyThatCannotBeWrittenStaysInTheStore) {
   first_.write({{"id", "key"}});
   ASSERT_TRUE(KeptFiles(*store_, first_.places).save());

@@ -226,9 +226,7 @@ TEST(StoredRecords, NullIsReportedUnlessTheFieldCanBeUnset) {
 TEST(StoredRecords, AMissingFieldIsReportedUnlessItIsLeftOutWhenEmptyOrWasAddedLater) {
   size_t later = 0;
   for_each_place(example_records(), [&](const StoredPlace& place) {
-    // Each member of `health` is read alone, so a missing one is not noticed.
-    const bool of_health = place.key == "health" && place.pointer.rfind('/') == 0;
-    if (!place.is_one_of_several_fields() || place.pointer == "/v" || of_health) return;
+    if (!place.is_one_of_several_fields() || place.pointer == "/v") return;
     if (!kPlacesAddedLater.contains(place.name()))
       return expect_reported_or_kept(place, place.without());
     ++later;
