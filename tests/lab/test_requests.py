@@ -131,9 +131,10 @@ def test_without_ingress_the_network_of_a_service_is_tried(lab, c):
     lab.sh("node1", "yes | docker network rm ingress; docker network create --driver overlay back")
     with service(lab, "db", "--mode global --network back --endpoint-mode dnsrr"), filtered(lab, c, ["node3"], DROP_VXLAN):
         assert named(c, "OverlayCut", ["node3"])["detail"] == "the network back carries nothing to or from there (UDP port 4789)"
-    # An engine that leaves another network in the same step may not know its address in ingress yet, and then stays without that network.
     c.until(lambda: not any("lb_" in lab.sh(node, "ls /run/docker/netns") for node in NODES), 120, "all nodes leave the network back")
     lab.sh("node1", "docker network create --driver overlay --ingress ingress")
+    for node in NODES:  # The swarm attaches a node to a new ingress network only when the node or one of its tasks changes.
+        lab.sh("node1", "docker node update --label-add ingress=new " + node)
     c.until(lambda: all("ingress_sbox" in lab.sh(node, "ls /run/docker/netns") for node in NODES), 120, "all nodes join ingress")
 
 
