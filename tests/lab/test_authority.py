@@ -114,7 +114,7 @@ def test_members_whose_authority_is_lost_are_repaired_and_keep_their_certificate
     lab.sh("node2", "systemctl stop etcd")
     c.do("update", MANAGERS, services=["etcd"])
     assert certificates(lab) == before and warnings(c) == {"authority_lost"} and etcd(lab, "node2") == dict.fromkeys(MANAGERS, "voter")
-    assert "cluster rotate etcd-ca" in " ".join(c.cli("status", code=None).stdout.split())
+    assert "cluster rotate etcd-ca" in " ".join(c.cli("status", "-o", "wide", code=None).stdout.split())
     add_manager(lab, c, "node4")
     job = c.do("commission", ["node4"], state="failed")
     assert job["reason"] == "check_failed" and "cluster rotate etcd-ca" in job["hint"]

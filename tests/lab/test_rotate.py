@@ -151,7 +151,7 @@ def test_the_unlock_key_is_stored_although_a_manager_is_off(lab, c):
 def test_the_ca_waits_for_the_manager_that_is_off(lab, c):
     assert "while node3 does not answer" in " ".join(rotate(c, "swarm-ca", code=1).split())
     assert having(c, "OldSwarmCa") == [OFF] and lab.sh("node1", "docker info -f '{{.Swarm.Cluster.RootRotationInProgress}}'") == "true"
-    status = c.cli("status", code=None).stdout
+    status = c.cli("status", "-o", "wide", code=None).stdout
     assert all("clusterctl cluster rotate " + what in status for what in ("ssh-key", "swarm-ca", "unlock-key")), status
 
 
