@@ -127,15 +127,19 @@ def test_large_packets_that_get_lost_in_one_direction_name_the_two_nodes(lab, c)
         assert "only small packets between node2 and node5" in named(c, "OverlayCut", ["node2", "node5"])["detail"]
 
 
+def joins_ingress(lab, node):
+    """An engine tries to join a new ingress network only when its node changes, so this changes a label."""
+    lab.sh("node1", f"docker node update --label-add changed=$(date +%s) {node}")
+    return "ingress_sbox" in lab.sh(node, "ls /run/docker/netns")
+
+
 def test_without_ingress_the_network_of_a_service_is_tried(lab, c):
     lab.sh("node1", "yes | docker network rm ingress; docker network create --driver overlay back")
     with service(lab, "db", "--mode global --network back --endpoint-mode dnsrr"), filtered(lab, c, ["node3"], DROP_VXLAN):
         assert named(c, "OverlayCut", ["node3"])["detail"] == "the network back carries nothing to or from there (UDP port 4789)"
-    c.until(lambda: not any("lb_" in lab.sh(node, "ls /run/docker/netns") for node in NODES), 120, "all nodes leave the network back")
     lab.sh("node1", "docker network create --driver overlay --ingress ingress")
-    for node in NODES:  # The swarm attaches a node to a new ingress network only when the node or one of its tasks changes.
-        lab.sh("node1", "docker node update --label-add ingress=new " + node)
-    c.until(lambda: all("ingress_sbox" in lab.sh(node, "ls /run/docker/netns") for node in NODES), 120, "all nodes join ingress")
+    for node in NODES:
+        c.until(lambda node=node: joins_ingress(lab, node), 120, node + " joins ingress")
 
 
 def test_a_missing_ipvs_is_named_once_a_service_publishes_a_port(lab, c):
