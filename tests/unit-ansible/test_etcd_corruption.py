@@ -8,7 +8,7 @@ import types
 
 import pytest
 
-from ansible.module_utils import etcd_cluster, etcd_corruption, etcd_grpc, etcd_verify
+from ansible.module_utils import etcd_cluster, etcd_corruption, etcd_grpc, etcd_snapshot, etcd_verify
 from ansible.module_utils.clusterctl_problem import Problem, still_wrong
 from test_etcd import varint
 
@@ -118,6 +118,15 @@ def test_a_converge_sees_the_alarm_although_the_members_still_serve_reads(member
     assert not members.client.healthy(members.endpoints["m1"])
     views, others, _errors = etcd_corruption.look_at_sound_peers(members.node("m3"))
     assert not views and [etcd_corruption.is_corrupt(one) for one in others] == [True, True]
+
+
+def test_a_backup_takes_no_snapshot_from_a_member_with_the_alarm(members, monkeypatch):
+    monkeypatch.setattr(etcd_snapshot, "use_applied_settings", lambda _node: None)
+    monkeypatch.setattr(etcd_snapshot, "outgoing", lambda _name: pytest.fail("it takes a snapshot"))
+    members.raise_alarm("m3")
+    node = types.SimpleNamespace(client=members.client, loopback=members.endpoints["m3"], module=types.SimpleNamespace(params={"cold": False}))
+    with pytest.raises(Problem, match="cannot be saved on this node: it has the alarm CORRUPT"):
+        etcd_snapshot.save(node)
 
 
 def test_an_alarm_among_equal_members_ends_without_a_removal(members):

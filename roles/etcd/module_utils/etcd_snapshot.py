@@ -11,6 +11,7 @@ from typing import Any, Dict
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_transfer import discard, outgoing
 from ansible.module_utils.etcd_applied import use_applied_settings
+from ansible.module_utils.etcd_corruption import is_corrupt
 from ansible.module_utils.etcd_names import hexadecimal
 from ansible.module_utils.etcd_own_programs import own_program
 
@@ -48,6 +49,8 @@ def save(node: Any) -> Dict[str, Any]:
     use_applied_settings(node)
     cold = node.module.params["cold"]
     status, paths = node.client.status(node.loopback), {}
+    if is_corrupt(status) and not cold:  # Such a member still serves reads, and its data may be the wrong data.
+        raise Problem("etcd cannot be saved on this node: it has the alarm CORRUPT; update the managers first")
     # A read through the majority ends only when this member has applied all earlier writes.
     wrong = status.get("error") or ("" if cold else node.client.healthy(node.loopback))
     if wrong and not cold:
