@@ -111,7 +111,7 @@ def test_the_member_whose_data_differs_is_removed_although_the_alarm_names_anoth
     assert members.listed() == ["m1", "m2"] and not members.client.healthy(members.endpoints["m1"])
 
 
-def test_a_converge_sees_the_alarm_although_the_members_still_serve_reads(members, monkeypatch):
+def test_peers_with_the_alarm_are_not_usable_although_they_serve_reads(members, monkeypatch):
     monkeypatch.setattr(etcd_cluster, "peer_endpoints", lambda _node: [members.endpoints["m1"], members.endpoints["m2"]])
     assert len(etcd_corruption.look_at_sound_peers(members.node("m3"))[0]) == 2
     members.raise_alarm("m2")
