@@ -26,7 +26,7 @@ SUITES = [
     Suite("lab", "commissions and decommissions on real nodes", "lab/ contract/", fast="product"),
     Suite("trixie", "Debian 13 nodes and their Ansible: a drain; tests of the lab itself", "lab/test_rolling.py lab/test_lab.py"),
     Suite("asan", "unit tests with the address and undefined-behaviour sanitizers"),
-    Suite("tsan", "unit tests of the smaller rooms that have threads, with the thread sanitizer"),
+    Suite("tsan", "unit tests of the smaller rooms, with the thread sanitizer"),
     Suite("unit", "unit tests of the release build", fast="base fleet catalog plan job health store", rest_in="asan"),
     Suite("web", "the page's types, lint and format; the page in Chromium", "web/"),
     Suite("roles", "static tests of roles and playbooks; plugins and modules", "unit-ansible/ roles/test_static.py",
