@@ -86,7 +86,7 @@ def test_a_node_reboots_in_the_middle(lab, c):
     job, _run = commission_until(lab, c, "node4", "systemctl is-active docker")
     # A container reboots so fast that SSH may connect again before the next task. A server stays away until the run has noticed.
     lab.sh("node4", "systemctl poweroff", check=False)
-    c.until(lambda: lab.state("node4") == "exited" and not site_run(c, job), 300, "the run has lost node4")
+    c.until(lambda: "exited" in lab.run("ls").stdout and not site_run(c, job), 300, "the run has lost node4")
     lab.run("start", "node4")
     failed_there(c, job, "node4")
     comes_back(lab, c, "node4")
