@@ -206,7 +206,8 @@ def test_ucp_is_upgraded_under_load(site):
 def test_two_variables_give_a_swarm_without_ucp(site, c):
     print("cleanup of all:", datacenter.seconds(c.do("decommission", EVERYBODY, seconds=2400)))
     assert {node: product.leftovers(site.lab, node) for node in EVERYBODY} == {node: {} for node in EVERYBODY}
-    assert site.told() == []
+    # The upgrade of UCP has made a cluster backup, which holds the licence. test_datacenter_restore.py looks for the other secrets there.
+    assert [place for place in site.told() if "/cluster-backups/" not in place] == []
     site.apply(scheduler_provider="swarm-mode", registry_provider="none")
     c.cli("manager", "ls", "--refresh")
     services = table(c.cli("service", "ls").stdout)

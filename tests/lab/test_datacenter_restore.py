@@ -102,6 +102,8 @@ def test_a_backup_holds_all_services(site):
     backup, = json.loads(site.c.cli("cluster", "backups", "-o", "json").stdout)
     assert sorted(backup["services"]) == ["dtr", "etcd", "swarm", "ucp", "volplugin"]
     assert [backup["services"]["dtr"][name] for name in ("member_id", "storage")] == [replica(site), "registry/images"]
+    archive = next((site.c.state / "cluster-backups").glob("*.tar")).read_bytes()
+    assert [secret for secret in site.secrets() if secret.encode() in archive] == [datacenter.LICENCE], "UCP saves its licence, but no password"
     add_user(site, "node1", "too-late")
     add_repository(site, "later")
     lose(site, "node1")
