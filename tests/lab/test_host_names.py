@@ -33,7 +33,7 @@ def test_an_address_leaves_a_machine_its_name_and_a_rename_is_said(lab, c):
 def test_plain_ansible_finds_healthy_nodes_healthy(lab, c):
     """Nothing in the checkout tells it otherwise."""
     env = dict(os.environ, CLUSTERCTL_SERVER=f"unix:{c.socket}", ANSIBLE_CONFIG=str(product.ROOT / "ansible.cfg"),
-               ANSIBLE_HOST_KEY_CHECKING="False", LC_ALL="C.UTF-8")
+               ANSIBLE_HOST_KEY_CHECKING="False", ANSIBLE_SSH_EXTRA_ARGS="-o UserKnownHostsFile=/dev/null", LC_ALL="C.UTF-8")
     done = subprocess.run(["ansible-playbook", "-i", "inventory/clusterctl", "playbooks/verify.yml", "--user", lab.settings["LAB_SSH_USER"],
                            "--private-key", lab.settings["LAB_SSH_KEY"]], cwd=product.ROOT, env=env, text=True, capture_output=True, timeout=600, check=False)
     assert done.returncode == 0, done.stdout[-3000:] + done.stderr
