@@ -27,6 +27,9 @@ causes:
   - code: jump_forwarding_refused
     text: "administratively prohibited"
     hint: "the jump host refuses to forward to {node}: allow it in the jump host's sshd_config (AllowTcpForwarding, PermitOpen) and in its authorized_keys"
+  - code: jump_host_key_changed
+    text: "the jump host * did not forward * host key for * has changed"
+    hint: "the jump host of {node} has another host key: if you know that it was reinstalled, add its new key to /etc/ssh/ssh_known_hosts on the controller"
   - code: jump_host_failed
     text: ["the jump host * did not forward", "by unknown port 65535"]
     unreachable: true

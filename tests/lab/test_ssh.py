@@ -20,7 +20,7 @@ controller = product.running_controller(looks={"enabled": False})  # They would 
 @pytest.fixture(name="jump_is_known")
 def known_jump_host(lab):
     before = KNOWN.read_bytes() if KNOWN.exists() else None
-    key = lab.sh("node1", "cat /etc/ssh/ssh_host_ed25519_key.pub").rsplit(" ", 1)[0]
+    key = lab.sh("node1", "cat /etc/ssh/ssh_host_ed25519_key.pub")
     with open(KNOWN, "a") as file:
         file.write(f"{lab.address('node1')} {key}\n")
     yield
@@ -53,6 +53,21 @@ def test_a_jump_host_that_does_not_forward_is_named(lab, c):
     row, = c.do("check", ["node2"], state="failed")["nodes"]
     c.rest("PATCH", "/v1/nodes/node2", {"spec": {"ssh": {"jump": ""}}}, status=200)
     assert row["code"] == "jump_forwarding_refused" and f"the jump host {node1}" in row["message"], row
+
+
+@pytest.mark.usefixtures("jump_is_known")
+def test_a_jump_host_with_another_key_is_named(lab, c):
+    node1 = lab.address("node1")
+    pinned = KNOWN.read_text()
+    other = lab.sh("node2", "cat /etc/ssh/ssh_host_ed25519_key.pub")
+    KNOWN.write_text(pinned.replace(lab.sh("node1", "cat /etc/ssh/ssh_host_ed25519_key.pub"), other))
+    c.rest("PATCH", "/v1/nodes/node2", {"spec": {"ssh": {"jump": f"root@{node1}"}}}, status=200)
+    row, = c.do("check", ["node2"], state="failed")["nodes"]
+    assert row["code"] == "jump_host_key_changed" and str(KNOWN) in row["hint"], row
+    assert f"did not forward the connection: Offending ED25519 key in {KNOWN}" in row["message"], row
+    KNOWN.write_text(pinned)
+    c.do("check", ["node2"])
+    c.rest("PATCH", "/v1/nodes/node2", {"spec": {"ssh": {"jump": ""}}}, status=200)
 
 
 def test_a_changed_host_key_is_named_at_once_and_can_be_learnt_anew(lab, c):

@@ -174,6 +174,10 @@ std::vector<Row> hardened() {
       {"jump_forwarding_refused", u,
        jump + "channel 0: open failed: administratively prohibited: open failed", "", kNone,
        "the jump host 10.0.0.9"},
+      {"jump_host_key_changed", u,
+       jump + "Host key for 10.0.0.9 has changed and you have requested strict checking. Host key "
+              "verification failed.",
+       "", kNone, "Host key for 10.0.0.9 has changed"},
       {"jump_host_failed", u, jump + "ops@10.0.0.9: Permission denied (publickey).", "", kNone,
        "ops@10.0.0.9: Permission denied"},
       {"jump_host_failed", u,

@@ -53,7 +53,8 @@ def jump_host_error(connection: Any) -> str:
         done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, errors="replace", timeout=TIMEOUT, check=False)
     except (OSError, subprocess.TimeoutExpired):
         return ""
-    return f"the jump host {command[-1]} did not forward the connection: {' '.join(done.stderr.split())[-500:]}" if done.returncode else ""
+    last_lines = " ".join(done.stderr.splitlines()[-5:])  # A banner or a long warning may come before the reason.
+    return f"the jump host {command[-1]} did not forward the connection: {' '.join(last_lines.split())[-500:]}" if done.returncode else ""
 
 
 def with_diagnosis(connection: Any, execute: Callable[[], Any], pauses: int = RATE_LIMIT_PAUSES) -> Any:
