@@ -3,6 +3,7 @@
 import base64
 import hashlib
 import json
+import os
 import pathlib
 import shutil
 import sys
@@ -21,7 +22,9 @@ CONTROLLERS, CARRIERS, WORKER = ["node1", "node2", "node3"], ["node4", "node5", 
 EVERYBODY = CONTROLLERS + CARRIERS + [WORKER]
 REGISTRY = "registry.example.com"
 # No other test has these secrets: the process list is that of the whole machine, and tests beside this one put theirs on command lines.
-PASSWORD, LICENCE = "password of the datacenter", "licence-of-the-datacenter"
+# Several parts use this module, so the password differs in each process, except for a lab that is kept.
+PASSWORD = f"password {0 if os.environ.get('CLUSTERCTL_TEST_KEEP') else os.getpid()} of the datacenter"
+LICENCE = "licence-of-the-datacenter"
 IMAGES = ("mirantis/ucp 3.8.11", "mirantis/ucp 3.8.12", "mirantis/dtr 2.9.27", "registry.mirantis.com/msr/dtr 2.10.0")
 PLACES = "/run /tmp /root /home /etc /var/log /var/tmp /var/lib/clusterctl-node"
 
