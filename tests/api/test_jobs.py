@@ -39,7 +39,8 @@ def test_files_of_a_run_are_private_and_hold_no_second_chance(cluster):
         assert "-i" in call["argv"]
         assert {"PATH", "ANSIBLE_CONFIG", "CLUSTERCTL_RUN_DIR", "CLUSTERCTL_RUN_ID"} <= set(call["env"])
         assert set(call["env"]) <= {"PATH", "HOME", "LANG", "TMPDIR", "ANSIBLE_CONFIG", "ANSIBLE_LOCAL_TEMP", "ANSIBLE_SSH_CONTROL_PATH_DIR",
-                                    "ANSIBLE_NOCOLOR", "PYTHONUNBUFFERED", "CLUSTERCTL_RUN_DIR", "CLUSTERCTL_RUN_ID", "CLUSTERCTL_DOUBLE_DIR"}
+                                    "ANSIBLE_HOME", "ANSIBLE_NOCOLOR", "PYTHONUNBUFFERED", "CLUSTERCTL_RUN_DIR", "CLUSTERCTL_RUN_ID",
+                                    "CLUSTERCTL_DOUBLE_DIR"}
     for path in cluster.state_dir.rglob("inventory.json"):
         pytest.fail("%s is still there after its run" % path)
 

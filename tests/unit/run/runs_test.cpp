@@ -128,6 +128,9 @@ TEST_F(Rig, GivesExactlyTheAgreedEnvironmentAndNothingElse) {
                {"CLUSTERCTL_RUN_DIR", (dir / "child").string()},
                {"CLUSTERCTL_RUN_ID", "r1"},
                {"CLUSTERCTL_DOUBLE_DIR", (top / "double").string()}};
+  // An account that has never run Ansible lacks this folder, and the run then gets its own.
+  if (!fs::exists(fs::path(env.value("HOME", "")) / ".ansible"))
+    want["ANSIBLE_HOME"] = (dir / "tmp").string();
   Json got = env;
   got.erase("LC_CTYPE");  // set by Python itself
   EXPECT_EQ(got, want);
