@@ -97,9 +97,10 @@ def test_the_check_names_the_ports_or_refuses_those_that_stay_closed(lab, c, fir
     found = notices(c.do("check", NODES))
     assert found["node2"] == f"the commission opens {WORKER_PORTS} to {network(lab)} in {firewall.name}"
     assert all(port in found["node1"] for port in ("2377/tcp", "2379-2380/tcp", "IP protocol 112"))
-    for variables in ({"base_open_ports": False}, {"base_cluster_networks": [lab.address("node1")]}):
+    for variables, refusal in (({"base_open_ports": False}, "of node1 are closed to node2"),
+                               ({"base_cluster_networks": [lab.address("node1")]}, f"which leaves out node2 ({lab.address('node2')})")):
         job = c.do("check", NODES, state="failed", vars=variables)
-        assert "of node1 are closed to node2" in job["nodes"][0]["message"], c.explain(job)
+        assert refusal in job["nodes"][0]["message"], c.explain(job)
     assert not ours(lab, firewall, "node1")
 
 
