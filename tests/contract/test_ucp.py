@@ -440,6 +440,8 @@ def test_uninstall(cluster, kept, ucp):
     cluster_id = cluster.sh("node1", "docker info --format '{{.Swarm.Cluster.ID}}'")
     result = tool(cluster, "uninstall-ucp", "--id", cluster_id, "--purge-config", image=FAR).must()
     assert "UCP has been removed from this cluster successfully." in result.err
+    # Docker removes a service's containers some time after the service.
+    until(lambda: not any(cluster.names(node, "ucp-uninstall-agent", everything=True) for node in cluster.nodes), 60)
     for node in cluster.nodes:
         assert not cluster.names(node, "ucp", everything=True)
         assert "ucp" not in cluster.sh(node, "docker volume ls -q")
