@@ -41,6 +41,7 @@ def patient_controller(lab, directory, **options):
     settings = yaml.safe_load(controller.config.read_text())
     settings["ansible"]["env"] = {"ANSIBLE_TIMEOUT": "120"}
     settings["looks"] = {"manager_interval": 20}
+    settings["monitor"] = {"timeout": 60}  # While such a node starts containers, its sshd does not greet within the usual 5 s.
     controller.config.write_text(yaml.safe_dump(settings))
     controller.start()
     controller.rest("PATCH", "/v1/globals", {"vars": dict(PATIENCE, service_vip=lab.vip)}, status=200)

@@ -77,6 +77,7 @@ def slow_services(lab, c):
         stack.wait_until_whole(len(NODES), 600)
         for port in stack.ports.values():
             c.until(lambda port=port: not any(Load("", [f"{lab.vip}:{port}"], "/", tls=False).ask() for _ in range(6)), 120, f"the port {port} answers")
+        c.until(lambda: c.rest("GET", "/v1/health", status=200)["verdict"] == "ok", 600, "the nodes have recovered from the start of all tasks")
         yield stack
 
 
