@@ -84,14 +84,17 @@ Carriers carriers_of(const Facts& facts, const std::string& service) {
   return out;
 }
 
-// A healthy backup has heard the holder. One that has not is the better witness.
+// A healthy backup has heard the holder. One that has not is the better witness. A node that is
+// too slow to answer may hold the address.
 std::string_view address_trouble(const Carriers& carriers) {
   const auto any_says = [&](std::string_view cause) {
     return std::ranges::any_of(carriers, [&](const auto& c) { return c.second->cause == cause; });
   };
   if (any_says(fleet::cause::kAddressShared)) return code::kAddressHeldTwice;
-  const bool held = std::ranges::any_of(
-      carriers, [](const auto& c) { return c.second->healthy || c.second->role == "holder"; });
+  const bool held =
+      any_says(fleet::cause::kSlow) || std::ranges::any_of(carriers, [](const auto& c) {
+        return c.second->healthy || c.second->role == "holder";
+      });
   return any_says(fleet::cause::kAddressUnheld) || !held ? code::kAddressLost : "";
 }
 

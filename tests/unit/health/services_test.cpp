@@ -27,6 +27,13 @@ TEST_F(RegistryTest, TheRegistryIsDownWhenItsLastReplicaIs) {
   EXPECT_EQ(verdict(), "critical: r[1-2]: the registry is down");
 }
 
+TEST_F(RegistryTest, SlowNodesLoseTheirAddressOnlyIfAnotherNodeMissesIt) {
+  for (const char* name : {"r1", "r2"}) fail_service(name, "registry_vip", "slow");
+  EXPECT_THAT(rows(), ElementsAre("Slow/registry_vip"));
+  fail_service("r2", "registry_vip", "address_unheld");
+  EXPECT_THAT(verdict(), testing::StartsWith("critical: r[1-2]: nobody holds the virtual address"));
+}
+
 TEST_F(RegistryTest, AStorageThatFailsGetsNoUpdateAsItsCure) {
   for (const char* name : {"r1", "r2"}) fail_service(name, "distribution", "storage");
   EXPECT_EQ(verdict(), "critical: r[1-2]: the registry is down, because its storage fails");
