@@ -81,6 +81,15 @@ def slow_services(lab, c):
         yield stack
 
 
+@pytest.fixture(autouse=True)
+def show_figures(capsys):
+    """pytest would show what a test prints only if the test fails."""
+    yield
+    figures = capsys.readouterr().out
+    with capsys.disabled():
+        print(figures)
+
+
 @contextlib.contextmanager
 def measured(stack, what, nodes=len(NODES)):
     """Yields the loads by service. The requests to `six` take a tenth of a second, so some are always in flight."""
