@@ -1,5 +1,6 @@
 """Threads that look on while jobs run: one asks a service again and again, one reads the process list."""
 
+import datetime
 import http.client
 import pathlib
 import ssl
@@ -38,7 +39,7 @@ class Load(Onlooker):
     def __init__(self, name, addresses, path="/_ping", tls=True):
         super().__init__()
         self.name_of_service, self.addresses, self.path, self.tls = name, addresses, path, tls
-        self.answers = []  # (when, what went wrong or "")
+        self.answers = []  # (when the request began, what went wrong or "")
         self.context = ssl.create_default_context()
         self.context.check_hostname, self.context.verify_mode = False, ssl.CERT_NONE
 
@@ -52,20 +53,25 @@ class Load(Onlooker):
             try:
                 connection.connect()
             except OSError as error:
-                wrong = str(error)
+                wrong = f"no connection: {error}"
                 continue
             try:
                 connection.request("GET", self.path)
                 status = connection.getresponse().status
                 return "" if status == 200 else f"status {status}"
             except (OSError, http.client.HTTPException) as error:
-                return str(error) or type(error).__name__
+                return f"no answer: {str(error) or type(error).__name__}"
             finally:
                 connection.close()
         return wrong
 
     def failures(self):
         return [wrong for _, wrong in self.answers if wrong]
+
+    def first_failure(self):
+        """Returns the time of day, for a comparison with the journals of the nodes."""
+        began = next(when for when, wrong in self.answers if wrong)
+        return datetime.datetime.fromtimestamp(time.time() - time.monotonic() + began).time().isoformat("milliseconds")
 
     def longest_gap(self):
         """Seconds between the last good answer before and the first one after the longest failure."""
@@ -76,7 +82,7 @@ class Load(Onlooker):
         failed = self.failures()
         reasons = ", ".join(f"{failed.count(reason)} × {reason}" for reason in sorted(set(failed)))
         counted = f"{len(failed)} of {len(self.answers)} requests failed, longest gap {self.longest_gap():.1f} s"
-        return f"{self.name_of_service}: {counted}" + (f" ({reasons})" if failed else "")
+        return f"{self.name_of_service}: {counted}" + (f" ({reasons}; the first began at {self.first_failure()})" if failed else "")
 
 
 class ProcessList(Onlooker):
