@@ -31,15 +31,17 @@ def chromium():
 
 @pytest.fixture(name="page")
 def blank_page(driver):
+    """Each test gets a new tab. A later daemon may get the same port, and the old tab would still have the token for it."""
     page, first = Page(driver), driver.current_window_handle
+    driver.switch_to.new_window("tab")
     page.emulate()
     yield page
     errors = page.errors()
     for handle in set(driver.window_handles) - {first}:
         driver.switch_to.window(handle)
+        page.run("if (location.protocol.startsWith('http')) localStorage.clear()")
         driver.close()
     driver.switch_to.window(first)
-    driver.get("about:blank")
     assert not errors
 
 
