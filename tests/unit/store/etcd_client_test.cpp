@@ -112,8 +112,10 @@ TEST(EtcdClient, RemovesAMemberOnce) {
   const fakes::HeldPort peer;
   const auto members = client->add_learner(peer.url()).value();
   const uint64_t id = std::ranges::find(members, true, &EtcdMember::learner)->id;
-  EXPECT_TRUE(client->remove_member(id));
-  EXPECT_TRUE(client->remove_member(id));
+  // etcd may leave a change of its members unanswered if it closely follows another one.
+  const auto removed = [&] { return client->remove_member(id).has_value(); };
+  EXPECT_TRUE(comes_true(removed));
+  EXPECT_TRUE(comes_true(removed));
   ASSERT_EQ(client->members()->size(), 1u);
   EXPECT_EQ(client->members()->front().name, RealEtcd::shared().name());
 }
