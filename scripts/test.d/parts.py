@@ -43,7 +43,7 @@ PARTS = [
     Part("api-group", "api", "api", 3, "the life of a group of controllers", "api/test_controllers.py api/test_find_leader.py", covers=GROUP),
     Part("api-storm", "api", "api", 8, "three controllers go through 20 faults", "api/test_group_storm.py", "kind_of_fault", covers=GROUP),
     Part("api-failover", "api", "api", 3, "three failovers; deadline and gates, each alone", "api/test_group_storm.py", covers=GROUP),
-    Part("api-asan", "api", "api_asan", 22, "API and CLI with the address sanitizer", covers=API),
+    Part("api-asan", "api", "api_asan", 22, "API and CLI with the address sanitizer", "api/ api/test_controllers.py api/test_find_leader.py", covers=API),
     Part("web", "web", "web", 7, "the page; accessibility of every view; proxies", "web/", covers="web/ clusterctl/api/ docs/proxies.md"),
     Part("asan", "asan", "asan", 14, "all unit tests with the address sanitizer", covers=UNIT),
     Part("fuzz-network", "fuzz", "fuzz", 10, "a minute each: http, json, keys and sse", "fuzz/", "http or json or keys or sse",

@@ -49,10 +49,15 @@ def test_every_test_belongs_to_exactly_one_part():
             parts_of[file].append(part)
     assert set(parts_of) == TEST_FILES, "correct the paths in scripts/test.d/parts.py"
     for file, owners in parts_of.items():
-        owners = [part for part in owners if part.release != "trixie"] or owners  # A part may repeat tests on Debian 13.
+        # A part may repeat tests on Debian 13 or with a sanitizer.
+        owners = [part for part in owners if part.release != "trixie" and part.kind != "api_asan"] or owners
         if len(owners) > 1 or owners[0].keyword:
             options = [parts.arguments_of(part)[len(parts.files_of(part)):] for part in owners]
             assert sorted(test for words in options for test in collected(file, *words)) == sorted(collected(file))
+
+
+def test_every_part_that_runs_pytest_has_test_files():
+    assert [part.name for part in parts.PARTS if not parts.files_of(part)] == ["unit", "asan", "tsan"]
 
 
 def test_each_released_name_chooses_one_part():
