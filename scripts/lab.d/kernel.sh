@@ -36,11 +36,14 @@ ENTRYPOINT ["/own-kernel/boot", "$kernel"]
 END
 }
 
-# Prints the Dockerfile that gives the image $1 the user-mode Linux that the image $2 can download.
+# Prints the Dockerfile that gives the image $1 the user-mode Linux that the image $2 can download. The build has no context, so the
+# Dockerfile itself carries xsave-size.c.
 uml_recipe() {
   cat <<END
 FROM $2 AS kernel
 RUN cd /tmp && apt-get update && apt-get download user-mode-linux && dpkg -x user-mode-linux_*.deb /uml
+RUN apt-get install -qy --no-install-recommends gcc libc6-dev && \
+  echo $(base64 -w0 "$here/lab.d/xsave-size.c") | base64 -d | gcc -O2 -shared -fPIC -x c -o /uml/usr/lib/uml/xsave-size.so -
 FROM $1
 COPY --from=kernel /uml/usr /usr
 END
