@@ -108,7 +108,8 @@ struct Controller::Parts {
   FullLooks full_looks{core};
   Looks looks{core, full_looks};
   Health health{core, looks};
-  Steppers steppers{core, [this] { return health.outages(); }};
+  Steppers steppers{core, [this] { return health.outages(); },
+                    [this] { return looks.looked()->overlay; }};
   JobControl job_control{core, jobs, steppers};
   Scheduler scheduler{core, presence, steppers, audit};
 };

@@ -50,7 +50,8 @@ struct OverlayNode {
   std::vector<OverlayCut> cuts;
   std::optional<Time> without_ingress;  // Since then it has had no endpoint there.
   bool lacks_ipvs = false;
-  std::string failure;  // why it cannot send any packet
+  bool untuned_ipvs = false;  // Its load balancers would keep connections to a stopped task.
+  std::string failure;        // why it cannot send any packet
 };
 
 // By node id. It has the nodes whose scheduler was healthy at their last look.

@@ -18,6 +18,7 @@
 #include "catalog/catalog.h"
 #include "fleet/conditions.h"
 #include "fleet/lifecycle.h"
+#include "fleet/overlay.h"
 #include "fleet/power/bmcs.h"
 #include "fleet/snapshot.h"
 #include "job/fleet_cache.h"
@@ -118,6 +119,10 @@ class JobEnvironment {
   virtual Status after_stage(const Job&, const StageStatus&) { return {}; }
   // Returns the outages of the present verdict that are not muted.
   virtual std::vector<Trouble> troubles() const { return {}; }
+  // Returns what the looks have found in the overlay networks.
+  virtual std::shared_ptr<const fleet::Overlay> overlay() const {
+    return std::make_shared<fleet::Overlay>();
+  }
   // Brings the SSH keys up to date before a run, since a rotation changes them.
   virtual void renew_keys(RunDefaults&) const {}
   // Returns false while no job may prepare a further run.

@@ -155,6 +155,7 @@ class InputBuilder {
       if (std::find(stage_.nodes.begin(), stage_.nodes.end(), id) != stage_.nodes.end()) continue;
       if (auto status = add_host(in, id, false); !status) return fail(status.error());
     }
+    if (moves_tasks(stage_.def)) add_untuned_hosts(in);
     auto request_vars = context_.environment.resolve(job_.request.vars);
     if (!request_vars) return fail(request_vars.error());
     in.request_vars = request_vars->vars;
@@ -175,6 +176,19 @@ class InputBuilder {
       if (plan::answers_for_tasks(node) && !contains(stage_.def.peers, id)) out.push_back(id);
     }
     return out;
+  }
+
+  // A node whose variables cannot be resolved is left out, because it must not block a drain.
+  void add_untuned_hosts(ansible::RunInput& in) {
+    std::set<std::string> listed;
+    for (const ansible::Host& host : in.hosts) listed.insert(host.id);
+    Json names = Json::array();
+    for (const std::string& id : nodes_with_untuned_ipvs(context_.environment, job_, stage_)) {
+      const auto node = fleet_->nodes.find(id);
+      if (node != fleet_->nodes.end() && (listed.contains(id) || add_host(in, id, false)))
+        names.push_back(node->second.name);
+    }
+    in.stage_vars["clusterctl_untuned_ipvs"] = std::move(names);
   }
 
   Json known_nodes() const {

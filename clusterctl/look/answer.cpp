@@ -82,6 +82,7 @@ fleet::Workloads decode_workloads(const Json& given, Time asked) {
 SeenOverlay decode_overlay(const Json& given, Time asked) {
   SeenOverlay out;
   out.lacks_ipvs = get_bool(given, "lacks_ipvs").value_or(false);
+  out.untuned_ipvs = get_bool(given, "untuned_ipvs").value_or(false);
   out.failure = line_of(given, "failure");
   for (const Json* one : objects_of(given, "endpoints", kMaxEndpoints)) {
     const std::chrono::seconds age(std::min(count_of(*one, "age"), kOldestEndpoint));

@@ -29,7 +29,7 @@ struct SeenOverlay {
   std::map<std::string, fleet::OverlayEndpoint, std::less<>> endpoints;
   // By network and address. A peer that was reached has no loss.
   std::map<std::pair<std::string, std::string>, std::optional<fleet::OverlayLoss>> tries;
-  bool lacks_ipvs = false;
+  bool lacks_ipvs = false, untuned_ipvs = false;
   std::string failure;
 };
 

@@ -46,6 +46,7 @@ void take_own_facts(OverlayNode& node, const SeenOverlay& seen, Time asked) {
   }
   node.seen = asked;
   node.lacks_ipvs = seen.lacks_ipvs;
+  node.untuned_ipvs = seen.untuned_ipvs;
   node.failure = seen.failure;
   const bool attached = node.endpoints.contains(fleet::kIngress) || !seen.failure.empty();
   node.without_ingress =

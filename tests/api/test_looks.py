@@ -8,6 +8,7 @@ import pytest
 from harness import wait_for
 from looking import WEB, WORKLOADS, health, looks, lose_majority, start_looking, task, turn_looks_on, wait_for_checks, wait_for_looks
 from test_notifications import Receiver, configure
+from working import do, told
 
 
 @pytest.fixture(name="watched")
@@ -108,6 +109,28 @@ def test_a_cut_overlay_and_a_missing_ipvs_have_their_rows(watched):
     assert [row["range"] for row in now["checks"]] == ["w2", "w3"] and now["checks"][0]["detail"].endswith("(UDP port 4789)")
     watched.double.orders()
     wait_for_checks(watched)
+
+
+def test_a_drain_tunes_the_nodes_that_a_look_found_untuned_or_that_rebooted_since(workers):
+    def observed(name):
+        return workers.node(name)["status"]["services"]["swarm"]["observed"]
+
+    def tuned_by_a_drain():
+        do(workers, "drain", "w1")
+        names = told(workers, "availability")["clusterctl_untuned_ipvs"]
+        groups = json.loads((workers.double.calls("availability")[-1]["dir"] / "inventory.json").read_text())["all"]["children"]
+        do(workers, "activate", "w1")
+        assert set(groups["clusterctl_peers"]["hosts"]) == {"m1", "m2", "m3", *names} - {"w1"}
+        return sorted(names)
+
+    assert tuned_by_a_drain() == ["m1", "m2", "m3", "w1"], "without looks, it tunes the hosts that it has anyway"
+    before = {name: observed(name) for name in ("m1", "m2", "m3", "w1", "w2", "w3", "w4")}
+    workers.double.orders(quick=["untuned-ipvs:w3"])
+    start_looking(workers, node_interval=86400)
+    wait_for(lambda: all(observed(name) > then for name, then in before.items()), "a look at each node", 60)
+    assert tuned_by_a_drain() == ["w3"]
+    do(workers, "reboot", "w2")
+    assert {"w2", "w3"} <= set(tuned_by_a_drain()) - {"w4"}
 
 
 @pytest.mark.full

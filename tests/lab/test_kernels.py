@@ -3,6 +3,7 @@
 node1 is the manager, and has its data on a disk that is mounted late. node2 is a worker with the registry. node3 is their NFS server.
 """
 
+import contextlib
 import subprocess
 import sys
 
@@ -10,6 +11,8 @@ import pytest
 
 import product
 from kernel_lab import KernelLab, patient_controller
+from onlookers import Load
+from slow_services import Stack, Tasks, give_image
 
 sys.path.append(str(product.ROOT / "tests" / "contract"))
 
@@ -113,6 +116,30 @@ def test_the_routing_mesh_reaches_both_tasks_from_every_address(lab, c):
     for address in (lab.address("node2"), lab.address("node1"), lab.vip):
         c.until(lambda url=f"http://{address}:8080/": {fetch(url) for _ in range(4)} == {"1", "2"}, 240, f"both tasks answer at {address}")
     lab.sh("node1", "docker service rm web")
+
+
+def test_a_drain_fails_no_request_that_enters_at_a_worker_which_has_just_booted(lab, c):
+    """The power cut has left node2 with a routing mesh that is older than the module ip_vs."""
+    def expires_connections():
+        return lab.sh("node2", "nsenter --net=/run/docker/netns/ingress_sbox cat /proc/sys/net/ipv4/vs/expire_nodest_conn") == "1"
+
+    give_image(lab, *NODES)
+    with Tasks(lab) as tasks, contextlib.ExitStack() as running:
+        running.callback(lab.sh, "node1", "docker stack rm app")
+        stack = Stack(lab, tasks, {"web": {"replicas": 4}}, first_port=8081)
+        stack.deploy()
+        lab.sh("node1", "docker service update --detach --label-add release=2 app_web")  # With a version to roll back to, a drain stops its containers.
+        stack.wait_until_whole(seconds=600)
+        assert stack.places()["web"] == sorted(NODES * 2) and not expires_connections()
+        loads = [Load("web", [lab.address("node2") + ":8081"], "/", tls=False) for _ in range(5)]
+        c.until(lambda: not any(loads[0].ask() for _ in range(4)), 120, "all tasks answer")
+        with contextlib.ExitStack() as asking:
+            for load in loads:
+                load.pause = 0.5
+                asking.enter_context(load)
+            c.do("drain", ["node1"], seconds=1200)
+        c.do("activate", ["node1"], seconds=600)
+    assert [str(load) for load in loads if load.failures()] == [] and expires_connections()
 
 
 @pytest.mark.usefixtures("c")

@@ -9,7 +9,7 @@ import threading
 import types
 
 import pytest
-from ansible.module_utils import distribution_look, etcd_grpc, look_node, look_progress, swarm_overlay, swarm_packets, swarm_workloads
+from ansible.module_utils import distribution_look, etcd_grpc, look_node, look_progress, swarm_ipvs, swarm_overlay, swarm_packets, swarm_workloads
 from look_world import node_with_engine  # pylint: disable=unused-import
 from test_look_services import members_without_tls  # pylint: disable=unused-import
 
@@ -136,6 +136,19 @@ def test_real_packets_tell_a_peer_that_answers_from_one_that_loses_all_or_the_la
     wire.sh(1, "ip link set eth0 mtu 1200")
     assert losses("192.0.2.2", 0.5) == "large"
     assert os.readlink("/proc/thread-self/ns/net") == own
+
+
+def test_tuning_changes_a_namespace_once_and_no_other(wire, monkeypatch):
+    monkeypatch.setattr(swarm_ipvs, "SETTING", "/proc/sys/net/ipv4/ip_nonlocal_bind")  # The test's kernel may lack IPVS.
+    gone = "/proc/0/ns/net"
+    assert [swarm_ipvs.is_untuned(path) for path in (*wire.paths, gone)] == [True, True, False]
+    assert [swarm_ipvs.tune([gone, wire.paths[0]]) for _ in range(2)] == [wire.paths[:1], []]
+    assert [swarm_ipvs.is_untuned(path) for path in wire.paths] == [False, True]
+
+
+def test_tuning_changes_nothing_if_the_kernel_lacks_ipvs(wire, monkeypatch):
+    monkeypatch.setattr(swarm_ipvs, "SETTING", "/proc/sys/net/ipv4/absent/expire_nodest_conn")
+    assert not swarm_ipvs.tune(wire.paths)
 
 
 @pytest.mark.parametrize("code, steps, lacks", [

@@ -25,7 +25,9 @@ class Core;
 class Steppers final : public job::JobEnvironment {
  public:
   using Outages = std::function<std::vector<job::Trouble>()>;
-  Steppers(Core& core, Outages outages) : core_(core), outages_(std::move(outages)) {}
+  using CurrentOverlay = std::function<std::shared_ptr<const fleet::Overlay>()>;
+  Steppers(Core& core, Outages outages, CurrentOverlay overlay)
+      : core_(core), outages_(std::move(outages)), overlay_(std::move(overlay)) {}
 
   // Launches the jobs that were running when the last daemon stopped.
   void take_over_running(Edit& edit);
@@ -54,6 +56,7 @@ class Steppers final : public job::JobEnvironment {
   Result<Json> before_stage(const job::Job& job, const job::StageStatus& stage) override;
   Status after_stage(const job::Job& job, const job::StageStatus& stage) override;
   std::vector<job::Trouble> troubles() const override { return outages_(); }
+  std::shared_ptr<const fleet::Overlay> overlay() const override { return overlay_(); }
   void renew_keys(job::RunDefaults& defaults) const override;
   bool admit_run(const std::string& job_id) override;
   void rest(const std::string& job_id) override;
@@ -67,6 +70,7 @@ class Steppers final : public job::JobEnvironment {
 
   Core& core_;
   const Outages outages_;
+  const CurrentOverlay overlay_;
   Guarded<std::map<std::string, std::jthread>> running_;  // by job id
   Guarded<std::vector<std::jthread>> exited_;
   Guarded<bool> held_;

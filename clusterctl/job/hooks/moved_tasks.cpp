@@ -119,6 +119,13 @@ bool may_have_left_changes(const Job& job) {
   return false;
 }
 
+// A job that has verified the node since the look may have rebooted it, which loses the setting.
+bool may_be_untuned(const fleet::Node& node, const fleet::OverlayNode& seen) {
+  const auto is_newer = [&](const auto& service) { return service.second.observed > seen.seen; };
+  return seen.untuned_ipvs ||
+         (!seen.lacks_ipvs && std::ranges::any_of(node.status.services, is_newer));
+}
+
 }  // namespace
 
 bool moves_tasks(const plan::Stage& stage) {
@@ -168,6 +175,24 @@ Json variables_of_moves(const JobEnvironment& environment, const Job& job,
     }
   } else if (Json left = departures(environment, job, stage); !left.empty()) {
     out["clusterctl_departures"] = std::move(left);
+  }
+  return out;
+}
+
+std::vector<std::string> nodes_with_untuned_ipvs(const JobEnvironment& environment, const Job& job,
+                                                 const StageStatus& stage) {
+  if (!moves_tasks(stage.def) || (job.request.abrupt && drains(stage.def))) return {};
+  const auto fleet = environment.fleet();
+  const auto overlay = environment.overlay();
+  std::set<std::string> candidates(stage.nodes.begin(), stage.nodes.end());
+  candidates.insert(stage.def.peers.begin(), stage.def.peers.end());
+  for (const auto& [id, seen] : *overlay) candidates.insert(id);
+  std::vector<std::string> out;
+  for (const std::string& id : candidates) {
+    const auto node = fleet->nodes.find(id);
+    if (node == fleet->nodes.end() || !plan::answers_for_tasks(node->second)) continue;
+    const auto seen = overlay->find(id);
+    if (seen == overlay->end() || may_be_untuned(node->second, seen->second)) out.push_back(id);
   }
   return out;
 }

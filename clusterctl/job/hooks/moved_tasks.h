@@ -27,6 +27,11 @@ void record_moves(Job& job, StageStatus& stage, const ansible::RunResult& result
 Json variables_of_moves(const JobEnvironment& environment, const Job& job,
                         const StageStatus& stage);
 
+// Returns the nodes whose load balancers the stage has to tune before it stops containers. Workers
+// are among them only after a look, so that a drain does not log in to the whole fleet.
+std::vector<std::string> nodes_with_untuned_ipvs(const JobEnvironment& environment, const Job& job,
+                                                 const StageStatus& stage);
+
 // Returns the stage that follows all others, if one is due. It takes back the changes of services
 // that a broken run may have left, or else spreads what the job has heaped up.
 std::optional<StageStatus> closing_stage(const Context& context, const Job& job);

@@ -6,11 +6,12 @@ module: swarm_containers
 short_description: Stop tasks of a swarm on their node, and keep track of its other containers
 description:
   - C(stop) stops the containers of O(tasks) at the same time, without refusing a connection that swarm still sends there.
+  - C(tune_ipvs) lets the clients that enter at this node reach another task after such a stop on any node.
   - C(list) returns the running containers that belong to no service.
   - C(resume) starts those of O(containers) that their restart policy should have started, and names the others that do not run.
   - C(note) and C(resume_noted) do the same across a shutdown, and keep the list on the node.
 options:
-  op: {description: The step., type: str, required: true, choices: [stop, list, resume, note, resume_noted]}
+  op: {description: The step., type: str, required: true, choices: [stop, tune_ipvs, list, resume, note, resume_noted]}
   tasks: {description: "The tasks, as C({id, name, balanced}).", type: list, elements: dict, default: []}
   containers: {description: The result of C(list)., type: list, elements: dict, default: []}
   attended: {description: An operator has worked on the node and may have stopped containers., type: bool, default: false}
@@ -37,6 +38,7 @@ from ansible.module_utils.clusterctl_machine import read_text
 from ansible.module_utils.clusterctl_notes import read_note, write_note
 from ansible.module_utils.clusterctl_placement import at, listing
 from ansible.module_utils.clusterctl_problem import in_words
+from ansible.module_utils.swarm_ipvs import sandboxes_of, tune
 
 Item = Dict[str, Any]
 
@@ -101,6 +103,15 @@ def stop(module: Any, engine: Engine) -> Item:
     return {"changed": bool(changes), "changes": changes}
 
 
+def tune_ipvs(module: Any, _engine: Engine) -> Item:
+    """The engine would load the module only for the first service that needs it, and the setting does not exist before."""
+    sandboxes = sandboxes_of(module.run_command(["systemctl", "show", "--property=MainPID", "--value", "docker.service"])[1].strip())
+    if sandboxes and module.get_bin_path("modprobe"):
+        module.run_command([module.get_bin_path("modprobe"), "ip_vs"])
+    changes = ["set net.ipv4.vs.expire_nodest_conn in the swarm's load balancers"] if tune(sandboxes.values()) else []
+    return {"changed": bool(changes), "changes": changes}
+
+
 def list_containers(_module: Any, engine: Engine) -> Item:
     plain = [one for one in engine.get("/containers/json") if TASK_LABEL not in (one.get("Labels") or {}) and not is_probe(one)]
     return {"containers": [{"id": one["Id"][:12], "name": one["Names"][0].lstrip("/")} for one in plain[:MOST_CONTAINERS]]}
@@ -162,7 +173,7 @@ def resume_noted(module: Any, engine: Engine) -> Item:
 
 
 def main() -> None:
-    steps = {"stop": stop, "list": list_containers, "resume": resume, "note": note, "resume_noted": resume_noted}
+    steps = {"stop": stop, "tune_ipvs": tune_ipvs, "list": list_containers, "resume": resume, "note": note, "resume_noted": resume_noted}
     module = AnsibleModule(argument_spec={
         "op": {"type": "str", "required": True, "choices": list(steps)},
         "tasks": {"type": "list", "elements": "dict", "default": []},

@@ -16,10 +16,9 @@ from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_machine import read_text
 from ansible.module_utils.look_engine import UNIT, LookEngine
 from ansible.module_utils.look_node import Fault, Node, side_by_side
+from ansible.module_utils.swarm_ipvs import INGRESS, is_untuned, sandboxes_of
 from ansible.module_utils.swarm_packets import in_namespace, losses, own_address
 
-INGRESS = "ingress"
-SANDBOX = re.compile(r" (/\S*/netns/(?:ingress_sbox|lb_(\w+))) .* - nsfs ")
 MOST_NETWORKS = 16
 SECONDS = 2  # The kernel repeats a connection's first packet after 1 s.
 IPVS_TABLE = "/proc/net/ip_vs"
@@ -28,13 +27,6 @@ NO_IPVS = "Could not get ipvs family information"
 DEFAULTS = {"swarm_data_port": 4789, "swarm_gossip_port": 7946}
 
 Entry = Dict[str, Any]
-
-
-def sandboxes(node: Node) -> Dict[str, str]:
-    """Returns the namespaces by the key of their network, which is INGRESS or the start of its id. The engine may have mounts of its own."""
-    process = "/proc/%s" % node.require_running(UNIT).get("MainPID")
-    found = {key or INGRESS: process + "/root" + path for path, key in SANDBOX.findall(read_text(process + "/mountinfo"))}
-    return {key: found[key] for key in sorted(found, key=lambda key: (key != INGRESS, key))[:MOST_NETWORKS]}
 
 
 def cannot_load_ipvs(node: Node) -> bool:
@@ -100,12 +92,14 @@ def endpoint(node: Node, key: str, path: str) -> Entry:
 
 def try_overlay(node: Node) -> Entry:
     try:
-        places = sandboxes(node)
+        found = sandboxes_of(node.require_running(UNIT).get("MainPID"))
+        places = {key: found[key] for key in sorted(found, key=lambda key: (key != INGRESS, key))[:MOST_NETWORKS]}
         endpoints = list(filter(None, (endpoint(node, key, path) for key, path in places.items())))
         keys = sorted({peer["network"] for peer in node.request["overlay"]} & {one["network"] for one in endpoints})
         attempt = partial(tries_in, node, places)
         tries = side_by_side(attempt, keys) if len(keys) > 1 else map(attempt, keys)
-        return {"endpoints": endpoints, "tries": [one for some in tries for one in some], "lacks_ipvs": lacks_ipvs(node)}
+        seen = {"endpoints": endpoints, "tries": [one for some in tries for one in some], "lacks_ipvs": lacks_ipvs(node)}
+        return dict(seen, untuned_ipvs=not seen["lacks_ipvs"] and any(map(is_untuned, found.values())))
     except Fault:
         return {}  # The look at the engine says why.
     except (OSError, ValueError) as error:
