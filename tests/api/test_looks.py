@@ -130,7 +130,7 @@ def test_a_drain_tunes_the_nodes_that_a_look_found_untuned_or_that_rebooted_sinc
     wait_for(lambda: all(observed(name) > then for name, then in before.items()), "a look at each node", 60)
     assert tuned_by_a_drain() == ["w3"]
     do(workers, "reboot", "w2")
-    assert {"w2", "w3"} <= set(tuned_by_a_drain()) - {"w4"}
+    assert {"w2", "w3", "w4"} & set(tuned_by_a_drain()) == {"w2", "w3"}
 
 
 @pytest.mark.full
