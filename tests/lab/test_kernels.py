@@ -118,28 +118,48 @@ def test_the_routing_mesh_reaches_both_tasks_from_every_address(lab, c):
     lab.sh("node1", "docker service rm web")
 
 
-def test_a_drain_fails_no_request_that_enters_at_a_worker_which_has_just_booted(lab, c):
-    """The power cut has left node2 with a routing mesh that is older than the module ip_vs."""
-    def expires_connections():
-        return lab.sh("node2", "nsenter --net=/run/docker/netns/ingress_sbox cat /proc/sys/net/ipv4/vs/expire_nodest_conn") == "1"
+def expires_connections(lab):
+    return lab.sh("node2", "nsenter --net=/run/docker/netns/ingress_sbox cat /proc/sys/net/ipv4/vs/expire_nodest_conn") == "1"
 
+
+@pytest.fixture(name="untuned_mesh")
+def published_service_behind_an_untuned_worker(lab, c):
+    """The power cut has left node2 with a routing mesh that is older than the module ip_vs."""
     give_image(lab, *NODES)
-    with Tasks(lab) as tasks, contextlib.ExitStack() as running:
-        running.callback(lab.sh, "node1", "docker stack rm app")
+    with Tasks(lab) as tasks:
         stack = Stack(lab, tasks, {"web": {"replicas": 4}}, first_port=8081)
         stack.deploy()
         lab.sh("node1", "docker service update --detach --label-add release=2 app_web")  # With a version to roll back to, a drain stops its containers.
         stack.wait_until_whole(seconds=600)
-        assert stack.places()["web"] == sorted(NODES * 2) and not expires_connections()
-        loads = [Load("web", [lab.address("node2") + ":8081"], "/", tls=False) for _ in range(5)]
-        c.until(lambda: not any(loads[0].ask() for _ in range(4)), 120, "all tasks answer")
-        with contextlib.ExitStack() as asking:
-            for load in loads:
-                load.pause = 0.5
-                asking.enter_context(load)
-            c.do("drain", ["node1"], seconds=1200)
-        c.do("activate", ["node1"], seconds=600)
-    assert [str(load) for load in loads if load.failures()] == [] and expires_connections()
+        assert stack.places()["web"] == sorted(NODES * 2) and not expires_connections(lab)
+        yield stack
+    lab.sh("node1", "docker stack rm app")
+    c.do("activate", ["node1"], seconds=600)
+    c.until(lambda: not any(lab.sh(node, "docker network ls -q -f name=app_") for node in NODES), 300, "the stack is gone")
+
+
+def test_a_drain_goes_on_and_names_the_worker_whose_load_balancer_it_cannot_tune(lab, c, untuned_mesh):
+    lab.sh("node2", "systemctl stop ssh")
+    try:
+        job = c.do("drain", ["node1"], seconds=1200)
+    finally:
+        lab.sh("node2", "systemctl start ssh")
+    untuned_mesh.wait_until_whole(seconds=600)
+    assert untuned_mesh.places()["web"] == ["node2"] * 4
+    assert [one["message"].rpartition(" on ")[2] for one in job["warnings"] if one["code"] == "ipvs_not_tuned"] == ["node2 (it did not answer)"]
+
+
+@pytest.mark.usefixtures("untuned_mesh")
+def test_a_drain_fails_no_request_that_enters_at_a_worker_which_has_just_booted(lab, c):
+    loads = [Load("web", [lab.address("node2") + ":8081"], "/", tls=False) for _ in range(5)]
+    c.until(lambda: not any(loads[0].ask() for _ in range(4)), 120, "all tasks answer")
+    with contextlib.ExitStack() as asking:
+        for load in loads:
+            load.pause = 0.5
+            asking.enter_context(load)
+        job = c.do("drain", ["node1"], seconds=1200)
+    assert [str(load) for load in loads if load.failures()] == [] and expires_connections(lab)
+    assert "ipvs_not_tuned" not in [one["code"] for one in job["warnings"]]
 
 
 @pytest.mark.usefixtures("c")

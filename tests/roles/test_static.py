@@ -15,8 +15,8 @@ DOORS = ("check", "main", "upgrade", "verify", "cleanup", "forget")
 ROLES = sorted(path for path in (TOP / "roles").iterdir() if path.is_dir())
 PLAYBOOKS = sorted(path.stem for path in (TOP / "playbooks").glob("*.yml") if path.stem not in ("catalog", "hints"))
 FORBIDDEN = {"serial", "run_once", "throttle", "tags", "import_role", "ansible.builtin.import_role"}
-# The tasks of all drained hosts count towards the same limits, so one call has to move them all. The load balancers serve them all too.
-RUNS_ONCE = {TOP / "roles/swarm/tasks" / name for name in ("move_once.yml", "tune_ipvs.yml")}
+# The tasks of all drained hosts count towards the same limits, so one call has to move them all.
+RUNS_ONCE = TOP / "roles/swarm/tasks/move_once.yml"
 
 
 def read(path):
@@ -111,7 +111,7 @@ def test_plays_follow_the_contract(name):
 @pytest.mark.parametrize("path", task_files(), ids=lambda p: str(p.relative_to(TOP)))
 def test_forbidden_words(path):
     for mapping in mappings(read(path)):
-        assert FORBIDDEN & set(map(str, mapping)) <= ({"run_once"} if path in RUNS_ONCE else set()), path
+        assert FORBIDDEN & set(map(str, mapping)) <= ({"run_once"} if path == RUNS_ONCE else set()), path
         # With an extension the arguments are not validated, and nobody says so.
         assert not str(mapping.get("tasks_from", "")).endswith((".yml", ".yaml"))
         for name in ("ansible.builtin.shell", "shell", "ansible.builtin.raw", "raw", "ansible.builtin.service", "service"):

@@ -24,11 +24,11 @@ def swarm_of_three_nodes(monkeypatch):
     return swarm
 
 
-def call(swarm, step, nodes, stops=True, **options):
-    """Calls a step as tasks/move.yml does, until it has no more containers to stop."""
+def call(swarm, step, nodes, stops=True, tune=lambda hosts: [], **options):
+    """Calls a step as tasks/move.yml does, until it has no more containers to stop. `tune` returns its failures."""
     params = {"members": [{"name": name, "ids": [name]} for name in nodes.split()], "state": {}, "wait": 600, "strict": False, "abrupt": False,
               "change_services": False, "accept_downtime": False, "returns": False, "stranded": [], "services": [], "to": [], "host": "a",
-              "reported": None, **options}
+              "reported": None, "untuned": [], "tuning_failures": [], **options}
     mover = {"evacuate": Evacuation, "account": Aftermath}.get(step, Rebalance)
     for _call in range(100):
         result = json.loads(json.dumps(getattr(mover(swarm, params), step)()))
@@ -36,7 +36,7 @@ def call(swarm, step, nodes, stops=True, **options):
             return result
         for task in (task for one in result["stop"] for task in one["tasks"] if stops):
             swarm.stop(task["id"])
-        params["state"] = result["state"]
+        params.update(state=result["state"], tuning_failures=tune(result["tune"]) if result["tune"] else [])
     raise AssertionError("the work does not end")
 
 
@@ -96,6 +96,42 @@ def test_a_service_that_was_ill_before_does_not_block_the_drain_and_keeps_a_task
 def test_containers_that_cannot_be_stopped_are_left_to_the_drain(swarm):
     swarm.create(definition(), "a a", previous="v0")
     drain(swarm, "a", stops=False)
+    assert swarm.places("web") == "b c"
+
+
+def create_balanced(swarm, places, previous="v0"):
+    swarm.create(definition(replicas=len(places.split())), places, previous)
+    swarm.services["web"]["Endpoint"] = {"VirtualIPs": [{"NetworkID": "ingress"}]}
+
+
+@pytest.mark.parametrize("step, nodes, places", [("evacuate", "a", "b b c"), ("rebalance", "a b c", "a b c")])
+@pytest.mark.parametrize("failures", [[], ["c (it did not answer)"]])
+def test_the_load_balancers_are_tuned_once_before_the_first_stop_and_a_failure_becomes_a_warning(swarm, step, nodes, places, failures):
+    def tune(hosts):
+        tunings.append((hosts, swarm.places("web")))
+        swarm.clock.sleep(700)  # This is longer than the next task may take to move.
+        return failures
+
+    tunings = []
+    create_balanced(swarm, "a a a")
+    state = call(swarm, step, nodes, untuned=["b", "c"], tune=tune)["state"]
+    swarm.settle()
+    assert tunings == [(["b", "c"], "a a a")] and swarm.places("web") == places and min(swarm.running["web"]) == 2
+    assert [(one["code"], one["message"].rpartition(" on ")[2]) for one in state["warnings"]] == [("ipvs_not_tuned", one) for one in failures]
+
+
+def test_a_failed_tuning_is_named_with_its_host_and_the_first_line_of_its_reason(plugin):
+    results = [{"swarm_untuned": "a", "changes": []}, {"swarm_untuned": "b", "unreachable": True, "msg": "ssh: connect"},
+               {"swarm_untuned": "c", "failed": False, "msg": "Read-only file system\nSee stderr"}]
+    assert plugin("filter", "swarm_moves").swarm_tuning_failures(results) == ["b (it did not answer)", "c (Read-only file system)"]
+
+
+@pytest.mark.parametrize("previous, balanced", [(None, True), ("v0", False)], ids=["no stop", "no load balancer"])
+def test_a_drain_that_stops_no_container_behind_a_load_balancer_tunes_nothing(swarm, previous, balanced):
+    create_balanced(swarm, "a a", previous)
+    if not balanced:
+        del swarm.services["web"]["Endpoint"]
+    drain(swarm, "a", untuned=["b"], tune=lambda hosts: pytest.fail(f"the drain tunes {hosts}"))
     assert swarm.places("web") == "b c"
 
 

@@ -38,6 +38,7 @@ from ansible.module_utils.clusterctl_machine import read_text
 from ansible.module_utils.clusterctl_notes import read_note, write_note
 from ansible.module_utils.clusterctl_placement import at, listing
 from ansible.module_utils.clusterctl_problem import in_words
+from ansible.module_utils.clusterctl_systemd import show
 from ansible.module_utils.swarm_ipvs import sandboxes_of, tune
 
 Item = Dict[str, Any]
@@ -105,7 +106,7 @@ def stop(module: Any, engine: Engine) -> Item:
 
 def tune_ipvs(module: Any, _engine: Engine) -> Item:
     """The engine would load the module only for the first service that needs it, and the setting does not exist before."""
-    sandboxes = sandboxes_of(module.run_command(["systemctl", "show", "--property=MainPID", "--value", "docker.service"])[1].strip())
+    sandboxes = sandboxes_of(show(module, "docker.service")[0].get("MainPID"))
     if sandboxes and module.get_bin_path("modprobe"):
         module.run_command([module.get_bin_path("modprobe"), "ip_vs"])
     changes = ["set net.ipv4.vs.expire_nodest_conn in the swarm's load balancers"] if tune(sandboxes.values()) else []

@@ -6,13 +6,15 @@ module: swarm_tasks
 short_description: Move the tasks of a swarm a few at a time
 description:
   - C(evacuate) empties and drains O(members), and C(rebalance) spreads replicas. Both return early with C(stop) if containers have to be stopped on
-    their nodes, and are then called again with their C(state).
+    their nodes, and are then called again with their C(state). Before the first stop of a task behind a load balancer, they also return C(tune).
   - C(account) tells what a drain has done to the services, and C(await_return) waits for the tasks that come back with a node.
   - C(predict) tells what C(rebalance) would move. C(undo) takes back all temporary changes of services.
 options:
   op: {description: The step., type: str, required: true, choices: [evacuate, account, await_return, rebalance, predict, undo]}
   members: {description: "The nodes, as C({name, addr, ids}). A rebalance stops containers only on these.", type: list, elements: dict, default: []}
   state: {description: The state that the previous call has returned., type: dict, default: {}}
+  untuned: {description: The hosts whose load balancers may need tuning., type: list, elements: str, default: []}
+  tuning_failures: {description: "The hosts on which the tuning has just failed, with the reasons.", type: list, elements: str, default: []}
   wait: {description: Seconds that the next task may take to move., type: int, default: 600}
   strict: {description: O(wait) limits the whole work instead., type: bool, default: false}
   abrupt: {description: The nodes are drained at once., type: bool, default: false}
@@ -33,7 +35,8 @@ RETURN = r"""
 state: {description: what the next call needs, type: dict, returned: by evacuate and rebalance}
 done: {description: true, type: bool, returned: when no further call is needed}
 waited: {description: the seconds that a strict O(wait) has lost, type: int, returned: when the work is done}
-stop: {description: "the tasks to stop, as C({host, tasks})", type: list, elements: dict, returned: when there are some}
+stop: {description: "the tasks to stop, as C({host, tasks})", type: list, elements: dict, returned: when a further call is needed}
+tune: {description: the hosts of O(untuned), type: list, elements: str, returned: with C(stop); it is empty in all calls but one}
 left: {description: "what each host waits for, as C({lines, more})", type: dict, returned: with O(reported)}
 blocked: {description: why each host was not drained in time, type: dict, returned: by evacuate}
 trouble: {description: why the rebalance was not done in time, type: str, returned: by rebalance}
@@ -59,7 +62,7 @@ ARGUMENTS = {
     "state": {"type": "dict", "default": {}},
     "wait": {"type": "int", "default": 600},
     "strict": FLAG, "abrupt": FLAG, "change_services": FLAG, "accept_downtime": FLAG, "returns": FLAG,
-    "stranded": NAMES, "services": NAMES, "to": NAMES,
+    "stranded": NAMES, "services": NAMES, "to": NAMES, "untuned": NAMES, "tuning_failures": NAMES,
     "awaits": {"type": "dict", "default": {}},
     "host": {"type": "str", "default": ""},
     "reported": {"type": "dict"},

@@ -116,8 +116,7 @@ class Evacuation(Mover):
             return 0
         if way.name == STOP:
             surplus = [task for node in sorted(leaving) for task in service.on({node})[room:]]
-            for task in surplus[:max(0, room - short)]:
-                self.ask_to_stop(service, task, hosts[task["NodeID"]])
+            self.ask_to_stop(service, surplus[:max(0, room - short)], hosts)
             return 0
         if way.name == AT_ONCE and not short:
             return max(len(service.on({node})) for node in leaving)

@@ -9,7 +9,7 @@ import time
 from typing import Dict, List, Set
 
 from ansible.module_utils.clusterctl_engine import EngineError
-from ansible.module_utils.clusterctl_placement import at
+from ansible.module_utils.clusterctl_placement import at, listing
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import member
 from ansible.module_utils.clusterctl_swarm_manager import Manager, entries_of
@@ -28,6 +28,10 @@ def pause_after(began: float) -> float:
     return min(max(0.1, (time.time() - began) / 20), PAUSE)
 
 
+def is_balanced(service: Service) -> bool:
+    return bool(at(service.raw, "Endpoint.VirtualIPs"))
+
+
 class Mover(Manager):
     """`state` is handed from one call of the module to the next."""
 
@@ -38,6 +42,7 @@ class Mover(Manager):
         self.changer.warnings = self.state.setdefault("warnings", [])
         self.lines: Dict[str, List[str]] = {}  # what each host waits for
         self.stops: Dict[str, List[Item]] = {}  # the tasks that are to be stopped on each host
+        self.tune: List[str] = []  # the hosts whose load balancers are to be tuned
 
     def step(self) -> bool:
         """Returns True when the work is done."""
@@ -66,10 +71,32 @@ class Mover(Manager):
         tasks = self.tasks(service=[one["ID"] for one in listed])
         return services_of(listed, tasks, idle_nodes(nodes) | set(self.state.get("stopped", {})))
 
-    def ask_to_stop(self, service: Service, task: Item, host: str) -> None:
-        self.state.setdefault("stopped", {})[task["ID"]] = 0
-        self.stops.setdefault(host, []).append({"id": task["ID"], "name": "%s.%s" % (service.name, task["Slot"]),
-                                                "balanced": bool(at(service.raw, "Endpoint.VirtualIPs"))})
+    def ask_to_stop(self, service: Service, tasks: List[Item], hosts: Dict[str, str]) -> bool:
+        """Returns False if it asks for the tuning of the load balancers instead. That takes time, so the next call chooses the tasks anew."""
+        if tasks and is_balanced(service) and self.params["untuned"] and "tuned" not in self.state:
+            self.tune = self.params["untuned"]
+            return False
+        for task in tasks:
+            self.state.setdefault("stopped", {})[task["ID"]] = 0
+            self.stops.setdefault(hosts[task["NodeID"]], []).append(
+                {"id": task["ID"], "name": "%s.%s" % (service.name, task["Slot"]), "balanced": is_balanced(service)})
+        return True
+
+    def note_tuning(self) -> None:
+        self.state["tuned"] = True
+        self.note_progress()
+        if self.params["tuning_failures"]:
+            self.state["warnings"].append({
+                "code": "ipvs_not_tuned",
+                "message": "some requests may have timed out while tasks moved, because clusterctl could not tune the swarm's load balancer on "
+                           + listing(self.params["tuning_failures"]),
+                "hint": "repair those nodes before the next drain"})
+
+    def work_for_nodes(self) -> Item:
+        """Returns what has to be done on other nodes before the next call."""
+        if self.tune:
+            self.state["tuning"] = True
+        return {"state": self.state, "tune": self.tune, "stop": [{"host": host, "tasks": tasks} for host, tasks in sorted(self.stops.items())]}
 
     def was_not_stopped(self, service: Service) -> bool:
         """Returns True once if a task still runs long after its node was asked to stop it."""
@@ -89,7 +116,7 @@ class Mover(Manager):
         return bool(time.time() - self.state["began" if self.params["strict"] else "progress"] >= self.params["wait"])
 
     def work(self) -> Item:
-        """Returns when the work is done, when containers have to be stopped, or when there is news about what it waits for."""
+        """Returns when the work is done, when something has to be done on other nodes, or when there is news about what it waits for."""
         called = time.time()
         if self.check:
             return {"state": self.state, "done": True}
@@ -97,6 +124,8 @@ class Mover(Manager):
             self.state.update(began=called, progress=called)
             self.wait_for("a leader of the swarm", self.nodes)
             self.changer.undo_all()  # A run that broke off may have left something.
+        if self.state.pop("tuning", False):
+            self.note_tuning()
         self.changer.use_newest_api()
         while True:
             self.lines = {}
@@ -105,8 +134,8 @@ class Mover(Manager):
                     return {"state": self.state, "done": True, "waited": int(time.time() - self.state["began"]) if self.params["strict"] else 0}
             except EngineError as error:  # The leader may change meanwhile.
                 self.lines = {one["name"]: [str(error)] for one in self.params["members"][:20]}
-            if self.stops:
-                return {"state": self.state, "stop": [{"host": host, "tasks": tasks} for host, tasks in sorted(self.stops.items())]}
+            if self.stops or self.tune:
+                return self.work_for_nodes()
             if self.is_late():
                 self.undo_before_giving_up()
                 return dict(self.give_up(), state=self.state, done=True)

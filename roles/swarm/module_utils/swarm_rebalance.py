@@ -96,9 +96,7 @@ class Rebalance(Mover):
         elif way == SCALE:
             begun = self.changer.apply(service, scaled(service, len(moves) if service.starts_first else -len(moves)))
         else:
-            begun = True
-            for move in moves:
-                self.ask_to_stop(service, move.task, hosts[move.task["NodeID"]])
+            begun = self.ask_to_stop(service, [move.task for move in moves], hosts)
         if begun:
             self.state["planned"][service.id] -= len(moves)
             self.state["round"][service.id] = {"places": places_of(service), "changed": way in (CHANGE, SCALE)}

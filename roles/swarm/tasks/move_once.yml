@@ -9,6 +9,8 @@
     to: "{{ swarm_move.to | default([]) }}"
     host: "{{ inventory_hostname }}"
     state: "{{ swarm_moved.state | default({}) }}"
+    untuned: "{{ clusterctl_untuned_ipvs | default(groups['all']) }}"
+    tuning_failures: "{{ swarm_tuned.results | default([]) | swarm_tuning_failures }}"
     abrupt: "{{ swarm_abrupt }}"
     change_services: "{{ clusterctl_change_services | default(false) }}"
     accept_downtime: "{{ clusterctl_accept_downtime | default(false) }}"
@@ -17,6 +19,18 @@
   delegate_to: "{{ swarm_through }}"
   run_once: true
   register: swarm_moved
+
+# Clients may enter at any node (module_utils/swarm_ipvs.py). The next step warns of a node on which this fails.
+- name: Let IPVS forget the connections to stopped tasks  # noqa: run-once[task]
+  swarm_containers:
+    op: tune_ipvs
+  loop: "{{ swarm_moved.tune | default([]) }}"
+  loop_control: {loop_var: swarm_untuned}
+  delegate_to: "{{ swarm_untuned }}"
+  run_once: true
+  register: swarm_tuned
+  failed_when: false
+  ignore_unreachable: true
 
 # The next step notices a container that has not stopped.
 - name: Stop tasks on their nodes  # noqa: run-once[task]

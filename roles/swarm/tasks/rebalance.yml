@@ -1,7 +1,4 @@
 ---
-- name: Prepare the load balancers
-  ansible.builtin.import_tasks: tune_ipvs.yml
-
 - name: Spread the replicas
   ansible.builtin.include_tasks: move.yml
   vars:
