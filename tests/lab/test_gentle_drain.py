@@ -79,6 +79,20 @@ def test_a_service_with_a_history_keeps_its_rollback_and_its_last_task(c, heaped
     assert [stack.listed()["three"][key] for key in ("Spec", "PreviousSpec")] == [before["Spec"], before["PreviousSpec"]]
 
 
+def test_a_node_without_ssh_keeps_both_replicas_until_the_option_that_the_failure_names(lab, c, heaped):
+    stack = heaped(pair=PAIR)
+    give_history(stack)
+    lab.sh("node2", "systemctl stop ssh.socket ssh.service", check=False)
+    try:
+        error = c.do("drain", ["node2"], state="failed", seconds=200)["error"]
+        assert "all replicas of app_pair would stop at once" in error and "--change-services" in error
+        assert stack.tasks.starts == {"pair": 0}
+        c.do("drain", ["node2"], change_services=True)
+    finally:
+        lab.sh("node2", "systemctl start ssh.service")
+    assert (stack.tasks.fewest, stack.places()) == ({"pair": 1}, {"pair": ["node3"] * 2})
+
+
 def test_a_service_that_swarm_would_not_restart_needs_the_option_that_the_refusal_names(c, heaped):
     stack = heaped(pair=dict(PAIR, restart_policy={"condition": "on-failure"}))
     give_history(stack)

@@ -108,6 +108,11 @@ def test_plays_follow_the_contract(name):
         assert play["environment"] == {"CLUSTERCTL_RUN_ID": "{{ clusterctl_run_id | default('') }}"}
 
 
+def test_a_task_that_runs_once_and_ignores_unreachable_hosts_ignores_errors_too():
+    """Otherwise Ansible ends the whole play."""
+    assert [task["name"] for task in read(RUNS_ONCE) if task.get("ignore_unreachable") and not task.get("ignore_errors")] == []
+
+
 @pytest.mark.parametrize("path", task_files(), ids=lambda p: str(p.relative_to(TOP)))
 def test_forbidden_words(path):
     for mapping in mappings(read(path)):

@@ -93,10 +93,21 @@ def test_a_service_that_was_ill_before_does_not_block_the_drain_and_keeps_a_task
     assert min(swarm.running["web"]) == 1 and len(swarm.places("web").split()) == 2
 
 
-def test_containers_that_cannot_be_stopped_are_left_to_the_drain(swarm):
+@pytest.mark.parametrize("places, accepted, fewest", [("a a", True, 0), ("a a b", False, 1)])
+def test_containers_that_cannot_be_stopped_are_left_to_the_drain_if_a_task_stays_or_downtime_is_accepted(swarm, places, accepted, fewest):
+    swarm.create(definition(replicas=len(places.split())), places, previous="v0")
+    drain(swarm, "a", stops=False, accept_downtime=accepted)
+    assert set(swarm.places("web").split()) == {"b", "c"} and min(swarm.running["web"]) == fewest
+
+
+@pytest.mark.parametrize("nodes", ["a", "a b"])
+def test_a_drain_ends_early_if_it_cannot_stop_the_containers_and_would_take_all_replicas(swarm, nodes):
     swarm.create(definition(), "a a", previous="v0")
-    drain(swarm, "a", stops=False)
-    assert swarm.places("web") == "b c"
+    began = swarm.clock.time()
+    blocked = call(swarm, "evacuate", nodes, stops=False)["blocked"]
+    assert list(blocked) == ["a"]
+    assert re.match("not drained, because all replicas of web would stop at once.*--accept-downtime.*--change-services", blocked["a"])
+    assert swarm.places("web") == "a a" and swarm.nodes["a"]["Spec"]["Availability"] == "pause" and swarm.clock.time() - began < 60
 
 
 def create_balanced(swarm, places, previous="v0"):

@@ -9,13 +9,15 @@ from ansible.module_utils.clusterctl_tasks import WANTED, held_slots, in_one_lin
 from ansible.module_utils.swarm_changes import has_had_its_effect, kept_off
 from ansible.module_utils.swarm_mover import Mover, lines_about_missing
 from ansible.module_utils.swarm_service import Item, Service, has_no_node, idle_nodes
-from ansible.module_utils.swarm_ways import AT_ONCE, CHANGE, STOP, room_of, way_of
+from ansible.module_utils.swarm_ways import AT_ONCE, CHANGE, STOP, Way, room_of, setting_for, way_of
 
 START_PATIENCE = 60  # seconds for which the drain waits for a task or an update that was under way before it began
 MOST_CHANGES = 3  # A deploy can overwrite a change before it has had its effect.
 
 
 class Evacuation(Mover):
+    refusal = ""  # why the drain ends before its deadline
+
     def evacuate(self) -> Item:
         return self.work()
 
@@ -119,8 +121,19 @@ class Evacuation(Mover):
             self.ask_to_stop(service, surplus[:max(0, room - short)], hosts)
             return 0
         if way.name == AT_ONCE and not short:
-            return max(len(service.on({node})) for node in leaving)
+            return self.room_for_all(service, way, max(len(service.on({node})) for node in leaving))
         return room - short
+
+    def room_for_all(self, service: Service, way: Way, count: int) -> int:
+        """The plan has relied on stopping the containers one by one, so nobody has agreed that the service goes down."""
+        if STOP not in self.known(service)["closed"] or count < len(service.healthy) or self.params["accept_downtime"]:
+            return count
+        self.refusal = ("not drained, because all replicas of %s would stop at once: their containers could not be stopped one by one; "
+                        "repair SSH and Docker on their node, or pass --accept-downtime, or %s" % (service.name, setting_for(service, way)))
+        return 0
+
+    def is_late(self) -> bool:
+        return bool(self.refusal) or super().is_late()
 
     def follow_change(self, service: Service, excused: int, hosts: List[str]) -> None:
         """Swarm pauses the change when a new task fails. It is made again once the service is whole."""
@@ -159,6 +172,8 @@ class Evacuation(Mover):
         return True
 
     def give_up(self) -> Item:
+        if self.refusal:
+            return {"blocked": dict.fromkeys(self.lines, self.refusal)}
         return {"blocked": {host: "not drained after %d s: %s" % (self.params["wait"], in_one_line(lines or ["its tasks have not moved"]))
                             for host, lines in self.lines.items()} or
                            {one["name"]: "not drained after %d s: its tasks have not moved" % self.params["wait"] for one in self.params["members"]}}

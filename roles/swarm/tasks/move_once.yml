@@ -20,6 +20,7 @@
   run_once: true
   register: swarm_moved
 
+# The next two tasks need ignore_errors, because with run_once Ansible would end the play at a node that does not answer.
 # Clients may enter at any node (module_utils/swarm_ipvs.py). The next step warns of a node on which this fails.
 - name: Let IPVS forget the connections to stopped tasks  # noqa: run-once[task]
   swarm_containers:
@@ -31,9 +32,10 @@
   register: swarm_tuned
   failed_when: false
   ignore_unreachable: true
+  ignore_errors: true
 
 # The next step notices a container that has not stopped.
-- name: Stop tasks on their nodes  # noqa: run-once[task]
+- name: Stop tasks on their nodes  # noqa: run-once[task] ignore-errors
   swarm_containers:
     op: stop
     tasks: "{{ swarm_stop.tasks }}"
@@ -43,3 +45,4 @@
   run_once: true
   failed_when: false
   ignore_unreachable: true
+  ignore_errors: true
