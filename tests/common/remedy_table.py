@@ -138,6 +138,7 @@ TABLE = [
         "the data of node3 differs", UPDATE + "node3", tidy=[On("node3", ETCDCTL + " get key | grep original-value && etcdctl del key")]),
     Elsewhere("Unhealthy", "etcd has the alarm CORRUPT, and equal members",
               "unit-ansible/test_etcd_corruption.py::test_an_alarm_among_equal_members_ends_without_a_removal"),
+    Untested("Unhealthy", "its old heartbeat expired while its engine registered", "no command causes that race in the leader at will; an update ends it"),
     Untested("Unhealthy", "no majority of etcd has the same data", "the operator has to judge the members' data; no member is replaced"),
     Row("Unhealthy", "etcd hangs", THREE_MANAGERS, [On("node2", "systemctl kill --signal STOP etcd")], "etcd.service does not answer", UPDATE + "node2"),
     Row("NodeFault", "a firewall parts a member from etcd", THREE_MANAGERS,

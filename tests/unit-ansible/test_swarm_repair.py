@@ -56,6 +56,15 @@ def test_an_entry_at_the_address_of_the_node_is_not_taken_for_no_member(step):
     assert not made.is_no_member()
 
 
+@pytest.mark.parametrize("entries, down", [([node("w", state="down")], True), ([node("w")], False), ([node("w", state="unknown")], False), ([], False)])
+def test_only_a_member_that_is_still_listed_as_down_has_to_register_again(step, entries, down):
+    assert step(Manager, {("GET", "/nodes"): [M, *entries]}, node_id="id-w")[0].stays_down() == {"down": down}
+
+
+def test_a_manager_that_cannot_list_the_members_makes_none_register_again(step):
+    assert step(Manager, {}, node_id="id-w")[0].stays_down() == {"down": False}
+
+
 def test_a_new_entry_inherits_the_labels_of_the_old_one(step):
     old, new = node("w-old", state="down"), node("w")
     old["Spec"]["Labels"], new["Spec"]["Labels"] = {"tier": "db", "zone": "a"}, {"zone": "b"}

@@ -10,7 +10,7 @@ module: clusterctl_swarm
 short_description: One step of joining, leaving or looking at a swarm
 description:
   - On the node itself C(status), C(init), C(join), C(inherit), C(leave), C(before_restart) and C(unlock). On a manager C(ask), C(token), C(admit),
-    C(demote), C(remove), C(predict), C(before_drain), C(schedule), C(vacate), C(label) and C(predict_labels).
+    C(stays_down), C(demote), C(remove), C(predict), C(before_drain), C(schedule), C(vacate), C(label) and C(predict_labels).
   - For the last two, each of O(members) also has the labels that are C(wanted), and those that it was C(given) before.
   - C(inherit) notes in the node's record that its swarm was there before the cluster. The last manager of such a swarm does not C(leave) it.
   - C(admit_all) admits O(members), given as C({name, node_id, role, availability}), one after another.
@@ -20,7 +20,7 @@ options:
     description: The step.
     type: str
     choices: [status, init, join, inherit, leave, before_restart, unlock, ask, token, admit, admit_all, demote, remove, predict, before_drain, schedule, vacate,
-      label, predict_labels]
+      label, predict_labels, stays_down]
     default: status
   wait:
     description: Seconds to wait for the state the step is about.
@@ -70,7 +70,7 @@ options:
     elements: str
     default: []
   node_id:
-    description: The member this is about (ask, admit).
+    description: The member this is about (ask, admit, stays_down).
     type: str
     default: ""
   recorded:
@@ -211,6 +211,7 @@ stays: {description: true, type: bool, returned: by leave if the node stays in t
 operators: {description: whether the swarm was there before the cluster, type: bool, returned: by ask}
 labels_wait: {description: whether a recovery has kept labels for the node, type: bool, returned: by ask}
 notices: {description: services that may start without their data, type: list, elements: dict, returned: by remove with O(keep_labels)}
+down: {description: whether the node is still listed as down after O(wait), type: bool, returned: by stays_down}
 known: {description: whether the cluster knows the node, type: bool, returned: by ask}
 slots: {description: places of services that the member holds, type: list, elements: str, returned: by schedule}
 findings: {description: tasks of the member that cannot move or that leave data behind, type: list, elements: dict, returned: by before_drain}
@@ -237,7 +238,7 @@ from ansible.module_utils.clusterctl_swarm_scheduler import Scheduler
 # Who takes which step.
 STEPS = {
     "status": Swarm, "init": Node, "join": Node, "inherit": Node, "leave": Node, "before_restart": Lock, "unlock": Lock,
-    "ask": Manager, "token": Manager, "admit": Manager, "admit_all": Manager, "demote": Manager, "remove": Manager,
+    "ask": Manager, "token": Manager, "admit": Manager, "admit_all": Manager, "demote": Manager, "remove": Manager, "stays_down": Manager,
     "predict": Scheduler, "before_drain": Scheduler, "schedule": Scheduler, "vacate": Scheduler,
     "label": Labeller, "predict_labels": Labeller,
 }

@@ -4,6 +4,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import contextlib
 import time
 
 from ansible.module_utils.clusterctl_before import Before
@@ -59,6 +60,18 @@ class Manager(Swarm):
 
     def token(self) -> dict:
         return {"token": self.engine.get("/swarm")["JoinTokens"]["Worker"]}
+
+    def stays_down(self) -> dict:
+        """An engine that has just started needs a moment to register. A manager that cannot tell leaves the verdict to `admit`."""
+        states = []
+
+        def has_registered() -> bool:
+            states.append((self.own_entry(self.members()) or {}).get("state"))
+            return states[-1] != "down"
+
+        with contextlib.suppress(Problem):
+            self.wait_for("the node to register", has_registered)
+        return {"down": states[-1:] == ["down"]}
 
     def admit(self):
         p = self.params

@@ -45,6 +45,10 @@
   delegate_to: "{{ swarm_peer or inventory_hostname }}"
   when: swarm_anew
 
+- name: Make a member that is listed as down register again
+  ansible.builtin.include_tasks: renew_session.yml
+  when: swarm_asked.known and not swarm_asked.settled and not ansible_check_mode
+
 - name: Take the place in the cluster
   when: not swarm_asked.settled or swarm_older | length > 0 or swarm_asked.labels_wait or clusterctl_scheduler_labels.new | default(false)
   vars:
