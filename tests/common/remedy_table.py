@@ -14,6 +14,9 @@ RESTORE = "cure: clusterctl cluster recover --from-backup * node1 --keep-existin
 CLOSED_PORT = "INPUT -p tcp --dport 2377 -j REJECT --reject-with tcp-reset"
 CLOSED_PEER_PORT = "for chain in INPUT OUTPUT; do for end in s d; do iptables {} $chain -p tcp --${{end}}port 2380 -j DROP; done; done"
 ETCDCTL = "set -a; . /etc/etcd/etcdctl.env; etcdctl"
+# etcd refuses the removal until the other members have been connected for 5 s, and the previous row has just restarted one.
+REMOVE_NODE3 = ETCDCTL + """ member list | grep node3 | cut -d, -f1 | {
+read -r id; for try in $(seq 30); do etcdctl member remove "$id" && exit; sleep 1; done; false; }"""
 ADD_NODE = "node add n1 --addr 192.0.2.50 --host-group service-worker"
 NO_SPACE = {"site": "fail-host:n1:docker:no space left on device"}
 PUBLISHED = {"services": [{"name": "web", "mode": "replicated", "running": 1, "wanted": 1, "balanced": True, "published": True}]}
@@ -128,7 +131,7 @@ TABLE = [
         "the write-ahead log in /var/lib/etcd/clusterctl is damaged", UPDATE + "node3"),
     Row("Unhealthy", "etcd's data is gone", THREE_MANAGERS, [On("node2", f"systemctl stop etcd; rm -r {MEMBER}")], "holds no etcd data", UPDATE + "node2"),
     Row("Unhealthy", "etcd's member was removed", THREE_MANAGERS,
-        [On("node1", ETCDCTL + " member remove $(etcdctl member list | grep node3 | cut -d, -f1)")],
+        [On("node1", REMOVE_NODE3)],
         "is not a member of the cluster any more", UPDATE + "node3"),
     Row("Unhealthy", "etcd's certificate is missing", THREE_MANAGERS, [On("node2", "rm /etc/etcd/member.crt")], "member.crt is missing", UPDATE + "node2"),
     Elsewhere("Unhealthy", "forwarding or the engine's firewall rules are gone", "roles/test_lab_health.py::test_forwarding_and_firewall_rules_are_repaired"),
