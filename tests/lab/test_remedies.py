@@ -34,11 +34,15 @@ class Site:
             self.lab.sh(node, f"echo {node} >$(docker volume inspect -f '{{{{.Mountpoint}}}}' $(docker volume create kept))/owner")
             self.lab.sh("node1", f"docker node update --label-add place={node} {node}")
         create(self.lab, "web", "--mode global")
+        self.wait_for_tasks()
         self.operator.until(lambda: "NotSeen" not in self.checks(), "the first looks")
         self.usual = self.checks()  # The lab's package lists may offer updates.
 
     def checks(self):
         return {code for code, _text in self.operator.rows()}
+
+    def wait_for_tasks(self):
+        self.operator.until(lambda: all(self.lab.sh(node, "docker ps -q -f name=web") for node in self.cluster.nodes), "a task on each node")
 
     def assert_whole(self):
         nodes, lab = self.cluster.nodes, self.lab
@@ -47,7 +51,7 @@ class Site:
         assert {node: state for node, (state, _role) in swarm(lab, "node1").items()} == dict.fromkeys(nodes, "Active")
         assert sorted(lab.sh("node1", LABELS).split()) == [f"{node}={node}" for node in nodes]
         assert [lab.sh(node, "cat /var/lib/docker/volumes/kept/_data/owner") for node in nodes] == nodes
-        self.operator.until(lambda: all(lab.sh(node, "docker ps -q -f name=web") for node in nodes), "a task on each node")
+        self.wait_for_tasks()
 
     def recovers(self):
         try:
