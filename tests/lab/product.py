@@ -101,6 +101,16 @@ class Product:
         }))
         self.process = None
 
+    def assert_no_run_keeps(self, secret):
+        """The daemon starts looks by itself, and their input has the secrets until they end."""
+        def has_it(path):
+            try:
+                return path.is_file() and secret.encode() in path.read_bytes()
+            except FileNotFoundError:
+                return False
+
+        self.until(lambda: not any(map(has_it, self.state.glob("runs/*/*"))), 120, "no file of a run has the secret")
+
     def start(self):
         with open(self.log, "a") as log:
             start = log.tell()

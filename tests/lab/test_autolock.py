@@ -80,4 +80,4 @@ def test_all_managers_are_unlocked_at_once(lab, c):
         lab.sh(name, "systemctl restart docker")
     c.cli("node", "unlock")
     assert managers(lab, "node1") == MANAGERS and member_ids(lab) == c.ids
-    assert not [path for path in c.state.glob("runs/*/*") if path.is_file() and c.key.encode() in path.read_bytes()]
+    c.assert_no_run_keeps(c.key)

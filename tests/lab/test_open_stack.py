@@ -83,7 +83,7 @@ def test_the_registry_asks_for_a_password_and_is_behind_haproxy(lab, c):
     assert states_in_haproxy(lab, "node4") == {"registry": "UP", "registry-storage": "UP", "port-8080": "UP"}
     assert states_in_haproxy(lab, "node2") == {"managers": "UP", "port-8080": "UP"}
     password = pathlib.Path(c.state, "pki/registry/password").read_text(encoding="utf-8").strip()
-    assert not any(password in path.read_text(encoding="utf-8", errors="replace") for path in c.state.glob("runs/*/*") if path.is_file())
+    c.assert_no_run_keeps(password)
 
 
 def test_the_registry_survives_the_death_of_its_holder(lab, c):
