@@ -48,7 +48,8 @@ class Site:
         nodes, lab = self.cluster.nodes, self.lab
         self.operator.until(lambda: self.checks() <= self.usual, "all rows to go")
         both_say(lab, "node1", self.cluster.managers)
-        assert {node: state for node, (state, _role) in swarm(lab, "node1").items()} == dict.fromkeys(nodes, "Active")
+        # A restarted leader lists the other nodes as unknown until they have registered again.
+        self.operator.until(lambda: {node: state for node, (state, _role) in swarm(lab, "node1").items()} == dict.fromkeys(nodes, "Active"), "active nodes")
         assert sorted(lab.sh("node1", LABELS).split()) == [f"{node}={node}" for node in nodes]
         assert [lab.sh(node, "cat /var/lib/docker/volumes/kept/_data/owner") for node in nodes] == nodes
         self.wait_for_tasks()
