@@ -12,7 +12,9 @@
 # The admission fails later if the kernel cannot close sockets.
 - name: Close the engine's connections to the managers
   ansible.builtin.command:
-    argv: [ss, --kill, --tcp, state, established, dport, "=", ":{{ swarm_port }}"]
+    argv: [ss, --kill, --tcp, state, established, dst, "{{ swarm_called }}"]
+  loop: "{{ swarm_asked.managers }}"
+  loop_control: {loop_var: swarm_called}
   when: swarm_registering.down
   changed_when: true
   failed_when: false
