@@ -61,7 +61,9 @@ static void convert(JsonFields& f, ApiToken& t) {
   const bool has_role = !t.grant.roles.empty();
   Role role = has_role ? *role_named(t.grant.roles.words().front()) : Role::kViewer;
   const bool read_role = f.field_if(has_role, "role", role).in() != nullptr;
-  f.field_if(!t.grant.scope.empty(), "scope", t.grant.scope);
+  const bool read_scope =
+      f.field_if(!t.grant.scope.empty(), "scope", t.grant.scope).in() != nullptr;
+  if (read_scope) f.member("role").must_exist();
   // A program that knows no roles must take such a token for less than it is.
   bool read_only = t.read_only || (f.is_record() ? has_role : t.grant.only_reads());
   f.required("read_only", read_only);

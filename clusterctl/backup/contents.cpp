@@ -58,9 +58,9 @@ Json cluster_archives_json(const std::vector<ClusterArchive>& archives) {
 
 void convert(JsonFields& f, ClusterArchive& archive) {
   f.required("file", archive.file).must_be(is_plain_file_name(archive.file), "a plain file name");
-  f.field("sha256", archive.sha256);
-  f.field("modified", archive.modified);
-  f.field("services", archive.services);
+  f.required("sha256", archive.sha256);
+  f.required("modified", archive.modified);
+  f.required("services", archive.services);
 }
 
 fs::path path_below(const fs::path& folder, const fs::path& path) {

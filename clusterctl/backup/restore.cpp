@@ -53,9 +53,9 @@ Result<Manifest> read_manifest(ArchiveReader& in, const fs::path& archive) {
   Manifest out;
   std::string config, state_dir;
   const Status read = read_record(*json, [&](JsonFields& f) {
-    f.field("created", out.created);
-    f.field("config", config);
-    f.field("state_dir", state_dir);
+    f.required("created", out.created);
+    f.required("config", config);
+    f.required("state_dir", state_dir);
     f.field("cluster_archives", out.cluster_archives);
   });
   if (!read) return damaged_archive(archive, "in its manifest, " + read.error().message);

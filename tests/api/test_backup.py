@@ -256,6 +256,12 @@ def newer_store(archive):
     return repacked(archive, {STORE: store[:63] + b"\x63" + store[64:]})  # SQLite's user_version
 
 
+def with_manifest(archive, **changes):
+    """None removes a field."""
+    manifest = {**json.loads(members(archive)[MANIFEST]), **changes}
+    return repacked(archive, {MANIFEST: json.dumps({key: value for key, value in manifest.items() if value is not None}).encode()})
+
+
 BAD_ARCHIVES = {
     "empty": (lambda good: b"", "is not a backup"),
     "foreign": (lambda good: repacked(good, {MANIFEST: None}), "is not a backup"),
@@ -268,6 +274,10 @@ BAD_ARCHIVES = {
     "run-to-start": (lambda good: repacked(good, {"state/runs/1/run.json": b"{}"}), "does not belong"),
     "link": (lambda good: repacked(good, {"state/pki": ".."}), "not a regular file"),
     "newer-format": (lambda good: repacked(good, {MANIFEST: b'{"format": 2}'}), "newer clusterctl"),
+    "no-time": (lambda good: with_manifest(good, created=None), "created"),
+    "no-path-of-the-configuration": (lambda good: with_manifest(good, config=None), '"config" is missing'),
+    "no-state-directory": (lambda good: with_manifest(good, state_dir=None), "state_dir"),
+    "no-checksum-of-a-cluster-backup": (lambda good: with_manifest(good, cluster_archives=[{"file": "a.tar"}]), "sha256"),
     "newer-store": (newer_store, "newer clusterctl"),
     "no-store": (lambda good: repacked(good, {STORE: None}), "no store"),
     "damaged-store": (lambda good: repacked(good, {STORE: b"x" * 8192}), "fails the check"),

@@ -187,7 +187,8 @@ def test_a_restore_adds_its_key_to_a_newer_ring(one):
 def test_the_backup_of_an_earlier_release_is_restored_and_sealed(stopped, tmp_path):
     old = Daemon(tmp_path)
     released_state.restore(BEFORE_SEALING, old)
-    (tmp_path / "clusterctl-backup.json").write_text(json.dumps({"format": 1, "config": str(old.config_file), "state_dir": str(old.state_dir)}))
+    manifest = {"format": 1, "created": "2026-01-02T03:04:05Z", "config": str(old.config_file), "state_dir": str(old.state_dir)}
+    (tmp_path / "clusterctl-backup.json").write_text(json.dumps(manifest))
     old.config_file.touch()
     names = ["clusterctl-backup.json", "clusterctl.yml", "state/clusterctl.db"]
     (tmp_path / "SHA256SUMS").write_bytes(subprocess.check_output(["sha256sum", *names], cwd=tmp_path))

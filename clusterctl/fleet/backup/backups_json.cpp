@@ -62,23 +62,18 @@ static void manifest_fields(JsonFields& f, Backup& backup) {
   int format = kManifestFormat;
   f.required("format", format).must_be(format == kManifestFormat, "1");
   f.required("time", backup.time);
-  f.field("id", backup.id);
-  f.field("cause", backup.cause);
-  f.field("cluster_id", backup.cluster_id);
-  f.field("cluster_name", backup.cluster_name);
-  f.field("services", backup.services);
-  f.field("members", backup.members).must_be(backup.members.is_array(), "a list");
-  f.field("program", backup.program);
-  f.field("job", backup.job);
+  f.required("id", backup.id);
+  f.required("cause", backup.cause);
+  f.required("cluster_id", backup.cluster_id);
+  f.required("cluster_name", backup.cluster_name);
+  f.required("services", backup.services);
+  f.required("members", backup.members).must_be(backup.members.is_array(), "a list");
+  f.required("program", backup.program);
+  f.required("job", backup.job);
 }
 
 void convert(JsonFields& f, Backup& backup) {
   manifest_fields(f, backup);
-  // An archive's manifest may lack these, but the record that is made from it has them all.
-  for (const char* key :
-       {"id", "cause", "cluster_id", "cluster_name", "services", "members", "program", "job"}) {
-    if (f.reading()) f.member(key).must_exist();
-  }
   f.required("file", backup.file);
   f.required("bytes", backup.bytes);
   f.required("sha256", backup.sha256);

@@ -24,6 +24,14 @@ TEST(RoleTest, AProgramWithoutRolesReadsSuchATokenAsReadOnly) {
   EXPECT_FALSE(read->read_only);
 }
 
+TEST(RoleTest, ARecordWithAScopeButNoRoleIsDamaged) {
+  Json record = to_record(scoped_operator());
+  record.erase("role");
+  const auto read = api_token_from_record(record);
+  ASSERT_FALSE(read);
+  EXPECT_NE(read.error().message.find("role"), std::string::npos) << read.error().line();
+}
+
 TEST(RoleTest, AnUnknownRoleAndADamagedScopeAreErrors) {
   Json record = to_record(scoped_operator());
   record["role"] = "emperor";

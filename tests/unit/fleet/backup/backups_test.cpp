@@ -55,6 +55,18 @@ TEST(Backups, AManifestWithAWrongFieldIsRefused) {
   }
 }
 
+TEST(Backups, AManifestThatLacksAFieldIsRefused) {
+  Backups backups;
+  const Json manifest = backup_manifest(add_backup(backups, "a", "01"));
+  for (const auto& [key, value] : manifest.items()) {
+    Json damaged = manifest;
+    damaged.erase(key);
+    const auto read = backup_from_manifest(damaged);
+    ASSERT_FALSE(read) << key;
+    EXPECT_NE(read.error().message.find(key), std::string::npos) << read.error().line();
+  }
+}
+
 TEST(Backups, ExpirySparesTheNewestGoodOneCopiesAndRecentSaves) {
   Backups backups;
   add_backup(backups, "a", "01").copied = true;
