@@ -4,12 +4,13 @@ import time
 
 import pytest
 import repetitions
-from vip_lab import (MANAGERS, UNIT, WATCHDOG, alone, answering, converge, everywhere, fixtures, holder, holders, moved, others, seconds_until, settled,
-                     timed_silence, vip)
+from vip_lab import (MANAGERS, SHARE, UNIT, WATCHDOG, alone, answering, converge, everywhere, fixtures, holder, holders, moved, others, seconds_until,
+                     settled, timed_silence, vip)
 
 ROUNDS = repetitions.rounds(1, 3)
 
 founded, ucarp = fixtures("moves")
+only_with_ucarp = pytest.mark.parametrize("founded", ["ucarp"], indirect=True, ids=["by_ucarp"])
 
 
 def report(lab, what, silences):
@@ -49,6 +50,36 @@ def test_planned_move(ucarp):
         assert holders(ucarp) == [new]
     report(ucarp, "planned move", silences)
     assert stays_with(ucarp, new)
+
+
+def takeovers(lab, nodes):
+    return [int(lab.on(node, "journalctl -u %s | grep -c 'state: MASTER'" % UNIT, check=False)) for node in nodes]
+
+
+@only_with_ucarp
+def test_only_one_manager_takes_the_address_if_all_are_slow_to_do_so(ucarp):
+    """The connections to the first holder would be reset when a second one announces the address."""
+    node = holder(ucarp)
+    before = takeovers(ucarp, others(node))
+    try:
+        for other in others(node):
+            ucarp.on(other, "sed -i '1a sleep 1.3' %s/vip-up" % SHARE)
+        hand_over(ucarp, node).must()
+        assert stays_with(ucarp, holder(ucarp))
+        assert sum(takeovers(ucarp, others(node))) == sum(before) + 1
+    finally:
+        for other in others(node):
+            ucarp.on(other, "sed -i '/^sleep 1.3$/d' %s/vip-up" % SHARE)
+        hand_over(ucarp, node, in_service=True).must()
+
+
+@only_with_ucarp
+def test_an_active_manager_is_asked_before_a_drained_one(ucarp):
+    node = holder(ucarp)
+    drained, active = others(node)
+    hand_over(ucarp, node, node_vars={drained: {"clusterctl_availability": "drain"}}).must()
+    assert holders(ucarp) == [active]
+    hand_over(ucarp, node, in_service=True).must()
 
 
 def test_dead_host(ucarp):

@@ -17,8 +17,9 @@ from ansible.module_utils.ucarp_verify import UNITS
 
 # Open requests get this long to end. A client repeats an unanswered connection after one second, and again two seconds later.
 QUIET_SECONDS = 0.8
-# ucarp reads its packets only once a second.
-ANSWER_SECONDS = 1.3
+# ucarp reads its packets only once a second, and answers only after its script has added the address, which is slow on a busy node.
+ANSWER_SECONDS = 2.5
+REPEAT_SECONDS = 0.5
 # Any manager in service has a lower skew and takes over at once. One that stands aside has 240, and does not.
 YIELDING_SKEW = 239
 SAFETY_SECONDS = 20
@@ -55,13 +56,17 @@ def checksum(data: bytes) -> int:
     return total ^ 0xffff
 
 
+def sent_to(advert: bytes, mac: str) -> bytes:
+    return bytes.fromhex(mac.replace(":", "")) + advert[6:]
+
+
 def yielding(advert: bytes, mac: str) -> bytes:
     """Returns this node's advert with a worse skew, for one machine only. CARP's signature does not cover the skew."""
     start = 14 + (advert[14] & 15) * 4
     body = bytearray(advert[start:14 + int.from_bytes(advert[16:18], "big")])
     body[2], body[6:8] = YIELDING_SKEW, b"\0\0"
     body[6:8] = checksum(bytes(body)).to_bytes(2, "big")
-    return bytes.fromhex(mac.replace(":", "")) + advert[6:start] + bytes(body)
+    return sent_to(advert[:start] + bytes(body), mac)
 
 
 class Adverts:
@@ -86,6 +91,17 @@ class Adverts:
         return None
 
 
+def takes_over(adverts: Adverts, advert: bytes, successor: str, macs: List[str]) -> bool:
+    """The other managers go on hearing the usual advert. If one of them took the address too, it would reset the successor's connections."""
+    adverts.raw.send(yielding(advert, successor))
+    for _ in range(round(ANSWER_SECONDS / REPEAT_SECONDS)):
+        for mac in set(macs) - {successor}:
+            adverts.raw.send(sent_to(advert, mac))
+        if adverts.next(False, REPEAT_SECONDS):
+            return True
+    return False
+
+
 def pass_on_with_ucarp(module: Any, interface: str, config: Any, successors: List[str]) -> None:
     """ucarp cannot hand over: it drops the address, and another one takes it three seconds later.
 
@@ -107,8 +123,7 @@ def pass_on_with_ucarp(module: Any, interface: str, config: Any, successors: Lis
                 for pid in filter(None, (watchdog, ucarp)):
                     os.kill(pid, signal.SIGSTOP)
                 for mac in macs:
-                    adverts.raw.send(yielding(advert, mac))
-                    if adverts.next(False, ANSWER_SECONDS):
+                    if takes_over(adverts, advert, mac, macs):
                         break
                 os.kill(ucarp, signal.SIGKILL)
         finally:

@@ -6,9 +6,11 @@
     address: "{{ ansible_host | default(inventory_hostname) }}"
     interface: "{{ control_interface | default('', true) }}"
     alone: "{{ ucarp_alone }}"
+    # The active ones come first, because clients wait while a manager in maintenance is asked in vain.
     successors: >-
-      {{ clusterctl_managers | default([]) | reject('eq', inventory_hostname) | select('in', hostvars)
-      | map('extract', hostvars) | map(attribute='ansible_host', default='') | select | list }}
+      {% set others = clusterctl_managers | default([]) | reject('eq', inventory_hostname) | select('in', hostvars) | map('extract', hostvars) | list -%}
+      {% set active = others | selectattr('clusterctl_availability', 'defined') | selectattr('clusterctl_availability', 'eq', 'active') | list -%}
+      {{ (active + others) | map(attribute='ansible_host', default='') | select | unique | list }}
     ports: "{{ [swarm_port | default(2377)] if 'swarm' in clusterctl_services | default([]) else [] }}"
     wait: "{{ ucarp_handover_wait }}"
     listen: "{{ ucarp_listen }}"
