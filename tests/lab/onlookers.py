@@ -44,7 +44,10 @@ class Load(Onlooker):
         self.context.check_hostname, self.context.verify_mode = False, ssl.CERT_NONE
 
     def look(self):
-        self.answers.append((time.monotonic(), self.ask()))
+        began = time.monotonic()
+        self.answers.append((began, self.ask()))
+        if (seconds := time.monotonic() - began) > 1:  # pytest shows this after a failure.
+            print(time.strftime("%T"), f"a request to {self.name_of_service} ended after {seconds:.1f} s")
 
     def ask(self):
         wrong = ""
