@@ -68,6 +68,11 @@ def cluster(lab, tmp_path_factory):
         c.stop()
 
 
+def wait_until_recovered(c):
+    """A node that starts many tasks at once is too slow for its health checks, and clusterctl takes no other manager away meanwhile."""
+    c.until(lambda: c.rest("GET", "/v1/health", status=200)["verdict"] == "ok", 600, "the nodes have recovered from the start of many tasks")
+
+
 @pytest.fixture(scope="module", name="stack")
 def slow_services(lab, c):
     with Tasks(lab) as tasks:
@@ -77,7 +82,7 @@ def slow_services(lab, c):
         stack.wait_until_whole(len(NODES), 600)
         for port in stack.ports.values():
             c.until(lambda port=port: not any(Load("", [f"{lab.vip}:{port}"], "/", tls=False).ask() for _ in range(6)), 120, f"the port {port} answers")
-        c.until(lambda: c.rest("GET", "/v1/health", status=200)["verdict"] == "ok", 600, "the nodes have recovered from the start of all tasks")
+        wait_until_recovered(c)
         yield stack
 
 
@@ -185,6 +190,7 @@ def test_the_same_drains_by_hand_take_more_than_the_limits_allow(lab, c, stack):
 
 
 def test_a_decommission_of_the_addresss_holder_fails_no_request(lab, c, stack):
+    wait_until_recovered(c)
     holder, = holders(lab, NODES)
     stack.manager = next(node for node in NODES if node != holder)
     if holder == "node2":
