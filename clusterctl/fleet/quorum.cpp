@@ -23,6 +23,14 @@ std::string members(const StepCase& c, int n) {
                            : fmt::format("member{} of {}", plural, c.service);
 }
 
+// Splits the `missing` members into those that are down and those that are only `slow`.
+std::pair<std::vector<std::string>, std::vector<std::string>> down_and_slow(
+    const std::vector<std::string>& missing, const std::vector<std::string>& slow) {
+  std::vector<std::string> down, late;
+  for (const std::string& name : missing) (contains(slow, name) ? late : down).push_back(name);
+  return {down, late};
+}
+
 // Returns the members that cannot be counted on, such as " (m2 is in maintenance)".
 std::string absent(const StepCase& c) {
   std::vector<std::string> parts;
@@ -31,14 +39,16 @@ std::string absent(const StepCase& c) {
     if (!names.empty())
       parts.push_back(fmt::format("{} {}", brief_names(names), names.size() == 1 ? one : many));
   };
-  add(c.missing, "is down", "are down");
+  const auto [down, slow] = down_and_slow(c.missing, c.slow);
+  add(down, "is down", "are down");
+  add(slow, "is slow", "are slow");
   add(c.in_maintenance, "is in maintenance", "are in maintenance");
   add(c.along, "would be down too", "would be down too");
   return parts.empty() ? "" : fmt::format(" ({})", join(parts, ", and "));
 }
 
 std::string lost_majority_hint(const StepCase& c) {
-  std::string hint = majority_hint(c.missing, c.stopped);
+  std::string hint = majority_hint(c.missing, c.stopped, c.slow);
   return c.recoverable ? with_recovery(std::move(hint)) : hint;
 }
 
@@ -50,13 +60,13 @@ std::string repair(const StepCase& c) {
     return fmt::format("`clusterctl node maintenance exit {}` first",
                        name_arguments(c.in_maintenance));
   if (!c.along.empty()) return "take the nodes one after the other";
-  std::string hint = majority_hint(c.missing, c.stopped);
-  auto dead = std::ranges::find_if(c.missing, [&](const std::string& name) {
-    return is_name(name) && !contains(c.stopped, name);
-  });
+  std::string hint = majority_hint(c.missing, c.stopped, c.slow);
+  const std::vector<std::string> down = down_and_slow(c.missing, c.slow).first;
+  auto dead = std::ranges::find_if(
+      down, [&](const std::string& name) { return is_name(name) && !contains(c.stopped, name); });
   // Without the monitor, a machine that is off counts as one whose services have stopped.
-  if (dead == c.missing.end()) dead = std::ranges::find_if(c.missing, is_name);
-  if (dead == c.missing.end()) return hint;
+  if (dead == down.end()) dead = std::ranges::find_if(down, is_name);
+  if (dead == down.end()) return hint;
   return with_forced_removal_loss(
       fmt::format("{0}. If {1} is gone for good, run `clusterctl node decommission {1} --force "
                   "--i-have-powered-it-off`",
@@ -132,14 +142,17 @@ std::string with_recovery(std::string hint) {
 }
 
 // It advises a verify, since the last observation may be stale.
-std::string majority_hint(std::vector<std::string> missing,
-                          const std::vector<std::string>& stopped) {
+std::string majority_hint(std::vector<std::string> missing, const std::vector<std::string>& stopped,
+                          const std::vector<std::string>& slow) {
   if (!stopped.empty()) return start_hint(stopped);
   std::erase_if(missing, [](const std::string& name) { return !is_name(name); });
-  if (missing.empty())
+  const auto [down, late] = down_and_slow(missing, slow);
+  if (down.empty() && !late.empty())
+    return fmt::format("wait until `clusterctl status` no longer calls {} slow", brief_names(late));
+  if (down.empty())
     return "`clusterctl node verify` checks again, and `clusterctl status` shows the members";
-  return fmt::format("bring {} back and run `clusterctl node verify {}`", brief_names(missing),
-                     name_arguments(missing));
+  return fmt::format("bring {} back and run `clusterctl node verify {}`", brief_names(down),
+                     name_arguments(down));
 }
 
 std::optional<Problem> check_step(const StepCase& c) {

@@ -97,6 +97,7 @@ struct StepCase {
   std::vector<std::string> missing;  // names of members that do not answer, for the message
   // Names of members whose machines are up while this or another quorum service on them is not.
   std::vector<std::string> stopped;
+  std::vector<std::string> slow;  // names of members that run, but do not answer in time
   // Names of other reachable members that may stop at any moment: those in maintenance, and those
   // that this request stops too. A step must be safe without them.
   std::vector<std::string> in_maintenance, along;
@@ -109,9 +110,10 @@ struct StepCase {
 std::string start_hint(const std::vector<std::string>& stopped);
 // Adds the way out of a lost majority of the managers to a hint on how to bring them back.
 std::string with_recovery(std::string hint);
-// Returns the hint for the `missing` members of a service. Those that have `stopped` come first.
-std::string majority_hint(std::vector<std::string> missing,
-                          const std::vector<std::string>& stopped);
+// Returns the hint for the `missing` members of a service. Those that have `stopped` come first,
+// and those that are only `slow` come last.
+std::string majority_hint(std::vector<std::string> missing, const std::vector<std::string>& stopped,
+                          const std::vector<std::string>& slow = {});
 
 // Returns nullopt if the step is safe, or else a problem "quorum" with the counts and a hint.
 std::optional<Problem> check_step(const StepCase& c);

@@ -130,7 +130,7 @@ class BackupPlanner {
     return Problem{"quorum",
                    fmt::format("{} has lost its majority, because it does not reach {}",
                                service.name, brief_names(view->missing())),
-                   fleet::majority_hint(view->missing(), stopped_members(context_)), ""};
+                   missing_hint(context_, view->missing()), ""};
   }
 
   const Node* choose(const catalog::Service& service, NodeList holders) const {

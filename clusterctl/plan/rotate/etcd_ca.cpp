@@ -38,9 +38,9 @@ std::vector<Problem> check_etcd_rotation(const Context& context, const NodeList&
   const std::vector<std::string> absent = absent_etcd_members(context, members);
   if (absent.empty())
     return check_restarting_service(context, kServiceWithAuthority, members, views);
-  std::string hint = fleet::majority_hint(absent, stopped_members(context)) +
-                     ", then `clusterctl cluster rotate etcd-ca`";
-  if (absent.size() == 1 && context.snapshot().by_name(absent[0])) {
+  std::string hint = missing_hint(context, absent) + ", then `clusterctl cluster rotate etcd-ca`";
+  if (absent.size() == 1 && context.snapshot().by_name(absent[0]) &&
+      !contains(slow_members(context), absent[0])) {
     hint = with_forced_removal_loss(
         fmt::format("{0}. If {1} is gone for good, run `clusterctl node decommission {1} --force "
                     "--i-have-powered-it-off`",

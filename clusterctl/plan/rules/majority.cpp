@@ -83,8 +83,7 @@ std::optional<Problem> check_scheduling(const Context& context, const Plan& plan
   const NodeList nodes = rescheduled_targets(context, plan);
   if (nodes.empty()) return std::nullopt;
   const Kind& kind = kind_of(plan.kind);
-  std::string hint =
-      fleet::with_recovery(fleet::majority_hint(lost->missing(), stopped_members(context)));
+  std::string hint = fleet::with_recovery(missing_hint(context, lost->missing()));
   if (kind.takes.has(&Request::drain)) hint += ". --no-drain goes ahead without a drain";
   return Problem{"quorum",
                  fmt::format("{}, so {} cannot be {}", lost_majority_text(*lost), some_names(nodes),
@@ -104,7 +103,7 @@ void warn_of_lost_majority(const Context& context, Plan& plan) {
       {"no_majority",
        lost_majority_text(*lost) +
            ", so the job will fail where it has to ask a manager, and stopped tasks stay down",
-       fleet::with_recovery(fleet::majority_hint(lost->missing(), stopped_members(context))), ""});
+       fleet::with_recovery(missing_hint(context, lost->missing())), ""});
 }
 
 }  // namespace clusterctl::plan

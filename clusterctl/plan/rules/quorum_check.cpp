@@ -25,6 +25,7 @@ class QuorumSimulation {
         count_(view.count()),
         missing_(view.missing()),
         stopped_members_(stopped_members(context)),
+        slow_members_(slow_members(context)),
         problems_(problems) {
     for (const auto& [id, node] : context.snapshot().nodes) {
       const fleet::SeenMember* member = view.of(id);
@@ -37,6 +38,7 @@ class QuorumSimulation {
   void mark_dead(const NodeList& nodes) {
     for (const Node* node : nodes) {
       std::erase(stopped_members_, node->name);
+      std::erase(slow_members_, node->name);
       const fleet::SeenMember* member = view_.of(node->id);
       if (!member || !member->reachable) continue;
       --count_.reachable;
@@ -82,6 +84,7 @@ class QuorumSimulation {
     c.allow_outage = request_.allow_outage;
     c.others_stay = others_stay_;
     c.missing = missing_;
+    c.slow = slow_members_;
     if (std::ranges::find_first_of(missing_, stopped_members_) != missing_.end())
       c.stopped = stopped_members_;
     for (const std::string& name : in_maintenance_) {
@@ -134,7 +137,7 @@ class QuorumSimulation {
   const fleet::View& view_;
   Count count_;
   int lowest_margin_ = count_.margin();
-  std::vector<std::string> missing_, stopped_members_;
+  std::vector<std::string> missing_, stopped_members_, slow_members_;
   std::set<std::string> in_maintenance_, along_;  // names
   bool others_stay_ = true;
   bool stopped_ = false;

@@ -8,6 +8,7 @@
 #include "base/name_lists.h"
 #include "base/strings.h"
 #include "fleet/conditions.h"
+#include "fleet/service_causes.h"
 #include "plan/kinds.h"
 
 namespace clusterctl::plan {
@@ -35,6 +36,24 @@ int shortfall(const Context& context, const fleet::View& view) {
     return m.reachable && !is_inactive(context, m.node, view.service);
   });
   return fleet::majority(view.count().total) - static_cast<int>(up);
+}
+
+// Returns the sorted names of the members that do not answer although their machines do, and that
+// are `slow` or are not.
+std::vector<std::string> silent_members(const Context& context, bool slow) {
+  std::set<std::string> names;
+  for (const fleet::View& view : context.views()) {
+    for (const fleet::SeenMember& member : view.members) {
+      if (member.reachable || member.node.empty()) continue;
+      const Node& node = context.snapshot().nodes.at(member.node);
+      if (!serves(node) || node.status.presence == fleet::Presence::kDisappeared) continue;
+      const auto report = node.status.services.find(view.service);
+      const bool is_slow =
+          report != node.status.services.end() && report->second.cause == fleet::cause::kSlow;
+      if (is_slow == slow) names.insert(node.name);
+    }
+  }
+  return {names.begin(), names.end()};
 }
 
 }  // namespace
@@ -120,16 +139,18 @@ std::vector<Problem> warn_of_short_repair(const Context& context, const NodeList
 }
 
 std::vector<std::string> stopped_members(const Context& context) {
-  std::set<std::string> names;
-  for (const fleet::View& view : context.views()) {
-    for (const fleet::SeenMember& member : view.members) {
-      if (member.reachable || member.node.empty()) continue;
-      const Node& node = context.snapshot().nodes.at(member.node);
-      if (serves(node) && node.status.presence != fleet::Presence::kDisappeared)
-        names.insert(node.name);
-    }
-  }
-  return {names.begin(), names.end()};
+  return silent_members(context, false);
+}
+
+std::vector<std::string> slow_members(const Context& context) {
+  const std::vector<std::string> stopped = stopped_members(context);
+  std::vector<std::string> names = silent_members(context, true);
+  std::erase_if(names, [&](const std::string& name) { return contains(stopped, name); });
+  return names;
+}
+
+std::string missing_hint(const Context& context, const std::vector<std::string>& missing) {
+  return fleet::majority_hint(missing, stopped_members(context), slow_members(context));
 }
 
 }  // namespace clusterctl::plan

@@ -33,6 +33,12 @@ std::vector<Problem> warn_of_short_repair(const Context& context, const NodeList
 // Returns the sorted names of the members that are down on machines that answer.
 std::vector<std::string> stopped_members(const Context& context);
 
+// Returns the sorted names of the members that run all their services, but do not answer in time.
+std::vector<std::string> slow_members(const Context& context);
+
+// Returns the hint on how to get the `missing` members back.
+std::string missing_hint(const Context& context, const std::vector<std::string>& missing);
+
 // Keeps a stage that comes before the repair from waiting for a majority that is known to be lost.
 void expect_no_majority(const Context& context, Stage& stage);
 

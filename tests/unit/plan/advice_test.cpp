@@ -56,6 +56,25 @@ TEST_F(AdviceTest, NothingIsDrainedWithoutTheMajority) {
       refusal(job("update", {"w1"})).hint.ends_with("--no-drain goes ahead without a drain"));
 }
 
+TEST_F(AdviceTest, ASlowMemberIsWaitedForAndNeitherStartedNorRemoved) {
+  three_managers_one_worker();
+  fleet::ServiceStatus& etcd = fleet_["m2"].status.services["etcd"];
+  etcd.looked = true;
+  etcd.healthy = false;
+  etcd.cause = "slow";
+  etcd.members.clear();
+  for (const char* kind : {"decommission", "reboot", "maintenance-enter"}) {
+    const Error error = refusal(job(kind, {"m1"}));
+    EXPECT_EQ(error.reason, "quorum") << kind;
+    EXPECT_TRUE(error.message.ends_with("(m2 is slow)")) << error.message;
+    EXPECT_EQ(error.hint, "wait until `clusterctl status` no longer calls m2 slow");
+  }
+  etcd.cause = "stopped";
+  const Error error = refusal(job("decommission", {"m1"}));
+  EXPECT_TRUE(error.message.ends_with("(m2 is down)")) << error.message;
+  EXPECT_TRUE(error.hint.starts_with("`clusterctl node update m2` starts")) << error.hint;
+}
+
 TEST_F(AdviceTest, RepairsNeedNoMajority) {
   power_off_m2_and_m3();
   const Json undrained = job("update", {"w1"}, {{"drain", "never"}});
