@@ -321,6 +321,13 @@ def test_damaged_accept_policy_stops_the_daemon_until_a_backup_is_restored(stopp
     assert daemon.start().get("/v1/cluster").ok()["accept_policy"] == "manual"
 
 
+def test_a_missing_term_stops_the_daemon(daemon):
+    daemon.stop()
+    with contextlib.closing(sqlite3.connect(daemon.directory / STORE, isolation_level=None)) as store:
+        store.execute("UPDATE record SET value = json_remove(value, '$.term') WHERE key = 'cluster'")
+    assert 'the record cluster is damaged: "term" is missing' in daemon.fails_to_start()[1]
+
+
 def test_a_missing_accept_policy_stops_the_daemon_until_it_is_corrected_as_the_manual_says(daemon):
     statement = re.search(r'"(UPDATE record[^"]*)"', (TOP / "docs/troubleshooting.md").read_text())[1]
     daemon.stop()

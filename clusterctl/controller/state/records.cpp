@@ -32,7 +32,8 @@ void cluster_fields(JsonFields& f, fleet::Cluster& c) {
   f.required("drift_policy", c.drift_policy).one_of({"never", "ask", "auto"});
   f.required("version", c.version).at_least(1);
   f.field("term", c.term).at_least(1);
-  f.field("term_holder", c.term_holder);
+  // Only a record from before the terms has neither field.
+  if (f.field("term_holder", c.term_holder).in()) f.member("term").must_exist();
 }
 
 // The daemon's own secrets have a fixed form. The others are users' variables, whose names have @.
