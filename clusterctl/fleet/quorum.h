@@ -64,6 +64,8 @@ View observe(const Snapshot& snapshot, const std::string& service,
 
 // Returns true if the node's last report of some service lists it as the only voting member.
 bool is_only_voter(const Node& node);
+// Returns true if the node's last report says that the service runs, but does not answer in time.
+bool is_slow(const Node& node, const std::string& service);
 
 // A node's service report with a corrected member list.
 struct CorrectedReport {

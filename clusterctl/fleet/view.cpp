@@ -8,6 +8,7 @@
 #include "fleet/conditions.h"
 #include "fleet/input_checks.h"
 #include "fleet/quorum.h"
+#include "fleet/service_causes.h"
 #include "fleet/words.h"
 
 namespace clusterctl::fleet {
@@ -158,6 +159,11 @@ bool answers(const Node& node, const std::string& service, Time seen) {
 }
 
 }  // namespace
+
+bool is_slow(const Node& node, const std::string& service) {
+  const auto own = node.status.services.find(service);
+  return own != node.status.services.end() && own->second.cause == cause::kSlow;
+}
 
 bool is_only_voter(const Node& node) {
   return std::ranges::any_of(node.status.services, [](const auto& entry) {

@@ -39,9 +39,7 @@ fleet::Count with_slow_members(const Facts& facts, const fleet::View& view) {
   for (const fleet::SeenMember& member : view.members) {
     const fleet::Node* node = node_with_id(facts, member.node);
     if (member.reachable || !node || !is_current(facts, *node)) continue;
-    const auto report = node->status.services.find(view.service);
-    if (report != node->status.services.end() && report->second.cause == fleet::cause::kSlow)
-      ++count.reachable;
+    if (fleet::is_slow(*node, view.service)) ++count.reachable;
   }
   return count;
 }

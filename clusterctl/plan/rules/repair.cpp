@@ -8,7 +8,6 @@
 #include "base/name_lists.h"
 #include "base/strings.h"
 #include "fleet/conditions.h"
-#include "fleet/service_causes.h"
 #include "plan/kinds.h"
 
 namespace clusterctl::plan {
@@ -47,10 +46,7 @@ std::vector<std::string> silent_members(const Context& context, bool slow) {
       if (member.reachable || member.node.empty()) continue;
       const Node& node = context.snapshot().nodes.at(member.node);
       if (!serves(node) || node.status.presence == fleet::Presence::kDisappeared) continue;
-      const auto report = node.status.services.find(view.service);
-      const bool is_slow =
-          report != node.status.services.end() && report->second.cause == fleet::cause::kSlow;
-      if (is_slow == slow) names.insert(node.name);
+      if (fleet::is_slow(node, view.service) == slow) names.insert(node.name);
     }
   }
   return {names.begin(), names.end()};

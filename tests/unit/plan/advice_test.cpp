@@ -69,6 +69,9 @@ TEST_F(AdviceTest, ASlowMemberIsWaitedForAndNeitherStartedNorRemoved) {
     EXPECT_TRUE(error.message.ends_with("(m2 is slow)")) << error.message;
     EXPECT_EQ(error.hint, "wait until `clusterctl status` no longer calls m2 slow");
   }
+  EXPECT_EQ(refusal({{"kind", "rotate-etcd-ca"}}).hint,
+            "wait until `clusterctl status` no longer calls m2 slow, then `clusterctl cluster "
+            "rotate etcd-ca`");
   etcd.cause = "stopped";
   const Error error = refusal(job("decommission", {"m1"}));
   EXPECT_TRUE(error.message.ends_with("(m2 is down)")) << error.message;
