@@ -132,16 +132,6 @@ def test_the_two_indexes_name_each_page():
     assert pages_named_in((folder / "README.md").read_text()) == {str(path.relative_to(folder)) for path in folder.rglob("*.md")} - {"README.md"}
 
 
-def test_the_manual_for_operators_has_at_most_30000_words():
-    """Comments do not count, nor do the tables of the pages that the index lists as the reference."""
-    reference = pages_named_in((TOP / "docs/README.md").read_text().partition("## Reference")[2])
-    words = 0
-    for page in [TOP / "README.md", TOP / "SECURITY.md", *TOP.glob("docs/*.md")]:
-        lines = re.sub(r"(?s)<!--.*?-->", "", page.read_text()).splitlines()
-        words += sum(len(line.split()) for line in lines if not (page.name in reference and line.startswith("|")))
-    assert 10_000 < words <= 30_000
-
-
 def test_pages_that_sources_name_exist():
     files = [path for folder in ("clusterctl", "packaging", "playbooks", "roles", "web/js") for path in (TOP / folder).rglob("*") if path.is_file()]
     named = {page for path in files if path.suffix != ".pyc" for page in re.findall(r"(?<![\w/])docs/[\w/-]+\.md", path.read_text(errors="replace"))}

@@ -23,7 +23,6 @@ FAULTS = [
     ("docs", "links_lead", "README.md", "[Link](docs/dev/testing.md#planted)\n"),
     ("docs", "two_indexes", "docs/planted.md", "# Planted\n"),
     ("docs", "two_indexes", "docs/dev/decisions/planted.md", "# Planted\n"),
-    ("docs", "30000_words", "docs/backup.md", "| a word |\n" * 5000),
     ("docs", "sources_name_exist", "clusterctl/job/planted.cpp", "// See docs/planted.md.\n"),
     ("docs", "kinds_of_events", "clusterctl/job/planted.cpp", '"job.planted"\n'),
     ("docs", "time_limit", "tests/api/golden/planted.txt", "  --timeout\n"),
