@@ -1,99 +1,81 @@
 ---
 argument_specs:
   main:
-    short_description: The role docker configures and runs the Docker engine
+    short_description: Configures and runs the Docker engine
     options: &options
       docker_edition:
         type: str
         default: distribution
         choices: [distribution, ce, cs, ee, mcr]
         description: >-
-          C(docker_edition) selects the edition of Docker to install: C(distribution) is the operating system's package, C(ce) is Docker's own, and C(cs), C(ee)
-          and C(mcr) are commercially supported. To install a Docker edition other than C(distribution), set C(docker_repository) or C(docker_packages_dir),
-          unless the machine already has a repository with that edition.
+          The operating system's package, Docker's own (C(ce)) or a commercial one. All but the first need C(docker_repository), C(docker_packages_dir) or a
+          repository on the machine.
       docker_packages:
         type: list
         elements: str
-        description: >-
-          C(docker_packages) lists packages to install instead of the standard packages of C(docker_edition), as C(name) or C(name=version). In
-          C(docker_packages), a package written as C(name?) is skipped if no repository has it.
+        description: Packages to install instead of the edition's, as C(name), C(name=version), or C(name?) to skip one that no repository has.
       docker_version:
         type: str
         default: ""
-        description: >-
-          C(docker_version) is the version of Docker to install, in quotes, for example C("20.10.24"). If C(docker_version) is empty, clusterctl installs
-          whichever version of Docker the distribution offers.
+        description: The version to install, such as C("20.10.24"); by default whichever the distribution offers.
       docker_repository:
         type: str
         default: ""
         no_log: true
-        description: >-
-          C(docker_repository) is the URL of a repository with Docker's packages, for example C(https://download.docker.com/linux/debian). clusterctl treats
-          C(docker_repository) as a secret, because the URL may contain the name of a subscription.
+        description: The URL of a package repository, such as C(https://download.docker.com/linux/debian). It may contain the name of a subscription.
       docker_repository_suite:
         type: str
         default: ""
-        description: >-
-          C(docker_repository_suite) is the suite of the apt repository in C(docker_repository), by default the code name of the node's operating system
-          release.
+        description: The repository's apt suite; by default the code name of the node's release.
       docker_repository_components:
         type: list
         elements: str
         default: [stable]
-        description: C(docker_repository_components) lists the components of the apt repository in C(docker_repository), for example C(stable-19.03).
+        description: The repository's apt components, such as C(stable-19.03).
       docker_repository_key_file:
         type: str
         default: ""
-        description: >-
-          C(docker_repository_key_file) is the absolute path of a file on the controller with the ASCII-armored public key that signs C(docker_repository).
+        description: The absolute path of the repository's ASCII-armored public key on the controller.
       docker_packages_dir:
         type: str
         default: ""
-        description: >-
-          C(docker_packages_dir) is a folder on the controller with Docker's packages (.deb) and any dependencies that the distribution lacks, for sites without
-          a package repository.
+        description: For sites without a repository, a folder on the controller with Docker's .deb files and the dependencies that the distribution lacks.
       docker_daemon_options:
         type: dict
         default: {}
         description: >-
-          C(docker_daemon_options) holds extra keys for /etc/docker/daemon.json, which override those that clusterctl sets. In C(docker_daemon_options),
-          clusterctl rejects the keys C(hosts) and C(containerd), and in a swarm also C(live-restore) and C(firewall-backend: nftables).
+          Keys for /etc/docker/daemon.json, which override clusterctl's. C(hosts) and C(containerd) are rejected, and in a swarm also C(live-restore) and
+          C(firewall-backend: nftables).
       docker_log_max_size:
         type: str
         default: 50m
-        description: C(docker_log_max_size) is the size at which Docker rotates the log of a container.
+        description: The size at which a container's log is rotated.
       docker_log_max_files:
         type: int
         default: 3
-        description: C(docker_log_max_files) sets how many rotated log files Docker keeps for each container.
+        description: The most log files for each container (Docker's C(max-file)).
       docker_data_root:
         type: str
         default: /var/lib/docker
-        description: >-
-          C(docker_data_root) is the directory in which Docker keeps images, containers and volumes. New installations of Docker 29 or later keep images in
-          /var/lib/containerd.
+        description: The directory for images, containers and volumes. New installations of Docker 29 or later keep images in /var/lib/containerd.
       docker_min_free_mb:
         type: int
         default: 2048
-        description: >-
-          C(docker_min_free_mb) sets how many megabytes must be free in Docker's image directory before a node is commissioned. A commissioned node with less
-          free space than C(docker_min_free_mb) causes a warning.
+        description: Megabytes that must be free in the image directory for a commission. Later, less is only a warning.
       docker_start_probe:
         type: bool
         default: true
-        description: >-
-          C(docker_start_probe) decides whether C(node verify) tests Docker by starting a container from an image that the node already has. When C(node verify)
-          starts a container to test Docker, it runs no program from the image and removes the container at once.
+        description: Let verify start and remove a test container. It uses an image that the node has, but runs no program from it.
       docker_wait:
         type: int
         default: 60
-        description: C(docker_wait) sets how many seconds clusterctl waits for the Docker engine to answer.
+        description: Seconds to wait for the engine to answer.
       env:
         type: dict
         default: {}
         description: >-
-          C(env) holds the proxy environment variables (C(http_proxy), C(https_proxy), C(no_proxy)) for the services that clusterctl installs, such as Docker.
-          clusterctl adds loopback, the nodes' subnet (C(control_subnet)), the virtual IP address and the node's own name to Docker's C(no_proxy).
+          C(http_proxy), C(https_proxy) and C(no_proxy) for the services. Docker's C(no_proxy) also gets loopback, C(control_subnet), the VIP and the node's
+          name.
   upgrade:
     short_description: Like main, but may restart services
     options: *options

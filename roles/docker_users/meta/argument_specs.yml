@@ -1,14 +1,12 @@
 ---
 argument_specs:
   main:
-    short_description: The role docker_users lets accounts use Docker without sudo
+    short_description: Lets accounts use Docker without sudo
     options: &options
       docker_users:
         type: raw
         default: []
-        description: >-
-          C(docker_users) names existing accounts that may use Docker without sudo, as a list or separated by commas. An account that may use Docker on a node
-          can become root there, and on all nodes if that node is a manager.
+        description: Existing accounts, as a list or separated by commas. They can become root on the node, and from a manager on all nodes.
   upgrade:
     short_description: Like main
     options: *options

@@ -1,42 +1,38 @@
 ---
 argument_specs:
   main:
-    short_description: The role haproxy balances traffic to the managers, the registry and published ports
+    short_description: Balances traffic to the managers, the registry and published ports
     options: &options
       haproxy_on:
         type: str
         default: ""
         description: >-
-          C(haproxy_on) selects the nodes that run haproxy, and is either C(managers) or C(load-balancer). With C(haproxy_on: load-balancer), haproxy runs on
-          the nodes whose list of capabilities includes C(load-balancer). If C(haproxy_on) is empty, clusterctl installs no haproxy.
+          Where haproxy runs: C(managers), or C(load-balancer) for the nodes with that capability; by default nowhere.
       haproxy_manager_port:
         type: int
         default: 3377
-        description: >-
-          C(haproxy_manager_port) is the port that haproxy forwards to the swarm's management port (C(swarm_port)) on the managers. You can set
-          C(haproxy_manager_port) to 2377 only if no manager runs haproxy, because the swarm itself uses that port on managers.
+        description: Forwarded to C(swarm_port) on the managers. It can be 2377 only if no manager runs haproxy, because the swarm has that port there.
       haproxy_ucp_port:
         type: int
         default: 8443
-        description: C(haproxy_ucp_port) is the port that haproxy forwards to UCP on the managers, if the cluster runs UCP.
+        description: Forwarded to UCP on the managers, if they run it.
       haproxy_registry_port:
         type: int
         default: 5443
-        description: C(haproxy_registry_port) is the port that haproxy forwards to the replicas of the registry, if the cluster has a registry.
+        description: Forwarded to the registry's replicas, if there are any.
       haproxy_ports:
         type: dict
         default: {}
         description: >-
-          C(haproxy_ports) lists additional ports that haproxy forwards to the published ports of swarm services. With C({"80": 30080}) in C(haproxy_ports),
-          haproxy listens on port 80 and balances the traffic across port 30080 of all nodes.
+          Ports to forward to your workloads: C({"80": 30080}) balances port 80 across the published port 30080 of all nodes.
       haproxy_stats_port:
         type: int
         default: 8404
-        description: C(haproxy_stats_port) is the port of haproxy's statistics, which only the cluster's nodes may read.
+        description: The port for statistics, which only the nodes may read.
       haproxy_idle_timeout:
         type: int
         default: 3600
-        description: haproxy closes a connection that has been idle for C(haproxy_idle_timeout) seconds.
+        description: Seconds after which an idle connection is closed.
   upgrade:
     short_description: Like main
     options: *options

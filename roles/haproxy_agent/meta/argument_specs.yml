@@ -1,16 +1,16 @@
 ---
 argument_specs:
   main:
-    short_description: The role haproxy_agent tells haproxy whether a node accepts requests
+    short_description: Tells haproxy whether a node accepts requests
     options: &options
       haproxy_agent_port:
         type: int
         default: 8405
-        description: C(haproxy_agent_port) is the port on which haproxy asks each node whether the node accepts requests.
+        description: The port on which haproxy asks each node.
       haproxy_agent_wait:
         type: int
         default: 15
-        description: Before a job works on a node, it waits up to C(haproxy_agent_wait) seconds for haproxy's open connections to that node to end.
+        description: Seconds that a job waits for haproxy's connections to a node to end before it works there.
   upgrade:
     short_description: Like main
     options: *options

@@ -1,45 +1,35 @@
 ---
 argument_specs:
   main:
-    short_description: The role registry makes Docker trust the cluster's registry and log in to it
+    short_description: Makes Docker trust the cluster's registry and log in to it
     options: &options
       registry_provider:
         type: str
         default: dtr
-        description: >-
-          C(registry_provider) selects the cluster's image registry: C(distribution) (an open-source registry on cluster nodes), C(dtr) (Docker Trusted Registry
-          on cluster nodes), C(external) (an existing registry) or C(none). In a cluster without UCP, clusterctl cannot install DTR, so C(registry_provider:
-          dtr) has the same effect as C(registry_provider: external).
+        description: C(distribution) (the open registry), C(dtr), C(external) (an existing one) or C(none). Without UCP, C(dtr) acts like C(external).
       registry_address:
         type: str
         default: ""
-        description: >-
-          C(registry_address) is the host name or address at which all nodes reach the registry, with the port unless it is 443, for example
-          C(registry.example.com:5000).
+        description: Where all nodes reach the registry, with the port unless it is 443, such as C(registry.example.com:5000).
       registry_ca_file:
         type: path
         default: ""
-        description: >-
-          C(registry_ca_file) is a PEM file on the controller with the CA that signed the registry's certificate. If C(registry_ca_file) is empty, the nodes
-          check the registry's certificate against clusterctl's own CA, provided that clusterctl installed the registry. For an external registry without
-          C(registry_ca_file), the nodes use the operating system's CAs.
+        description: A PEM file on the controller with the registry's CA; by default clusterctl's own CA, or the system's CAs for an external registry.
       registry_username:
         type: str
         default: ""
-        description: >-
-          C(registry_username) is the user name with which root on each node logs in to the registry. If C(registry_username) is empty, the nodes log in as
-          C(clusterctl) to the open-source registry that clusterctl installs, and do not log in to any other registry.
+        description: The user as which root on each node logs in; by default C(clusterctl) for the open registry, and no login for any other.
       registry_password:
         type: str
         default: ""
         no_log: true
         description: >-
-          C(registry_password) is the password with which the nodes log in to the registry as C(registry_username). For the registry user C(clusterctl), the
-          default is a generated password, stored in C(pki/registry/password) in the controller's state directory.
+          The password of C(registry_username). For C(clusterctl), the default is generated and kept in C(pki/registry/password) in the controller's state
+          directory.
       registry_wait:
         type: int
         default: 30
-        description: C(registry_wait) sets how many seconds the verification of a node waits for a registry that is busy or does not answer.
+        description: Seconds that verify waits for a busy or silent registry.
   upgrade:
     short_description: Like main
     options: *options

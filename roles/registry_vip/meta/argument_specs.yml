@@ -1,27 +1,20 @@
 ---
 argument_specs:
   main:
-    short_description: The role registry_vip keeps the registry's virtual IP address on a healthy replica
+    short_description: Keeps the registry's virtual IP address on a healthy replica
     options: &options
       registry_vip:
         type: str
         default: ""
-        description: >-
-          C(registry_vip) is the registry's virtual IP address, which one healthy replica of the registry holds at a time. C(registry_vip) must be an unused
-          IPv4 address on the network of the registry's replicas. If you use C(registry_vip), set C(registry_address) to that virtual IP address or to a DNS
-          name for it.
+        description: An unused IPv4 address on the replicas' network. Set C(registry_address) to it, or to a DNS name for it.
       registry_vip_router_id:
         type: int
         default: 0
-        description: >-
-          C(registry_vip_router_id) is the VRRP router id of the registry's virtual IP address, from 1 to 255, which must be unique on the network. If
-          C(registry_vip_router_id) is 0, the VRRP router id is the last octet of the address in C(registry_vip).
+        description: The VRRP router id, from 1 to 255 and unique on the network; 0 for the address's last octet.
       registry_vip_wait:
         type: int
         default: 20
-        description: >-
-          C(registry_vip_wait) sets how many seconds clusterctl waits for the registry's virtual IP address to move to another replica. C(node verify) also
-          waits up to C(registry_vip_wait) seconds for the registry's virtual IP address to answer.
+        description: Seconds to wait for the address to move to another replica, or to answer verify.
   upgrade:
     short_description: Like main
     options: *options

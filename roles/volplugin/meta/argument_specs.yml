@@ -1,91 +1,78 @@
 ---
 argument_specs:
   main:
-    short_description: The role volplugin provides Docker volumes on NFS and Ceph
+    short_description: Provides Docker volumes on NFS and Ceph
     options: &options
       volplugin_version:
         type: str
         default: ""
-        description: >-
-          C(volplugin_version) names the release or build of volplugin to install, for example C(v0.3.0). If C(volplugin_version) is empty, the cluster has no
-          volplugin.
+        description: The release or build to install, such as C(v0.3.0); empty for no volplugin.
       volplugin_archive:
         type: str
         default: ""
         description: >-
-          volplugin requires C(volplugin_archive), the archive with its programs, as a URL that every node downloads or as the absolute path of a file on the
-          controller. clusterctl replaces C({version}) in C(volplugin_archive) with the value of C(volplugin_version).
+          The required archive of its programs, as a URL that each node downloads or an absolute path on the controller. C({version}) stands for
+          C(volplugin_version).
       volplugin_checksums:
         type: dict
         default: {}
         description: >-
-          C(volplugin_checksums) maps each version of volplugin to the SHA-256 checksum of its archive, for example C({"v0.3.0": "9f86d0…"}). clusterctl
-          installs a version of volplugin only if C(volplugin_checksums) has a checksum for it.
+          The archive's SHA-256 checksum, required for each version, as in C({"v0.3.0": "9f86d0…"}).
       volplugin_global:
         type: dict
         default: {}
-        description: C(volplugin_global) holds volplugin's global settings, in the format of C(volcli global upload).
+        description: Settings in the format of C(volcli global upload).
       volplugin_policies:
         type: dict
         default: {}
-        description: >-
-          C(volplugin_policies) holds volplugin's storage policies by name, each in the format of C(volcli policy upload). The name of a volplugin policy must
-          not contain dots. clusterctl does not delete storage policies that you have uploaded to volplugin by hand.
+        description: Storage policies by name (without dots), in the format of C(volcli policy upload). Those uploaded by hand are kept.
       volplugin_trials:
         type: dict
         default: {}
         description: >-
-          C(volplugin_trials) names the volplugin storage policies to test, each with the options for a test volume. When clusterctl verifies a node with
-          volplugin's driver, it creates, mounts and removes a test volume for each policy in C(volplugin_trials). In C(volplugin_trials), an NFS policy needs
-          the option C(mount) with a share such as SERVER:/PATH. volplugin can mount an NFS share only from a server in the node's own subnet, and not through a
-          bond, VLAN or bridge.
+          Options, by policy, for the test volume that verify creates, mounts and removes. Each NFS policy needs C(mount) with a SERVER:/PATH in the node's own
+          subnet, not behind a bond, VLAN or bridge.
       volplugin_networks:
         type: list
         elements: str
         default: []
-        description: >-
-          C(volplugin_networks) lists the networks and addresses that may reach volplugin's etcd and API. volplugin's etcd and API require no certificate from
-          their clients. If C(volplugin_networks) is empty, the nodes' subnet (C(control_subnet)) may reach volplugin's etcd and API.
+        description: Networks and addresses that may reach its etcd and API, which ask for no certificate; by default C(control_subnet).
       volplugin_driver_name:
         type: str
         default: volcontiv
-        description: C(volplugin_driver_name) is the name under which Docker knows volplugin's volume driver.
+        description: The volume driver's name in Docker.
       volplugin_port:
         type: int
         default: 9005
-        description: C(volplugin_port) is the port of volplugin's API on managers.
+        description: The port of its API on the managers.
       volplugin_etcd_port:
         type: int
         default: 2389
-        description: C(volplugin_etcd_port) is the port for clients of volplugin's own etcd on managers.
+        description: The client port of its own etcd on the managers.
       volplugin_etcd_peer_port:
         type: int
         default: 2390
-        description: C(volplugin_etcd_peer_port) is the port on which the members of volplugin's own etcd talk to each other.
+        description: The port between the members of its own etcd.
       volplugin_data_dir:
         type: path
         default: /var/lib/clusterctl-volplugin/etcd
-        description: >-
-          C(volplugin_data_dir) is the data directory of volplugin's own etcd. clusterctl looks for existing data in C(volplugin_data_dir) to tell whether a
-          manager is already a member of volplugin's etcd.
+        description: The data directory of its own etcd. The contents tell whether the manager is already a member.
       volplugin_wait:
         type: int
         default: 60
-        description: >-
-          C(volplugin_wait) sets how many seconds clusterctl waits for volplugin or volplugin's etcd to answer after it starts. C(volplugin_wait) also limits
-          how long a new manager waits to join volplugin's etcd.
+        description: Seconds for volplugin or its etcd to answer after a start, and for a new manager to join that etcd.
       volplugin_verify_wait:
         type: int
         default: 10
-        description: C(volplugin_verify_wait) sets how many seconds the verification of a node waits for volplugin to become healthy.
+        description: Seconds that verify waits for volplugin to be healthy.
       volplugin_trial_wait:
         type: int
         default: 30
-        description: C(volplugin_trial_wait) sets how many seconds C(node verify) waits for a volplugin test volume to be created, mounted or removed.
+        description: Seconds for a test volume to be created, mounted or removed.
       volplugin_download_wait:
         type: int
         default: 60
-        description: The download of volplugin's archive times out after C(volplugin_download_wait) seconds without data.
+        description: Seconds without data after which the archive's download fails.
   upgrade:
     short_description: Like main, after another release was chosen
     options: *options
