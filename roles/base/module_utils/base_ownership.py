@@ -11,6 +11,7 @@ from ansible.module_utils.clusterctl_before import (EARLIER_RELEASE, FOLDER, LEF
                                                     set_attributes)
 from ansible.module_utils.clusterctl_files import Files
 from ansible.module_utils.clusterctl_installed import installed_by_us, read_record
+from ansible.module_utils.clusterctl_kept_volumes import keep_volumes, kept_volumes
 from ansible.module_utils.clusterctl_machine import read_text
 from ansible.module_utils.clusterctl_node_note import remove_note
 from ansible.module_utils.clusterctl_wipe import wipe
@@ -55,6 +56,7 @@ class Ownership:
             for earlier in self.before.commissions:
                 earlier["present"] = [path for path in earlier.get("present", []) if os.path.lexists(path)]
         self.add_entry(held)
+        keep_volumes([])  # The new entry spares what is left of them.
         return {}
 
     def add_entry(self, held: Entry, **more: Any) -> None:
@@ -165,7 +167,8 @@ class Ownership:
         return {"stay": stay, "keep_data": bool(foreign or self.had_engine_data() or self.before.first.get("containerd"))}
 
     def had_engine_data(self) -> bool:
-        return self.before.keeps_swarm() or bool(self.before.last.get("engine_stays")) or any((self.before.engine.get("entries") or {}).values())
+        stays = self.before.keeps_swarm() or self.before.last.get("engine_stays") or kept_volumes()
+        return bool(stays) or any((self.before.engine.get("entries") or {}).values())
 
     def end_cleanup(self) -> Dict[str, Any]:
         """The record goes last, so a cleanup that is interrupted and repeated spares the same things."""
@@ -183,6 +186,8 @@ class Ownership:
         before.store()
         if not before.is_in_service():
             remove_note()
+        if not before.commissions and not has_traces():
+            keep_volumes([])  # From now on, all that the machine holds counts as the operator's.
         if not before.commissions:
             self.remove_own_folder()
         return {}

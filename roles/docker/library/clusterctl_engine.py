@@ -11,7 +11,7 @@ short_description: Ask or empty the Docker engine of a node
 description:
   - With O(op=info) the engine's own account; an engine that does not answer is an answer, not a failure.
   - With O(op=empty) every container, volume, network of its own and build cache is removed, unless it was there before the commission.
-    Images stay, unless O(images) is set.
+    The volumes that services name stay. Images stay, unless O(images) is set.
   - An engine may keep its images in containerd. They go from there with O(images), and also when the engine does not answer.
   - With O(op=sweep) what a stopped engine leaves in the kernel is removed (bridges, firewall chains).
 options:
@@ -104,6 +104,7 @@ from ansible.module_utils.clusterctl_before import Before, is_spared_container, 
 from ansible.module_utils.clusterctl_dockerd import DEFAULT_ROOT, configured_root, contents, own_entries, work_folders
 from ansible.module_utils.clusterctl_engine import Engine, EngineError, remove_container, segment
 from ansible.module_utils.clusterctl_installed import RECORD, installed_by_us, read_record
+from ansible.module_utils.clusterctl_kept_volumes import kept_volumes
 from ansible.module_utils.clusterctl_machine import free_mb
 from ansible.module_utils.clusterctl_offered import installed_version, version_to_be
 from ansible.module_utils.clusterctl_problem import Problem
@@ -122,7 +123,7 @@ def empty(engine):
     changes, before = [], Before()
     if before.keeps_swarm() or before.engine.get("swarm") and (engine.info().get("Swarm") or {}).get("LocalNodeState", "inactive") != "inactive":
         return changes  # The node is still in the operator's swarm, whose tasks come and go.
-    containers, volumes, networks = spared("containers"), spared("volumes"), spared("networks") | spared("later_networks")
+    containers, volumes, networks = spared("containers"), spared("volumes") | kept_volumes(), spared("networks") | spared("later_networks")
     for item in engine.get("/containers/json", {"all": "true"}):
         if is_spared_container(item, containers):
             # The engine would remove the network of a stopped container, which could then not start.

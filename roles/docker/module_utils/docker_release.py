@@ -5,8 +5,9 @@ import os
 from typing import Any, Dict, List
 
 from ansible.module_utils import clusterctl_dockerd as dockerd
-from ansible.module_utils.clusterctl_before import LEFT, LEFT_TEXT, Before, spared
+from ansible.module_utils.clusterctl_before import LEFT, LEFT_TEXT, LEFT_TEXT_WITH_DATA, Before, spared
 from ansible.module_utils.clusterctl_files import Files
+from ansible.module_utils.clusterctl_kept_volumes import kept_volumes
 from ansible.module_utils.clusterctl_late_disks import release_disk
 from ansible.module_utils.clusterctl_notes import read_note
 from ansible.module_utils.clusterctl_units import Units
@@ -14,6 +15,14 @@ from ansible.module_utils.docker_restart import Containers, containers_of_operat
 from ansible.module_utils.docker_service import SERVICE, WRITTEN, Service
 
 UNITS = ["docker.socket", SERVICE, "containerd.service"]
+
+
+def without_kept_volumes(folder: str, names: List[str]) -> List[str]:
+    """Returns the paths to remove for these entries of a data folder. metadata.db has the labels and options of the volumes that stay."""
+    present, kept = set(dockerd.entries(folder + "/volumes")), kept_volumes()
+    if "volumes" not in names or not present & kept:
+        return names
+    return [name for name in names if name != "volumes"] + ["volumes/" + name for name in sorted(present - kept - {"metadata.db"})]
 
 
 class Release:
@@ -43,7 +52,8 @@ class Release:
         for name in UNITS if self.before.unit(SERVICE).get("active") else []:
             self.units.stop({"name": name, "state": None, "enabled": self.before.unit(name).get("enabled", False)})
         if self.params["level"] == "state" and not self.before.commissions:  # With a record, the end of the cleanup writes this file.
-            self.files.file({"path": LEFT, "content": LEFT_TEXT, "mode": "0644", "owner": "root", "group": "root", "in_place": False, "restart": False})
+            text = LEFT_TEXT_WITH_DATA if kept_volumes() else LEFT_TEXT
+            self.files.file({"path": LEFT, "content": text, "mode": "0644", "owner": "root", "group": "root", "in_place": False, "restart": False})
         self.files.absent(self.params["marker"])
         return {"sweep": not stays and not self.before.first.get("firewall"), "restart_put_off_for": put_off}
 
@@ -99,9 +109,10 @@ class Release:
         for folder in dockerd.work_folders(root):
             if os.path.basename(folder) in had:
                 continue
-            for name in [name for name in names if folder != root or name not in had]:
-                self.files.absent(os.path.join(folder, name))
-            if folder != root and everything:
+            paths = without_kept_volumes(folder, [name for name in names if folder != root or name not in had])
+            for path in paths:
+                self.files.absent(os.path.join(folder, path))
+            if folder != root and everything and "volumes" in paths:
                 self.files.absent(folder)
         is_ours = root not in (self.before.first.get("folders") or {}) and root == os.path.normpath(self.params["data_root"])
         is_empty = os.path.isdir(root) and not os.listdir(root) and not os.path.ismount(root)
@@ -115,7 +126,7 @@ class Release:
             return  # The node is still in the operator's swarm, whose tasks come and go.
         kept = spared("containers")
         paths = ["containers/" + key for key, name in held["containers"].items() if not kept & {key, name}]
-        paths += ["volumes/" + name for name in set(held["volumes"]) - spared("volumes")]
+        paths += ["volumes/" + name for name in set(held["volumes"]) - spared("volumes") - kept_volumes()]
         for folder in dockerd.work_folders(root):
             for path in paths + (["swarm"] if held["swarm"] else []):
                 self.files.absent(os.path.join(folder, path))
