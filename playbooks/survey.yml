@@ -36,6 +36,14 @@
       loop: "{{ clusterctl_doors_left }}"
       loop_control: {loop_var: clusterctl_left_door}
 
+    - name: Predict the drains
+      ansible.builtin.include_role:
+        name: "{{ clusterctl_service }}"
+        tasks_from: predict_drains
+      loop: "{{ clusterctl_services | clusterctl_schedulers }}"
+      loop_control: {loop_var: clusterctl_service}
+      when: (clusterctl_drains is defined or clusterctl_gone is defined) and clusterctl_peer | default('') == inventory_hostname
+
     - name: Preview a prune
       ansible.builtin.include_tasks: tasks/prune.yml
       when: clusterctl_pruned is defined

@@ -189,7 +189,7 @@ def is_boolean(node):
         return is_boolean(node.args[0])
     if isinstance(node, nodes.Const):
         return isinstance(node.value, bool)
-    return not isinstance(node, nodes.Filter) or node.name == "clusterctl_first_failed"
+    return not isinstance(node, nodes.Filter) or node.name in ("clusterctl_first_failed", "swarm_uses_shares")
 
 
 @pytest.mark.parametrize("condition, fine", [

@@ -49,7 +49,7 @@ class Engine(object):
             return {"ApiVersion": self.newest, "MinAPIVersion": self.oldest}
         self.calls.append((method, path, body))
         self.versions.append(version or "")
-        value = self.answers.get((method, path), (404, {"message": "no such thing: " + path}))
+        value = {("GET", "/services"): [], **self.answers}.get((method, path), (404, {"message": "no such thing: " + path}))
         return value(body) if callable(value) else value
 
 

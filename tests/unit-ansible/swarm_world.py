@@ -3,6 +3,7 @@
 import collections
 import copy
 import json
+import sys
 import time
 
 from ansible.module_utils.clusterctl_engine import EngineError
@@ -34,6 +35,13 @@ class Clock:
     def time(self):
         return self.now
 
+    monotonic = time
+
+    def install(self, monkeypatch):
+        for name, module in list(sys.modules.items()):
+            if name.startswith(("ansible.module_utils.swarm_", "ansible.module_utils.clusterctl_swarm")) and hasattr(module, "time"):
+                monkeypatch.setattr(module, "time", self)
+
     def stamp(self):
         return time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(self.now)) + ".%dZ" % (self.now % 1 * 10)
 
@@ -52,13 +60,18 @@ class Swarm:
     """`running` has the numbers of healthy tasks that each service has had, and `started` those of its tasks that were starting or healthy."""
 
     def __init__(self, *nodes):
-        self.nodes = {name: {"ID": name, "Version": {"Index": 1}, "Description": {"Hostname": name}, "Status": {"State": "ready"},
-                             "Spec": {"Availability": "active", "Labels": {}}} for name in nodes}
+        self.nodes, self.configs = {}, {}
+        for name in nodes:
+            self.join(name)
         self.services, self.tasks, self.clock = {}, [], Clock(self)
         self.running, self.started = collections.defaultdict(set), collections.defaultdict(set)
         self.posts_until_killed = None
 
     # ---- what tests do and ask ----------------------------------------------------------------
+
+    def join(self, name, node_id=None):
+        self.nodes[node_id or name] = {"ID": node_id or name, "Version": {"Index": 1}, "Description": {"Hostname": name}, "Status": {"State": "ready"},
+                                       "Spec": {"Availability": "active", "Labels": {}, "Role": "worker"}}
 
     def create(self, spec, places, previous=None):
         """`places` names the node of each task. `previous` is the image of an earlier deploy."""
@@ -105,7 +118,7 @@ class Swarm:
                 raise EngineError("not found", 404)
             return copy.deepcopy(getattr(self, kind)[key])
         values = {"id": lambda one: [one["ID"]], "node": lambda one: [one["NodeID"]], "service": lambda one: [one["ServiceID"]],
-                  "label": lambda one: one["Spec"]["Labels"]}
+                  "label": lambda one: one["Spec"]["Labels"], "desired-state": lambda one: [one["DesiredState"]]}
         filters = json.loads((query or {}).get("filters", "{}"))
         listed = self.tasks if kind == "tasks" else getattr(self, kind).values()
         return json.loads(json.dumps([one for one in listed if all(set(values[name](one)) & set(wanted) for name, wanted in filters.items())]))
@@ -118,6 +131,7 @@ class Swarm:
             self.deploy(body)
         else:
             self.nodes[key]["Spec"] = body
+            self.enforce_constraints(key)
         self.act()
         if self.posts_until_killed is not None:
             self.posts_until_killed -= 1
@@ -140,10 +154,20 @@ class Swarm:
     def fits(self, template, node):
         return all(satisfies(self.nodes[node], one) for one in at(template, "Placement.Constraints") or [])
 
+    def enforce_constraints(self, node):
+        """Each update of an active node stops its tasks that break the present constraints of their service."""
+        for service in self.services.values() if self.nodes[node]["Spec"]["Availability"] == "active" else []:
+            for task in (one for one in self.wanted(service["ID"]) if one["NodeID"] == node and not self.fits(service["Spec"]["TaskTemplate"], node)):
+                self.end(task)
+                self.add_task(service, task["Slot"])
+
+    def has_left(self, node):
+        return node not in self.nodes or node in idle_nodes([self.nodes[node]])
+
     def act(self):
         for service in self.services.values():
             for task in self.wanted(service["ID"]):
-                if task["NodeID"] and self.nodes[task["NodeID"]]["Spec"]["Availability"] == "drain":
+                if task["NodeID"] and self.has_left(task["NodeID"]):
                     self.end(task)
                     if task["Slot"]:
                         self.add_task(service, task["Slot"])
@@ -194,7 +218,8 @@ class Swarm:
         if not task["NodeID"]:
             own = collections.Counter(one["NodeID"] for one in self.wanted(task["ServiceID"]))
             total = collections.Counter(one["NodeID"] for one in self.tasks if one["DesiredState"] == "running")
-            free = [name for name, node in self.nodes.items() if node["Spec"]["Availability"] == "active" and self.fits(task["Spec"], name)]
+            free = [name for name, node in self.nodes.items() if node["Spec"]["Availability"] == "active" and self.fits(task["Spec"], name)
+                    and not self.has_left(name) and own[name] < (at(task["Spec"], "Placement.MaxReplicas") or float("inf"))]
             task.update(NodeID=min(free, key=lambda name: (own[name], total[name]), default=""), Due=self.clock.now + START_SECONDS,
                         Status={"State": "starting"} if free else {"State": "pending", "Err": "no suitable node"})
         elif task["Status"]["State"] == "starting" and self.clock.now >= task["Due"]:

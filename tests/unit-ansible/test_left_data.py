@@ -1,24 +1,75 @@
-"""A recovery names the services that may start without the data that they have left on a lost manager."""
-
-import types
+"""New labels, a new role, a removal and a recovery part no service from its data."""
 
 import pytest
+from data_world import NFS, DataSwarm, bind, volume
+from swarm_jobs import members, scheduler, take_out
 
-from ansible.module_utils.swarm_left_data import left_data_notices
-
-VOLUME = {"Type": "volume", "Source": "data", "Target": "/data"}
-SHARE = dict(VOLUME, VolumeOptions={"DriverConfig": {"Options": {"type": "nfs"}}})
-NODES = [{"ID": key, "Description": {"Hostname": key}, "Spec": {"Role": role, "Labels": {"disk": key, "tier": "db"}}}
-         for key, role in (("m1", "manager"), ("w1", "worker"))]
+from ansible.module_utils.clusterctl_problem import Problem
+from ansible.module_utils.clusterctl_swarm_labels import Labeller
+from ansible.module_utils.swarm_left_data import before_change, before_removal
+from ansible.module_utils.swarm_waits import Waits
 
 
-@pytest.mark.parametrize("mount, constraint, named", [
-    (VOLUME, None, True), (VOLUME, "node.role==manager", True), (VOLUME, "node.labels.tier==db", True), (VOLUME, "node.hostname!=w1", True),
-    (VOLUME, "node.labels.disk==m1", False), (VOLUME, "node.hostname == m1", False), (VOLUME, "node.id==m1", False),
-    (dict(VOLUME, ReadOnly=True), None, False), (SHARE, None, False), ({"Type": "bind", "Source": "/var/run/docker.sock"}, None, False),
-])
-def test_only_a_service_that_writes_local_data_and_is_not_pinned_is_named(mount, constraint, named):
-    task = {"ServiceID": "s", "NodeID": "m1", "Spec": {"ContainerSpec": {"Mounts": [mount]}, "Placement": {"Constraints": constraint and [constraint]}}}
-    engine = types.SimpleNamespace(get=lambda path, **_: NODES if path == "/nodes" else [{"ID": "s", "Spec": {"Name": "db"}}])
-    said = [one["message"].partition(": ")[2] for one in left_data_notices(engine, [task], {"m1": "node1"})]
-    assert said == (["db (volume data on node1)"] if named else [])
+@pytest.fixture(name="swarm")
+def swarm_with_labels(monkeypatch):
+    swarm = DataSwarm("a", "b")
+    swarm.clock.install(monkeypatch)
+    for name, node in swarm.nodes.items():
+        node["Spec"]["Labels"] = {"disk": name, "tier": "db"}
+    return swarm
+
+
+def labeller(swarm, node, **request):
+    return Labeller(swarm, {"members": [{"name": node, "ids": [node], **request}], "older": [], "wait": 0})
+
+
+@pytest.mark.parametrize("mount, constraint, waits", [
+    (volume(), None, True), (volume(), "node.role==worker", True), (volume(), "node.labels.tier==db", True), (volume(), "node.hostname!=b", True),
+    (volume(), "node.labels.disk==a", False), (volume(), "node.hostname == a", False), (volume(), "node.id==a", False),
+    (volume(**NFS), None, False), (bind("/var/run/docker.sock"), None, False)])
+def test_after_a_recovery_a_service_with_local_data_waits_until_its_machine_joins_again(swarm, mount, constraint, waits):
+    spec = swarm.add("db", "a", mount, stays=waits, Placement={"Constraints": [constraint]} if constraint else {})
+    said = [one["message"].partition(": ")[2] for one in before_removal(Waits(swarm, []), {"a": "a"}, True)]
+    assert said == ["db (volume data on a)"] * waits
+    del swarm.nodes["a"]
+    swarm.settle()
+    swarm.join("a", "again")
+    swarm.nodes["again"]["Spec"]["Labels"] = {"tier": "db"}
+    Waits(swarm, []).settle(["again"], 90)
+    assert swarm.services["db"]["Spec"] == spec and (not waits or swarm.places("db") == "again")
+
+
+@pytest.mark.parametrize("minutes, place", [(1, ""), (5, "b")])
+def test_a_recovery_takes_back_only_a_replacement_that_has_just_started(swarm, minutes, place):
+    swarm.add("db", "a", stays=False)
+    swarm.clock.sleep(600)
+    swarm.switch("a", "down")
+    swarm.clock.sleep(60 * (minutes - 1))
+    before_removal(Waits(swarm, []), {"a": "a"}, True)
+    swarm.settle()
+    assert swarm.places("db") == place
+
+
+@pytest.mark.parametrize("dead", [False, True])
+def test_a_replacement_that_inherits_the_label_does_not_start_the_database_empty(swarm, dead):
+    swarm.add("db", "a", Placement={"Constraints": ["node.labels.disk == a"]})
+    take_out(swarm, "a", accept_downtime=True)
+    if dead:
+        found = scheduler(swarm, "", gone=[dict(members("a")[0], dead=True)]).predict()["prediction"]["findings"]
+        assert [one["message"] for one in found] == ["db stays down, because its volume data is on a"]
+        before_removal(Waits(swarm, []), {"a": "a"}, False)
+        del swarm.nodes["a"]
+    swarm.join("new")
+    labeller(swarm, "new", wanted={"disk": "a"}, given={}).label()
+    swarm.settle()
+    assert swarm.places("db") == "" and swarm.nodes["new"]["Spec"]["Labels"] == {"disk": "a"}
+
+
+def test_a_label_or_role_that_would_send_a_database_elsewhere_is_refused(swarm):
+    swarm.add("db", "a", Placement={"Constraints": ["node.labels.tier == db", "node.role == worker"]})
+    assert [one["code"] for one in labeller(swarm, "a", role="manager").predict_labels()["prediction"]["findings"]] == ["leaves_data"]
+    with pytest.raises(Problem, match="db would start without its data"):
+        labeller(swarm, "a", wanted={}, given={"tier": "db"}).label()
+    with pytest.raises(Problem, match="db would start without its data"):
+        before_change(Waits(swarm, []), "a", {"Role": "manager"})
+    before_change(Waits(swarm, [], leave_data=["db"]), "a", {"Role": "manager"})

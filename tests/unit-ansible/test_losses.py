@@ -69,14 +69,6 @@ def test_only_an_active_node_that_stays_takes_tasks(other, leaving):
     assert reasons(service("s"), nodes=[NODES[0], other], leaving=leaving) == ["no other node is active"]
 
 
-def test_local_data_is_named():
-    mounts = [{"Type": "volume", "Source": "pgdata"}, {"Type": "bind", "Source": "/srv/x"}, {"Type": "bind", "Source": "/var/run/docker.sock"},
-              {"Type": "tmpfs"}, {"Type": "volume", "Source": "far", "VolumeOptions": {"DriverConfig": {"Options": {"type": "nfs"}}}}]
-    one = service("db", ContainerSpec={"Mounts": mounts})
-    assert [found["message"] for found in Drain(NODES, [one], [task(one, "a")], {"id-a"}).findings("id-a", "a")] == [
-        "tasks will start elsewhere without their data on a: db.1 (volume pgdata, bind mount /srv/x)"]
-
-
 def test_a_drain_does_not_wait_for_a_task_whose_downtime_was_accepted():
     one = service("pin")
     pending = dict(task(one, ""), NodeID="", Status={"State": "pending"})

@@ -1,4 +1,4 @@
-"""What a prune keeps, which services a shutdown keeps on their nodes, and when etcd and networks count as filling."""
+"""What a prune keeps, which services stay down after a shutdown, and when etcd and networks count as filling."""
 
 import os
 
@@ -8,7 +8,7 @@ from swarm_world import Swarm, definition
 from ansible.module_utils.clusterctl_disks import DataDisk
 from ansible.module_utils.distribution_garbage import garbage_in, read_marks
 from ansible.module_utils.etcd_quota import quota_findings
-from ansible.module_utils.swarm_shutdown import nodes_without_data, obstacle_of, staying_down
+from ansible.module_utils.swarm_shutdown import staying_down
 from ansible.module_utils.swarm_stock import filling_networks
 
 DRY_RUN = """app
@@ -52,18 +52,6 @@ def test_many_untagged_images_are_counted_by_their_repository(plugin):
 
 def with_volume(source="db", **mount):
     return {"ContainerSpec": {"Image": "v1", "Mounts": [{"Type": "volume", "Source": source, "Target": "/data", **mount}]}}
-
-
-@pytest.mark.parametrize("template, places, previous, others, obstacle", [
-    ({}, "a", None, [], ""), (with_volume(), "a", None, ["b", "c"], ""), (with_volume(), "a b", None, ["c"], ""),
-    (with_volume(ReadOnly=True), "a", None, [], ""),
-    (with_volume(""), "a", None, [], ""), (dict(with_volume(), Placement={"Constraints": ["node.hostname==a"]}), "a", "v0", [], ""),
-    (with_volume(), "a", "v0", ["b", "c"], "--change-services"), (with_volume("db{{.Task.Slot}}"), "a b c", None, [], "a volume of its own")])
-def test_a_shutdown_keeps_a_service_off_the_nodes_that_lack_its_data(template, places, previous, others, obstacle):
-    swarm = Swarm("a", "b", "c")
-    service, nodes = swarm.create(definition(replicas=len(places.split()), **template), places, previous), list(swarm.nodes.values())
-    found = obstacle_of(service, nodes, False)
-    assert nodes_without_data(service, nodes) == others and obstacle in found and bool(found) == bool(obstacle)
 
 
 @pytest.mark.parametrize("template, place, named", [

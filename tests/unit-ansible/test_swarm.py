@@ -162,9 +162,9 @@ def test_remove_by_id_beats_name_and_needs_the_address_for_a_name(swarm):
     made.remove()
     assert gone == []
     made.params["members"] = [{"name": "w", "addr": "10.0.0.5", "ids": ["forgotten"]}]
-    assert made.remove() == {"alike": ["id-w"]} and gone == [], "it may be the one that this machine was copied from"
+    assert made.remove() == {"alike": ["id-w"], "notices": []} and gone == [], "it may be the one that this machine was copied from"
     made.params["members"] = [{"name": "anything", "addr": "", "ids": ["id-w"]}]
-    assert made.remove() == {"alike": []} and gone == ["id-w"]
+    assert made.remove() == {"alike": [], "notices": []} and gone == ["id-w"]
 
 
 def test_the_next_manager_is_promoted_only_when_the_last_is_reachable(swarm):

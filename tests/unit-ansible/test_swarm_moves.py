@@ -1,15 +1,10 @@
 """Drains and rebalances of a swarm in memory: how many tasks run meanwhile, and how each service is defined afterwards."""
 
-import json
 import re
 
 import pytest
+from swarm_jobs import call
 from swarm_world import Killed, Swarm, definition
-
-from ansible.module_utils import clusterctl_swarm, swarm_aftermath, swarm_changes, swarm_evacuation, swarm_mover, swarm_service
-from ansible.module_utils.swarm_aftermath import Aftermath
-from ansible.module_utils.swarm_evacuation import Evacuation
-from ansible.module_utils.swarm_rebalance import Rebalance
 
 START_FIRST = {"Parallelism": 1, "Order": "start-first"}
 # Without an earlier deploy a service is changed for a while. With one, its containers are stopped.
@@ -19,25 +14,8 @@ BOTH_WAYS = pytest.mark.parametrize("previous", [None, "v0"], ids=["by a change"
 @pytest.fixture(name="swarm")
 def swarm_of_three_nodes(monkeypatch):
     swarm = Swarm("a", "b", "c")
-    for module in (clusterctl_swarm, swarm_aftermath, swarm_changes, swarm_evacuation, swarm_mover, swarm_service):
-        monkeypatch.setattr(module, "time", swarm.clock)
+    swarm.clock.install(monkeypatch)
     return swarm
-
-
-def call(swarm, step, nodes, stops=True, tune=lambda hosts: [], **options):
-    """Calls a step as tasks/move.yml does, until it has no more containers to stop. `tune` returns its failures."""
-    params = {"members": [{"name": name, "ids": [name]} for name in nodes.split()], "state": {}, "wait": 600, "strict": False, "abrupt": False,
-              "change_services": False, "accept_downtime": False, "returns": False, "stranded": [], "services": [], "to": [], "host": "a",
-              "reported": None, "untuned": [], "tuning_failures": [], **options}
-    mover = {"evacuate": Evacuation, "account": Aftermath}.get(step, Rebalance)
-    for _call in range(100):
-        result = json.loads(json.dumps(getattr(mover(swarm, params), step)()))
-        if "stop" not in result:
-            return result
-        for task in (task for one in result["stop"] for task in one["tasks"] if stops):
-            swarm.stop(task["id"])
-        params.update(state=result["state"], tuning_failures=tune(result["tune"]) if result["tune"] else [])
-    raise AssertionError("the work does not end")
 
 
 def drain(swarm, nodes, **options):

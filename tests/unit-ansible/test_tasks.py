@@ -117,7 +117,7 @@ def swarm(engine, **params):
 def test_schedule_sets_and_reads_back():
     there = engine(task("s1", 1, "n1", "running"))
     made = swarm(there)
-    assert made.schedule() == {"before": "active", "availability": "drain", "slots": ["s1.1"]}
+    assert made.schedule() == {"before": "active", "availability": "drain", "slots": ["s1.1"], "notices": []}
     assert made.changes and there.posted == [("/nodes/n1/update", "drain")]
     again = swarm(there)
     assert again.schedule()["before"] == "drain" and not again.changes

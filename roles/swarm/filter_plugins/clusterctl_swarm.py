@@ -100,7 +100,8 @@ def swarm_all_scheduled(hostvars: dict, hosts: list) -> list:
 
 def swarm_lost(lost):
     return [
-        {"name": item.get("name", ""), "addr": item.get("addr", ""), "ids": [i for i in [(item.get("ids") or {}).get("swarm")] if i]}
+        {"name": item.get("name", ""), "addr": item.get("addr", ""), "ids": [i for i in [(item.get("ids") or {}).get("swarm")] if i],
+         **{key: item[key] for key in ("absence", "undrained", "dead", "successor") if key in item}}
         for item in lost
     ]
 

@@ -4,8 +4,25 @@ from typing import Any, Callable, Dict, List
 
 
 def swarm_ill_slots(state: Dict[str, Any]) -> List[str]:
-    """Returns the slots that had no healthy task before the drain whose state this is."""
-    return [slot for service in state.get("services", {}).values() for slot in service["ill"]]
+    """Returns the slots that the drain with this state does not wait for: they were ill before, or may need data that is away."""
+    services = state.get("services", {})
+    later = {key for key, service in services.items() if service.get("waits") or service.get("follows")}
+    return ([slot for service in services.values() for slot in service["ill"]]
+            + [slot for slots in state.get("slots", {}).values() for slot in slots if slot.rpartition(".")[0] in later])
+
+
+def swarm_storage(hostvars: Dict[str, Any], hosts: List[str]) -> Dict[str, Any]:
+    """Returns what these hosts, and those that they have asked, have said about their mounts, by member id."""
+    results = [one for name in hosts for one in [hostvars[name].get("swarm_local") or {}, *(hostvars[name].get("swarm_others") or {}).get("results", [])]]
+    return {result["node_id"]: result["storage"] for result in results if result.get("node_id")}
+
+
+def swarm_lacking_mounts(hostvars: Dict[str, Any], hosts: List[str]) -> List[str]:
+    return [name for name in hosts if (hostvars[name].get("swarm_local") or {}).get("problem")]
+
+
+def swarm_uses_shares(storage: Dict[str, Any]) -> bool:
+    return any(place["share"] for node in storage.values() for kind in ("volumes", "binds") for place in node[kind].values())
 
 
 def swarm_stranded(hostvars: Dict[str, Any], hosts: List[str]) -> List[str]:
@@ -23,4 +40,5 @@ def swarm_tuning_failures(results: List[Dict[str, Any]]) -> List[str]:
 
 class FilterModule:
     def filters(self) -> Dict[str, Callable[..., Any]]:
-        return {"swarm_ill_slots": swarm_ill_slots, "swarm_stranded": swarm_stranded, "swarm_tuning_failures": swarm_tuning_failures}
+        return {"swarm_ill_slots": swarm_ill_slots, "swarm_stranded": swarm_stranded, "swarm_tuning_failures": swarm_tuning_failures,
+                "swarm_storage": swarm_storage, "swarm_uses_shares": swarm_uses_shares, "swarm_lacking_mounts": swarm_lacking_mounts}

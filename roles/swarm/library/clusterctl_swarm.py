@@ -12,6 +12,7 @@ description:
   - On the node itself C(status), C(init), C(join), C(inherit), C(leave), C(before_restart) and C(unlock). On a manager C(ask), C(token), C(admit),
     C(stays_down), C(demote), C(remove), C(predict), C(before_drain), C(schedule), C(vacate), C(label) and C(predict_labels).
   - For the last two, each of O(members) also has the labels that are C(wanted), and those that it was C(given) before.
+  - C(hold) keeps the services with their data while O(members) restart without a drain, and C(release) ends that.
   - C(inherit) notes in the node's record that its swarm was there before the cluster. The last manager of such a swarm does not C(leave) it.
   - C(admit_all) admits O(members), given as C({name, node_id, role, availability}), one after another.
   - The result of C(token) holds a join token, so that task needs C(no_log).
@@ -20,7 +21,7 @@ options:
     description: The step.
     type: str
     choices: [status, init, join, inherit, leave, before_restart, unlock, ask, token, admit, admit_all, demote, remove, predict, before_drain, schedule, vacate,
-      label, predict_labels, stays_down]
+      label, predict_labels, stays_down, hold, release]
     default: status
   wait:
     description: Seconds to wait for the state the step is about.
@@ -155,6 +156,12 @@ options:
     description: They are no error if no other node is active (before_drain).
     type: bool
     default: false
+  leave_data: {description: The services that may start without their data., type: list, elements: str, default: []}
+  storage: {description: "What the nodes have said about their mounts, by member id.", type: dict, default: {}}
+  absence: {description: Whether the job brings the drained members back., type: str, choices: [returns, open, removed], default: open}
+  gone: {description: Members that are removed without a drain (predict)., type: list, elements: dict, default: []}
+  move_data: {description: The volumes of removed members are copied first (predict)., type: bool, default: false}
+  copy_binds: {description: So are their bind mounts (predict)., type: bool, default: false}
   restarts:
     description: The member is a manager that is restarted after the drain (before_drain).
     type: bool
@@ -210,7 +217,7 @@ demoted: {description: ids of the given members that are listed and have no vote
 stays: {description: true, type: bool, returned: by leave if the node stays in the operator's swarm}
 operators: {description: whether the swarm was there before the cluster, type: bool, returned: by ask}
 labels_wait: {description: whether a recovery has kept labels for the node, type: bool, returned: by ask}
-notices: {description: services that may start without their data, type: list, elements: dict, returned: by remove with O(keep_labels)}
+notices: {description: warnings about services and their data, type: list, elements: dict, returned: "by remove, schedule, hold and release"}
 down: {description: whether the node is still listed as down after O(wait), type: bool, returned: by stays_down}
 known: {description: whether the cluster knows the node, type: bool, returned: by ask}
 slots: {description: places of services that the member holds, type: list, elements: str, returned: by schedule}
@@ -239,7 +246,7 @@ from ansible.module_utils.clusterctl_swarm_scheduler import Scheduler
 STEPS = {
     "status": Swarm, "init": Node, "join": Node, "inherit": Node, "leave": Node, "before_restart": Lock, "unlock": Lock,
     "ask": Manager, "token": Manager, "admit": Manager, "admit_all": Manager, "demote": Manager, "remove": Manager, "stays_down": Manager,
-    "predict": Scheduler, "before_drain": Scheduler, "schedule": Scheduler, "vacate": Scheduler,
+    "predict": Scheduler, "before_drain": Scheduler, "schedule": Scheduler, "vacate": Scheduler, "hold": Scheduler, "release": Scheduler,
     "label": Labeller, "predict_labels": Labeller,
 }
 
@@ -275,6 +282,12 @@ def main():
             drains=dict(type="list", elements="list", default=[]),
             accept_downtime=dict(type="bool", default=False),
             accept_no_place=dict(type="bool", default=False),
+            leave_data=dict(type="list", elements="str", default=[]),
+            storage=dict(type="dict", default={}),
+            absence=dict(type="str", choices=["returns", "open", "removed"], default="open"),
+            gone=dict(type="list", elements="dict", default=[]),
+            move_data=dict(type="bool", default=False),
+            copy_binds=dict(type="bool", default=False),
             restarts=dict(type="bool", default=False),
             unlock_key=dict(type="str", default="", no_log=True),
             former_keys=dict(type="str", default="", no_log=True),

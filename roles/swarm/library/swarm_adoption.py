@@ -30,6 +30,7 @@ from ansible.module_utils.clusterctl_network import host_of
 from ansible.module_utils.clusterctl_notes import read_note
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import has_autolock, member
+from ansible.module_utils.swarm_service import owners_labels
 
 TEXT = {"type": "str", "default": ""}
 ARGUMENTS = {"op": {"type": "str", "required": True, "choices": ["describe", "confirm"]}, "node": {"type": "dict", "default": {}}, "cluster_id": TEXT,
@@ -72,7 +73,7 @@ def members(nodes: List[Dict[str, Any]]) -> List[Dict[str, Any]]:
     for node in nodes:
         one = member(node)
         found.append({**{key: one[key] for key in ("id", "addr", "availability", "state", "leader")}, "host_name": one["name"],
-                      "role": "worker" if one["role"] == "worker" else "manager", "labels": node["Spec"].get("Labels") or {},
+                      "role": "worker" if one["role"] == "worker" else "manager", "labels": owners_labels(node["Spec"].get("Labels")),
                       "engine_version": ((node.get("Description") or {}).get("Engine") or {}).get("EngineVersion", "")})
     return sorted(found, key=lambda one: (one["host_name"], one["id"]))
 

@@ -28,6 +28,7 @@ options:
   shunned: {type: list, elements: str, default: [], description: Ids of members that must not be redirected.}
   name: {type: str, default: "", description: "This node's name in the inventory (restore), or the worker's host name (roll)."}
   saved_by: {type: str, default: "", description: The name of the node that was saved (restore).}
+  leave_data: {description: The services that may start without their data (restore)., type: list, elements: str, default: []}
   new_managers: {type: list, elements: str, default: [], description: The names of all new managers (restore).}
   node_id: {type: str, default: "", description: The worker's id (roll).}
   recorded: {type: str, default: "", description: The id that the controller has for the worker (reconnect).}
@@ -59,7 +60,7 @@ def main() -> None:
         "archive": text, "sha256": text, "address": text, "data_address": text, "node_id": text, "recorded": text, "name": text, "saved_by": text,
         "port": {"type": "int", "default": 2377},
         "gossip_port": {"type": "int", "default": 7946},
-        "begun": texts, "managers": texts, "shunned": texts, "new_managers": texts,
+        "begun": texts, "managers": texts, "shunned": texts, "new_managers": texts, "leave_data": texts,
         "members": {"type": "list", "elements": "dict", "default": []},
         "manager": {"type": "dict", "default": {}},
         "records": {"type": "dict", "default": {}},

@@ -7,13 +7,14 @@ short_description: Stop all tasks of a swarm where they run, and start them agai
 description:
   - C(await_leader) waits until this manager is part of a majority.
   - C(examine) changes nothing, and fails if the swarm would come back locked or a task might start without its data.
-  - C(stop) drains all O(members) without moving a task. A service with data on its nodes gets a temporary constraint against the others.
+  - C(stop) drains all O(members) without moving a task. A service with data on its nodes gets a temporary constraint to them.
   - C(start) gives all O(members) their availability at the same time, waits for the tasks, and removes those constraints.
 options:
   op: {description: The step., type: str, required: true, choices: [await_leader, examine, stop, start]}
   members: {description: "All nodes, as C({name, addr, ids, availability}).", type: list, elements: dict, default: []}
   awaited: {description: The names of the members that have booted (start)., type: list, elements: str, default: []}
-  change_services: {description: A service may be changed even if it loses the target of its rollback., type: bool, default: false}
+  unfit: {description: The names of the members that stay drained (start)., type: list, elements: str, default: []}
+  leave_data: {description: The services that may start without their data., type: list, elements: str, default: []}
   unlock_key: {description: The key that the start will use., type: str, default: ""}
   deadline: {description: Seconds that the tasks may take to stop; -1 for their grace period and a minute., type: int, default: -1}
   wait: {description: Seconds to wait for a leader and for nodes to register., type: int, default: 90}
@@ -35,7 +36,8 @@ ARGUMENTS = {
     "op": {"type": "str", "required": True, "choices": ["await_leader", "examine", "stop", "start"]},
     "members": {"type": "list", "elements": "dict", "default": []},
     "awaited": {"type": "list", "elements": "str", "default": []},
-    "change_services": {"type": "bool", "default": False},
+    "unfit": {"type": "list", "elements": "str", "default": []},
+    "leave_data": {"type": "list", "elements": "str", "default": []},
     "unlock_key": {"type": "str", "default": "", "no_log": True},
     "deadline": {"type": "int", "default": -1},
     "wait": {"type": "int", "default": 90},

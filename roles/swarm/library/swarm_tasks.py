@@ -21,6 +21,8 @@ options:
   change_services: {description: A service may be changed even if it loses the target of its rollback or its slots., type: bool, default: false}
   stranded: {description: Ids of the services whose tasks cannot move., type: list, elements: str, default: []}
   accept_downtime: {description: Tasks that find no node are not waited for., type: bool, default: false}
+  leave_data: {description: The services that may start without their data., type: list, elements: str, default: []}
+  storage: {description: "What the nodes have said about their mounts, by member id.", type: dict, default: {}}
   returns: {description: The job puts the nodes back into service (account)., type: bool, default: false}
   awaits: {description: The result of C(account) for this node (await_return)., type: dict, default: {}}
   services: {description: Only the services with these names are spread., type: list, elements: str, default: []}
@@ -63,6 +65,8 @@ ARGUMENTS = {
     "wait": {"type": "int", "default": 600},
     "strict": FLAG, "abrupt": FLAG, "change_services": FLAG, "accept_downtime": FLAG, "returns": FLAG,
     "stranded": NAMES, "services": NAMES, "to": NAMES, "untuned": NAMES, "tuning_failures": NAMES,
+    "leave_data": NAMES,
+    "storage": {"type": "dict", "default": {}},
     "awaits": {"type": "dict", "default": {}},
     "host": {"type": "str", "default": ""},
     "reported": {"type": "dict"},

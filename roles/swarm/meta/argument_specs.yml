@@ -7,62 +7,53 @@ argument_specs:
         type: str
         default: swarm-mode
         choices: [swarm-mode, ucp-swarm]
-        description: C(scheduler_provider) decides whether the cluster is a plain swarm (C(swarm-mode)), or a swarm with UCP on top (C(ucp-swarm)).
+        description: A plain swarm (C(swarm-mode)), or a swarm with UCP on top (C(ucp-swarm)).
       swarm_port:
         type: int
         default: 2377
-        description: C(swarm_port) is the TCP port on which the swarm's managers listen for other nodes.
+        description: TCP port on which the managers listen for other nodes.
       swarm_gossip_port:
         type: int
         default: 7946
-        description: >-
-          Docker cannot change the port for the gossip traffic between its engines, so C(swarm_gossip_port) only tells clusterctl which port to check.
+        description: Port of the gossip between engines. Docker cannot change it, so this only says which port to check.
       swarm_data_port:
         type: int
         default: 4789
-        description: >-
-          C(swarm_data_port) is the UDP port for the overlay traffic between containers. C(swarm_data_port) takes effect only when the swarm is created.
+        description: UDP port of the overlay traffic. Takes effect only when the swarm is created.
       swarm_data_address:
         type: str
         default: ""
-        description: >-
-          C(swarm_data_address) is a node's address or interface for the overlay traffic between containers, by default the address that the node uses for the
-          swarm's management traffic.
+        description: The node's address or interface for overlay traffic; by default that of its management traffic.
       swarm_address_pools:
         type: list
         elements: str
         default: []
         description: >-
-          C(swarm_address_pools) lists the address pools for overlay networks, and takes effect only when the swarm is created. If C(swarm_address_pools) is
-          empty, overlay networks use Docker's default pool, 10.0.0.0/8. If a node already has a route into 10.0.0.0/8, clusterctl chooses a smaller default
-          pool for overlay networks.
+          Address pools for overlay networks. Empty means 10.0.0.0/8, or a smaller pool if a node has a route into that. Takes effect only when the swarm is
+          created.
       swarm_subnet_size:
         type: int
         default: 24
-        description: >-
-          C(swarm_subnet_size) is the prefix length of each overlay network's subnet, at most 29. C(swarm_subnet_size) takes effect only when the swarm is
-          created. Each pool in C(swarm_address_pools) must be at least as large as one overlay subnet.
+        description: Prefix length of each overlay subnet, at most 29; it must fit into each pool. Takes effect only when the swarm is created.
       swarm_wait:
         type: int
         default: 90
-        description: C(swarm_wait) sets how many seconds clusterctl waits for each step when a node joins or leaves the swarm.
+        description: Seconds to wait for each step when a node joins or leaves.
       swarm_verify_wait:
         type: int
         default: 30
-        description: C(swarm_verify_wait) sets how many seconds the verification of a node waits for the swarm to report a node as healthy.
+        description: Seconds that a verification waits for the swarm to report the node as healthy.
       swarm_drain_wait:
         type: int
         default: 600
-        description: >-
-          C(swarm_drain_wait) sets how many seconds a drain or a rebalance waits for each task to move to another node. The option C(--deadline) sets one time
-          limit for a whole drain, instead of the limit for each task in C(swarm_drain_wait).
+        description: Seconds that a drain or a rebalance waits for each task to move. C(--deadline) limits the whole drain instead.
       swarm_unlock_key:
         type: str
         default: ""
         no_log: true
         description: >-
-          C(swarm_unlock_key) is the unlock key of a swarm with autolock, as C(docker swarm unlock-key -q) prints it. In a swarm with autolock, clusterctl
-          unlocks a manager with C(swarm_unlock_key) after Docker restarts, and without the key refuses jobs that would restart Docker on a manager.
+          Key of a swarm with autolock, as C(docker swarm unlock-key -q) prints it. It unlocks a manager after Docker restarts; without it, jobs that would
+          restart one are refused.
   upgrade:
     short_description: Like main, but may restart services
     options: *options
@@ -81,6 +72,9 @@ argument_specs:
   rebalance:
     short_description: "Through a manager: spread the replicas of services evenly"
     options: *options
+  move_data:
+    short_description: Move services with their data to another node, or make the cleanup keep that data
+    options: *options
   labels:
     short_description: "Through a manager: set the node's labels"
     options: *options
@@ -97,7 +91,13 @@ argument_specs:
     short_description: Create a new swarm on all nodes at once
     options: *options
   survey:
-    short_description: "Read-only: predict which tasks the planned drains would stop"
+    short_description: "Read-only: describe the node's mounts, and predict new labels and a rebalance"
+    options: *options
+  predict_drains:
+    short_description: "Read-only: predict what the planned drains and removals do to each service"
+    options: *options
+  keep_data:
+    short_description: Keep the services with their data while the node restarts without a drain, or end that
     options: *options
   before_restart:
     short_description: "Read-only: report a manager that would come back locked"

@@ -16,8 +16,6 @@ NODE_FIELDS = {"node.id": "ID", "node.hostname": "Description.Hostname", "node.r
                "node.platform.os": "Description.Platform.OS", "node.platform.arch": "Description.Platform.Architecture"}
 LABEL_FIELDS = {"node.labels.": "Spec.Labels", "engine.labels.": "Description.Engine.Labels"}
 ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
-# Every node has these paths, and they hold no data of a service.
-SYSTEM_PATH = re.compile(r"/(proc|sys|dev|run|var/run|etc/localtime|etc/timezone)(/|$)")
 MOST_NAMES = 20
 
 
@@ -87,23 +85,11 @@ def driver_of(mount: Item) -> str:
     return str(at(mount, "VolumeOptions.DriverConfig.Name") or "local")
 
 
-def local_data(task: Item) -> List[str]:
-    """Returns the task's mounts whose data is on its node."""
-    found = []
-    for mount in at(task, "Spec.ContainerSpec.Mounts") or []:
-        options = at(mount, "VolumeOptions.DriverConfig.Options") or {}
-        remote = options.get("type", "").startswith(("nfs", "cifs", "ceph", "glusterfs"))
-        if mount.get("Type") == "bind" and not SYSTEM_PATH.match(mount["Source"]):
-            found.append("bind mount " + mount["Source"])
-        elif mount.get("Type") == "volume" and driver_of(mount) == "local" and not remote:
-            found.append("volume " + (mount.get("Source") or "at " + mount["Target"]))
-    return found
-
-
-def written_mounts(template: Optional[Item]) -> List[Item]:
-    """Returns the mounts through which a task leaves data on its node for the next one."""
-    mounts = at(template, "ContainerSpec.Mounts") or []
-    return [one for one in mounts if one.get("Source") and not one.get("ReadOnly") and local_data({"Spec": {"ContainerSpec": {"Mounts": [one]}}})]
+def lasting_mounts(template: Optional[Item]) -> List[Item]:
+    """Returns the mounts that the next task of the slot would get again. An anonymous volume is new for each task."""
+    return [one for one in at(template, "ContainerSpec.Mounts") or []
+            if one.get("Source") and one.get("Type") in ("volume", "bind", "cluster") and not re.search(r"\.Task\.(ID|Name)", one["Source"])
+            and at(one, "VolumeOptions.DriverConfig.Options.type") != "tmpfs"]
 
 
 class Room:
@@ -119,6 +105,11 @@ class Room:
         self.free.subtract(amounts(at(template, "Resources.Reservations")))
         self.ports |= ports
         self.replicas[service_id] += 1
+
+    def give_back(self, service_id: str, template: Optional[Item], ports: Set[str]) -> None:
+        self.free.update(amounts(at(template, "Resources.Reservations")))
+        self.ports -= ports
+        self.replicas[service_id] -= 1
 
     def has_volume_driver(self, name: str) -> bool:
         return any(plugin["Type"] == "Volume" and plugin["Name"] in (name, name + ":latest") for plugin in at(self.node, "Description.Engine.Plugins") or [])
@@ -160,53 +151,62 @@ def listing(texts: List[str]) -> str:
     return ", ".join(texts[:MOST_NAMES]) + (" and %d more" % more if more > 0 else "")
 
 
+def needs_room(service: Item) -> bool:
+    """Returns True if other tasks can keep a task of the service off a node."""
+    template = service["Spec"]["TaskTemplate"]
+    return bool(at(template, "Placement.MaxReplicas") or host_ports(service) or +amounts(at(template, "Resources.Reservations")))
+
+
 class Drain:
-    """The drain of the nodes with the ids in `leaving`, all at once. Global services stay out of it, since they need no other node."""
+    """`stuck` has the tasks that find no node if those in `leaving` are drained at once. Global services need no other node."""
 
     def __init__(self, nodes: List[Item], services: List[Item], tasks: List[Item], leaving: Set[str]) -> None:
         self._services = {service["ID"]: service for service in services}
-        self._rooms = {node["ID"]: Room(node) for node in nodes
-                       if node["ID"] not in leaving and at(node, "Status.State") == "ready" and at(node, "Spec.Availability") == "active"}
-        self._moving = []
+        self._rooms = {node["ID"]: Room(node) for node in nodes if at(node, "Status.State") == "ready" and at(node, "Spec.Availability") == "active"}
+        self._replicas: Dict[str, List[Item]] = {}
         for task in (one for one in tasks if is_live(one) and one.get("DesiredState") in WANTED):
             service = self._services.get(task.get("ServiceID"))
             if task.get("NodeID") in self._rooms:
-                self._rooms[task["NodeID"]].take(task.get("ServiceID", ""), task.get("Spec"), host_ports(service))
-            elif task.get("NodeID") in leaving and service and is_replicated(service):
-                self._moving.append(task)
-        self.stuck = [stuck for stuck in map(self._place, sorted(self._moving, key=self._hardest_first)) if stuck]
+                self._rooms[task["NodeID"]].take(task.get("ServiceID", ""), task.get("Spec") or at(service, "Spec.TaskTemplate"), host_ports(service))
+            if service and is_replicated(service):
+                self._replicas.setdefault(task.get("NodeID", ""), []).append(task)
+        self.stuck = self.stuck_on(leaving)
 
-    def _hardest_first(self, task: Item) -> Tuple[int, int, int, str]:
+    def stuck_on(self, leaving: Set[str]) -> List[Stuck]:
+        """Judges another drain of the same swarm."""
+        moving = [task for node in sorted(leaving) for task in self._replicas.get(node, []) if not self._moves_easily(task, leaving)]
+        rooms = [room for node, room in self._rooms.items() if node not in leaving] if moving else []
+        taken: List[Tuple[Room, Item]] = []
+        found = [self._place(task, rooms, taken) for task in sorted(moving, key=lambda task: self._hardest_first(task, rooms))]
+        for room, service in taken:
+            room.give_back(service["ID"], service["Spec"]["TaskTemplate"], host_ports(service))
+        return [stuck for stuck in found if stuck]
+
+    def _is_never_restarted(self, task: Item) -> bool:
+        return bool(at(task.get("Spec") or self._services[task["ServiceID"]]["Spec"]["TaskTemplate"], "RestartPolicy.Condition") == "none")
+
+    def _moves_easily(self, task: Item, leaving: Set[str]) -> bool:
+        """Most tasks fit on the first node that is tried."""
+        service = self._services[task["ServiceID"]]
+        if needs_room(service) or self._is_never_restarted(task):
+            return False
+        tests = [passes for _name, passes in rules(service)]
+        return any(node not in leaving and all(passes(room) for passes in tests) for node, room in self._rooms.items())
+
+    def _hardest_first(self, task: Item, rooms: List[Room]) -> Tuple[int, int, int, str, int]:
         service = self._services[task["ServiceID"]]
         reserved = amounts(at(service, "Spec.TaskTemplate.Resources.Reservations"))
-        return len(rooms_for(service, list(self._rooms.values()))[0]), -reserved["memory"], -reserved["CPU"], self._name(task)
+        return len(rooms_for(service, rooms)[0]), -reserved["memory"], -reserved["CPU"], service["Spec"]["Name"], task.get("Slot", 0)
 
-    def _place(self, task: Item) -> Optional[Stuck]:
+    def _place(self, task: Item, rooms: List[Room], taken: List[Tuple[Room, Item]]) -> Optional[Stuck]:
         service = self._services[task["ServiceID"]]
         template = service["Spec"]["TaskTemplate"]
-        if at(task, "Spec.RestartPolicy.Condition") == "none":
+        if self._is_never_restarted(task):
             return Stuck(task, "its restart condition is none", True)
-        rooms, reason = rooms_for(service, list(self._rooms.values()))
+        rooms, reason = rooms_for(service, rooms)
         if not rooms:
             return Stuck(task, reason, any(map(names_one_node, at(template, "Placement.Constraints") or [])))
         best = min(rooms, key=lambda room: (room.replicas[service["ID"]], -room.free["memory"], -room.free["CPU"]))
         best.take(service["ID"], template, host_ports(service))
+        taken.append((best, service))
         return None
-
-    def _name(self, task: Item) -> str:
-        return "%s.%s" % (self._services[task["ServiceID"]]["Spec"]["Name"], task.get("Slot", 0))
-
-    def findings(self, node_id: str, name: str) -> List[Item]:
-        """Returns what an operator should know about one of the nodes, in the format of the fact clusterctl_drain_findings."""
-        stuck = [one for one in self.stuck if one.task["NodeID"] == node_id]
-        staying = {one.task["ID"] for one in stuck}
-        leave_data = [task for task in self._moving if task["NodeID"] == node_id and task["ID"] not in staying and local_data(task)]
-        found = []
-        if stuck:
-            tasks = listing(sorted("%s (%s)" % (self._name(one.task), one.reason) for one in stuck))
-            found.append({"node": name, "code": "cannot_move", "firm": any(one.firm for one in stuck), "alone": not self._rooms,
-                          "message": "a drain of %s stops tasks that cannot move: %s" % (name, tasks)})
-        if leave_data:
-            tasks = listing(sorted("%s (%s)" % (self._name(task), ", ".join(local_data(task))) for task in leave_data))
-            found.append({"node": name, "code": "data_stays", "message": "tasks will start elsewhere without their data on %s: %s" % (name, tasks)})
-        return found

@@ -10,6 +10,7 @@ from ansible.module_utils.clusterctl_placement import at, listing, satisfies
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import member
 from ansible.module_utils.clusterctl_swarm_manager import Manager, entries_of
+from ansible.module_utils.swarm_left_data import before_change, displaced_data
 
 Labels = Dict[str, str]
 Item = Dict[str, Any]
@@ -68,6 +69,7 @@ class Labeller(Manager):
             result = merged(present, request["wanted"], request["given"])
             if result.labels != present:
                 if not self.check:
+                    before_change(self.waits(), node_id, {"Labels": result.labels})
                     self.engine.post("/nodes/%s/update" % segment(node_id), dict(node["Spec"], Labels=result.labels), {"version": node["Version"]["Index"]})
                 self.changes.append("set the labels of " + request["name"])
             return {"v": 1, "asked": request["wanted"], "given": result.given, "warnings": taken_findings(request, result)}
@@ -79,13 +81,16 @@ class Labeller(Manager):
             nodes = {node["ID"]: node for node in self.nodes()}
             services = {service["ID"]: service for service in self.engine.get("/services", timeout=60)}
             tasks = self.engine.get("/tasks", {"filters": json.dumps({"desired-state": ["running"]})}, timeout=60)
+            rule = self.waits().read()
         except EngineError as error:
             return {"prediction": {"v": 1, "error": str(error)}}
         members, findings = [member(node) for node in nodes.values()], []
         for request in self.params["members"]:
             for node in (nodes[entry["id"]] for entry in entries_of(request, members)):
-                result = merged(node["Spec"].get("Labels") or {}, request["wanted"], request["given"])
-                findings += taken_findings(request, result)
+                result = merged(node["Spec"].get("Labels") or {}, request.get("wanted", {}), request.get("given", {}))
+                findings += taken_findings(dict({"wanted": {}}, **request), result)
+                values = {"Labels": result.labels, "Role": request.get("role") or node["Spec"].get("Role")}
+                findings += [dict(found, node=request["name"]) for found in displaced_data(rule, node["ID"], values)]
                 stopped = displaced(node, result.labels, services, tasks)
                 if stopped:
                     findings.append({"node": request["name"], "code": "displaced",

@@ -12,10 +12,10 @@ from ansible.module_utils.clusterctl_engine import EngineError, segment
 from ansible.module_utils.clusterctl_network import with_port
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import Swarm
-from ansible.module_utils.swarm_changes import Changes
 from ansible.module_utils.swarm_kept_labels import keep_labels, kept_labels
-from ansible.module_utils.swarm_left_data import left_data_notices, running_on
+from ansible.module_utils.swarm_left_data import before_change, before_removal
 from ansible.module_utils.swarm_lost_log import LOST_LOG, has_lost_its_log
+from ansible.module_utils.swarm_waits import Waits
 
 
 def entries_of(wanted: dict, members: list) -> list:
@@ -28,6 +28,9 @@ def entries_of(wanted: dict, members: list) -> list:
 
 
 class Manager(Swarm):
+    def waits(self) -> Waits:
+        return Waits(self.engine, self.changes, self.params.get("storage"), self.params.get("leave_data", []))
+
     def own_entry(self, members):
         return next((m for m in members if self.params["node_id"] and m["id"] == self.params["node_id"]), None)
 
@@ -87,8 +90,9 @@ class Manager(Swarm):
             if old["id"] in p["older"] and old["id"] != own["id"] and (old["state"] != "ready" or old["voter"] and not old["reachable"]):
                 self.drop(old)
         if own["availability"] == "pause" and p["availability"] == "active" and not self.check:
-            Changes(self.engine, self.changes).undo_all(own["id"])  # Swarm would stop the tasks that a broken-off drain keeps off this node.
+            self.waits().undo_all(own["id"])  # Swarm would stop the tasks that a broken-off drain keeps off this node.
         if own["availability"] != p["availability"] or (own["role"] != "worker") != (p["role"] == "manager"):
+            self.guard_data(own)
             self.set_spec(own["id"], Role=p["role"], Availability=p["availability"])
         if self.check:
             return {}
@@ -100,7 +104,16 @@ class Manager(Swarm):
         admitted = self.wait_for("%s to be a reachable %s" % (p["name"], p["role"]), settled)
         if admitted["voter"] and not own["voter"]:
             self.await_writes(own["id"])
+        with contextlib.suppress(EngineError):  # A wait that is not ended here does no harm, and the next job ends it.
+            self.waits().settle([own["id"]], p["wait"])
         return {"member": admitted}
+
+    def guard_data(self, own: dict) -> None:
+        """Keeps the role and the availability that `admit` is about to set from parting a service from its data."""
+        if not self.check:
+            before_change(self.waits(), own["id"], {"Role": self.params["role"]})
+            if self.params["availability"] == "drain":
+                self.waits().keep({own["id"]})
 
     def await_writes(self, node_id: str) -> None:
         """A new manager is listed as reachable while it still reads the log. If the majority needs it, the swarm takes no change until then.
@@ -213,7 +226,7 @@ class Manager(Swarm):
 
     def remove(self):
         """Removes members by their ids. Those that only have the name and the address are told: they may belong to another machine."""
-        alike, told = [], {"notices": self.left_data()} if self.params.get("keep_labels") else {}
+        alike, told = [], {"notices": self.left_data()}
         for wanted in self.params["members"]:
             entries = self.find(wanted)
             ids = [m["id"] for m in entries if m["id"] in (wanted.get("ids") or [])]
@@ -230,6 +243,6 @@ class Manager(Swarm):
         return dict(told, alike=alike)
 
     def left_data(self) -> list:
-        listed = {entry["id"] for entry in self.members()}
-        names = {key: wanted["name"] for wanted in self.params["members"] for key in wanted.get("ids") or [] if key in listed}
-        return left_data_notices(self.engine, running_on(self.engine, list(names)), names)
+        ids = {key for wanted in self.params["members"] for key in wanted.get("ids") or []}
+        lost = {entry["id"]: entry["name"] for entry in self.members() if entry["id"] in ids}
+        return before_removal(self.waits(), lost, bool(self.params.get("keep_labels"))) if lost and not self.check else []

@@ -8,18 +8,15 @@ import json
 import time
 
 from ansible.module_utils.clusterctl_engine import EngineError
-from ansible.module_utils.clusterctl_placement import Drain
 from ansible.module_utils.clusterctl_problem import Problem
-from ansible.module_utils.clusterctl_swarm import member
 from ansible.module_utils.clusterctl_swarm_lock import restart_problem
 from ansible.module_utils.clusterctl_swarm_manager import Manager, entries_of
 from ansible.module_utils.clusterctl_tasks import blockers, excerpt, held_slots, in_one_line, is_live, slot_of
-from ansible.module_utils.swarm_changes import Changes
+from ansible.module_utils.swarm_foresight import foresee
 from ansible.module_utils.swarm_mover import pause_after
-from ansible.module_utils.swarm_service import idle_nodes, services_of
-from ansible.module_utils.swarm_ways import forecast
 
 REPORT_PAUSE = 2  # seconds before a call of vacate reports, so that a quick drain needs only one call
+RESTART_SECONDS = 3 * 3600  # for so long, other jobs leave the wait for a node that restarts without a drain
 
 
 class Scheduler(Manager):
@@ -41,28 +38,11 @@ class Scheduler(Manager):
         return self.engine.get("/tasks", {"filters": json.dumps(filters)}, timeout=60)
 
     def foresee(self) -> dict:
-        """Predicts each of the drains by itself. A node that is down has no findings, because its tasks are lost already."""
-        nodes, services, tasks = self.nodes(), self.engine.get("/services", timeout=60), self.tasks(**{"desired-state": ["running"]})
-        members = [member(node) for node in nodes]
-        # Only the history of a slot shows how many of its restarts are used up.
-        limited = [one["ID"] for one in services if (one["Spec"]["TaskTemplate"].get("RestartPolicy") or {}).get("MaxAttempts")][:200]
-        history = self.tasks(service=limited, **{"desired-state": ["shutdown"]}) if limited else []
-        workloads = services_of(services, tasks + history, idle_nodes(nodes))
-        findings, stranded = [], set()
-        for group in self.params["drains"]:
-            entries = [(wanted["name"], entry) for wanted in group for entry in entries_of(wanted, members)]
-            drain = Drain(nodes, services, tasks, {entry["id"] for _name, entry in entries})
-            findings += [found for name, entry in entries if entry["state"] == "ready" for found in drain.findings(entry["id"], name)]
-            stuck = {one.task["ServiceID"] for one in drain.stuck}
-            stranded |= stuck
-            movable, ids = [one for one in workloads if one.id not in stuck], {entry["id"] for _name, entry in entries}
-            for name, entry in entries:
-                findings += forecast(movable, {"id": entry["id"], "name": name}, ids, self.params.get("change_services", False), self.params.get("abrupt", False))
-        return {"findings": findings, "stranded": sorted(stranded)}
+        return foresee(self.engine, self.params)
 
     def predict(self) -> dict:
         try:
-            return {"prediction": {"v": 1, "findings": self.foresee()["findings"]}}
+            return {"prediction": {"v": 1, **{key: value for key, value in self.foresee().items() if key != "stranded"}}}
         except EngineError as error:
             return {"prediction": {"v": 1, "error": str(error)}}
 
@@ -75,23 +55,57 @@ class Scheduler(Manager):
         foreseen = self.wait_for("the list of tasks", self.foresee)
         findings = [found for found in foreseen["findings"] if found["node"] == name]
         for found in findings:
-            if found["code"] == "cannot_move" and not p["accept_downtime"] and not (found["alone"] and p["accept_no_place"]):
+            accepted = p["accept_downtime"] or (found.get("alone") and p["accept_no_place"])
+            if found["code"] == "leaves_data" or (found["code"] == "cannot_move" and not accepted):
                 raise Problem("; ".join(filter(None, [found["message"], found.get("hint")])))
         # The result of the drain says what has become of the other findings.
-        return {"findings": [found for found in findings if found["code"] not in ("will_interrupt", "loses_rollback")], "stranded": foreseen["stranded"]}
+        told = [found for found in findings if found["code"] not in ("will_interrupt", "loses_rollback", "nodes_unseen")]
+        return {"findings": told, "stranded": foreseen["stranded"]}
 
     def schedule(self):
         if self.params.get("if_listed") and self.is_no_member():
             return {"listed": False, "availability": self.params["availability"], "slots": []}
         entry = self.wait_for("the list of members", self.listed)
         slots = held_slots(self.tasks(node=[entry["id"]]), entry["id"])
-        # A drain that broke off may have left constraints against this node. Once it is active, swarm stops all tasks that break them.
+        waits, wanted = self.waits(), self.params["availability"]
         if not self.check:
-            Changes(self.engine, self.changes).undo_all(entry["id"])
-        if entry["availability"] != self.params["availability"]:
-            self.set_spec(entry["id"], Availability=self.params["availability"])
+            self.prepare_services(waits, entry)
+        if self.listed()["availability"] != wanted:
+            self.set_spec(entry["id"], Availability=wanted)
+        if wanted != "drain" and not self.check:
+            waits.settle([entry["id"]], self.params["wait"])
         now = entry if self.check else self.listed()
-        return {"before": entry["availability"], "availability": now["availability"], "slots": slots}
+        return {"before": entry["availability"], "availability": now["availability"], "slots": slots, "notices": waits.warnings}
+
+    def prepare_services(self, waits, entry: dict) -> None:
+        node, wanted, returns = entry["id"], self.params["availability"], self.params.get("absence") == "returns"
+        # A drain that broke off may have left constraints against this node. Once it is active, swarm stops all tasks that break them.
+        waits.undo_all(node)
+        if wanted == "drain":
+            waits.keep({node})
+        elif returns:
+            waits.call_back(node)
+        # A paused node would not take back the tasks that wait for it.
+        if (entry["availability"], wanted) == ("drain", "pause") and returns and any(node in one.wait.get("for", []) for one in waits.read().services):
+            self.set_spec(node, Availability="active")
+            waits.settle([node], self.params["wait"])
+
+    def hold(self) -> dict:
+        """Keeps the services with their data while the members restart without a drain."""
+        waits = self.waits()
+        if not self.check:
+            waits.keep(self.listed_ids(), RESTART_SECONDS)
+        return {"notices": waits.warnings}
+
+    def release(self) -> dict:
+        waits = self.waits()
+        if not self.check:
+            waits.settle(self.listed_ids(), self.params["wait"])
+        return {"notices": waits.warnings}
+
+    def listed_ids(self) -> set:
+        members = self.wait_for("the list of members", self.members)
+        return {entry["id"] for wanted in self.params["members"] for entry in entries_of(wanted, members)}
 
     def blocking(self, entry):
         here = self.tasks(node=[entry["id"]])

@@ -8,6 +8,7 @@ from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_tasks import in_one_line
 from ansible.module_utils.swarm_mover import PAUSE, Mover, lines_about_missing
 from ansible.module_utils.swarm_service import Item, Service, seconds_of
+from ansible.module_utils.swarm_state import Watched
 
 SCHEDULER_PATIENCE = 15  # seconds within which the scheduler has to use a node that is active again
 
@@ -26,15 +27,16 @@ def shortage(service: Service, what: str) -> Item:
 class Aftermath(Mover):
     def account(self) -> Item:
         """Returns the warnings and the report of each drained host. The state is that of the drain."""
-        known: Dict[str, Item] = {key: one for key, one in self.state.get("services", {}).items() if one["hosts"]}
+        known = {key: one for key, one in self.state.get("services", {}).items() if one["hosts"]}
         services, = self.wait_for("the list of tasks", lambda: [self.services(self.nodes(), set(known))])
         hosts: Dict[str, Item] = {one["name"]: {"warnings": [], "moved": [], "awaits": {}} for one in self.params["members"]}
         for service in services:
             before = known[service.id]
             own = [hosts[name] for name in before["hosts"] if name in hosts]
-            returns = not service.replicated or service.id in self.params["stranded"]
+            waits = bool(before.get("waits") or (before.get("follows") and service.missing() > len(before["ill"])))
+            returns = waits or not service.replicated or service.id in self.params["stranded"]
             for host in own:
-                host["moved"] += [service.name] if service.replicated else []
+                host["moved"] += [service.name] if service.replicated and not before.get("waits") else []
                 host["awaits"].update({service.id: 0 if service.healthy else before.get("down", 0)} if returns else {})
             if own:
                 own[0]["warnings"] += self.warnings_about(service, before, returns)
@@ -42,7 +44,7 @@ class Aftermath(Mover):
             host["warnings"] += self.state["warnings"]
         return {"hosts": hosts}
 
-    def warnings_about(self, service: Service, before: Item, returns: bool) -> List[Item]:
+    def warnings_about(self, service: Service, before: Watched, returns: bool) -> List[Item]:
         if "down" in before and service.healthy:
             return [interruption(service, before["down"])]
         if "down" in before and returns:
@@ -69,6 +71,7 @@ class Aftermath(Mover):
             short = [one for one in services if (one.missing() if one.replicated else not one.on(own))]
             coming = [one for one in short if not settled or not all(map(one.is_hopeless, one.empty_slots().values()))]
             if late or not coming:
+                self.changer.settle(own)
                 back = [interruption(one, awaits[one.id]) for one in services if awaits[one.id] and one.healthy]
                 return {"warnings_about_services": back + [shortage(one, "has not come back") for one in short]}
             time.sleep(PAUSE)

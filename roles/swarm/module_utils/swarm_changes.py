@@ -46,6 +46,12 @@ def has_had_its_effect(service: Service, excused: int = 0) -> bool:
     return service.missing() <= excused and not any(task.get("NodeID") in record.get("nodes", []) for task in live)
 
 
+def is_midway(service: Service) -> bool:
+    """Returns True if the owner's update order would now harm a slot whose task is being replaced."""
+    stopping = any(is_live(task) and task not in service.current for task in service.tasks)
+    return service.has_both_tasks_starting() or (stopping and service.asks_to_start_first and service.writes_alone)
+
+
 class Changes:
     """Notes what it does in `changes`, and what the service's owner should know in `warnings`."""
 
@@ -100,9 +106,10 @@ class Changes:
         raise EngineError("the service %s keeps changing, so its label %s could not be removed" % (service_id, RECORD_LABEL), 409)
 
     def changed_services(self) -> List[Service]:
+        """Leaves out the services that wait for their data."""
         listed = self.engine.get("/services", {"filters": json.dumps({"label": [RECORD_LABEL]})}, timeout=60)
         tasks = self.engine.get("/tasks", {"filters": json.dumps({"service": [one["ID"] for one in listed]})}, timeout=60) if listed else []
-        return services_of(listed, tasks, set())
+        return [service for service in services_of(listed, tasks, set()) if not service.wait]
 
     def finish_undos(self) -> None:
         """A run may have broken off between the two updates of an undo."""
@@ -122,7 +129,7 @@ class Changes:
             if not found:
                 return
             self.use_newest_api()
-            ready = [service for service in found if not service.has_both_tasks_starting() or time.time() >= until]
+            ready = [service for service in found if not is_midway(service) or time.time() >= until]
             for service in ready:
                 self.undo(service.id)
             if len(ready) == len(found):

@@ -7,8 +7,10 @@ from typing import Dict, List, Set
 from ansible.module_utils.clusterctl_placement import at
 from ansible.module_utils.clusterctl_tasks import WANTED, held_slots, in_one_line
 from ansible.module_utils.swarm_changes import has_had_its_effect, kept_off
+from ansible.module_utils.swarm_mounts import Rule, may_call
 from ansible.module_utils.swarm_mover import Mover, lines_about_missing
-from ansible.module_utils.swarm_service import Item, Service, has_no_node, idle_nodes
+from ansible.module_utils.swarm_service import DOWNTIME_LABEL, Item, Service, has_no_node, idle_nodes
+from ansible.module_utils.swarm_state import Watched
 from ansible.module_utils.swarm_ways import AT_ONCE, CHANGE, STOP, Way, room_of, setting_for, way_of
 
 START_PATIENCE = 60  # seconds for which the drain waits for a task or an update that was under way before it began
@@ -31,27 +33,44 @@ class Evacuation(Mover):
             self.state["slots"] = {hosts[node]: held_slots(here, node) for node in leaving}
         for service in services:
             self.watch(service, leaving, hosts)
+        unheld = self.note_data(Rule(nodes, services, self.changer.storage, self.changer.leave_data), leaving)
         if sum(len(service.on(leaving)) for service in services) != self.state.get("count"):
             self.state["count"] = sum(len(service.on(leaving)) for service in services)
             self.note_progress()
         paused = {node["ID"] for node in nodes if at(node, "Spec.Availability") != "active"}
         # All nodes are paused first, so that no task moves to one that is drained next.
-        if not self.params["abrupt"] and leaving - paused and (len(leaving) > 1 or not self.is_empty_at_once(services, leaving)):
+        if leaving - paused and (unheld or (not self.params["abrupt"] and (len(leaving) > 1 or not self.is_empty_at_once(services, leaving)))):
             for node in sorted(leaving - paused):
                 self.set_spec(node, Availability="pause")
             return False
+        if unheld:
+            self.changer.keep(leaving)
         rooms = {service.id: self.prepare(service, leaving, hosts) for service in services if self.is_guarded(service)}
         for node in sorted(leaving, key=hosts.__getitem__):
             if self.drain_if_ready(node, hosts[node], services, rooms):
                 leaving.remove(node)
         return not leaving and not any(service.record for service in services)
 
-    def is_guarded(self, service: Service) -> bool:
-        return not self.params["abrupt"] and service.id not in self.params["stranded"]
+    def note_data(self, rule: Rule, leaving: Set[str]) -> bool:
+        """Notes which services wait for their data. Returns True if one lacks its constraint, which a deploy may wipe at any time."""
+        staying = [service for service in rule.services if rule.stays(service, leaving)]
+        for service in rule.services:
+            if service in staying:
+                self.known(service)["waits"] = True
+            elif service.replicated and any(other.on(leaving) and may_call(service, other) for other in staying):
+                self.known(service)["follows"] = True
+        return any(not service.wait and not rule.is_pinned(service) for service in staying)
 
-    def known(self, service: Service) -> Item:
-        known: Item = self.state["services"][service.id]
-        return known
+    def is_guarded(self, service: Service) -> bool:
+        stays = self.known(service).get("waits") or (service.id in self.params["stranded"] and not service.may_overlap)
+        return not self.params["abrupt"] and not stays
+
+    def known(self, service: Service) -> Watched:
+        return self.state["services"][service.id]
+
+    def way(self, service: Service, leaving: Set[str], excused: int) -> Way:
+        known = self.known(service)
+        return way_of(service, leaving, excused, self.params["change_services"], tuple(known["closed"]), known.get("follows", False))
 
     def watch(self, service: Service, leaving: Set[str], hosts: Dict[str, str]) -> None:
         """Notes how the service was before the drain, and when it has no task."""
@@ -88,7 +107,7 @@ class Evacuation(Mover):
     def is_empty_at_once(self, services: List[Service], leaving: Set[str]) -> bool:
         """Returns True if a plain drain keeps all limits."""
         return all(not service.missing() and not service.updating and
-                   (not service.replicated or way_of(service, leaving, 0, self.params["change_services"]).name not in (CHANGE, STOP))
+                   (not service.replicated or self.way(service, leaving, 0).name not in (CHANGE, STOP))
                    for service in services if self.is_guarded(service))
 
     def wait_on(self, service: Service, hosts: List[str], more: List[str]) -> None:
@@ -108,7 +127,7 @@ class Evacuation(Mover):
             return 0
         if not service.on(leaving) or self.is_being_updated(service):
             return 0
-        way = way_of(service, leaving, excused, self.params["change_services"], tuple(known["closed"]))
+        way = self.way(service, leaving, excused)
         room = room_of(service, excused)
         if way.name == CHANGE:
             at_once = service.limit if service.starts_first else room
@@ -117,16 +136,33 @@ class Evacuation(Mover):
                 known["closed"] += [CHANGE] if known["changes"] >= MOST_CHANGES else []
             return 0
         if way.name == STOP:
-            surplus = [task for node in sorted(leaving) for task in service.on({node})[room:]]
-            self.ask_to_stop(service, surplus[:max(0, room - short)], hosts)
+            self.stop_some(service, leaving, hosts, room, short)
             return 0
         if way.name == AT_ONCE and not short:
             return self.room_for_all(service, way, max(len(service.on({node})) for node in leaving))
         return room - short
 
+    def stop_some(self, service: Service, leaving: Set[str], hosts: Dict[str, str], room: int, short: int) -> None:
+        known = self.known(service)
+        if STOP in known["closed"]:  # Only a service that may overlap has no other way.
+            self.refusal = "not drained, because two tasks of %s might write its data at once; repair SSH and Docker on its node" % service.name
+            return
+        left = 0 if known.get("follows") or service.may_overlap else room
+        tasks = [task for node in sorted(leaving) for task in service.on({node})[left:]][:max(0, room - short)]
+        if self.ask_to_stop(service, tasks, hosts) and len(tasks) == len(service.healthy):
+            known.setdefault("down", time.time())
+
+    def is_on_its_way(self, service: Service, node: str) -> bool:
+        """Returns True while the drain has to wait for a task that has left ahead of it."""
+        known = self.known(service)
+        if service.may_overlap and any(task.get("NodeID") == node and task["ID"] in service.away for task in service.current):
+            return True
+        return bool(known.get("follows") and self.is_guarded(service) and service.missing() > self.excused(service))
+
     def room_for_all(self, service: Service, way: Way, count: int) -> int:
         """The plan has relied on stopping the containers one by one, so nobody has agreed that the service goes down."""
-        if STOP not in self.known(service)["closed"] or count < len(service.healthy) or self.params["accept_downtime"]:
+        accepted = self.params["accept_downtime"] or service.label(DOWNTIME_LABEL) == "true"
+        if STOP not in self.known(service)["closed"] or count < len(service.healthy) or accepted:
             return count
         self.refusal = ("not drained, because all replicas of %s would stop at once: their containers could not be stopped one by one; "
                         "repair SSH and Docker on their node, or pass --accept-downtime, or %s" % (service.name, setting_for(service, way)))
@@ -159,8 +195,15 @@ class Evacuation(Mover):
                 self.lines.setdefault(host, []).extend(turn)
             else:
                 self.wait_on(service, [host], turn)
-        if blocking or any(node in service.record.get("nodes", []) for service in services):
+        ahead = [service for service in services if service not in blocking and not service.record and self.is_on_its_way(service, node)]
+        for service in ahead:
+            self.wait_on(service, [host], [])
+        moving = bool(self.stops or self.tune) or any(self.known(service).get("changed") for service in services)
+        if moving and any(self.known(service).get("waits") for service in taken):  # Tasks are still leaving another node of the batch.
             return False
+        if blocking or ahead or any(node in service.record.get("nodes", []) for service in services):
+            return False
+        self.changer.keep({node})
         self.set_spec(node, Availability="drain")
         for service in taken:
             gone = service.on({node})

@@ -8,6 +8,7 @@ import json
 from typing import Any, Dict, Iterable, Optional
 
 from ansible.module_utils.clusterctl_engine import EngineError
+from ansible.module_utils.swarm_service import owners_labels
 
 PREFIX = "clusterctl.labels-of."
 TRIES = 20  # Workers join at the same time.
@@ -28,6 +29,7 @@ def kept_labels(swarm: Dict[str, Any], names: Iterable[str]) -> Labels:
 
 def keep_labels(engine: Any, by_name: Dict[str, Optional[Labels]]) -> None:
     """The note of a machine without labels is removed."""
+    by_name = {name: owners_labels(labels) for name, labels in by_name.items()}
     for turn in range(TRIES):
         swarm = engine.get("/swarm")
         before = swarm["Spec"].get("Labels") or {}

@@ -1,41 +1,86 @@
-"""Names the services that swarm may start without their data, because that lies on a manager which a recovery or a restore gives up."""
+"""Applies the rule for data when a member gets other labels or another role, or is removed without a drain."""
 
-import json
+import time
 
-from typing import Any, Dict, List
+from typing import Dict, Iterable, List, Set
 
-from ansible.module_utils.clusterctl_placement import at, listing, local_data, names_one_node, satisfies, written_mounts
+from ansible.module_utils.clusterctl_placement import at, listing
+from ansible.module_utils.clusterctl_problem import Problem
+from ansible.module_utils.clusterctl_tasks import state_of
+from ansible.module_utils.swarm_mounts import Rule, consent_for, constraints_of, is_allowed_on
+from ansible.module_utils.swarm_service import CHANGE_LABEL, Item, Service, seconds_of
+from ansible.module_utils.swarm_waits import Homes, Waits
 
-Item = Dict[str, Any]
-
-
-def running_on(engine: Any, ids: List[str]) -> List[Item]:
-    """A dead node reports nothing, so its tasks still count as running after they have been replaced."""
-    tasks = engine.get("/tasks", {"filters": json.dumps({"node": ids})}, timeout=60) if ids else []
-    return [task for task in tasks if task.get("Slot") and at(task, "Status.State") == "running"]
-
-
-def written_places(task: Item) -> List[str]:
-    return list(local_data({"Spec": {"ContainerSpec": {"Mounts": written_mounts(task["Spec"])}}}))
+FRESH_SECONDS = 120  # A replacement that is older has written data of its own.
 
 
-def may_move(task: Item, nodes: List[Item]) -> bool:
-    """Only a constraint on a label or on the node itself keeps a task from the managers that join later."""
-    constraints = [one for one in at(task, "Spec.Placement.Constraints") or [] if "labels." in one or names_one_node(one)]
-    return not constraints or any(node["ID"] != task["NodeID"] and all(satisfies(node, one) for one in constraints) for node in nodes)
+def with_spec(node: Item, values: Item) -> Item:
+    return dict(node, Spec=dict(node["Spec"], **values))
 
 
-def left_data_notices(engine: Any, tasks: List[Item], names: Dict[str, str]) -> List[Item]:
-    """`names` has the machine of each task, by node id."""
-    writing = [task for task in tasks if written_places(task)]
-    if not writing:
-        return []
-    nodes = engine.get("/nodes")
-    services = {one["ID"]: one["Spec"]["Name"] for one in engine.get("/services", timeout=60)}
-    left = sorted({"%s (%s on %s)" % (services[task["ServiceID"]], ", ".join(written_places(task)), names[task["NodeID"]])
-                   for task in writing if task["ServiceID"] in services and may_move(task, nodes)})
-    if not left:
-        return []
-    return [{"service": "swarm", "code": "data_stays", "once": True,
-             "message": "these services are not pinned, so they may now run on another node without their data: " + listing(left),
-             "hint": "pin each with docker service update --constraint-add node.hostname==NODE; it then waits until that machine is back with --keep-existing"}]
+def displaced_data(rule: Rule, node_id: str, values: Item) -> List[Item]:
+    """Returns a finding for each service that these values of the node would send away from its data."""
+    node = rule.nodes[node_id]
+    return [{"code": "leaves_data", "firm": True, "hint": "move it first with clusterctl workload move; " + consent_for(service),
+             "message": "%s would start without its data, because %s would no longer meet its constraints (%s)"
+                        % (service.name, rule.name_of(node_id), listing(constraints_of(service)))}
+            for service in rule.services
+            if rule.stays(service, {node_id}) and is_allowed_on(service, node) and not is_allowed_on(service, with_spec(node, values))
+            and not rule.is_pinned(service)]
+
+
+def before_change(waits: Waits, node_id: str, values: Item) -> None:
+    """Fails if the new labels or role would send a task away from its data. A task that they would draw to the node gets a constraint."""
+    rule = waits.read()
+    if not rule.services:
+        return
+    for found in displaced_data(rule, node_id, values):
+        raise Problem("%s; %s" % (found["message"], found["hint"]))
+    node = rule.nodes[node_id]
+    for service in (one for one in rule.services if not one.wait and any(not task.get("NodeID") for task in one.current)):
+        homes = rule.homes(service)
+        idle = set(homes.values()) - {task.get("NodeID") for task in service.current} - {node_id}
+        idle = {one for one in idle if rule.name_of(one) != rule.name_of(node_id)}  # The machine may have joined anew.
+        if rule.stays(service, idle) and not is_allowed_on(service, node) and is_allowed_on(service, with_spec(node, values)):
+            if service.label(CHANGE_LABEL) == "false":
+                raise Problem("%s would start on %s without its data; %s" % (service.name, rule.name_of(node_id), consent_for(service)))
+            waits.hold(rule, service, homes, set())
+
+
+def homes_before(rule: Rule, service: Service, away: Set[str]) -> Homes:
+    """Swarm may just have replaced the tasks of the nodes that are away."""
+    homes = rule.homes(service)
+    for tasks in service.slots().values() if not service.wait else []:
+        older = [task for task in tasks if task.get("NodeID") and time.time() - seconds_of(task["CreatedAt"]) >= FRESH_SECONDS]
+        # A dead node reports nothing, so its task still counts as running.
+        silent = [task for task in tasks if task.get("NodeID") in away and state_of(task) == "running"]
+        last = max(older + silent, key=tasks.index, default=None)
+        if last and last["NodeID"] in away and last["Slot"] in homes:
+            homes[last["Slot"]] = last["NodeID"]
+    return dict(homes)
+
+
+def before_removal(waits: Waits, lost: Dict[str, str], recovers: bool, restarted: Iterable[str] = ()) -> List[Item]:
+    """Lets the services with data on the `lost` members wait for machines with these host names, and returns notices.
+
+    After a recovery or a restore, swarm also replaces the tasks of each other node that is late. Such a job keeps the labels of the lost
+    members for them, whereas a replacement hands them to another machine.
+    """
+    rule = waits.read()
+    late = {key for key, node in rule.nodes.items() if recovers and (key in restarted or at(node, "Status.State") != "ready")} - set(lost)
+    told: Dict[bool, List[str]] = {True: [], False: []}
+    for service in (one for one in rule.services if one.replicated):
+        homes = homes_before(rule, service, set(lost) | late) if recovers else rule.homes(service)
+        data = {node: rule.places(service, node, slot) for slot, node in homes.items() if node in lost or node in late}
+        by_label = any("node.labels." in one for one in constraints_of(service))
+        if not any(data.values()) or (rule.is_pinned(service) and not service.wait and (recovers or not by_label)):
+            continue
+        held = not rule.may_leave(service) and service.label(CHANGE_LABEL) != "false"
+        if held:
+            waits.hold(rule, service, {slot: lost.get(node, node) for slot, node in homes.items()}, late & set(data))
+        told[held] += ["%s (%s on %s)" % (service.name, listing(list(map(str, data[node]))), lost[node]) for node in data if node in lost and data[node]]
+    rows = ((told[True], "these services wait for the machines that have their data: ",
+             "commission the machine again with --keep-existing, or end a wait with clusterctl workload rebalance --leave-data SERVICE"),
+            (told[False], "these services may now run on another node without their data: ", ""))
+    return [{"service": "swarm", "code": "data_stays", "once": True, "message": text + listing(sorted(names)), "hint": hint}
+            for names, text, hint in rows if names]

@@ -14,13 +14,13 @@ from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import member
 from ansible.module_utils.clusterctl_swarm_manager import Manager, entries_of
 from ansible.module_utils.clusterctl_tasks import excerpt, progress_of, state_of
-from ansible.module_utils.swarm_changes import Changes
 from ansible.module_utils.swarm_service import Item, Service, idle_nodes, services_of
+from ansible.module_utils.swarm_state import State
+from ansible.module_utils.swarm_waits import MOST_FILTERED
 
 PAUSE = 0.5
 REPORT_PAUSE = 2  # seconds before a call reports what it waits for, so that quick work needs only one call
 STOP_PATIENCE = 20  # seconds within which swarm has to notice that a container was stopped
-MOST_FILTERED = 200  # A longer list of ids would not fit into a request.
 
 
 def pause_after(began: float) -> float:
@@ -35,10 +35,12 @@ def is_balanced(service: Service) -> bool:
 class Mover(Manager):
     """`state` is handed from one call of the module to the next."""
 
+    start_patience = 0  # seconds that tasks get to start at the end of their wait for a node
+
     def __init__(self, engine: object, params: Item, check: bool = False) -> None:
         super().__init__(engine, params, check)
-        self.state: Item = params["state"]
-        self.changer = Changes(engine, self.changes)
+        self.state: State = params["state"]
+        self.changer = self.waits()
         self.changer.warnings = self.state.setdefault("warnings", [])
         self.lines: Dict[str, List[str]] = {}  # what each host waits for
         self.stops: Dict[str, List[Item]] = {}  # the tasks that are to be stopped on each host
@@ -113,7 +115,7 @@ class Mover(Manager):
 
     def is_late(self) -> bool:
         """A deadline that was given limits the whole work. The default one starts anew with each task that has moved."""
-        return bool(time.time() - self.state["began" if self.params["strict"] else "progress"] >= self.params["wait"])
+        return bool(time.time() - (self.state["began"] if self.params["strict"] else self.state["progress"]) >= self.params["wait"])
 
     def work(self) -> Item:
         """Returns when the work is done, when something has to be done on other nodes, or when there is news about what it waits for."""
@@ -124,6 +126,8 @@ class Mover(Manager):
             self.state.update(began=called, progress=called)
             self.wait_for("a leader of the swarm", self.nodes)
             self.changer.undo_all()  # A run that broke off may have left something.
+            self.changer.settle(patience=self.start_patience)
+            self.note_progress()
         if self.state.pop("tuning", False):
             self.note_tuning()
         self.changer.use_newest_api()

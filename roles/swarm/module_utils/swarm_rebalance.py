@@ -12,6 +12,7 @@ from ansible.module_utils.swarm_changes import has_had_its_effect, kept_off, sca
 from ansible.module_utils.swarm_mover import Mover, lines_about_missing
 from ansible.module_utils.swarm_service import Item, Service, idle_nodes, services_of
 from ansible.module_utils.swarm_spread import SCALE, Move, Spread
+from ansible.module_utils.swarm_state import Round
 from ansible.module_utils.swarm_ways import CHANGE, room_of
 
 
@@ -24,6 +25,8 @@ def counted(number: int) -> str:
 
 
 class Rebalance(Mover):
+    start_patience = 60
+
     def rebalance(self) -> Item:
         result = self.work()
         moved = ["%s of %s" % (counted(number), name) for name, number in sorted(self.state.get("moved", {}).items())]
@@ -35,6 +38,7 @@ class Rebalance(Mover):
         if not self.check:
             self.wait_for("a leader of the swarm", self.nodes)
             self.changer.undo_all()
+            self.changer.settle()
         return {"state": self.state, "done": True}
 
     def predict(self) -> Item:
@@ -68,7 +72,7 @@ class Rebalance(Mover):
     def step(self) -> bool:
         nodes = self.nodes()
         hosts = self.hosts(nodes)
-        under_way: Dict[str, Item] = self.state.setdefault("round", {})
+        under_way = self.state.setdefault("round", {})
         if under_way:
             found = {service.id: service for service in self.services(nodes, set(under_way))}
             for service_id in list(under_way):
@@ -101,7 +105,7 @@ class Rebalance(Mover):
             self.state["planned"][service.id] -= len(moves)
             self.state["round"][service.id] = {"places": places_of(service), "changed": way in (CHANGE, SCALE)}
 
-    def has_moved(self, service: Service, before: Item) -> bool:
+    def has_moved(self, service: Service, before: Round) -> bool:
         host = self.params["host"]
         if before["changed"] and (not service.record or has_had_its_effect(service)):
             self.changer.undo(service.id)

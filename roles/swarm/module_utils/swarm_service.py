@@ -9,18 +9,28 @@ import time
 
 from typing import Any, Dict, List, Optional, Set
 
-from ansible.module_utils.clusterctl_placement import at
+from ansible.module_utils.clusterctl_placement import at, lasting_mounts
 from ansible.module_utils.clusterctl_tasks import WANTED, is_live, reason_of, slot_of, state_of
+from ansible.module_utils.swarm_storage import SYSTEM_PATH
 
 Item = Dict[str, Any]
 
 LIMIT_LABEL = "clusterctl.max-unavailable"
 CHANGE_LABEL = "clusterctl.change-definition"
+LEAVE_LABEL = "clusterctl.leave-data"
+SHARED_LABEL = "clusterctl.shared-data"
+WRITERS_LABEL = "clusterctl.concurrent-writers"
+DOWNTIME_LABEL = "clusterctl.accept-downtime"
+FLAG_LABELS = (CHANGE_LABEL, LEAVE_LABEL, SHARED_LABEL, WRITERS_LABEL, DOWNTIME_LABEL)
+DATA_LABEL = "clusterctl.data."  # With the name of a service, it marks the nodes for which that service waits.
+PAUSED_LABEL = "clusterctl.paused-for-data"  # The node is paused for a moment, so that a waiting task goes to another one.
 # While clusterctl has changed a service, this label says how to undo that. It is written by the same update as the change.
 RECORD_LABEL = "clusterctl.temporary-change"
 ALLOW_CHANGE = "pass --change-services, or give the service the label %s=true" % CHANGE_LABEL
+UNFINISHED = "its last update is not finished"
 RECENT_SECONDS = 300
 PROOF_SECONDS = 10  # A task has to run at least so long before earlier failures of its slot are forgotten.
+OLD_TASK_SECONDS = 60  # Swarm starts a replacement after this time, even if the old task is still stopping.
 KEPT_TASKS = 5  # By default, swarm keeps so many tasks of a slot.
 
 
@@ -50,6 +60,15 @@ def constraint_against(node_id: str) -> str:
     return "node.id != " + node_id
 
 
+def data_constraint(name: str) -> str:
+    return "node.labels.%s%s == true" % (DATA_LABEL, name)
+
+
+def owners_labels(labels: Optional[Dict[str, str]]) -> Dict[str, str]:
+    """Returns the labels of a node without those of a wait."""
+    return {key: value for key, value in (labels or {}).items() if not key.startswith((DATA_LABEL, PAUSED_LABEL))}
+
+
 def owners_spec(spec: Item) -> Item:
     """Returns the definition without clusterctl's temporary change. A value that somebody has changed since stays as it is."""
     record, spec = record_of(spec), copy.deepcopy(spec)
@@ -60,8 +79,11 @@ def owners_spec(spec: Item) -> Item:
         del spec["UpdateConfig"]
         spec.update({"UpdateConfig": record["update"][0]} if record["update"][0] else {})
     placement = at(spec, "TaskTemplate.Placement")
-    if "nodes" in record and placement:
-        ours = [constraint_against(node) for node in record["nodes"]]
+    if "most" in record and at(placement, "MaxReplicas") == record["most"][1]:
+        del placement["MaxReplicas"]
+        placement.update({"MaxReplicas": record["most"][0]} if record["most"][0] else {})
+    if ("nodes" in record or "waits" in record) and placement:
+        ours = [constraint_against(node) for node in record.get("nodes", [])] + [data_constraint(spec["Name"])]
         placement["Constraints"] = [one for one in placement.get("Constraints") or [] if one not in ours]
         if not placement["Constraints"]:
             del placement["Constraints"]
@@ -89,6 +111,8 @@ class Service:
         self.tasks = sorted(tasks, key=lambda task: (task.get("CreatedAt", ""), task["ID"]))
         self.current = [task for task in self.tasks if task.get("DesiredState") in WANTED]
         self.healthy = [task for task in self.current if state_of(task) == "running" and task.get("NodeID") not in away and task["ID"] not in away]
+        # Two tasks of a slot must not run at once. A Rule clears this if the node has seen that they would not meet in the same files.
+        self.writes_alone = bool(self.written_mounts()) and self.label(WRITERS_LABEL) != "true"
 
     @property
     def id(self) -> str:
@@ -108,7 +132,14 @@ class Service:
 
     @property
     def record(self) -> Item:
-        return record_of(self.raw["Spec"])
+        """Returns the record of a change that moves tasks, or {}."""
+        return {} if self.wait else record_of(self.raw["Spec"])
+
+    @property
+    def wait(self) -> Item:
+        """Returns the record of a wait for the nodes with the service's data, or {}."""
+        record = record_of(self.raw["Spec"])
+        return record if "waits" in record and data_constraint(self.name) in (at(self.raw, "Spec.TaskTemplate.Placement.Constraints") or []) else {}
 
     @property
     def update_state(self) -> str:
@@ -130,7 +161,7 @@ class Service:
 
     def bad_labels(self) -> List[str]:
         bad = [LIMIT_LABEL] if self.label(LIMIT_LABEL) and self.labelled_limit() is None else []
-        return bad + ([CHANGE_LABEL] if self.label(CHANGE_LABEL) not in ("", "true", "false") else [])
+        return bad + [name for name in FLAG_LABELS if self.label(name) not in ("", "true", "false")]
 
     @property
     def limit(self) -> int:
@@ -142,8 +173,25 @@ class Service:
         return int(config.get("Parallelism") or max(self.wanted, 1)) if config else 1
 
     @property
-    def starts_first(self) -> bool:
+    def asks_to_start_first(self) -> bool:
         return at(self.spec, "UpdateConfig.Order") == "start-first" or self.labelled_limit() == 0
+
+    @property
+    def starts_first(self) -> bool:
+        return self.asks_to_start_first and not self.writes_alone
+
+    @property
+    def may_overlap(self) -> bool:
+        """Returns True if swarm might start a second writer although it stops the old task first."""
+        return self.replicated and self.writes_alone and (at(self.spec, "TaskTemplate.ContainerSpec.StopGracePeriod") or 0) / 1e9 > OLD_TASK_SECONDS
+
+    def written_mounts(self) -> List[Item]:
+        return [one for one in lasting_mounts(self.spec.get("TaskTemplate")) if not one.get("ReadOnly") and not SYSTEM_PATH.match(one["Source"])]
+
+    def outdated(self, tasks: List[Item]) -> List[Item]:
+        """Returns the tasks that the next change of the definition would replace."""
+        template = without_placement(self.spec["TaskTemplate"])
+        return [task for task in tasks if "Spec" in task and without_placement(task["Spec"]) != template]
 
     def on(self, nodes: Set[str]) -> List[Item]:
         return [task for task in self.healthy if task["NodeID"] in nodes]
@@ -187,9 +235,8 @@ class Service:
         """Returns why clusterctl must not change the definition for a while, or "". `allowed` is the job's option."""
         if self.label(CHANGE_LABEL) == "false":
             return "its label %s is false" % CHANGE_LABEL
-        template = without_placement(self.spec["TaskTemplate"])
-        if not self.record and (self.update_state.endswith("paused") or any(without_placement(task["Spec"]) != template for task in self.current)):
-            return "its last update is not finished"
+        if not self.record and (self.update_state.endswith("paused") or self.outdated(self.current)):
+            return UNFINISHED
         if self.has_rollback_target() and not self.may_lose_history(allowed):
             return "that would overwrite the target of docker service rollback"
         return ""

@@ -6,13 +6,13 @@ import time
 from typing import Any, Dict, List, Set, Tuple
 
 from ansible.module_utils.clusterctl_engine import EngineError
-from ansible.module_utils.clusterctl_placement import at, listing, satisfies, written_mounts
+from ansible.module_utils.clusterctl_placement import at, listing
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm_lock import restart_problem
 from ansible.module_utils.clusterctl_swarm_manager import Manager, entries_of
 from ansible.module_utils.clusterctl_tasks import is_live
-from ansible.module_utils.swarm_changes import Changes, kept_off
-from ansible.module_utils.swarm_service import ALLOW_CHANGE, Service, has_no_node, idle_nodes, services_of
+from ansible.module_utils.swarm_mounts import Rule, is_allowed_on
+from ansible.module_utils.swarm_service import Service, has_no_node, idle_nodes, services_of
 
 Item = Dict[str, Any]
 
@@ -25,39 +25,13 @@ def finding(code: str, message: str, hint: str = "") -> Item:
     return {"service": "swarm", "code": code, "message": message, "hint": hint, "once": True}
 
 
-def written_data(service: Service) -> List[Item]:
-    return list(written_mounts(service.spec.get("TaskTemplate")))
-
-
-def nodes_without_data(service: Service, nodes: List[Item]) -> List[str]:
-    """Returns the nodes on which swarm might start the service's tasks although their data is elsewhere."""
-    homes = {task["NodeID"] for task in service.healthy}
-    if not service.replicated or not homes or not written_data(service):
-        return []
-    constraints = at(service.spec, "TaskTemplate.Placement.Constraints") or []
-    return sorted(node["ID"] for node in nodes if node["ID"] not in homes and all(satisfies(node, one) for one in constraints))
-
-
-def obstacle_of(service: Service, nodes: List[Item], may_change: bool) -> str:
-    """Returns why a task of the service might come back on a node that lacks its data, or ""."""
-    if len({task["NodeID"] for task in service.healthy}) > 1 and service.replicated and any("{{" in one["Source"] and ".Task." in one["Source"]
-                                                                                            for one in written_data(service)):
-        return "each replica of %s has a volume of its own, and swarm may start it on another replica's node" % service.name
-    why = service.why_not_changed(may_change) if nodes_without_data(service, nodes) else ""
-    if not why:
-        return ""
-    cure = ALLOW_CHANGE if service.has_rollback_target() and "rollback" in why else "pin it to its node"
-    return "%s has data on its node and needs a constraint until the start, but %s (%s)" % (service.name, why, cure)
-
-
 def needs_paused_node(service: Service, nodes: List[Item]) -> bool:
     """A paused node keeps its tasks, but starts none."""
     paused = {node["ID"] for node in nodes if node["Spec"]["Availability"] == "pause"}
     if not any(task["NodeID"] in paused for task in service.healthy):
         return False
-    constraints = at(service.spec, "TaskTemplate.Placement.Constraints") or []
-    others = [node for node in nodes if node["Spec"]["Availability"] == "active" and all(satisfies(node, one) for one in constraints)]
-    return not service.replicated or bool(written_data(service)) or not others
+    others = [node for node in nodes if node["Spec"]["Availability"] == "active" and is_allowed_on(service, node)]
+    return not service.replicated or Rule(nodes, [service]).stays(service, paused) or not others
 
 
 def staying_down(services: List[Service], nodes: List[Item]) -> List[Item]:
@@ -90,47 +64,40 @@ class Shutdown(Manager):
         self.wait_for("a majority of the managers", self.members)
         return {}
 
-    def obstacles(self, services: List[Service]) -> List[str]:
-        nodes, ours = self.nodes(), {entry["id"] for entry, _node in self.known_members()}
-        found = [obstacle_of(service, nodes, self.params["change_services"]) for service in services]
+    def obstacles(self) -> List[str]:
+        ours = {entry["id"] for entry, _node in self.known_members()}
         strangers = [entry["name"] for entry in self.members() if entry["id"] not in ours and (entry["state"], entry["availability"]) == ("ready", "active")]
-        if strangers:
-            found.append("the tasks would move to %s, which clusterctl does not manage (adopt or drain that)" % listing(strangers))
-        return [one for one in found if one]
+        return ["the tasks would move to %s, which clusterctl does not manage (adopt or drain that)" % listing(strangers)] if strangers else []
+
+    def waiting_services(self) -> List[Service]:
+        """Fails if a service can neither wait for its data nor leave it."""
+        waits = self.waits()
+        return list(waits.needed(waits.read(), {entry["id"] for entry, _node in self.known_members()}))
 
     def examine(self) -> Item:
-        services = self.services()
+        services, losing = self.services(), [one.name for one in self.waiting_services() if one.loses_rollback_unasked()]
         lock = restart_problem(self.engine, self.params["unlock_key"].strip(), "each manager")
-        found = (["%s (%s)" % (lock["message"], lock["hint"])] if lock else []) + self.obstacles(services)
+        found = (["%s (%s)" % (lock["message"], lock["hint"])] if lock else []) + self.obstacles()
         if found:
             raise Problem("%s; --force shuts the cluster down anyway" % "; ".join(found[:5]))
-        return {"findings": staying_down(services, self.nodes())}
+        cost = "the constraint that keeps these services with their data overwrites their rollback version: " + listing(losing)
+        return {"findings": staying_down(services, self.nodes()) + ([finding("loses_rollback", cost, "pin a service to keep that")] if losing else [])}
 
     def stop(self) -> Item:
         """All nodes are paused first, so that the tasks of a drained one find no other."""
-        services, nodes, ours = self.services(), self.nodes(), [entry for entry, _node in self.known_members()]
-        findings = [finding("data_stays", one) for one in self.obstacles(services)]
+        self.waiting_services()
+        services, ours = self.services(), [entry for entry, _node in self.known_members()]
+        findings = [finding("data_stays", one) for one in self.obstacles()]
         self.set_all({entry["id"]: "pause" for entry in ours if entry["availability"] == "active"})
-        changes = Changes(self.engine, self.changes)
-        changes.use_newest_api()
-        for service in services:
-            others = nodes_without_data(service, nodes)
-            if others and not service.why_not_changed(self.params["change_services"]):
-                self.keep_at_home(changes, service, others)
+        waits = self.waits()
+        waits.keep({entry["id"] for entry in ours})
         self.set_all({entry["id"]: "drain" for entry in ours})
         grace = max([(at(one.spec, "TaskTemplate.ContainerSpec.StopGracePeriod") or 0) / 1e9 for one in services] + [DEFAULT_GRACE])
         left = self.await_end({entry["id"] for entry in ours}, self.params["deadline"] if self.params["deadline"] >= 0 else grace + MARGIN)
         names = sorted({service.name for service in services if service.id in left})
         if names:
             findings.append(finding("not_drained", "tasks of %s have not ended in time, and stop with their engine" % listing(names)))
-        return {"findings": findings + [dict(finding("", ""), **one) for one in changes.warnings]}
-
-    def keep_at_home(self, changes: Changes, service: Service, others: List[str]) -> None:
-        for _try in range(5):
-            fresh = Service(self.engine.get("/services/" + service.id), service.tasks, service.away)
-            if changes.apply(fresh, kept_off(fresh, others, 1)):
-                return
-        raise Problem("the service %s keeps changing, so it cannot be kept on the nodes that have its data" % service.name)
+        return {"findings": findings + [dict(finding("", ""), **one) for one in waits.warnings]}
 
     def await_end(self, nodes: Set[str], seconds: float) -> Set[str]:
         """Returns the services whose tasks still run. Those of a dead node never end."""
@@ -151,19 +118,17 @@ class Shutdown(Manager):
         until = time.monotonic() + self.params["wait"]
         while late() and time.monotonic() < until:
             time.sleep(1)
-        self.set_all({entry["id"]: node["availability"] for entry, node in self.known_members()})
+        waits = self.waits()
+        waits.undo_all()
+        self.set_all({entry["id"]: node["availability"] for entry, node in self.known_members() if node["name"] not in self.params["unfit"]})
+        waits.settle()
         short = [service for service in self.await_tasks() if service.missing()]
-        changes = Changes(self.engine, self.changes)
-        changes.use_newest_api()
-        waiting = [one for one in changes.changed_services() if any(not task.get("NodeID") for task in one.current)]
-        for service in changes.changed_services():
-            if service.id not in {one.id for one in waiting}:
-                changes.undo(service.id)
+        waiting = [service for service in waits.settle() if service.missing()]
         findings = [finding("not_back", "these services lack tasks after the start: " + listing([one.name for one in short]),
                             "clusterctl workload ps says why")] if short else []
         if waiting:
             findings.append(finding("data_stays", "these services wait for the nodes that have their data: " + listing([one.name for one in waiting]),
-                                    "run clusterctl workload rebalance when those are back; before that, it starts them without their data"))
+                                    "run clusterctl workload rebalance when those are back; with --leave-data SERVICE, it starts one empty"))
         return {"findings": findings, "waits_for_data": bool(waiting)}
 
     def await_tasks(self) -> List[Service]:

@@ -4,7 +4,8 @@ import collections
 
 from typing import Counter, Dict, List, NamedTuple, Optional, Set, Tuple
 
-from ansible.module_utils.clusterctl_placement import LABEL_FIELDS, Room, amounts, at, host_ports, local_data, rooms_for
+from ansible.module_utils.clusterctl_placement import LABEL_FIELDS, Room, at, host_ports, rooms_for
+from ansible.module_utils.swarm_mounts import is_the_same_everywhere
 from ansible.module_utils.swarm_service import ALLOW_CHANGE, Item, Service
 from ansible.module_utils.swarm_ways import CHANGE, STOP, Way, setting_for
 
@@ -29,7 +30,7 @@ def branches(service: Service, node: Item) -> Tuple[str, ...]:
 
 
 def is_movable(service: Service) -> bool:
-    return service.replicated and len(service.healthy) > 1 and not local_data({"Spec": service.spec["TaskTemplate"]})
+    return service.replicated and len(service.healthy) > 1 and not service.wait and not service.may_overlap and is_the_same_everywhere(service)
 
 
 class Spread:
@@ -49,10 +50,7 @@ class Spread:
         self.totals[node] += 1
 
     def release(self, service: Service, node: str) -> None:
-        room = self.rooms[node]
-        room.free.update(amounts(at(service.spec, "TaskTemplate.Resources.Reservations")))
-        room.ports -= host_ports(service.raw)
-        room.replicas[service.id] -= 1
+        self.rooms[node].give_back(service.id, service.spec["TaskTemplate"], host_ports(service.raw))
         self.totals[node] -= 1
 
     def ranks(self, service: Service, with_totals: bool) -> Dict[str, Tuple[int, ...]]:

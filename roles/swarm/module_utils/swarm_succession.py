@@ -15,8 +15,9 @@ from ansible.module_utils.clusterctl_swarm import member
 from ansible.module_utils.clusterctl_swarm_manager import Manager
 from ansible.module_utils.swarm_changes import Changes
 from ansible.module_utils.swarm_kept_labels import Labels, keep_labels
-from ansible.module_utils.swarm_left_data import left_data_notices, running_on
+from ansible.module_utils.swarm_left_data import before_removal
 from ansible.module_utils.swarm_records import Records
+from ansible.module_utils.swarm_service import owners_labels
 
 Item = Dict[str, Any]
 
@@ -32,7 +33,6 @@ class Succession(Manager):
         self.records = Records(about.get("records", {}), params["records"])
         self.kept: Dict[str, Labels] = {}
         self.notices: List[Item] = []
-        self.saved_tasks: List[Item] = []  # These ran on the saved manager.
 
     def recorded_name(self, node_id: str) -> str:
         return next((str(lost["name"]) for lost in self.params["members"] if node_id in lost["ids"]), "")
@@ -46,7 +46,6 @@ class Succession(Manager):
 
         def changed() -> bool:
             node = self.engine.get(path)
-            self.saved_tasks = self.saved_tasks or running_on(self.engine, [self.own_id])
             if self.is_saved_machine():
                 return self.renew(node)
             self.kept.setdefault(self.saved_name or self.about.get("addr") or self.own_id, self.records.labels_of(node))
@@ -54,6 +53,7 @@ class Succession(Manager):
             return True
 
         self.wait_for("the swarm to take the saved manager's labels back", changed)
+        self.notices += self.wait_for("the swarm to keep its services with their data", lambda: [self.keep_data()])[0]
 
     def renew(self, node: Item, **values: str) -> bool:
         values_now = dict(values, Labels=self.records.labels_of(node))
@@ -114,28 +114,32 @@ class Succession(Manager):
     def drop_old_managers(self) -> None:
         """The tokens of the backup may have been replaced since for a reason, and the lost machines know them."""
         self.renew_tokens()
-        old = [node for node in self.nodes() if node["ID"] != self.own_id and (member(node)["role"] != "worker" or self.recorded_name(node["ID"]))]
+        old = self.old_managers()
         for node in sorted(old, key=lambda node: str(node["CreatedAt"])):
             self.kept[self.recorded_name(node["ID"]) or member(node)["name"]] = self.records.labels_of(node)
         keep_labels(self.engine, dict(self.kept))
-        self.name_left_data(old)
         for node in old:
             self.drop(member(node))
         lost = {one["name"] for one in self.params["members"]}
         present = {*self.own_names, *self.params["new_managers"], *({record["name"] for record in self.records.by_id.values()} - lost)}
-        chosen = {name: sorted(one for one in labels.items() if not one[0].startswith("com.docker.ucp.")) for name, labels in self.kept.items()}
+        chosen = {name: sorted(one for one in owners_labels(labels).items() if not one[0].startswith("com.docker.ucp."))
+                  for name, labels in self.kept.items()}
         waiting = sorted(name for name, labels in chosen.items() if labels and name not in present)
         if waiting:
             shown = ["%s (%s)" % (name, ", ".join("%s=%s" % label for label in chosen[name])) for name in waiting]
             self.notices.append({"code": "labels_wait", "message": "services that need the labels of these lost managers wait for them: " + listing(shown),
                                  "hint": "commission the machine again with --keep-existing, or copy its volumes to another node and give that one the labels"})
 
-    def name_left_data(self, old: List[Item]) -> None:
+    def old_managers(self) -> List[Item]:
+        return [node for node in self.nodes() if node["ID"] != self.own_id and (member(node)["role"] != "worker" or self.recorded_name(node["ID"]))]
+
+    def keep_data(self) -> List[Item]:
         if self.is_saved_machine() and len(self.nodes()) == 1:
-            return
-        names = {node["ID"]: self.recorded_name(node["ID"]) or member(node)["name"] for node in old}
-        tasks = self.saved_tasks + running_on(self.engine, list(names))
-        self.notices += left_data_notices(self.engine, tasks, {**names, self.own_id: self.saved_name or self.about.get("addr") or self.own_id})
+            return []
+        lost = {node["ID"]: member(node)["name"] for node in self.old_managers()}
+        if not self.is_saved_machine():
+            lost[self.own_id] = self.about.get("name") or self.saved_name or "the saved manager"
+        return list(before_removal(self.waits(), lost, True, {self.own_id}))
 
     def pin_by_name(self) -> None:
         """A constraint on the member id would now choose this machine."""

@@ -1,14 +1,15 @@
 """Chooses how the tasks of a service leave a node, and predicts what its clients will notice (docs/dev/decisions/swarm.md)."""
 
-from typing import Dict, List, NamedTuple, Set, Tuple
+from typing import Dict, List, NamedTuple, Optional, Set, Tuple
 
-from ansible.module_utils.clusterctl_placement import host_ports, listing
-from ansible.module_utils.swarm_service import ALLOW_CHANGE, CHANGE_LABEL, LIMIT_LABEL, Item, Service
+from ansible.module_utils.clusterctl_placement import at, host_ports, listing
+from ansible.module_utils.swarm_service import ALLOW_CHANGE, CHANGE_LABEL, LIMIT_LABEL, UNFINISHED, WRITERS_LABEL, Item, Service
 
 DRAIN = "drain"  # The node has no more tasks than may be missing, so swarm's own drain takes them.
 CHANGE = "change"  # A temporary constraint makes swarm replace them.
 STOP = "stop"  # Containers are stopped on the node until the drain can take the rest.
 AT_ONCE = "at once"  # The drain takes more tasks than the service's limit allows.
+SHORT_DELAY = 10  # seconds; the restart delay adds to the downtime of a container that is stopped
 
 
 class Way(NamedTuple):
@@ -22,24 +23,42 @@ def room_of(service: Service, excused: int) -> int:
     return max(1, min(service.limit, service.wanted - excused - 1))
 
 
-def way_of(service: Service, nodes: Set[str], excused: int, allowed: bool, closed: Tuple[str, ...] = ()) -> Way:
-    """`closed` has the ways that were tried in vain."""
+def way_of(service: Service, nodes: Set[str], excused: int, allowed: bool, closed: Tuple[str, ...] = (), early: bool = False) -> Way:
+    """`closed` has the ways that were tried in vain. With `early`, all tasks should run elsewhere before the node is drained."""
     tasks = service.on(nodes)
+    if service.may_overlap:
+        return Way(STOP, "swarm would not wait for its old task")
     too_many = any(len(service.on({node})) > room_of(service, excused) for node in nodes)
     uses_an_attempt = any(service.attempts_left(task) is not None for task in tasks)
     if not too_many and not service.starts_first and not uses_an_attempt:
-        return Way(DRAIN)
+        return early_way(service, tasks, closed) if early else Way(DRAIN)
     not_changed = "changing it has not moved its tasks" if CHANGE in closed else service.why_not_changed(allowed)
     if not not_changed:
         return Way(CHANGE)
     if not too_many:
-        return Way(DRAIN, not_changed)
+        return Way(early_way(service, tasks, closed).name if early else DRAIN, not_changed)
     not_stopped = "its containers could not be stopped" if STOP in closed else service.why_not_stopped(tasks)
     return Way(AT_ONCE if not_stopped else STOP, not_changed, not_stopped)
 
 
+def early_way(service: Service, tasks: List[Item], closed: Tuple[str, ...]) -> Way:
+    """Leaving early is not worth a rollback version or a long restart delay."""
+    if CHANGE not in closed and not service.why_not_changed(False):
+        return Way(CHANGE)
+    delay = (at(service.spec, "TaskTemplate.RestartPolicy.Delay") or 0) / 1e9
+    return Way(DRAIN if STOP in closed or delay > SHORT_DELAY or service.why_not_stopped(tasks) else STOP)
+
+
+def overlap_obstacle(service: Service, nodes: Set[str], abrupt: bool) -> Optional[Tuple[str, str]]:
+    """Returns the reason and the cure if nothing can keep a new task from starting while the old one still writes."""
+    if not service.may_overlap or not (abrupt or service.why_not_stopped(service.on(nodes))):
+        return None
+    return ("it may take over a minute to stop, and swarm starts its new task after one",
+            "leave out --abrupt" if abrupt else "give it the restart condition any without a limit, or a stop_grace_period of at most 1m")
+
+
 def setting_for(service: Service, way: Way) -> str:
-    if "not finished" in way.not_changed:
+    if way.not_changed == UNFINISHED:
         return "finish or roll back the service's update first"
     return "set its label %s to true" % CHANGE_LABEL if service.label(CHANGE_LABEL) == "false" else ALLOW_CHANGE
 
@@ -63,11 +82,16 @@ def interruption(service: Service, nodes: Set[str], way: Way, abrupt: bool) -> R
         return Remark("will_interrupt", "its new task can only start first if its definition is changed, but " + way.not_changed, setting_for(service, way))
     if service.wanted > 1:
         return Remark("will_interrupt", "its other replicas do not run", "repair it first")
+    if service.writes_alone and service.asks_to_start_first:
+        return Remark("will_interrupt", "it stops first in spite of start-first, since both tasks would write the same files",
+                      "only if its program is made for that, give it the label %s=true; never a database" % WRITERS_LABEL)
+    if service.written_mounts() and service.label(WRITERS_LABEL) != "true":
+        return Remark("will_interrupt", "it has one replica, which writes data", "")
     return Remark("will_interrupt", "it has one replica", "give it a second replica, or the update order start-first")
 
 
 def remarks_on(service: Service, node: str, nodes: Set[str], allowed: bool, abrupt: bool) -> List[Remark]:
-    valid = "%s takes a number or a percentage, and %s true or false" % (LIMIT_LABEL, CHANGE_LABEL)
+    valid = "%s takes a number or a percentage, and the other labels true or false" % LIMIT_LABEL
     found = [Remark("bad_label", "%s=%s" % (name, ascii(service.label(name)[:20])[1:-1]), valid) for name in service.bad_labels()]
     way = Way(DRAIN) if abrupt or not service.replicated else way_of(service, nodes, service.missing(), allowed)
     if way.name == CHANGE and service.loses_rollback_unasked():
@@ -85,7 +109,7 @@ def remarks_on(service: Service, node: str, nodes: Set[str], allowed: bool, abru
         found.append(Remark("not_gentle", reason, setting_for(service, way)))
     elif service.starts_first and way.not_changed:
         found.append(Remark("not_gentle", "its tasks stop first; it is not changed because " + way.not_changed, setting_for(service, way)))
-    elif way.name == STOP and len(here) > room_of(service, service.missing()):
+    elif way.name == STOP and not service.may_overlap and len(here) > room_of(service, service.missing()):
         reason = "its containers are stopped one by one, which delays some connections; it is not changed because "
         found.append(Remark("not_gentle", reason + way.not_changed, setting_for(service, way)))
     return found

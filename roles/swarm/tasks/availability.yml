@@ -1,4 +1,18 @@
 ---
+# Without an answer, all mounts count as data.
+- name: Look at the containers and mounts of this node
+  swarm_containers:
+    op: "{{ 'before_drain' if clusterctl_availability == 'drain' else 'check_mounts' }}"
+    leave_data: "{{ swarm_leave_data }}"
+  register: swarm_local
+  failed_when: swarm_local.problem | default('') != ''
+  ignore_unreachable: true
+  when: inventory_hostname in swarm_answering
+
+- name: Compare shared mounts with the other nodes
+  ansible.builtin.include_tasks: ask_others.yml
+  when: inventory_hostname == ansible_play_hosts[0] and hostvars | swarm_storage(ansible_play_hosts_all) | swarm_uses_shares
+
 - name: Look for what speaks against the drain
   clusterctl_swarm:
     op: before_drain
@@ -6,6 +20,9 @@
     drains: ["{{ hostvars | swarm_drained(ansible_play_hosts_all) }}"]
     accept_downtime: "{{ clusterctl_accept_downtime | default(false) }}"
     accept_no_place: "{{ clusterctl_accept_no_place | default(false) }}"
+    leave_data: "{{ swarm_leave_data }}"
+    storage: "{{ hostvars | swarm_storage(ansible_play_hosts_all) }}"
+    absence: "{{ swarm_absence }}"
     abrupt: "{{ swarm_abrupt }}"
     change_services: "{{ clusterctl_change_services | default(false) }}"
     restarts: "{{ clusterctl_role == 'manager' and clusterctl_restart_follows | default(false) }}"
@@ -14,14 +31,6 @@
   delegate_to: "{{ swarm_through }}"
   register: swarm_foreseen
   when: clusterctl_availability == 'drain'
-
-- name: Note the containers that belong to no service
-  swarm_containers:
-    op: list
-  register: swarm_plain
-  failed_when: false
-  ignore_unreachable: true
-  when: inventory_hostname in clusterctl_coming_back | default([])
 
 - name: Move the tasks
   ansible.builtin.include_tasks: evacuate.yml
@@ -32,6 +41,9 @@
     op: schedule
     members: "{{ hostvars | swarm_scheduled(inventory_hostname) }}"
     availability: "{{ clusterctl_availability }}"
+    leave_data: "{{ swarm_leave_data }}"
+    storage: "{{ hostvars | swarm_storage(ansible_play_hosts_all) }}"
+    absence: "{{ swarm_absence }}"
     # A node that is no member runs no tasks, and gets its availability when it joins. Stages that undo a drain have the deadline 0.
     if_listed: "{{ clusterctl_availability != 'active' or clusterctl_drain_deadline | default(1) | int == 0 }}"
     wait: "{{ swarm_wait }}"
@@ -73,12 +85,12 @@
       v: 1
       availability: "{{ swarm_set.availability }}"
       warnings: >-
-        {{ swarm_foreseen.findings | default([]) + swarm_account.warnings | default([])
+        {{ swarm_foreseen.findings | default([]) + swarm_account.warnings | default([]) + swarm_set.notices | default([])
         + swarm_awaited.warnings_about_services | default([]) + swarm_resumed.findings | default([]) }}
     clusterctl_report:
       v: 1
       moved: "{{ swarm_account.moved | default([]) }}"
       awaits: "{{ swarm_account.awaits | default({}) }}"
-      containers: "{{ swarm_plain.containers | default([]) }}"
+      containers: "{{ swarm_local.containers | default([]) if inventory_hostname in clusterctl_coming_back | default([]) else [] }}"
   vars:
     swarm_account: "{{ swarm_accounted.hosts[inventory_hostname] | default({}) }}"

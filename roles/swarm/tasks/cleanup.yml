@@ -44,6 +44,7 @@
     op: remove
     # One that leaves in the same run may be out of the swarm already, and the swarm with it.
     optional: "{{ swarm_peer in clusterctl_leaving }}"
+    leave_data: "{{ swarm_leave_data }}"
     members: "{{ hostvars | swarm_entry(inventory_hostname) }}"
     wait: "{{ swarm_wait }}"
   delegate_to: "{{ swarm_peer or inventory_hostname }}"

@@ -4,6 +4,7 @@
     op: remove
     members: "{{ clusterctl_lost | swarm_lost }}"
     keep_labels: "{{ swarm_may_return | default(false) }}"
+    leave_data: "{{ swarm_leave_data }}"
     renew_tokens: true
     wait: "{{ swarm_wait }}"
   register: swarm_removed

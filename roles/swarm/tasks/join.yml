@@ -84,6 +84,7 @@
         op: admit
         node_id: "{{ swarm_here.node_id if swarm_asked.known else swarm_joined.node_id }}"
         older: "{{ swarm_older }}"
+        leave_data: "{{ swarm_leave_data }}"
         names: "{{ swarm_names }}"
         name: "{{ swarm_here.name }}"
         address: "{{ clusterctl_node.address }}"

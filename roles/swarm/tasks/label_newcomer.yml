@@ -6,6 +6,7 @@
     members: "{{ [clusterctl_scheduler_labels | combine({'name': inventory_hostname, 'ids': [swarm_new_id]})] }}"
     older: "{{ swarm_older | default([]) }}"
     names: "{{ swarm_names | default([]) }}"
+    leave_data: "{{ swarm_leave_data }}"
     wait: "{{ swarm_wait }}"
   delegate_to: "{{ swarm_peer | default('') or inventory_hostname }}"
   register: swarm_labelled

@@ -4,6 +4,7 @@
   clusterctl_swarm:
     op: label
     members: "{{ hostvars | swarm_scheduled(inventory_hostname) | map('combine', clusterctl_scheduler_labels) | list }}"
+    leave_data: "{{ swarm_leave_data }}"
     wait: 10
   delegate_to: "{{ clusterctl_peer | default('') or inventory_hostname }}"
   register: swarm_labelled

@@ -11,6 +11,8 @@
     state: "{{ swarm_moved.state | default({}) }}"
     untuned: "{{ clusterctl_untuned_ipvs | default(groups['all']) }}"
     tuning_failures: "{{ swarm_tuned.results | default([]) | swarm_tuning_failures }}"
+    leave_data: "{{ swarm_leave_data }}"
+    storage: "{{ hostvars | swarm_storage(ansible_play_hosts_all) }}"
     abrupt: "{{ swarm_abrupt }}"
     change_services: "{{ clusterctl_change_services | default(false) }}"
     accept_downtime: "{{ clusterctl_accept_downtime | default(false) }}"

@@ -1,8 +1,20 @@
 ---
+- name: Look for the mounts that the tasks have used
+  swarm_containers:
+    op: check_mounts
+    leave_data: "{{ swarm_leave_data }}"
+  register: swarm_local
+  failed_when: false
+
 - name: Start the tasks
   ansible.builtin.include_tasks: whole_cluster.yml
   vars:
     swarm_step: start
+
+- name: Report why this node stays drained
+  ansible.builtin.fail:
+    msg: "{{ swarm_local.problem }}"
+  when: swarm_local.problem | default('') != ''
 
 - name: Start the containers that could not start on a drained node
   swarm_containers:

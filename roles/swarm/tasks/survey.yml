@@ -1,22 +1,16 @@
 ---
-- name: Predict the drains
-  clusterctl_swarm:
-    op: predict
-    drains: "{{ clusterctl_drains | map('swarm_lost') | list }}"
-    abrupt: "{{ clusterctl_abrupt | default(false) }}"
-    change_services: "{{ clusterctl_change_services | default(false) }}"
-  register: swarm_predicted
-  when: clusterctl_drains is defined and clusterctl_peer | default('') == inventory_hostname
-
-- name: Report the findings
-  ansible.builtin.set_fact:
-    clusterctl_drain_findings: "{{ swarm_predicted.prediction }}"
-  when: swarm_predicted is not skipped
+- name: Look at the containers and mounts of this node
+  swarm_containers:
+    op: storage
+  register: swarm_local
+  failed_when: false
+  when: clusterctl_drains is defined or clusterctl_gone is defined
 
 - name: Predict what the new labels do
   clusterctl_swarm:
     op: predict_labels
     members: "{{ clusterctl_relabelled | zip(clusterctl_relabelled | swarm_lost) | map('list') | map('combine') | list }}"
+    leave_data: "{{ swarm_leave_data }}"
   register: swarm_labels_predicted
   when: clusterctl_relabelled is defined and clusterctl_peer | default('') == inventory_hostname
 

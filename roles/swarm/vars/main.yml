@@ -4,3 +4,6 @@ swarm_through: "{{ hostvars | clusterctl_peer_for(inventory_hostname, anyone=tru
 swarm_deadline: "{{ clusterctl_drain_deadline | default(swarm_drain_wait) }}"
 swarm_abrupt: "{{ clusterctl_abrupt | default(false) | bool or swarm_deadline | int == 0 }}"
 swarm_departure: "{{ clusterctl_departures[inventory_hostname] | default({}) }}"
+swarm_leave_data: "{{ clusterctl_leave_data | default([]) }}"
+swarm_absence: "{{ 'returns' if clusterctl_job_returns | default(false) else 'removed' if clusterctl_job_removes | default(false) else 'open' }}"
+swarm_answering: "{{ clusterctl_task_hosts | default(groups['all']) }}"

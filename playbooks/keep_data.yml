@@ -1,0 +1,32 @@
+---
+# With `clusterctl_data_step: hold`, the services with data on the targets wait for them during a restart without a drain. With `release`,
+# they stop waiting once they run again. It works through a manager, so the targets need not answer.
+- name: Keep data
+  hosts: clusterctl_targets
+  strategy: linear
+  gather_facts: false
+  become: true
+  any_errors_fatal: false
+  environment: {CLUSTERCTL_RUN_ID: "{{ clusterctl_run_id | default('') }}"}
+  tasks:
+    # On the manager that is asked: what a broken-off run still does there would come after this one.
+    - name: Begin
+      clusterctl_node:
+        fence: "{{ clusterctl_fence_runs | default([]) }}"
+      delegate_to: "{{ hostvars | clusterctl_peer_for(inventory_hostname, anyone=true) or inventory_hostname }}"
+      register: clusterctl_begun
+
+    # Only what an inventory without a controller leaves open; the facts of the node are those of the manager.
+    - name: Know what is wanted
+      ansible.builtin.set_fact:
+      args: "{{ clusterctl_open }}"
+      vars:
+        clusterctl_open: "{{ clusterctl_begun.facts | dict2items | rejectattr('key', 'in', ['clusterctl_node', 'clusterctl_hardware']) | items2dict }}"
+      when: clusterctl_open | length > 0
+
+    - name: Begin or end the waits
+      ansible.builtin.include_role:
+        name: "{{ clusterctl_service }}"
+        tasks_from: keep_data
+      loop: "{{ clusterctl_services | clusterctl_schedulers }}"
+      loop_control: {loop_var: clusterctl_service}

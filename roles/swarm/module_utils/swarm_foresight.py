@@ -1,0 +1,57 @@
+"""Asks the swarm what drains and removals would do to its services. It runs on a manager, and changes nothing."""
+
+import json
+
+from typing import Any, Dict, List
+
+from ansible.module_utils.clusterctl_placement import at, lasting_mounts, listing
+from ansible.module_utils.clusterctl_swarm import member
+from ansible.module_utils.clusterctl_swarm_manager import entries_of
+from ansible.module_utils.swarm_mounts import Rule
+from ansible.module_utils.swarm_outlook import OPEN, REMOVED, Group, Options, Outlook
+from ansible.module_utils.swarm_service import Item, idle_nodes, services_of
+from ansible.module_utils.swarm_waits import MOST_FILTERED
+
+MOST_FINDINGS = 500
+REFUSALS = ("leaves_data", "cannot_move")
+
+
+def read_rule(engine: Any, params: Item) -> Rule:
+    """Only the history of a slot shows where it has run last, and how many of its restarts are used up."""
+    def tasks(**filters: List[str]) -> List[Item]:
+        return list(engine.get("/tasks", {"filters": json.dumps({key.replace("_", "-"): value for key, value in filters.items()})}, timeout=60))
+
+    nodes, services = engine.get("/nodes", timeout=20), engine.get("/services", timeout=60)
+    past = [one["ID"] for one in services if at(one, "Spec.TaskTemplate.RestartPolicy.MaxAttempts") or lasting_mounts(at(one, "Spec.TaskTemplate"))]
+    found = tasks(desired_state=["running", "ready"])
+    for first in range(0, len(past), MOST_FILTERED):
+        found += tasks(service=past[first:first + MOST_FILTERED], desired_state=["shutdown"])
+    workloads = services_of(services, list({task["ID"]: task for task in found}.values()), idle_nodes(nodes))
+    return Rule(nodes, workloads, params.get("storage"), params.get("leave_data", []))
+
+
+def foresee(engine: Any, params: Item) -> Item:
+    """Judges each of the `drains` by itself, and the nodes that are `gone` without one."""
+    rule = read_rule(engine, params)
+    members = {key: member(node) for key, node in rule.nodes.items()}
+    names: Dict[str, str] = {}
+    groups = []
+    for wanted in [one for one in params["drains"] if one] + [[dict(one, absence=REMOVED)] for one in params.get("gone", [])]:
+        found = {entry["id"]: one["name"] for one in wanted
+                 for entry in [members[key] for key in one.get("ids") or [] if key in members] or entries_of(one, list(members.values()))}
+        names.update(found)
+        groups.append(Group(set(found), wanted[0].get("absence") or params.get("absence", OPEN), all(one.get("undrained") for one in wanted),
+                            bool(wanted[0].get("dead")), wanted[0].get("successor", "")))
+    outlook = Outlook(rule, Options(*(bool(params.get(name)) for name in Options._fields)), names)
+    removed = {node for group in groups if group.absence == REMOVED for node in group.nodes}
+    ends = bool(removed) and all(key in removed for key, one in members.items() if one["role"] != "worker") and any(one["voter"] for one in members.values())
+    for group in groups if not ends else []:
+        outlook.add(group)
+    unseen = sorted({names[node] for group in groups if not group.dead for node in group.nodes if node not in rule.storage})
+    findings = [{key: value for key, value in one.items() if key != "tasks"} for one in outlook.findings]
+    findings = sorted(findings, key=lambda one: (REFUSALS + (one["code"],)).index(one["code"]))[:MOST_FINDINGS]
+    if unseen and not ends:
+        findings.append({"node": unseen[0], "code": "nodes_unseen", "hint": "plan for fewer nodes to see them",
+                         "message": "plain containers and anonymous volumes are not listed for " + listing(unseen)})
+    return {"findings": findings, "stranded": sorted(outlook.stranded), "services": [] if ends else outlook.rows(),
+            "kept_volumes": {names[node]: outlook.kept_volumes(node) for node in removed}}

@@ -1,0 +1,184 @@
+"""The rule for the data of services, which every kind of job follows.
+
+A task never starts away from what it has written, and two tasks of one slot never write the same data. Only the owner of a service can
+lift either. A mount that no node has described counts as data.
+"""
+
+import collections
+import os
+import re
+
+from typing import Dict, Iterable, List, NamedTuple, Optional, Set
+
+from ansible.module_utils.clusterctl_placement import at, driver_of, lasting_mounts, satisfies
+from ansible.module_utils.clusterctl_tasks import state_of
+from ansible.module_utils.swarm_service import LEAVE_LABEL, SHARED_LABEL, Item, Service
+from ansible.module_utils.swarm_storage import SYSTEM_PATH, is_network_type, is_within, share_at
+
+STARTED = ("starting", "running", "complete", "shutdown", "failed", "orphaned")
+# A node that joins later does not meet such a constraint by itself.
+PIN = re.compile(r"\s*node\.(id|hostname|labels\.[^=!\s]+)\s*==", re.IGNORECASE)
+STACK_LABEL = "com.docker.stack.namespace"
+
+
+class Place(NamedTuple):
+    """A mount whose data other nodes lack."""
+    kind: str  # "volume" or "bind"
+    source: str  # the name of the volume, or the path on the node
+    empty: bool = False  # The node has seen that it holds nothing.
+    doubt: str = ""  # why it does not count as shared, although it is on a network file system
+
+    def __str__(self) -> str:
+        return "%s %s%s" % ("bind mount" if self.kind == "bind" else "volume", self.source, " (%s)" % self.doubt if self.doubt else "")
+
+
+def consent_for(service: Service) -> str:
+    return "if it may start empty, pass --leave-data %s or give it the label %s=true" % (service.name, LEAVE_LABEL)
+
+
+def constraints_of(service: Service) -> List[str]:
+    return list(at(service.spec, "TaskTemplate.Placement.Constraints") or [])
+
+
+def is_allowed_on(service: Service, node: Item) -> bool:
+    return all(satisfies(node, one) for one in constraints_of(service))
+
+
+def has_data_per_slot(service: Service) -> bool:
+    return any(".Task.Slot" in mount["Source"] for mount in lasting_mounts(service.spec["TaskTemplate"]))
+
+
+def is_the_same_everywhere(service: Service) -> bool:
+    """Returns True if the definition alone shows that a task finds the same files on each node, or if its owner does not mind."""
+    def is_shared(mount: Item) -> bool:
+        if mount.get("Type") == "bind":
+            return bool(SYSTEM_PATH.match(mount["Source"]))
+        return mount.get("Type") != "volume" or bool(is_network_type(at(mount, "VolumeOptions.DriverConfig.Options.type") or ""))
+
+    mounts = at(service.spec, "TaskTemplate.ContainerSpec.Mounts") or []
+    return "true" in (service.label(LEAVE_LABEL), service.label(SHARED_LABEL)) or all(map(is_shared, mounts))
+
+
+def networks_of(service: Service) -> Set[str]:
+    return {one.get("Target") for one in at(service.spec, "TaskTemplate.Networks") or []}
+
+
+def may_call(one: Service, other: Service) -> bool:
+    """Services without a network of their own may use each other's published ports."""
+    return not networks_of(one) or not networks_of(other) or bool(networks_of(one) & networks_of(other))
+
+
+class Rule:
+    """`storage` has the answers of read_storage by node id, and `leave_data` the services that the job may start without their data."""
+
+    def __init__(self, nodes: List[Item], services: List[Service], storage: Optional[Dict[str, Item]] = None, leave_data: Iterable[str] = ()) -> None:
+        self.nodes = {node["ID"]: node for node in nodes}
+        self.services, self.storage, self.leave_data = services, storage or {}, set(leave_data)
+        self._written = {mount["Source"] for service in services if service.replicated for mount in lasting_mounts(service.spec["TaskTemplate"])
+                         if mount["Type"] == "bind" and not mount.get("ReadOnly") and mount["Source"] != "/" and not SYSTEM_PATH.match(mount["Source"])}
+        self._data: Dict[str, Dict[str, List[Place]]] = {}
+        self._loose: Dict[str, List[Service]] = {}  # the services with data that are not pinned, by stack
+        for service in services:
+            service.writes_alone = service.writes_alone and self._writes_for_other_nodes(service)
+
+    def name_of(self, node_id: str) -> str:
+        return str(at(self.nodes.get(node_id), "Description.Hostname") or node_id)
+
+    def may_leave(self, service: Service) -> bool:
+        return service.name in self.leave_data or service.label(LEAVE_LABEL) == "true"
+
+    def homes(self, service: Service) -> Dict[int, str]:
+        """Returns the node on which each slot runs, or has run last. A node that has left the swarm stands there with its name."""
+        found = {}
+        for tasks in service.slots().values() if service.replicated else []:
+            placed = [task for task in tasks if task.get("NodeID") and (state_of(task) in STARTED or task["DesiredState"] == "running")]
+            running = [task for task in placed if task in service.healthy]
+            if placed and any(task in service.current for task in tasks):
+                found[tasks[0]["Slot"]] = (running[0] if running else placed[-1])["NodeID"]
+        slots = {task["Slot"] for task in service.current} if service.wait else set()
+        for slot, (node_id, name) in service.wait.get("waits", {}).items():
+            if int(slot) in slots or "replicas" in service.wait or not slots:
+                found[int(slot)] = node_id if node_id in self.nodes else next((one for one in self.nodes if self.name_of(one) == name), name)
+        return found
+
+    def data(self, service: Service) -> Dict[str, List[Place]]:
+        """Returns the service's local data by node, even if its owner lets it leave that."""
+        if service.id not in self._data:
+            found: Dict[str, Set[Place]] = {}
+            if lasting_mounts(service.spec["TaskTemplate"]):
+                homes = list(self.homes(service).items()) if service.replicated else [(0, task.get("NodeID", "")) for task in service.current]
+                for slot, node_id in homes:
+                    found.setdefault(node_id, set()).update(self.places(service, node_id, slot))
+            self._data[service.id] = {node_id: sorted(places) for node_id, places in found.items() if places}
+        return self._data[service.id]
+
+    def stays(self, service: Service, nodes: Set[str]) -> bool:
+        """Returns True if a task of the service must not leave one of these nodes."""
+        if not service.replicated or self.may_leave(service):
+            return False
+        return bool(nodes & set(self.homes(service).values() if service.wait else self.data(service)))
+
+    def is_pinned(self, service: Service) -> bool:
+        """Returns True if the owner's definition lets no task start on another node than its own."""
+        pins, counts = list(filter(PIN.match, constraints_of(service))), collections.Counter(self.homes(service).values())
+        if not pins or any(all(satisfies(node, one) for one in pins) for node_id, node in self.nodes.items() if node_id not in counts):
+            return False
+        return len(counts) < 2 or min(counts.values()) == at(service.spec, "TaskTemplate.Placement.MaxReplicas")
+
+    def companions(self, waiting: List[Service]) -> List[Service]:
+        """Returns the services of the same stack that have data, and may fail while these wait. Swarm would restart them on any node."""
+        if waiting and not self._loose:
+            self._loose[""] = []
+            for service in (one for one in self.services if self.stays(one, set(self.data(one))) and not self.is_pinned(one)):
+                self._loose.setdefault(service.label(STACK_LABEL), []).append(service)
+        found = {one for other in waiting for one in self._loose.get(other.label(STACK_LABEL), []) if networks_of(one) & networks_of(other)}
+        return sorted(found - set(waiting), key=lambda service: str(service.name))
+
+    def source_of(self, service: Service, mount: Item, node_id: str, slot: int) -> str:
+        values = {"Task.Slot": slot or node_id, "Service.Name": service.name, "Service.ID": service.id, "Node.ID": node_id,
+                  "Node.Hostname": self.name_of(node_id)}
+        source = re.sub(r"\{\{-?\s*\.([\w.]+)\s*-?\}\}", lambda word: str(values.get(word.group(1), word.group())), mount["Source"])
+        return str(os.path.normpath(source) if mount["Type"] == "bind" else source)
+
+    def seen(self, node_id: str, kind: str, source: str) -> Item:
+        """Returns what the node has said about a volume or a path, or {}."""
+        return dict((self.storage.get(node_id, {}).get("binds" if kind == "bind" else "volumes") or {}).get(source) or {})
+
+    def places(self, service: Service, node_id: str, slot: int) -> List[Place]:
+        """Returns the mounts whose data a task of this slot would not find on another node."""
+        mounts = lasting_mounts(service.spec["TaskTemplate"]) if service.label(SHARED_LABEL) != "true" else []
+        return [place for place in (self._place(service, mount, node_id, self.source_of(service, mount, node_id, slot)) for mount in mounts) if place]
+
+    def _place(self, service: Service, mount: Item, node_id: str, source: str) -> Optional[Place]:
+        kind, seen = mount["Type"], self.seen(node_id, mount["Type"], source)
+        if kind == "cluster" or not seen.get("data", kind != "bind" or not (SYSTEM_PATH.match(source) or source.endswith(".sock"))):
+            return None
+        if mount.get("ReadOnly") and kind == "bind" and not any(is_within(source, folder) for folder in self._written):
+            return None
+        driver = driver_of(mount)
+        declared = is_network_type(at(mount, "VolumeOptions.DriverConfig.Options.type") or "") if driver == "local" else "local" not in driver
+        if not seen.get("share"):
+            return None if declared and not seen else Place(kind, source, bool(seen.get("empty")))
+        others = sorted(key for key, node in self.nodes.items() if key != node_id and at(node, "Status.State") != "down" and is_allowed_on(service, node))
+        doubts = (self._doubt(other, mount, source, seen, declared) for other in others)
+        return next((Place(kind, source, False, doubt) for doubt in doubts if doubt), None)
+
+    def _doubt(self, other: str, mount: Item, source: str, here: Item, declared: bool) -> str:
+        """Returns why the other node may lack the shared files, or "". `declared` means that the engine mounts them by itself."""
+        there = self.seen(other, mount["Type"], source)
+        if declared and (not there or driver_of(mount) != "local"):
+            return ""
+        if other not in self.storage:
+            return "not seen on " + self.name_of(other)
+        path = source if mount["Type"] == "bind" else at(mount, "VolumeOptions.DriverConfig.Options.device") or ""
+        share = there.get("share") if there else path and share_at(self.storage[other].get("shares") or {}, path)
+        return "" if share == here["share"] else "not shared with " + self.name_of(other)
+
+    def _writes_for_other_nodes(self, service: Service) -> bool:
+        """A local folder may be exported or synchronised, so only a plain volume is known to be private."""
+        def is_harmless(mount: Item, task: Item) -> bool:
+            seen = self.seen(task["NodeID"], mount["Type"], self.source_of(service, mount, task["NodeID"], task.get("Slot", 0)))
+            private = not seen.get("share") and not seen.get("path") and driver_of(mount) == "local" and service.label(SHARED_LABEL) != "true"
+            return bool(seen) and (not seen["data"] or private)
+
+        return not service.healthy or not all(is_harmless(mount, task) for mount in service.written_mounts() for task in service.healthy)

@@ -1,0 +1,138 @@
+"""Decides which services move together with their data, where they can go, and which volumes a node keeps. It asks no engine."""
+
+import collections
+import copy
+import re
+
+from typing import Iterable, List, Optional
+
+from ansible.module_utils.clusterctl_placement import Room, at, driver_of, host_ports, lasting_mounts, names_one_node, rooms_for, satisfies
+from ansible.module_utils.swarm_mounts import PIN, Place, Rule, constraints_of, is_allowed_on
+from ansible.module_utils.swarm_service import CHANGE_LABEL, LEAVE_LABEL, SHARED_LABEL, Item, Service, digest_of
+from ansible.module_utils.swarm_storage import is_within
+
+MOST_IDLE_SLOTS = 100  # A service without tasks does not tell how many slots it had.
+
+
+def places_on(rule: Rule, service: Service, source: str) -> List[Place]:
+    """Swarm forgets where a service without tasks has run. It counts as being where one of its volumes has content."""
+    if rule.homes(service):
+        return list(rule.data(service).get(source, []))
+    if service.current or not is_allowed_on(service, rule.nodes[source]):
+        return []
+    slots = [rule.places(service, source, slot) for slot in range(1, MOST_IDLE_SLOTS + 1)]
+    return sorted({place for places in slots if any(rule.seen(source, one.kind, one.source) and not one.empty for one in places) for place in places})
+
+
+def path_of(rule: Rule, place: Place, source: str) -> str:
+    """Returns the path on the node of a bind mount, or of a volume that stands for one."""
+    return str(place.source if place.kind == "bind" else rule.seen(source, "volume", place.source).get("path", ""))
+
+
+def group_of(rule: Rule, service: Service, source: str) -> List[Service]:
+    """Returns the service and all that share data with it on this node, also through one another."""
+    paths = {one.id: [path_of(rule, place, source) or place.source for place in places_on(rule, one, source)] for one in rule.services if one.replicated}
+    group, pending = [], [service]
+    while pending:
+        group.append(pending.pop())
+        pending += [other for other in rule.services if other not in group + pending
+                    and any(is_within(a, b) or is_within(b, a) for a in paths.get(group[-1].id, []) for b in paths.get(other.id, []))]
+    return sorted(group, key=lambda one: one.name)
+
+
+def why_not_copied(rule: Rule, service: Service, source: str, copy_binds: bool) -> Optional[Item]:
+    drivers = sorted({driver_of(mount) for mount in lasting_mounts(service.spec["TaskTemplate"])
+                      if any(place.source == rule.source_of(service, mount, source, 1) for place in places_on(rule, service, source))} - {"local"})
+    if drivers:
+        return {"why": "the volume driver %s keeps its data" % drivers[0], "cure": "copy the data with the tools of that driver"}
+    if any(".Node." in mount["Source"] for mount in lasting_mounts(service.spec["TaskTemplate"])):
+        return {"why": "the name of its data depends on the node", "cure": "copy the data by hand"}
+    for place in places_on(rule, service, source):
+        if place.doubt:
+            return {"why": "its %s is on a network file system" % str(place), "cure": "mount that on all nodes, or set the label %s=true" % SHARED_LABEL}
+        if path_of(rule, place, source) and not copy_binds:
+            return {"why": "its bind mount %s is copied only on request" % path_of(rule, place, source), "cure": "pass --copy-binds"}
+        for other in rule.services:
+            if not other.replicated and place in rule.data(other).get(source, []):
+                return {"why": "the global service %s uses its %s too" % (other.name, place), "cure": "remove that mount from %s for the move" % other.name}
+        for container in rule.storage.get(source, {}).get("containers", []):
+            if place.source in container["writes"]:
+                return {"why": "the container %s uses its %s too" % (container["name"], place), "cure": "remove that container"}
+    return None
+
+
+def why_not_moved(rule: Rule, service: Service, source: str, copy_binds: bool = False) -> Optional[Item]:
+    """Returns the reason and the cure if the service cannot take its data from this node, to whichever other."""
+    counts = collections.Counter(rule.homes(service).values())
+    if not service.replicated:
+        return {"why": "it is a global service", "cure": "copy what you need by hand"}
+    if service.label(CHANGE_LABEL) == "false":
+        return {"why": "its label %s=false forbids the constraints that lead it" % CHANGE_LABEL, "cure": "remove that label"}
+    if (service.updating and not service.wait and service.outdated(service.current)) or service.outdated(service.healthy):
+        return {"why": "its last update is not finished", "cure": "finish or roll back that update"}
+    # Only the limit of tasks on a node keeps a stopped replica from the nodes of the others.
+    if counts[source] > min(counts.values(), default=0):
+        return {"why": "swarm would give one of its %d replicas there to a node that has fewer" % counts[source], "cure": "copy the data by hand"}
+    if counts[source] and any(len(service.on({node})) < count for node, count in counts.items() if node != source):
+        return {"why": "one of its other replicas does not run", "cure": "bring that replica back first"}
+    return why_not_copied(rule, service, source, copy_binds)
+
+
+def new_pins(rule: Rule, service: Service, source: str, target: str) -> List[List[str]]:
+    """Returns each constraint that selects only the source, with the one that has to take its place."""
+    def selects_source(constraint: str) -> bool:
+        meeting = [key for key, node in rule.nodes.items() if satisfies(node, constraint)]
+        return bool(PIN.match(constraint)) and (meeting == [source] or (names_one_node(constraint) and source in meeting and target not in meeting))
+
+    return [[one, "node.id == " + target if one.strip().lower().startswith("node.id") else "node.hostname == " + rule.name_of(target)]
+            for one in constraints_of(service) if selects_source(one)]
+
+
+def with_pins(spec: Item, pins: List[List[str]]) -> Item:
+    """Replaces the first constraint of each pair with the second."""
+    spec = copy.deepcopy(spec)
+    constraints = at(spec, "TaskTemplate.Placement.Constraints") or []
+    for old, new in pins:
+        if old in constraints:
+            constraints[constraints.index(old)] = new
+    return spec
+
+
+def why_not_there(rule: Rule, group: List[Service], source: str, target: str) -> str:
+    """Services that do not run anyway may go to a node that takes no tasks yet."""
+    node = rule.nodes[target]
+    if at(node, "Status.State") != "ready":
+        return "it is not ready"
+    if at(node, "Spec.Availability") != "active" and any(service.on({source}) for service in group):
+        return "it is not active"
+    room = Room(node)
+    for service in rule.services:
+        for task in (one for one in service.current if one.get("NodeID") == target):
+            room.take(service.id, task.get("Spec"), host_ports(service.raw))
+    for service in group:
+        homes = list(rule.homes(service).values())
+        if target in homes:
+            return "it has another replica of " + service.name
+        moved = dict(service.raw, Spec=with_pins(service.spec, new_pins(rule, service, source, target)))
+        for _task in range(max(homes.count(source), 1)):
+            rooms, reason = rooms_for(moved, [room])
+            if not rooms:
+                return "%s cannot run there (%s)" % (service.name, reason.replace("no other node has", "it lacks").replace(" elsewhere", ""))
+            room.take(service.id, service.spec["TaskTemplate"], host_ports(moved))
+    return ""
+
+
+def shape_of(service: Service) -> str:
+    """A deploy may change anything else without harm to a move."""
+    return digest_of({"mounts": sorted(map(digest_of, lasting_mounts(service.spec["TaskTemplate"]))), "replicas": service.wanted})
+
+
+def named_volumes(services: List[Item], volumes: Iterable[str], leave_data: Iterable[str]) -> Item:
+    """Returns those of the volumes that a service names and has not given up, each with that service. `services` are as the engine lists them."""
+    found = {}
+    for spec in (one["Spec"] for one in services):
+        if spec["Name"] not in leave_data and (spec.get("Labels") or {}).get(LEAVE_LABEL, "").strip().lower() != "true":
+            for mount in (one for one in lasting_mounts(spec["TaskTemplate"]) if one["Type"] == "volume"):
+                parts = re.split(r"\{\{.*?\}\}", re.sub(r"\{\{\s*\.Service\.Name\s*\}\}", spec["Name"], mount["Source"]))
+                found.update(dict.fromkeys(filter(re.compile(".*".join(map(re.escape, parts))).fullmatch, volumes), spec["Name"]))
+    return found

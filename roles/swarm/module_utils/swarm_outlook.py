@@ -1,0 +1,252 @@
+"""Answers "what will this do to my services?" with a row for each service and plain container, and with the findings that refuse the work."""
+
+from typing import Dict, List, NamedTuple, Optional, Set, Tuple
+
+from ansible.module_utils.clusterctl_placement import NO_OTHER_NODE, Drain, Stuck, at, listing
+from ansible.module_utils.swarm_mounts import Place, Rule, consent_for
+from ansible.module_utils.swarm_move_plan import named_volumes, why_not_moved
+from ansible.module_utils.swarm_service import DOWNTIME_LABEL, SHARED_LABEL, Item, Service
+from ansible.module_utils.swarm_waits import refusal, why_not_held
+from ansible.module_utils.swarm_ways import forecast, overlap_obstacle, remarks_on, room_of
+
+LOSES_DATA, WAITS, SHORT_GAP, STAYS_UP, NOT_RUNNING = OUTCOMES = ("loses_data", "waits", "short_gap", "stays_up", "not_running")
+RETURNS, OPEN, REMOVED = "returns", "open", "removed"
+MOST_ROWS, MOST_NODES = 2000, 20
+ACCEPT = "give it the label %s=true" % DOWNTIME_LABEL
+LOSES_ROLLBACK = "; the constraint for that overwrites its rollback version"
+
+
+class Options(NamedTuple):
+    change_services: bool = False
+    abrupt: bool = False
+    accept_downtime: bool = False
+    accept_no_place: bool = False
+    move_data: bool = False
+    copy_binds: bool = False
+
+
+class Group(NamedTuple):
+    """Nodes that are out of service at the same time."""
+    nodes: Set[str]
+    absence: str = RETURNS
+    undrained: bool = False  # They restart under their tasks.
+    dead: bool = False
+    successor: str = ""  # the node that takes over their labels
+
+
+class Verdict(NamedTuple):
+    outcome: str
+    why: str
+    cure: str = ""
+    refused: bool = False
+
+    def rank(self) -> Tuple[bool, int, bool, bool]:
+        return self.outcome != LOSES_DATA and not self.refused, OUTCOMES.index(self.outcome), not self.refused, not self.cure
+
+
+def in_words(places: List[Place]) -> str:
+    return str(listing([str(place) for place in places])) or "data"
+
+
+class Outlook:
+    """`names` has the nodes' names in the inventory. `stranded` gets the ids of the services whose tasks start on no other node."""
+
+    def __init__(self, rule: Rule, options: Options = Options(), names: Optional[Dict[str, str]] = None) -> None:
+        self.rule, self.options, self.names = rule, options, names or {}
+        self.findings: List[Item] = []
+        self.stranded: Set[str] = set()
+        self._drain = Drain(list(rule.nodes.values()), [dict(one.raw, Spec=one.spec) for one in rule.services],
+                            [task for one in rule.services for task in one.current], set())
+        self._rows: Dict[Tuple[str, str, str], Tuple[Verdict, Set[str]]] = {}
+        self._residents: Dict[str, List[Service]] = {}
+        for service in rule.services:
+            for node in {task.get("NodeID") for task in service.current} | set(rule.data(service)):
+                self._residents.setdefault(node, []).append(service)
+
+    def name_of(self, node_id: str) -> str:
+        return self.names.get(node_id) or str(self.rule.name_of(node_id))
+
+    def add(self, group: Group) -> None:
+        services = sorted({one for node in group.nodes for one in self._residents.get(node, [])}, key=lambda one: str(one.name))
+        staying = [one for one in services if self.rule.stays(one, group.nodes)]
+        stuck = self._drain.stuck_on(group.nodes)
+        self.stranded |= {one.task["ServiceID"] for one in stuck} | {one.id for one in staying}
+        for service in services:
+            own = [one for one in stuck if one.task["ServiceID"] == service.id]
+            verdict = self.of_staying(service, group, own) if service in staying else self.of_leaving(service, group, own)
+            self.note(service, self.with_lost_data(service, group, verdict), group.nodes)
+        for service in self.rule.companions(staying if group.absence != REMOVED else []):
+            if service.loses_rollback_unasked() and not why_not_held(self.rule, service, group.nodes):
+                self.note(service, Verdict(STAYS_UP, "it is kept with its data while another service of its stack waits" + LOSES_ROLLBACK), set())
+        for node in group.nodes:
+            for container in self.rule.storage.get(node, {}).get("containers") or []:
+                self._rows["container", container["name"], node] = of_container(container, group), {node}
+
+    def note(self, service: Service, verdict: Optional[Verdict], nodes: Set[str]) -> None:
+        if verdict:
+            worst, known = self._rows.get(("service", service.name, ""), (verdict, set()))
+            known.update(node for node in nodes if service in self._residents.get(node, []))
+            self._rows["service", service.name, ""] = min(worst, verdict, key=Verdict.rank), known
+
+    def find(self, node_id: str, code: str, message: str, hint: str, **flags: bool) -> None:
+        self.findings.append({"node": self.name_of(node_id), "code": code, "message": message, "hint": hint, "firm": False, "alone": False, **flags})
+
+    def refuse(self, service: Service, node_id: str, obstacle: Item) -> Verdict:
+        message, _semicolon, hint = refusal(service, obstacle).partition("; ")
+        self.find(node_id, "leaves_data", message, hint, firm=True)
+        return Verdict(LOSES_DATA, obstacle["why"], hint, True)
+
+    def tasks_on(self, service: Service, group: Group) -> List[Item]:
+        """The tasks of a node that is down are lost already."""
+        return [task for task in service.current if task.get("NodeID") in group.nodes and at(self.rule.nodes[task["NodeID"]], "Status.State") != "down"]
+
+    # ---- tasks that stay with their data ------------------------------------------------------
+
+    def of_staying(self, service: Service, group: Group, stuck: List[Stuck]) -> Verdict:
+        node = min(group.nodes & set(self.rule.data(service) or self.rule.homes(service).values()) or group.nodes)
+        places, tasks = self.rule.data(service).get(node, []), self.tasks_on(service, group)
+        where = "its %s is on %s" % (in_words(places), self.name_of(node)) if len(places) < 2 else "%s has its %s" % (self.name_of(node), in_words(places))
+        if group.absence == REMOVED:
+            return self.of_removed_data(service, group, node, where)
+        obstacle = why_not_held(self.rule, service, group.nodes) if tasks else None
+        if obstacle:
+            return self.refuse(service, node, obstacle)
+        cure = "if all nodes share that, give it the label %s=true" % SHARED_LABEL if any(place.doubt for place in places) else ""
+        cost = LOSES_ROLLBACK if service.loses_rollback_unasked() and not self.rule.is_pinned(service) else ""
+        if group.absence == OPEN and not stuck:
+            stuck = [Stuck(task, where, True) for task in tasks]
+        verdict = self.of_stuck(service, group, stuck, where + cost)
+        return verdict._replace(cure="; or ".join(filter(None, [cure, verdict.cure])) or (consent_for(service) if verdict.outcome == WAITS else ""))
+
+    def of_removed_data(self, service: Service, group: Group, node: str, where: str) -> Verdict:
+        if group.dead:
+            cure = "restore its data on another node, pin it there, and run clusterctl workload rebalance --leave-data " + service.name
+            self.find(node, "data_lost", "%s stays down, because %s" % (service.name, where), cure)
+            return Verdict(LOSES_DATA, where + ", which is dead; it stays down", cure)
+        obstacle = why_not_moved(self.rule, service, node, self.options.copy_binds)
+        if not self.options.move_data:
+            cure = "pass --move-data%s to take it along" % (" and --copy-binds" if obstacle else "")
+            obstacle = why_not_moved(self.rule, service, node, True) or {"why": where, "cure": cure}
+        if obstacle:
+            return self.refuse(service, node, obstacle)
+        return Verdict(SHORT_GAP, "%s, and is copied to %s" % (where, group.successor or "another node"))
+
+    def of_stuck(self, service: Service, group: Group, stuck: List[Stuck], why: str) -> Verdict:
+        """The downtime of the `stuck` tasks needs consent, unless it is within the service's limit."""
+        tasks = self.tasks_on(service, group)
+        serving = len(service.healthy) - len(service.on(group.nodes))
+        returns = group.absence != REMOVED and at(service.spec, "TaskTemplate.RestartPolicy.Condition") != "none"
+        within = serving and returns and service.labelled_limit() != 0 and service.wanted - serving <= room_of(service, 0)
+        alone = all(one.reason == NO_OTHER_NODE for one in stuck)
+        asks = bool(stuck and tasks) and not within and not group.undrained and service.label(DOWNTIME_LABEL) != "true"
+        for node in sorted({one.task["NodeID"] for one in stuck}) if asks else []:
+            self.find_stuck(service, node, [one for one in stuck if one.task["NodeID"] == node], alone)
+        refused = asks and not self.options.accept_downtime and not (alone and self.options.accept_no_place)
+        if serving:
+            return Verdict(STAYS_UP, "it serves with %d of %d replicas, because %s" % (serving, service.wanted, why), ACCEPT if refused else "", refused)
+        return Verdict(WAITS, why, ACCEPT if asks else "", refused)
+
+    def find_stuck(self, service: Service, node: str, stuck: List[Stuck], alone: bool) -> None:
+        """All tasks of a node that cannot move share one finding."""
+        head = "a drain of %s stops tasks that cannot move: " % self.name_of(node)
+        found = next((one for one in self.findings[-MOST_ROWS:] if one["message"].startswith(head) and "tasks" in one), None)
+        if not found:
+            self.find(node, "cannot_move", head, "", alone=alone)
+            found = self.findings[-1]
+        found["tasks"] = found.get("tasks", []) + ["%s.%s (%s)" % (service.name, one.task.get("Slot", 0), one.reason) for one in stuck]
+        found.update(message=head + listing(sorted(set(found["tasks"]))), firm=found["firm"] or any(one.firm for one in stuck), alone=found["alone"] and alone)
+        if self.rule.data(service):  # The usual advice is to let the tasks run elsewhere.
+            found["hint"] = "give each service that may wait for its node the label %s=true" % DOWNTIME_LABEL
+
+    # ---- tasks that may leave -----------------------------------------------------------------
+
+    def of_leaving(self, service: Service, group: Group, stuck: List[Stuck]) -> Optional[Verdict]:
+        here = service.on(group.nodes)
+        if group.successor:
+            stuck = [one for one in stuck if one.firm]
+        if stuck and self.tasks_on(service, group):
+            return self.of_stuck(service, group, stuck, "it cannot move (%s)" % stuck[0].reason)
+        if not here:
+            return None
+        if group.undrained or group.dead:
+            return Verdict(STAYS_UP, "it has tasks on other nodes") if here != service.healthy else Verdict(SHORT_GAP, "its node is not drained first")
+        obstacle = overlap_obstacle(service, group.nodes, self.options.abrupt)
+        if obstacle:
+            self.find(here[0]["NodeID"], "leaves_data", "%s cannot move without its data being written twice: %s" % (service.name, obstacle[0]),
+                      obstacle[1], firm=True)
+            return Verdict(LOSES_DATA, obstacle[0], obstacle[1], True)
+        return min((self.of_moving(service, group, node) for node in sorted({task["NodeID"] for task in here})), key=Verdict.rank)
+
+    def of_moving(self, service: Service, group: Group, node: str) -> Verdict:
+        allowed, abrupt, accepts = self.options.change_services, self.options.abrupt, service.label(DOWNTIME_LABEL) == "true"
+        remarks = {one.code: one for one in remarks_on(service, node, group.nodes, allowed, abrupt)}
+        found = forecast([service], {"id": node, "name": self.name_of(node)}, group.nodes, allowed, abrupt)
+        self.findings += [one for one in found if one["code"] != "cannot_move" or not accepts]
+        cost = "; --change-services overwrites its rollback version" if "loses_rollback" in remarks else ""
+        gap = remarks.get("cannot_move") or remarks.get("will_interrupt")
+        if gap:
+            refused = gap.code == "cannot_move" and not accepts and not self.options.accept_downtime
+            return Verdict(SHORT_GAP if service.replicated else WAITS, gap.reason + cost, gap.hint, refused)
+        if service.on(group.nodes) == service.healthy and not self.has_health_check(service, node):
+            return Verdict(SHORT_GAP, "all its tasks move, and without a health check nobody can tell when the new ones are ready" + cost,
+                           "give it a health check")
+        if "not_gentle" in remarks:
+            return Verdict(STAYS_UP if len(service.healthy) > 1 else SHORT_GAP, remarks["not_gentle"].reason + cost, remarks["not_gentle"].hint)
+        why = "its tasks on other nodes serve" if not service.replicated else "its new task starts first" if service.starts_first else ""
+        return Verdict(STAYS_UP, (why or "its other replicas serve while one moves") + cost)
+
+    def has_health_check(self, service: Service, node: str) -> bool:
+        test = at(service.spec, "TaskTemplate.ContainerSpec.Healthcheck.Test")
+        return bool(test[0] != "NONE" if test else service.name in self.rule.storage.get(node, {}).get("checked", []))
+
+    def with_lost_data(self, service: Service, group: Group, verdict: Optional[Verdict]) -> Optional[Verdict]:
+        """Adds the losses that refuse nothing: anonymous volumes, which no task ever gets back, and what the owner has given up."""
+        losses = []
+        for node in sorted(group.nodes):
+            paths = (self.rule.storage.get(node, {}).get("anonymous") or {}).get(service.name)
+            places = self.rule.data(service).get(node)
+            if paths and service.on({node}) and not self.rule.may_leave(service):
+                losses.append((node, "each new task gets an empty anonymous volume at " + listing(paths), "mount a named volume there, and copy the files"))
+            elif places and service.replicated and self.rule.may_leave(service) and (group.absence == REMOVED or not self.rule.is_pinned(service)):
+                losses.append((node, "it may start without its %s, as its owner allows" % in_words(places), ""))
+        for node, why, cure in losses:
+            self.find(node, "data_stays", "%s leaves data on %s: %s" % (service.name, self.name_of(node), why), cure)
+        if not losses or (verdict and verdict.outcome == LOSES_DATA):
+            return verdict
+        also = "; it also waits for its node" if verdict and verdict.outcome == WAITS else ""
+        return Verdict(LOSES_DATA, losses[0][1] + also, losses[0][2], bool(verdict and verdict.refused))
+
+    # ---- results ------------------------------------------------------------------------------
+
+    def rows(self) -> List[Item]:
+        found = dict(self._rows)
+        for service in self.rule.services:
+            idle = Verdict(NOT_RUNNING, "it has no running task" if service.wanted else "it has no replicas")
+            found.setdefault(("service", service.name, ""), (Verdict(STAYS_UP, "it runs on other nodes") if service.healthy else idle, set()))
+        ranked = sorted(found.items(), key=lambda row: (row[1][0].rank()[1:3], not row[1][1], row[0][1:]))
+        return [dict(verdict._asdict(), name=name, kind=kind, nodes=sorted(map(self.name_of, nodes))[:MOST_NODES])
+                for (kind, name, _node), (verdict, nodes) in ranked[:MOST_ROWS]]
+
+    def kept_volumes(self, node: str) -> List[str]:
+        """Returns the node's volumes that a service names, and that its owner has not given up."""
+        filled = [name for name, volume in (self.rule.storage.get(node, {}).get("volumes") or {}).items() if not volume["empty"]]
+        return sorted(named_volumes([service.raw for service in self.rule.services], filled, self.rule.leave_data))
+
+
+def of_container(container: Item, group: Group) -> Verdict:
+    if group.absence == REMOVED:
+        return Verdict(LOSES_DATA, "it belongs to no service, so it leaves with its node", "move it by hand first")
+    if group.absence == OPEN:
+        return Verdict(STAYS_UP, "a drain leaves it running, but a restart of its node stops it")
+    if not container["restarts"]:
+        return Verdict(WAITS, "it stops with Docker, and has no restart policy that starts it again",
+                       "docker update --restart unless-stopped " + container["name"])
+    return Verdict(WAITS, "it belongs to no service, so it stops with Docker", "make it a service")
+
+
+def rows_for_reboots(rule: Rule, names: Optional[Dict[str, str]] = None) -> List[Item]:
+    """Returns the rows for a reboot of each node in turn, without options."""
+    outlook = Outlook(rule, names=names)
+    for node in sorted(rule.nodes, key=outlook.name_of):
+        outlook.add(Group({node}))
+    return outlook.rows()

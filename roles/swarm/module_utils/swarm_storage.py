@@ -1,0 +1,182 @@
+"""Finds out, on a node, what the mounts of its containers really are. It never enters a network file system, which might hang."""
+
+import contextlib
+import itertools
+import os
+import re
+import stat
+
+from typing import Any, Dict, List, NamedTuple, Tuple
+
+from ansible.module_utils.clusterctl_engine import EngineError, is_probe
+
+Item = Dict[str, Any]
+
+MOUNTINFO = "/proc/self/mountinfo"
+SERVICE_LABEL = "com.docker.swarm.service.name"
+# Each node names the same server for the first kind. For the second kind, each may name another one, or a device.
+SERVED = ("nfs", "cifs", "smb", "fuse.sshfs")
+CLUSTERED = ("ceph", "glusterfs", "gfs2", "ocfs2", "lustre", "beegfs", "gpfs", "fuse.ceph", "fuse.glusterfs", "fuse.juicefs", "fuse.seaweedfs", "fuse.mfs")
+WITHOUT_DATA = ("proc", "sysfs", "devtmpfs", "devpts", "cgroup", "cgroup2")
+# Every node has these paths, and they hold no data of a service unless a disk is mounted there.
+SYSTEM_PATH = re.compile(r"/(proc|sys|dev|run|var/run|etc/localtime|etc/timezone)(/|$)")
+# The engine makes these names up.
+ANONYMOUS = re.compile(r"[0-9a-f]{64}$")
+VENDOR_LABELS = ("com.docker.ucp.", "com.docker.dtr.")
+MOST_ENTRIES, MOST_VOLUMES, MOST_LINKS = 200, 2000, 40
+
+
+class FileSystem(NamedTuple):
+    kind: str
+    share: str  # the same text on all nodes that mount the same files, or "" if the files are local
+
+
+def is_network_type(kind: str) -> bool:
+    return kind != "nfsd" and kind.startswith(SERVED + CLUSTERED)
+
+
+def file_systems() -> Dict[str, FileSystem]:
+    """Returns them by mount point. A later mount hides an earlier one."""
+    found = {}
+    with open(MOUNTINFO, encoding="utf-8", errors="replace") as lines:
+        for line in lines:
+            words = [re.sub(r"\\([0-7]{3})", lambda code: chr(int(code.group(1), 8)), word) for word in line.rstrip("\n").split(" ")]
+            kind, source = words[words.index("-") + 1:][:2]
+            name = source if kind.startswith(SERVED) else "%s:%s" % (kind, "" if source.startswith("/dev/") else source.rpartition(":")[2])
+            found[words[4]] = FileSystem(kind, name.rstrip("/") + words[3].rstrip("/") if is_network_type(kind) else "")
+    return found
+
+
+def is_within(path: str, folder: str) -> bool:
+    return (path.rstrip("/") + "/").startswith(folder.rstrip("/") + "/")
+
+
+def share_at(shares: Dict[str, str], path: str) -> str:
+    """Returns the name that the path has on its network file system, or ""."""
+    point = max((one for one in shares if is_within(path, one)), key=len, default="")
+    return shares[point] + path[len(point.rstrip("/")):].rstrip("/") if point else ""
+
+
+def locate(path: str, systems: Dict[str, FileSystem]) -> Tuple[str, str]:
+    """Returns the path without its symbolic links, and its mount point."""
+    done, left, links = "/", path.split("/"), 0
+    while left and not (done in systems and (systems[done].share or systems[done].kind == "autofs")):
+        step = os.path.normpath(os.path.join(done, left.pop(0)))
+        if step not in systems and links < MOST_LINKS and os.path.islink(step):
+            done, left, links = "/", os.path.join(done, os.readlink(step)).split("/") + left, links + 1
+        else:
+            done = step
+    real = point = os.path.normpath(os.path.join(done, *left))
+    while point not in systems and point != "/":
+        point = os.path.dirname(point)
+    return real, point
+
+
+def describe(path: str, systems: Dict[str, FileSystem]) -> Item:
+    """A path that cannot be read counts as local data."""
+    real, point = locate(path, systems)
+    system = systems.get(point, FileSystem("", ""))
+    found = {"path": path, "share": share_at({point: system.share}, real) if system.share else "", "empty": False, "data": True, "mount_point": point}
+    if system.share or system.kind == "autofs":
+        return found
+    if system.kind in WITHOUT_DATA or (SYSTEM_PATH.match(path) and (system.kind == "tmpfs" or point == "/" or path.startswith("/etc/"))):
+        return dict(found, data=False)
+    try:
+        mode = os.stat(real).st_mode
+        if not stat.S_ISDIR(mode):
+            return dict(found, data=stat.S_ISREG(mode))
+        with os.scandir(real) as entries:
+            return dict(found, empty=next(entries, None) is None)
+    except OSError:
+        return found
+
+
+def describe_volume(volume: Item, systems: Dict[str, FileSystem]) -> Item:
+    """`path` is set only if the volume stands for a folder of the node."""
+    options, driver = volume.get("Options") or {}, volume.get("Driver") or "local"
+    found = {"path": "", "share": "", "empty": False, "data": True, "mount_point": "/"}
+    if "clusterctl.moved-to" in (volume.get("Labels") or {}):  # A move has left it, and it cannot be mounted.
+        return dict(found, empty=True)
+    if driver != "local":
+        mounted = systems.get(volume.get("Mountpoint") or "", FileSystem("", ""))
+        return dict(found, share=driver if volume.get("Scope") == "global" or driver == "volplugin" or mounted.share else "")
+    if is_network_type(options.get("type", "")):
+        server = "".join(re.findall(r"(?:^|,)addr=([^,]*)", options.get("o", "")))  # The other options may hold a password.
+        return dict(found, share=server + options.get("device", "") or options["type"])
+    if {"bind", "rbind"} & set(options.get("o", "").split(",")):
+        return describe(options.get("device", ""), systems)
+    if options.get("type"):
+        return dict(found, data=options["type"] != "tmpfs")
+    return dict(describe(volume["Mountpoint"], systems), path="", share="", data=True)
+
+
+def was_written(folder: str, since: float) -> bool:
+    """The files that the engine has copied from the image keep their times. A large folder counts as written."""
+    paths = (os.path.join(parent, name) for parent, folders, files in os.walk(folder) for name in folders + files)
+    try:
+        times = [os.lstat(path).st_mtime for path in itertools.islice(paths, MOST_ENTRIES)]
+    except OSError:
+        return True
+    return len(times) == MOST_ENTRIES or any(changed >= since for changed in times)
+
+
+def anonymous_data(container: Item, folders: Dict[str, str]) -> List[str]:
+    task = container["Labels"].get("com.docker.swarm.task.id") or "/"
+    return [mount["Destination"] for mount in container.get("Mounts") or []
+            if mount.get("Name") in folders and (ANONYMOUS.match(mount["Name"]) or task in mount["Name"])
+            and was_written(folders[mount["Name"]], container.get("Created", 0))]
+
+
+def plain_container(engine: Any, container: Item) -> Item:
+    policy = engine.get("/containers/%s/json" % container["Id"])["HostConfig"].get("RestartPolicy") or {}
+    return {"name": container["Names"][0].lstrip("/"), "restarts": policy.get("Name") in ("always", "unless-stopped"),
+            "writes": sorted(mount.get("Name") or mount["Source"] for mount in container.get("Mounts") or [] if mount.get("RW") and mount["Type"] != "tmpfs")}
+
+
+def is_plain(container: Item) -> bool:
+    labels = container.get("Labels") or {}
+    return SERVICE_LABEL not in labels and not is_probe(container) and not any(label.startswith(VENDOR_LABELS) for label in labels)
+
+
+def read_storage(engine: Any) -> Item:
+    """Returns a dictionary with these keys.
+
+    volumes, binds: {name or path: {path, share, empty, data, mount_point}}; `data` is false for a socket and the like
+    shares:         {mount point: name} of the network file systems
+    mount_points:   {mount point: [service]} that tasks have used, apart from /
+    anonymous:      {service: [path in the container]} of the anonymous volumes that hold data
+    checked:        the services whose containers have a health check
+    containers:     [{name, restarts, writes}] of the running containers that belong to no service
+    """
+    systems, containers = file_systems(), engine.get("/containers/json", {"all": "true"})
+    volumes = (engine.get("/volumes") or {}).get("Volumes") or []
+    named = sorted((one for one in volumes if not ANONYMOUS.match(one["Name"])), key=lambda one: str(one["Name"]))[:MOST_VOLUMES]
+    folders = {one["Name"]: one["Mountpoint"] for one in volumes if one.get("Driver") == "local" and not one.get("Options")}
+    found: Item = {"volumes": {one["Name"]: describe_volume(one, systems) for one in named}, "binds": {}, "mount_points": {}, "anonymous": {},
+                   "shares": {point: system.share for point, system in systems.items() if system.share}, "checked": [], "containers": []}
+    for container in containers:
+        service, runs = (container.get("Labels") or {}).get(SERVICE_LABEL), container.get("State") == "running"
+        if service:
+            note_mounts(found, service, container, systems)
+        if service and runs:
+            add_to(found["anonymous"], service, anonymous_data(container, folders))
+            add_to(found, "checked", [service] if "health" in container.get("Status", "") else [])
+        elif runs and is_plain(container) and len(found["containers"]) < MOST_ENTRIES:
+            with contextlib.suppress(EngineError):  # It may have just ended.
+                found["containers"].append(plain_container(engine, container))
+    return found
+
+
+def note_mounts(found: Item, service: str, container: Item, systems: Dict[str, FileSystem]) -> None:
+    for mount in container.get("Mounts") or []:
+        path = os.path.normpath(mount.get("Source") or "/")
+        if mount["Type"] == "bind" and path not in found["binds"]:
+            found["binds"][path] = describe(path, systems)
+        place = found["binds"][path] if mount["Type"] == "bind" else found["volumes"].get(mount.get("Name"))
+        if place and place["data"] and place["mount_point"] != "/":
+            add_to(found["mount_points"], place["mount_point"], [service])
+
+
+def add_to(lists: Item, key: str, values: List[str]) -> None:
+    if values:
+        lists[key] = sorted(set(lists.get(key, []) + values))

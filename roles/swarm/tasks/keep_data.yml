@@ -1,0 +1,13 @@
+---
+- name: Keep the services with their data, or end that
+  clusterctl_swarm:
+    op: "{{ clusterctl_data_step }}"
+    members: "{{ hostvars | swarm_all_scheduled(ansible_play_hosts_all) }}"
+    leave_data: "{{ swarm_leave_data }}"
+    wait: "{{ 10 if clusterctl_data_step == 'hold' else clusterctl_drain_deadline | default(swarm_wait) }}"
+  delegate_to: "{{ swarm_through }}"
+  register: swarm_kept
+
+- name: Report
+  ansible.builtin.set_fact:
+    clusterctl_report: {v: 1, warnings: "{{ swarm_kept.notices }}"}

@@ -1,0 +1,53 @@
+"""A swarm in memory that knows where its tasks have written, and checks the rule for data each time it acts."""
+
+import collections
+
+from swarm_world import Swarm, definition
+
+NFS = {"VolumeOptions": {"DriverConfig": {"Options": {"type": "nfs"}}}}
+
+
+def volume(source="data", **more):
+    return {"Type": "volume", "Source": source, "Target": "/data", **more}
+
+
+def bind(source, **more):
+    return {"Type": "bind", "Source": source, "Target": "/data", **more}
+
+
+class DataSwarm(Swarm):
+    """`homes` has the machine of each slot, for the services that must stay. `alone` names those that must never run a slot twice."""
+
+    def __init__(self, *nodes):
+        super().__init__(*nodes)
+        self.homes, self.alone = {}, set()
+
+    def add(self, name, places, mount=None, previous="v0", stays=True, container=None, **settings):
+        """By default the service has a local volume and was deployed twice. Returns its definition."""
+        container = {"Image": "v1", "Mounts": [mount or volume()], **(container or {})}
+        spec = definition(name, len(places.split()), ContainerSpec=container, **settings)
+        self.create(spec, places, previous)
+        self.alone.add(name)
+        if stays:
+            self.homes[name] = dict(enumerate(places.split(), 1))
+        return spec
+
+    def count(self):
+        super().count()
+        for name in self.services:
+            placed = [(task["Slot"], self.nodes[task["NodeID"]]["Description"]["Hostname"]) for task in self.wanted(name) if task["NodeID"]]
+            assert name not in self.alone or len(dict(placed)) == len(placed), f"two tasks of one slot of {name} run: {placed}"
+            if name in self.homes:
+                extra = collections.Counter(node for _slot, node in placed) - collections.Counter(self.homes[name].values())
+                swapped = "Task.Slot" in str(self.services[name]["Spec"]) and not set(placed) <= set(self.homes[name].items())
+                assert not extra and not swapped, f"{name} starts away from its data: {placed}, instead of {self.homes[name]}"
+
+    def switch(self, nodes, state):
+        for node in nodes.split():
+            self.nodes[node]["Status"]["State"] = state
+        self.settle()
+
+    def assert_as_deployed(self, *specs):
+        for spec in specs:
+            assert self.services[spec["Name"]]["Spec"] == spec and len(self.places(spec["Name"]).split()) == spec["Mode"]["Replicated"]["Replicas"]
+        assert "clusterctl." not in str(self.nodes)

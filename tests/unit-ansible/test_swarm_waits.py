@@ -1,0 +1,227 @@
+"""A service waits for the node that has its data, and the table says so."""
+
+import pytest
+from data_world import NFS, DataSwarm, bind, volume
+from swarm_jobs import call, members, put_back, scheduler, table, take_out, whole_cluster
+from swarm_world import definition
+
+from ansible.module_utils.clusterctl_problem import Problem
+from ansible.module_utils.swarm_changes import kept_off
+from ansible.module_utils.swarm_service import CHANGE_LABEL, DOWNTIME_LABEL, LEAVE_LABEL, SHARED_LABEL, WRITERS_LABEL
+from ansible.module_utils.swarm_waits import strayed
+
+START_FIRST = {"Parallelism": 1, "Order": "start-first"}
+PINNED = {"Constraints": ["node.hostname == c"]}
+SLOW_STOP = {"StopGracePeriod": 120 * 10 ** 9}
+
+
+@pytest.fixture(name="swarm")
+def swarm_of_three_nodes(monkeypatch):
+    swarm = DataSwarm("a", "b", "c")
+    swarm.clock.install(monkeypatch)
+    return swarm
+
+
+def seen(**more):
+    return {"path": "", "share": "", "empty": False, "data": True, "mount_point": "/", **more}
+
+
+def with_share(*nodes):
+    found = {node: {"shares": {"/mnt": "server:/export"} if node in nodes else {}} for node in "abc"}
+    found["c"]["binds"] = {"/mnt/db": seen(path="/mnt/db", share="server:/export/db")}
+    return found
+
+
+@pytest.mark.parametrize("options", [{}, {"abrupt": True}, {"accept_downtime": True, "absence": "open"}])
+def test_a_database_waits_for_its_node_at_the_cost_of_its_rollback_version(swarm, options):
+    spec = swarm.add("db", "c", update=START_FIRST)
+    row = table(swarm, "c", **options)["db"]
+    assert (row["outcome"], row["why"]) == ("waits", "its volume data is on c; the constraint for that overwrites its rollback version")
+    assert "rollback_lost" in [one["code"] for one in take_out(swarm, "c", **options)] and swarm.places("db") == ""
+    swarm.deploy(swarm.services["db"]["PreviousSpec"])
+    swarm.settle()
+    put_back(swarm, "c")
+    swarm.assert_as_deployed(spec)
+
+
+def test_a_pinned_database_keeps_its_definition_and_accepts_its_downtime_by_a_label(swarm):
+    swarm.add("db", "c", Placement=PINNED, labels={DOWNTIME_LABEL: "true"})
+    take_out(swarm, "c")
+    put_back(swarm, "c")
+    assert swarm.services["db"]["Version"]["Index"] == 1 and swarm.places("db") == "c"
+
+
+@pytest.mark.parametrize("settings, options, words", [
+    ({}, {"absence": "open"}, r"cannot move: db.1 \(its volume data is on c\)"),
+    ({"Placement": PINNED}, {}, "cannot move: db.1"),
+    ({}, {"absence": "removed", "accept_downtime": True, "accept_no_place": True}, "db would start without its data.*--move-data"),
+    ({"labels": {CHANGE_LABEL: "false"}}, {"accept_downtime": True, "change_services": True}, "db would start without its data.*pin it"),
+    ({"mount": volume(**NFS), "container": SLOW_STOP}, {"abrupt": True}, "over a minute to stop")])
+def test_a_drain_is_refused_before_it_changes_anything(swarm, settings, options, words):
+    spec = swarm.add("db", "c", **settings)
+    assert table(swarm, "c", **options)["db"]["refused"]
+    with pytest.raises(Problem, match=words):
+        take_out(swarm, "c", **options)
+    swarm.assert_as_deployed(spec)
+
+
+@pytest.mark.parametrize("labels, names", [({LEAVE_LABEL: "true"}, []), ({}, ["cache"])])
+def test_only_the_named_service_leaves_its_data_and_the_result_says_where(swarm, labels, names):
+    swarm.add("cache", "c", stays=False, labels=labels)
+    swarm.add("db", "c")
+    said = [one["message"] for one in take_out(swarm, "c", leave_data=names) if one["code"] == "data_stays"]
+    assert swarm.places("cache") == "a" and said == ["cache leaves data on c: it may start without its volume data, as its owner allows"]
+
+
+@pytest.mark.parametrize("previous", [None, "v0"])
+def test_the_database_stops_after_its_application_runs_elsewhere(swarm, previous):
+    swarm.add("db", "c")
+    swarm.create(definition("app", 1), "c", previous)
+    call(swarm, "evacuate", "c")
+    assert (swarm.places("db"), swarm.places("app")) == ("", "a")
+
+
+def test_an_application_that_fails_without_its_database_restarts_on_its_own_volume(swarm):
+    specs = [swarm.add(name, node, Networks=[{"Target": "back"}]) for name, node in (("db", "c"), ("app", "b"))]
+    take_out(swarm, "c")
+    swarm.stop(swarm.wanted("app")[0]["ID"], "task: non-zero exit (1)")
+    put_back(swarm, "c")
+    swarm.assert_as_deployed(*specs)
+
+
+@pytest.mark.parametrize("mount, storage, labels, outcome, why", [
+    (bind("/mnt/db"), with_share("a", "b", "c"), {}, "short_gap", "it has one replica, which writes data"),
+    (bind("/mnt/db"), with_share("a", "c"), {}, "waits", "its bind mount /mnt/db (not shared with b) is on c"),
+    (bind("/mnt/db"), {"c": with_share("c")["c"]}, {}, "waits", "(not seen on a)"),
+    (bind("/mnt/db"), {}, {}, "waits", "its bind mount /mnt/db is on c"),
+    (bind("/mnt/db"), {}, {SHARED_LABEL: "true"}, "short_gap", "writes data"),
+    (bind("/opt/agent"), {"c": {"binds": {"/opt/agent": seen(data=False)}}}, {}, "short_gap", "one replica"),
+    (bind("/run/media/disk"), {"c": {"binds": {"/run/media/disk": seen()}}}, {}, "waits", "/run/media/disk"),
+    (bind("/etc/app.conf", ReadOnly=True), {}, {}, "short_gap", "one replica"),
+    (volume(ReadOnly=True), {}, {}, "waits", "volume data"),
+    (volume(**NFS), {}, {}, "short_gap", "writes data"),
+    (volume(**NFS), {"c": {"volumes": {"data": seen()}}}, {}, "waits", "volume data"),
+    (volume(""), {"c": {"anonymous": {"db": ["/data"]}}}, {}, "loses_data", "an empty anonymous volume at /data")])
+def test_a_mount_is_judged_by_what_the_nodes_have_seen(swarm, mount, storage, labels, outcome, why):
+    swarm.add("db", "c", mount, stays=outcome == "waits", labels=labels)
+    row = table(swarm, "c", storage=storage)["db"]
+    take_out(swarm, "c", storage=storage)
+    assert row["outcome"] == outcome and why in row["why"] and (swarm.places("db") == "") == (outcome == "waits")
+    assert "writes" not in why or row["cure"] == ""
+
+
+@pytest.mark.parametrize("labels, most", [({}, 1), ({"clusterctl.max-unavailable": "0"}, 1), ({WRITERS_LABEL: "true"}, 2)])
+def test_a_writer_of_shared_data_starts_first_only_with_its_label(swarm, labels, most):
+    swarm.add("db", "c", bind("/mnt/db"), None, False, labels=labels, update=START_FIRST)
+    swarm.alone.clear()
+    take_out(swarm, "c", storage=with_share("a", "b", "c"), change_services=True)
+    assert max(swarm.started["db"]) == most and swarm.places("db") == "a"
+
+
+def test_a_writer_that_is_slow_to_stop_is_stopped_on_its_node_or_not_at_all(swarm):
+    swarm.add("db", "c", volume(**NFS), None, False, SLOW_STOP)
+    assert "might write its data at once" in call(swarm, "evacuate", "c", stops=False)["blocked"]["c"] and swarm.places("db") == "c"
+    take_out(swarm, "c")
+    assert swarm.tasks[0]["Status"]["State"] == "failed" and swarm.places("db") == "a"
+
+
+@pytest.mark.parametrize("places, source", [("c", "data"), ("b c", "data"), ("b c c", "data"), ("b c a b", "data{{.Task.Slot}}")])
+def test_after_a_shutdown_each_task_waits_for_its_late_node_through_other_jobs(swarm, places, source):
+    spec = swarm.add("db", places, volume(source))
+    swarm.tasks[0].update(Status={"State": "starting"}, Due=float("inf"))
+    whole_cluster(swarm, "stop")
+    swarm.switch("c", "down")
+    assert whole_cluster(swarm, "start")["waits_for_data"]
+    swarm.join("new")
+    take_out(swarm, "a")
+    put_back(swarm, "a")
+    call(swarm, "rebalance", "a b")
+    swarm.switch("c", "ready")
+    call(swarm, "rebalance", "a b c")
+    swarm.assert_as_deployed(spec)
+
+
+def test_a_wait_from_the_shutdown_of_an_earlier_release_goes_on(swarm):
+    spec = swarm.add("db", "c")
+    swarm.deploy(kept_off(swarm.workload("db"), ["a", "b"], 1))
+    swarm.switch("c", "down")
+    put_back(swarm, "a")
+    swarm.switch("c", "ready")
+    call(swarm, "undo", "a")
+    swarm.assert_as_deployed(spec)
+
+
+def test_a_rebalance_ends_a_wait_by_name(swarm):
+    spec = swarm.add("db", "c", stays=False)
+    take_out(swarm, "c")
+    call(swarm, "rebalance", "a b", leave_data=["db"])
+    swarm.settle()
+    swarm.assert_as_deployed(spec)
+
+
+@pytest.mark.parametrize("absence, place, codes", [("returns", "c", ["data_split"]), ("open", "a", [])])
+def test_a_deploy_during_a_wait_raises_the_alarm_and_a_reboot_brings_the_service_back(swarm, absence, place, codes):
+    spec = swarm.add("db", "c", stays=False)
+    take_out(swarm, "c")
+    swarm.deploy(spec)
+    swarm.settle()
+    assert strayed(swarm.get("/nodes"), swarm.workloads()) == {"db": ["c"]}
+    assert [one["code"] for one in put_back(swarm, "c", absence=absence)] == codes and swarm.places("db") == place
+    assert bool(strayed(swarm.get("/nodes"), swarm.workloads())) == (place == "a") and swarm.services["db"]["Spec"] == spec
+
+
+def test_a_deploy_before_the_last_stop_does_not_end_the_wait(swarm):
+    spec = swarm.add("db", "c")
+    swarm.create(definition("app", 3), "c c c")
+    swarm.clock.after(7, lambda: swarm.deploy(spec))
+    take_out(swarm, "c")
+    assert swarm.places("db") == ""
+
+
+def test_a_node_that_was_paused_before_its_reboot_gets_its_database_back(swarm):
+    spec = swarm.add("db", "c")
+    take_out(swarm, "c")
+    put_back(swarm, "c", "pause")
+    swarm.assert_as_deployed(spec)
+    assert swarm.nodes["c"]["Spec"]["Availability"] == "pause"
+
+
+def test_a_restart_without_a_drain_keeps_the_database_although_another_job_runs(swarm):
+    spec = swarm.add("db", "c")
+    scheduler(swarm, "c").hold()
+    put_back(swarm, "a")
+    swarm.switch("c", "down")
+    swarm.switch("c", "ready")
+    scheduler(swarm, "c").release()
+    swarm.assert_as_deployed(spec)
+
+
+@pytest.mark.parametrize("nodes, absence, refused", [("c", "returns", False), ("c", "open", False), ("b c", "returns", True), ("c", "removed", True)])
+def test_replicas_that_cannot_move_pass_within_the_limit_of_their_service(swarm, nodes, absence, refused):
+    swarm.create(definition(replicas=3, Placement={"MaxReplicas": 1}), "a b c")
+    row = table(swarm, nodes, absence=absence)["web"]
+    assert (row["outcome"], row["refused"]) == ("stays_up", refused)
+
+
+def test_the_table_has_one_row_for_each_service_and_container_of_all_batches_with_the_worst_first(swarm):
+    swarm.create(definition("spread"), "a b")
+    swarm.create(definition("heaped"), "a a")
+    swarm.create(definition("broken"), "")
+    swarm.add("db", "c")
+    swarm.add("cache", "b", labels={LEAVE_LABEL: "true"})
+    rows = table(swarm, "a", drains=[members(node) for node in "abc"], storage={"b": {"containers": [{"name": "vpn", "restarts": True}]}})
+    assert [(name, row["outcome"], row["nodes"]) for name, row in rows.items()] == [
+        ("cache", "loses_data", ["b"]), ("db", "waits", ["c"]), ("vpn", "waits", ["b"]), ("heaped", "short_gap", ["a"]),
+        ("spread", "stays_up", ["a", "b"]), ("broken", "not_running", [])]
+    assert rows["heaped"]["cure"] == "give it a health check"
+
+
+def test_the_cure_for_an_unfinished_update_is_to_finish_it(swarm):
+    swarm.create(definition(replicas=3), "a a b")
+    swarm.deploy(definition(replicas=3, ContainerSpec={"Image": "v2"}))
+    assert table(swarm, "a")["web"]["cure"] == "finish or roll back the service's update first"
+
+
+def test_a_slow_drain_returns_to_report_what_it_waits_for(swarm):
+    swarm.create(definition(), "a a")
+    assert "service web: task web.1 is starting" in call(swarm, "evacuate", "a", reported={})["left"]["a"]["lines"]
