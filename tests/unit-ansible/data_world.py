@@ -34,12 +34,12 @@ class DataSwarm(Swarm):
 
     def count(self):
         super().count()
-        for name in self.services:
+        for name, service in self.services.items():
             placed = [(task["Slot"], self.nodes[task["NodeID"]]["Description"]["Hostname"]) for task in self.wanted(name) if task["NodeID"]]
             assert name not in self.alone or len(dict(placed)) == len(placed), f"two tasks of one slot of {name} run: {placed}"
             if name in self.homes:
                 extra = collections.Counter(node for _slot, node in placed) - collections.Counter(self.homes[name].values())
-                swapped = "Task.Slot" in str(self.services[name]["Spec"]) and not set(placed) <= set(self.homes[name].items())
+                swapped = "Task.Slot" in str(service["Spec"]) and not set(placed) <= set(self.homes[name].items())
                 assert not extra and not swapped, f"{name} starts away from its data: {placed}, instead of {self.homes[name]}"
 
     def switch(self, nodes, state):

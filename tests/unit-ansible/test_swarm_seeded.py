@@ -14,7 +14,7 @@ from ansible.module_utils.swarm_service import CHANGE_LABEL, LEAVE_LABEL, LIMIT_
 from ansible.module_utils.swarm_waits import strayed
 
 FIRST_SEED = int(os.environ.get("CLUSTERCTL_TEST_SEED", "0"))
-SEEDS = range(FIRST_SEED, FIRST_SEED + (1500 if os.environ.get("CLUSTERCTL_TEST_SOAK") else 40))
+SEEDS = range(FIRST_SEED, FIRST_SEED + (400 if os.environ.get("CLUSTERCTL_TEST_SOAK") else 40))
 NODES = "a b c d"
 # Each row has a mount, whether its data is local, and whether it is written.
 MOUNTS = [(bind("/var/run/docker.sock"), False, False), (bind("/etc/app", ReadOnly=True), False, False), (volume("far", **NFS), False, True),

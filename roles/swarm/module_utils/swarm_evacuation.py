@@ -132,7 +132,7 @@ class Evacuation(Mover):
         if way.name == CHANGE:
             at_once = service.limit if service.starts_first else room
             if not short and self.changer.apply(service, kept_off(service, sorted(leaving), at_once)):
-                known.update(changed=True, changes=known["changes"] + 1)
+                known["changed"], known["changes"] = True, known["changes"] + 1
                 known["closed"] += [CHANGE] if known["changes"] >= MOST_CHANGES else []
             return 0
         if way.name == STOP:

@@ -123,7 +123,7 @@ class Mover(Manager):
         if self.check:
             return {"state": self.state, "done": True}
         if "began" not in self.state:
-            self.state.update(began=called, progress=called)
+            self.state["began"] = called
             self.wait_for("a leader of the swarm", self.nodes)
             self.changer.undo_all()  # A run that broke off may have left something.
             self.changer.settle(patience=self.start_patience)

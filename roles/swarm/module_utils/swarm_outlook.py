@@ -60,7 +60,7 @@ class Outlook:
         self._rows: Dict[Tuple[str, str, str], Tuple[Verdict, Set[str]]] = {}
         self._residents: Dict[str, List[Service]] = {}
         for service in rule.services:
-            for node in {task.get("NodeID") for task in service.current} | set(rule.data(service)):
+            for node in {task.get("NodeID", "") for task in service.current} | set(rule.data(service)):
                 self._residents.setdefault(node, []).append(service)
 
     def name_of(self, node_id: str) -> str:

@@ -184,7 +184,8 @@ class Waits(Changes):
         """None removes a label. `availability` maps the old value to the new one."""
         for turn in range(TRIES):
             node = self.engine.get("/nodes/" + segment(node_id))
-            spec = dict(node["Spec"], Labels={key: value for key, value in {**labels_of(node), **labels}.items() if value is not None})
+            both = [*labels_of(node).items(), *labels.items()]
+            spec = dict(node["Spec"], Labels={key: value for key, value in both if labels.get(key, value) is not None})
             spec["Availability"] = (availability or {}).get(spec["Availability"], spec["Availability"])
             try:
                 self.engine.post("/nodes/%s/update" % segment(node_id), spec, {"version": node["Version"]["Index"]})
@@ -278,7 +279,7 @@ class Waits(Changes):
         elif all(is_open(rule.nodes.get(node)) for node in counts) and any(not task.get("NodeID") for task in service.current):
             for most in sorted(set(counts.values()))[1:]:
                 total = sum(min(count, most) for count in counts.values())
-                self.await_placed(service, sum(min(count, min(counts.values())) for count in counts.values()))
+                self.await_placed(service, len(counts) * min(counts.values()))
                 if not self.place(service, set(counts), {node for node in counts if counts[node] >= most}, total, {"most": most, "at_once": True}):
                     return
 
@@ -290,7 +291,10 @@ class Waits(Changes):
         self.rewrite(service, service.wait, **options)
         if self.await_placed(service, total):
             return True
-        self.rewrite(service, service.wait, **({"replicas": total - 1} if "replicas" in options else dict(options, most=1)))
+        if "replicas" in options:
+            self.rewrite(service, service.wait, replicas=total - 1)
+        else:
+            self.rewrite(service, service.wait, 1, at_once=True)
         time.sleep(2)  # Swarm has to replace the pending tasks before the other nodes are active again.
         return False
 
