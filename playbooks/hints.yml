@@ -18,6 +18,13 @@ causes:
   - code: not_attempted
     text: "not attempted: first manager"
     hint: fix the cause on the first manager, then repeat the command
+  # These quote the error of another node, which must not pass for that of the target.
+  - code: move_refused
+    text: ["cannot be moved"]
+    hint: "this service was not stopped: remove the cause, then repeat the command"
+  - code: move_failed
+    text: ["the move of * has failed"]
+    hint: "the service runs on that copy, or waits for its node: remove the cause, then repeat the command"
 
   - code: other_controller
     text: "serves another controller"
@@ -349,6 +356,12 @@ causes:
       ["unhealthy cluster", "etcd is not healthy", "etcdserver: no leader", "etcdserver: request timed out", "is unhealthy: failed to commit",
        "etcdserver: re-configuration failed due to not enough started members"]
     hint: "an etcd member is unhealthy: clusterctl status shows which; repair it first, or run clusterctl cluster recover if most are gone for good"
+  - code: leaves_data
+    text: ["without its data"]
+    hint: "move the data first with `clusterctl workload move SERVICE --to NODE`, or pass --leave-data SERVICE if it may start empty"
+  - code: mount_missing
+    text: ["is not mounted, so * would start on an empty folder"]
+    hint: "{target} stays drained, or its tasks would find an empty folder: mount it there, then activate the node or end its maintenance"
   - code: cannot_move
     text: ["stops tasks that cannot move"]
     hint: "nothing was stopped on {target}: let these tasks run on another node, or pass --accept-downtime"

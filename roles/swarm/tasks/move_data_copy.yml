@@ -1,0 +1,104 @@
+---
+# Moves the services `swarm_title` from this host. The services are down from the step stop until the step commit.
+- name: Plan again, because each move changes where there is room
+  ansible.builtin.import_tasks: move_data_plan.yml
+
+- name: Measure the data
+  swarm_move:
+    op: measure
+    move: "{{ swarm_found[0] | default({}) }}"
+    unless: "{{ '' if swarm_found else inventory_hostname ~ ': it has changed meanwhile' }}"
+  vars:
+    swarm_found: "{{ swarm_plan.moves | selectattr('title', 'eq', swarm_title) | list }}"
+  register: swarm_measured
+
+- name: Check the space and the names on the possible targets
+  swarm_move:
+    op: examine
+    move: "{{ swarm_measured.move }}"
+  loop: "{{ swarm_measured.move.candidates | default([]) }}"
+  loop_control: {loop_var: swarm_candidate, label: "{{ swarm_candidate.host }}"}
+  delegate_to: "{{ swarm_candidate.host }}"
+  register: swarm_examined
+
+- name: Choose the target
+  ansible.builtin.set_fact:
+    swarm_chosen: "{{ swarm_measured | swarm_chosen_move(swarm_examined.results | default([]), swarm_title) }}"
+
+- name: Refuse the move
+  ansible.builtin.fail:
+    msg: "{{ swarm_chosen.refusal }}"
+  when: swarm_chosen.refusal is defined
+
+- name: Install rsync
+  clusterctl_packages:
+    names: "{{ swarm_lacking.names }}"
+    family: "{{ swarm_lacking.family }}"
+    lock_wait: "{{ base_lock_wait | default(omit) }}"
+  loop: "{{ swarm_chosen.lacking }}"
+  loop_control: {loop_var: swarm_lacking, label: "{{ swarm_lacking.host }}"}
+  delegate_to: "{{ swarm_lacking.host }}"
+
+- name: Record the move, and keep the services where they are
+  swarm_move:
+    op: begin
+    move: "{{ swarm_chosen.move }}"
+  delegate_to: "{{ swarm_through }}"
+  register: swarm_step
+
+- name: Make a key for this copy
+  swarm_move:
+    op: prepare
+    move: "{{ swarm_chosen.move }}"
+    unless: "{{ swarm_step.problem }}"
+  delegate_to: "{{ swarm_chosen.move.target.name or inventory_hostname }}"
+  register: swarm_step
+
+- name: Let that key read the data
+  swarm_move:
+    op: offer
+    move: "{{ swarm_chosen.move }}"
+    public: "{{ swarm_step.public | default('') }}"
+    unless: "{{ swarm_step.problem }}"
+  register: swarm_step
+
+- name: Copy and verify while the services run
+  swarm_move:
+    op: copy
+    move: "{{ swarm_chosen.move }}"
+    login: "{{ swarm_step.login | default({}) }}"
+    unless: "{{ swarm_step.problem }}"
+  delegate_to: "{{ swarm_chosen.move.target.name or inventory_hostname }}"
+  register: swarm_step
+
+- name: Stop the services
+  swarm_move:
+    op: stop
+    move: "{{ swarm_chosen.move }}"
+    wait: "{{ swarm_drain_wait }}"
+    unless: "{{ swarm_step.problem }}"
+  delegate_to: "{{ swarm_through }}"
+  register: swarm_step
+
+- name: Copy and verify the rest
+  swarm_move:
+    op: copy_rest
+    move: "{{ swarm_chosen.move }}"
+    wait: "{{ swarm_drain_wait }}"
+    unless: "{{ swarm_step.problem }}"
+  delegate_to: "{{ swarm_chosen.move.target.name or inventory_hostname }}"
+  register: swarm_step
+
+- name: Start the services on the copy
+  swarm_move:
+    op: commit
+    move: "{{ swarm_chosen.move }}"
+    wait: "{{ swarm_drain_wait }}"
+    unless: "{{ swarm_step.problem }}"
+  delegate_to: "{{ swarm_through }}"
+  register: swarm_step
+
+- name: End the move
+  ansible.builtin.import_tasks: move_data_end.yml
+  vars:
+    swarm_record: "{{ swarm_chosen.move }}"

@@ -1,0 +1,91 @@
+---
+# Ends the move `swarm_record` from whichever phase the swarm has recorded (module_utils/swarm_move_record.py). Either node may be dead.
+- name: Wait until the services run on the true copy
+  swarm_move:
+    op: start
+    move: "{{ swarm_record }}"
+    wait: "{{ swarm_drain_wait }}"
+  delegate_to: "{{ swarm_through }}"
+  register: swarm_started
+
+- name: Go back, unless something has written to the copy
+  when: swarm_started.move.phase | default('') == 'committed'
+  block:
+    - name: Look for changes of the copy
+      swarm_move:
+        op: compare
+        move: "{{ swarm_record }}"
+      delegate_to: "{{ swarm_record.target.name or inventory_hostname }}"
+      register: swarm_compared
+
+    - name: Stop the tasks that do not start
+      swarm_move:
+        op: halt
+        move: "{{ swarm_record }}"
+        wait: "{{ swarm_drain_wait }}"
+        unless: "{{ swarm_compared.problem or ('it was written' if swarm_compared.written else '') }}"
+      delegate_to: "{{ swarm_through }}"
+      register: swarm_halted
+
+    - name: Look again, now that nothing runs
+      swarm_move:
+        op: compare
+        move: "{{ swarm_record }}"
+        unless: "{{ swarm_halted.problem }}"
+      delegate_to: "{{ swarm_record.target.name or inventory_hostname }}"
+      register: swarm_compared_again
+
+    - name: Decide which copy counts
+      swarm_move:
+        op: start
+        move: "{{ swarm_record }}"
+        wait: "{{ swarm_drain_wait }}"
+        verdict: "{{ [swarm_compared, swarm_compared_again] | swarm_move_verdict }}"
+      delegate_to: "{{ swarm_through }}"
+      register: swarm_decided
+
+- name: Tidy up
+  vars:
+    swarm_outcome: "{{ swarm_started if swarm_decided is skipped else swarm_decided }}"
+    # Without the manager's answer, the nodes only end the copy and the trust.
+    swarm_known: "{{ swarm_outcome.move | default(swarm_record | combine({'phase': 'committed'})) }}"
+  block:
+    - name: End the copy, and remove it if it does not count
+      swarm_move:
+        op: close_target
+        move: "{{ swarm_known }}"
+      delegate_to: "{{ swarm_record.target.name or inventory_hostname }}"
+      register: swarm_target_closed
+
+    - name: Withdraw the key, and rename the old copy
+      swarm_move:
+        op: close_source
+        move: "{{ swarm_known }}"
+      delegate_to: "{{ swarm_record.source.name or inventory_hostname }}"
+      register: swarm_source_closed
+
+    - name: Give the services their own definitions back
+      swarm_move:
+        op: end
+        move: "{{ swarm_record }}"
+        unless: "{{ swarm_outcome.problem }}"
+        problems: {source: "{{ swarm_source_closed.problem }}", target: "{{ swarm_target_closed.problem }}"}
+      delegate_to: "{{ swarm_through }}"
+      register: swarm_ended
+
+    - name: Report the move
+      ansible.builtin.set_fact:
+        clusterctl_report:
+          v: 1
+          warnings: >-
+            {{ clusterctl_report.warnings | default([]) + swarm_ended.notices | default([])
+            + swarm_source_closed.notices | default([]) + swarm_target_closed.notices | default([]) }}
+
+    # The failure of an earlier run matters only while it is still open which copy counts.
+    - name: Give up
+      ansible.builtin.fail:
+        msg: "{{ swarm_failure }}"
+      vars:
+        swarm_failure: >-
+          {{ swarm_outcome | swarm_move_failure(swarm_record, [swarm_step.problem | default(''), swarm_started.trouble | default(''), swarm_ended.problem]) }}
+      when: swarm_failure != '' and (swarm_step is defined or swarm_known.phase == 'committed' or swarm_ended.problem != '')
